@@ -11,6 +11,7 @@ interface Round {
   readonly context: number;
   readonly startedAt: number;
   readonly readers: Reader[];
+  isRefused: boolean;
 }
 
 const CONTEXT_RANGES = 2 ** 31;
@@ -28,7 +29,7 @@ export function randomReadContext(random: Random): number {
 /**
  * Batches linearizable reads (Raft dissertation, section 6.4): reads that arrive during a round join the next one, so
  * that the leader confirms its leadership once for many readers. A round that is lost or refused is retried until its
- * readers' deadlines.
+ * readers' deadlines, and as soon as it may succeed, so that an election delays reads no longer than writes.
  */
 export class ReadRounds {
   private waiting: Reader[] = [];
@@ -73,16 +74,26 @@ export class ReadRounds {
     if (this.waiting.length > 0) this.begin();
   }
 
-  /** Rejects readers past their deadline, and retries a round that had no answer. */
+  /** The core's refusal of a round. Retrying at once would get the same answer. */
+  refused(context: number): void {
+    if (this.round?.context === context) this.round.isRefused = true;
+  }
+
+  /** There is a new leader. The old one may never answer. */
+  leaderElected(): void {
+    if (this.round) this.retry();
+  }
+
+  /** More is committed. A new leader refuses reads until it has committed an entry of its own. */
+  committed(): void {
+    if (this.round?.isRefused) this.retry();
+  }
+
+  /** Rejects readers past their deadline, and retries a round that was refused or had no answer. */
   tick(): void {
     const now = this.now();
     this.waiting = this.waiting.filter((reader) => !this.rejectIfExpired(reader, now));
-    if (this.round && now - this.round.startedAt >= this.retryMillis) {
-      const readers = this.round.readers.filter((reader) => !this.rejectIfExpired(reader, now));
-      this.round = undefined;
-      this.waiting = [...readers, ...this.waiting];
-    }
-    if (!this.round && this.waiting.length > 0) this.begin();
+    if (!this.round || this.round.isRefused || now - this.round.startedAt >= this.retryMillis) this.retry();
   }
 
   rejectAll(error: ReplicaError): void {
@@ -92,11 +103,22 @@ export class ReadRounds {
     for (const reader of readers) reader.reject(error);
   }
 
+  /** Gives up the current round, and starts one for all readers. */
+  private retry(): void {
+    if (this.round) {
+      const now = this.now();
+      const readers = this.round.readers.filter((reader) => !this.rejectIfExpired(reader, now));
+      this.round = undefined;
+      this.waiting = [...readers, ...this.waiting];
+    }
+    if (this.waiting.length > 0) this.begin();
+  }
+
   private begin(): void {
     const readers = this.waiting;
     this.waiting = [];
     this.lastContext += 1;
-    this.round = { context: this.lastContext, startedAt: this.now(), readers };
+    this.round = { context: this.lastContext, startedAt: this.now(), readers, isRefused: false };
     this.start(this.lastContext);
   }
 

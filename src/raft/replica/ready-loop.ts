@@ -9,6 +9,7 @@ import type { ReplicaOptions } from './replica-options';
 interface ReadyHandlers {
   committed(to: number): void;
   readConfirmed(context: number, index: number): void;
+  readRefused(context: number): void;
   softStateChanged(role: string, leader: NodeId): void;
   /** A configuration entry was appended, or the log was truncated. */
   configurationMayHaveChanged(): void;
@@ -24,11 +25,14 @@ interface ReadyHandlers {
  */
 const MAX_WAITING_RESPONSES = 1_024;
 
+type ClockedMessage = Extract<Message, { type: 'heartbeat' | 'heartbeatResp' | 'appendResp' | 'voteResp' }>;
+
 /**
  * Messages that carry the sender's clock for ClockGuard. Votes do, so that a new leader can compare before its first
  * batch.
  */
-function carriesClock({ type }: Message): boolean {
+function carriesClock(message: Message): message is ClockedMessage {
+  const { type } = message;
   return type === 'heartbeat' || type === 'heartbeatResp' || type === 'appendResp' || type === 'voteResp';
 }
 
@@ -135,6 +139,7 @@ export class ReadyLoop {
     }
     if (ready.softState) this.handlers.softStateChanged(ready.softState.role, ready.softState.leader);
     for (const state of ready.readStates) this.handlers.readConfirmed(state.context, state.index);
+    for (const { context } of ready.readRefusals) this.handlers.readRefused(context);
     if (ready.committed) this.commit(ready.committed.to, ready.messagesAfterSync.length > 0);
     for (const read of ready.reads) this.load(read.peer, read.from);
     for (const { to } of ready.snapshotsToSend) this.sendSnapshot(to);
@@ -177,8 +182,9 @@ export class ReadyLoop {
   }
 
   private send(message: Message): void {
-    const clocked = carriesClock(message) ? { ...message, clock: this.options.clock.wallMicros() } : message;
-    this.options.send(message.to, clocked);
+    const { clock } = this.options;
+    // V8 is many times slower at adding a property after a spread than before it.
+    this.options.send(message.to, carriesClock(message) ? { clock: clock.wallMicros(), ...message } : message);
   }
 
   private load(peer: NodeId, from: number): void {

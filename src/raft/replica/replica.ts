@@ -89,6 +89,7 @@ export class Replica {
     this.loop = new ReadyLoop(this.core, options, {
       committed: (to) => this.entriesCommitted(to),
       readConfirmed: (context, index) => this.rounds.confirmed(context, index),
+      readRefused: (context) => this.rounds.refused(context),
       softStateChanged: (_role, leader) => this.leaderChanged(leader),
       configurationMayHaveChanged: () => this.refreshConfiguration(),
       durable: () => this.proposer.pump(),
@@ -335,6 +336,7 @@ export class Replica {
     const { clock, timesCommits } = this.options;
     if (timesCommits === true) this.committedAt = clock.monotonicMillis();
     this.applier.committed(to);
+    this.rounds.committed();
   }
 
   private batchApplied(header: BatchHeader, outcomes: Buffer, batch: Buffer): void {
@@ -350,6 +352,7 @@ export class Replica {
       this.proposer.rejectAll(new ReplicaError('NOT_LEADER', 'This node is no longer the leader.', leader));
     }
     this.options.listener.leaderChanged(leader, this.core.status().term);
+    if (leader !== NO_NODE) this.rounds.leaderElected();
   }
 
   private refreshConfiguration(): void {
