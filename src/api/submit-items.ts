@@ -36,7 +36,7 @@ export async function submitItems(
   checkCount(items.length, limits, field);
   const commands = items.filter((item): item is Command => !(item instanceof ItemFault));
   await demandWrites(context.access, commands, knownState(port, context.budget));
-  const records = items.flatMap((item) => (item instanceof ItemFault ? [] : [encodeCommand(item)]));
+  const records = commands.map(encodeCommand);
   if (records.length === 0) {
     return { outcomes: items as readonly ItemFault[], committed: undefined, position: port.position() };
   }

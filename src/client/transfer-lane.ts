@@ -214,7 +214,12 @@ export class TransferLane {
     }
     const { deadline, timeoutMs } = last;
     const batch: LaneBatch = {
-      ...{ sequence, bytes, deadline, timeoutMs, items, earliest },
+      sequence,
+      bytes,
+      deadline,
+      timeoutMs,
+      items,
+      earliest,
       settle: (answer) => this.settle(batch, answer),
       fail: (error) => this.fail(batch, error),
     };

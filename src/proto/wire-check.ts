@@ -27,8 +27,14 @@ const FIXED32 = 5;
 /** No published message is nested deeper; what nests in itself cannot run away with the stack. */
 const MAX_DEPTH = 16;
 
+/** Up to so many bytes, a loop checks text faster than the calls into C++ do. */
+const SHORT_TEXT = 128;
+
 interface FieldShape {
+  /** With the names of the fields that contain it, as in `transfers.id`. */
   readonly name: string;
+  /** How the names of its own fields begin. */
+  readonly path: string;
   readonly wire: number;
   readonly text: boolean;
   /** A list of numbers, which may come one by one or packed into one run of bytes. */
@@ -57,19 +63,21 @@ export function compileShape(
   scope: string,
   lookUp: (fullName: string) => object | undefined,
   depth = 0,
+  path = '',
 ): WireShape {
   if (depth > MAX_DEPTH) throw new Error(`The message type ${type.name} nests deeper than ${MAX_DEPTH} levels.`);
   const fields = new Map<number, FieldShape>();
   for (const field of type.field) {
     const wire = WIRE_OF_TYPE[field.type] ?? VARINT;
+    const name = path + field.name;
     let message: WireShape | undefined;
     if (field.type === 'TYPE_MESSAGE') {
       const found = lookUp(`${scope}.${field.typeName}`) ?? lookUp(field.typeName);
       if (found === undefined) throw new Error(`The message type ${field.typeName} of ${field.name} is not defined.`);
-      message = compileShape(found as MessageType, scope, lookUp, depth + 1);
+      message = compileShape(found as MessageType, scope, lookUp, depth + 1, `${name}.`);
     }
     const packable = field.label === 'LABEL_REPEATED' && wire !== LENGTH_DELIMITED;
-    fields.set(field.number, { name: field.name, wire, text: field.type === 'TYPE_STRING', packable, message });
+    fields.set(field.number, { name, path: `${name}.`, wire, text: field.type === 'TYPE_STRING', packable, message });
   }
   return fields;
 }
@@ -99,7 +107,7 @@ class Walker {
       const wire = tag % 8;
       if (number === 0 || tag > 0xffffffff) throw new WireFault(`${where(path)} has a field number out of range`);
       const field = shape.get(number);
-      const name = field === undefined ? `${path}field ${number}` : `${path}${field.name}`;
+      const name = field === undefined ? `${path}field ${number}` : field.name;
       if (field?.packable === true && wire === LENGTH_DELIMITED) {
         this.packed(field, end, name);
         continue;
@@ -119,7 +127,7 @@ class Walker {
       const length = this.varint(end, name);
       const start = this.at;
       if (field?.message !== undefined && length <= end - start) {
-        this.message(field.message, start + length, `${name}.`);
+        this.message(field.message, start + length, field.path);
       } else {
         this.skip(length, end, name);
       }
@@ -134,6 +142,7 @@ class Walker {
   }
 
   private text(start: number, end: number, name: string): void {
+    if (end - start <= SHORT_TEXT && isPlainAscii(this.bytes, start, end)) return;
     const text = this.bytes.subarray(start, end);
     if (!isUtf8(text)) throw new WireFault(`${name} is not valid UTF-8`);
     if (text.includes(0)) throw new WireFault(`${name} contains U+0000`);
@@ -158,6 +167,12 @@ class Walker {
     }
     throw new WireFault(`${where(name)} has a number of more than ten bytes`);
   }
+}
+
+/** Whether all bytes are from 1 to 127. */
+function isPlainAscii(bytes: Buffer, start: number, end: number): boolean {
+  for (let at = start; at < end; at++) if (bytes[at] === 0 || bytes[at]! >= 0x80) return false;
+  return true;
 }
 
 function where(path: string): string {

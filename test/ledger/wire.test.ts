@@ -58,3 +58,38 @@ describe('the wire format', () => {
     expect(writer.finish().length).toBe(50 * 102);
   });
 });
+
+describe('a writer', () => {
+  const written = (write: (out: WireWriter) => void): Buffer => {
+    const out = new WireWriter();
+    out.uint(1, 5);
+    write(out);
+    out.uint(30, 6);
+    return out.finish();
+  };
+
+  test.each(['a', 'a\x7f', 'a\x80', 'é', 'aŁ', '€', '😀', 'x'.repeat(127), 'x'.repeat(128), `${'x'.repeat(126)}é`])(
+    'writes the text %j as its bytes in UTF-8',
+    (text) => {
+      expect(written((out) => out.string(17, text))).toEqual(written((out) => out.bytes(17, Buffer.from(text))));
+    },
+  );
+
+  test.each([0, 1, 127, 128, 255, 16_383, 16_384])(
+    'writes a message of %d bytes in place as it would a copy',
+    (length) => {
+      const fields = Buffer.from(Array.from({ length }, (_, i) => i + 1));
+      const inPlace = written((out) => out.nested(2, (same, bytes) => same.raw(bytes), fields));
+      expect(inPlace).toEqual(written((out) => out.message(2, fields)));
+    },
+  );
+
+  test('does not change what it has returned', () => {
+    const out = new WireWriter();
+    out.string(1, 'a');
+    const first = out.finish();
+    out.string(2, 'é');
+    out.nested(3, (same, bytes) => same.raw(bytes), Buffer.alloc(200, 9));
+    expect([...first]).toEqual([0x0a, 1, 0x61]);
+  });
+});

@@ -80,13 +80,16 @@ async function submitMessages(door: Door, request: SubmitBatchRequest, context: 
   const { commands } = transferBatch(request.transfers, port.ledger);
   const { outcomes, committed, position } = await door.transfers.submit(commands, 'transfers', context);
   return {
-    ...EMPTY,
     sequence: request.sequence,
     count,
     base_offset: committed?.baseOffset ?? -1,
     timestamp: committed?.time ?? 0,
     results: outcomes.map(transferResult),
     token: position.token,
+    error: null,
+    refused: [],
+    repeats: [],
+    amounts: [],
   };
 }
 

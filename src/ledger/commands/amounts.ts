@@ -18,6 +18,8 @@ export type Rounding = 'reject' | 'half_up';
 type AmountError = Extract<ShapeError, `amount_${string}`>;
 
 const PLAIN = /^(\d+)(?:\.(\d+))?$/;
+/** A plain decimal that is not zero and needs no normalising. */
+const NORMAL = /^(?:[1-9]\d*|(?:0|[1-9]\d*)\.\d*[1-9])$/;
 const SIGNED = /^(-?)(\d+(?:\.\d+)?)$/;
 /**
  * The REST endpoint also accepts a sign, a point at either end and an exponent, but no hexadecimal numbers or
@@ -34,6 +36,7 @@ const MAX_TEXT = 128;
  * than 38 digits in total, `amount_must_not_be_zero` or `amount_invalid`
  */
 export function normaliseAmount(text: string): { text: string } | { error: AmountError } {
+  if (text.length <= MAX_DIGITS && NORMAL.test(text)) return { text };
   const parts = text.length <= MAX_TEXT ? PLAIN.exec(text) : null;
   if (parts === null) return { error: PLAIN.test(text) ? 'amount_too_large' : 'amount_invalid' };
   const whole = (parts[1] ?? '').replace(/^0+/, '');
@@ -55,7 +58,13 @@ export function minorFromText(
 ): { minor: bigint } | { error: AmountError } {
   assertScale(scale);
   const normal = normaliseAmount(text);
-  return 'error' in normal ? normal : minorFromDecimal(new Exact(normal.text), scale, rounding);
+  if ('error' in normal) return normal;
+  const point = normal.text.indexOf('.');
+  const places = point < 0 ? 0 : normal.text.length - point - 1;
+  if (places > scale) return minorFromDecimal(new Exact(normal.text), scale, rounding);
+  // Nothing has to be rounded, and moving the point takes a tenth of the time that decimal.js needs.
+  const minor = BigInt(normal.text.replace('.', '') + '0'.repeat(scale - places));
+  return minor > MAX_MINOR ? { error: 'amount_too_large' } : { minor };
 }
 
 /**
@@ -145,6 +154,8 @@ export function u128ToBytes(value: bigint): Buffer {
 }
 
 export function u128FromBytes(bytes: Buffer, at = 0): bigint {
+  const isOneWord = (bytes.readInt32LE(at + 4) | bytes.readInt32LE(at + 8) | bytes.readInt32LE(at + 12)) === 0;
+  if (isOneWord) return BigInt(bytes.readUInt32LE(at));
   return bytes.readBigUInt64LE(at) | (bytes.readBigUInt64LE(at + 8) << 64n);
 }
 

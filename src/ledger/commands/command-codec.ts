@@ -84,7 +84,7 @@ export function encodeCommand(command: Command): Buffer {
       break;
     case 'transfer':
     case 'refer':
-      record.message(LogRecordField.TRANSFER, encodeTransfer(command));
+      record.nested(LogRecordField.TRANSFER, writeTransfer, command);
       break;
     case 'expire_hold':
       record.message(LogRecordField.EXPIRE_HOLD, EMPTY);
@@ -165,6 +165,11 @@ function updateAccountBytes({ account, min, max, closed }: UpdateAccountCommand)
 /** A transfer as `ledger.v1.TransferCommand`. */
 export function encodeTransfer(command: TransferCommand | ReferringCommand): Buffer {
   const out = new WireWriter();
+  writeTransfer(out, command);
+  return out.finish();
+}
+
+function writeTransfer(out: WireWriter, command: TransferCommand | ReferringCommand): void {
   id(out, Field.ID, Field.TEXT_ID, command.id);
   const { debit, credit, amount, group } = command;
   if (debit !== undefined && 'name' in debit) out.string(Field.DEBIT_ACCOUNT, debit.name);
@@ -192,7 +197,6 @@ export function encodeTransfer(command: TransferCommand | ReferringCommand): Buf
     out.uint(Field.GROUP_INDEX, group.index);
     out.uint(Field.GROUP_SIZE, group.size);
   }
-  return out.finish();
 }
 
 function id(out: WireWriter, uuidField: number, textField: number, value: TransferId): void {

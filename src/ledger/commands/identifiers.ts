@@ -14,13 +14,26 @@ export type TransferId =
 const UUID_BODY = '([0-9a-f]{8})(-?)([0-9a-f]{4})\\2([0-9a-f]{4})\\2([0-9a-f]{4})\\2([0-9a-f]{12})';
 const UUID = new RegExp(`^(?:urn:uuid:)?${UUID_BODY}$|^\\{${UUID_BODY.replaceAll('\\2', '\\8')}\\}$`, 'i');
 const LONE_SURROGATE = /\p{Surrogate}/u;
+/** ASCII without blanks or control characters, which normalising leaves as it is. */
+const VISIBLE_ASCII = /^[!-~]+$/;
 const LEDGER_CODE = /^[A-Za-z0-9_.-]{1,32}$/;
 const STREAM_NAME = /^[A-Za-z0-9_.-]{1,128}$/;
 
 /** The 16 bytes of a UUID in any of these forms, including the nil and the max UUID. Undefined for any other text. */
 export function parseUuid(text: string): Buffer | undefined {
   if (text.length < 32 || text.length > 45 || !UUID.test(text)) return undefined;
-  return Buffer.from(text.replace(/^urn:uuid:/i, '').replace(/[-{}]/g, ''), 'hex');
+  const bytes = Buffer.allocUnsafe(16);
+  // From the end, because all forms differ only in what precedes the digits, in hyphens, and in a closing brace.
+  for (let i = 15, at = text.length - 1; i >= 0; i--, at -= 2) {
+    if (text[at] === '-' || text[at] === '}') at--;
+    bytes[i] = hexDigit(text.charCodeAt(at - 1)) * 16 + hexDigit(text.charCodeAt(at));
+  }
+  return bytes;
+}
+
+/** The value of a character that is known to be one of 0-9, a-f and A-F. */
+function hexDigit(code: number): number {
+  return code <= 0x39 ? code - 0x30 : (code | 0x20) - 0x57;
 }
 
 /** Lower case with hyphens. */
@@ -57,6 +70,7 @@ export function formatId(id: TransferId): string {
  * the runtime, so two nodes could get different results.
  */
 export function normaliseName(text: string): string | undefined {
+  if (text.length <= NAME_MAX_BYTES && VISIBLE_ASCII.test(text)) return text;
   if (LONE_SURROGATE.test(text)) return undefined;
   const name = text.normalize('NFC').trim();
   return isStorableText(name, NAME_MAX_BYTES) ? name : undefined;

@@ -23,7 +23,7 @@
 import { u128FromBytes } from './amounts';
 import { invariant } from '../invariant';
 import { ResultCode } from './result-codes';
-import { highWord, lowWord } from './words';
+import { highWord, joinSigned, joinWords, lowWord } from './words';
 
 export const OUTCOME_ROW_BYTES = 64;
 export const OUTCOME_ROW_WORDS = 16;
@@ -98,16 +98,20 @@ export function decodeOutcomeRow(rows: Buffer, at = 0): OutcomeRow {
     openedDebit: (flags & OutcomeFlag.OPENED_DEBIT) !== 0,
     openedCredit: (flags & OutcomeFlag.OPENED_CREDIT) !== 0,
     ledgerNumber: rows.readUInt32LE(at + 4),
-    debitHandle: Number(rows.readBigUInt64LE(at + 8)),
-    creditHandle: Number(rows.readBigUInt64LE(at + 16)),
-    offset: Number(rows.readBigInt64LE(at + 24)),
+    debitHandle: readUnsigned(rows, at + 8),
+    creditHandle: readUnsigned(rows, at + 16),
+    offset: joinSigned(rows.readUInt32LE(at + 24), rows.readInt32LE(at + 28)),
     amount,
     amountMoved: effect === 'held' || effect === 'released' ? 0n : amount,
-    timestamp: Number(rows.readBigUInt64LE(at + 48)),
+    timestamp: readUnsigned(rows, at + 48),
     scale: rows.readUInt8(at + 56),
     effect,
     hold: rows.readUInt8(at + 1) * HOLD_UPPER + rows.readUIntLE(at + 57, 3),
   };
+}
+
+function readUnsigned(rows: Buffer, at: number): number {
+  return joinWords(rows.readUInt32LE(at), rows.readUInt32LE(at + 4));
 }
 
 function effectOf(flags: number): HoldEffect {

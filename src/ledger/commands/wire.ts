@@ -89,6 +89,9 @@ export class WireReader {
   }
 }
 
+/** Lengths below this take one byte. */
+const ONE_BYTE_LENGTHS = 0x80;
+
 /** Writes the fields of a message to a growing buffer. As usual in proto3, fields with default values are left out. */
 export class WireWriter {
   private buffer = Buffer.allocUnsafe(256);
@@ -99,8 +102,9 @@ export class WireWriter {
     return this.used;
   }
 
+  /** What was written. Later writes don't change it. */
   finish(): Buffer {
-    return Buffer.from(this.buffer.subarray(0, this.used));
+    return this.buffer.subarray(0, this.used);
   }
 
   uint(field: number, value: number | bigint): void {
@@ -114,7 +118,25 @@ export class WireWriter {
   }
 
   string(field: number, value: string): void {
-    if (value !== '') this.message(field, Buffer.from(value, 'utf8'));
+    if (value === '' || this.shortAscii(field, value)) return;
+    this.message(field, Buffer.from(value, 'utf8'));
+  }
+
+  /** Writes a message in place. `write` adds its fields to this writer. */
+  nested<T>(field: number, write: (out: WireWriter, value: T) => void, value: T): void {
+    this.tag(field, WireType.BYTES);
+    const start = this.used;
+    this.varint(0);
+    write(this, value);
+    const length = this.used - start - 1;
+    if (length < ONE_BYTE_LENGTHS) {
+      this.buffer[start] = length;
+      return;
+    }
+    const fields = Buffer.from(this.buffer.subarray(start + 1, this.used));
+    this.used = start;
+    this.varint(length);
+    this.raw(fields);
   }
 
   bytes(field: number, value: Uint8Array): void {
@@ -132,6 +154,20 @@ export class WireWriter {
     this.ensure(value.length);
     this.buffer.set(value, this.used);
     this.used += value.length;
+  }
+
+  /** Writes most texts without a call into C++. Returns false and writes nothing for the others. */
+  private shortAscii(field: number, value: string): boolean {
+    if (value.length >= ONE_BYTE_LENGTHS) return false;
+    const start = this.used;
+    this.tag(field, WireType.BYTES);
+    this.varint(value.length);
+    this.ensure(value.length);
+    const { buffer, used } = this;
+    let bits = 0;
+    for (let i = 0; i < value.length; i++) bits |= buffer[used + i] = value.charCodeAt(i);
+    this.used = bits < 0x80 ? used + value.length : start;
+    return bits < 0x80;
   }
 
   private tag(field: number, type: number): void {

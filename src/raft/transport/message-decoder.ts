@@ -15,7 +15,8 @@ const REFUSALS = new Map(
 interface Fixed {
   readonly bits: number;
   readonly small: number;
-  readonly clock: { clock?: number };
+  /** 0 if the sender gave none. */
+  readonly clock: number;
   readonly a: number;
   readonly b: number;
   readonly c: number;
@@ -44,11 +45,10 @@ export function decodeMessage(frame: Frame, from: NodeId, to: NodeId): Message {
 }
 
 function readFixed(body: Buffer): Fixed {
-  const clock = readNumber(body, At.clock);
   return {
     bits: body.readUInt8(At.bits),
     small: body.readUInt32LE(At.small),
-    clock: clock === 0 ? {} : { clock },
+    clock: readNumber(body, At.clock),
     a: readNumber(body, At.a),
     b: readNumber(body, At.b),
     c: readNumber(body, At.c),
@@ -63,8 +63,10 @@ interface Envelope {
   readonly term: number;
 }
 
-function build(type: MessageType, envelope: Envelope, fixed: Fixed): Message {
-  const { a, b, c, bits } = fixed;
+/** The messages of every write are spelled out, because spreading would take longer than the rest of decoding them. */
+function build(type: MessageType, envelope: Envelope, fixed: Fixed): Message & { readonly group: number } {
+  const { group, from, to, term } = envelope;
+  const { a, b, c, bits, clock } = fixed;
   switch (type) {
     case 'preVote':
       return { type, ...envelope, lastIndex: a, lastTerm: b };
@@ -73,18 +75,19 @@ function build(type: MessageType, envelope: Envelope, fixed: Fixed): Message {
     case 'preVoteResp':
       return { type, ...envelope, reject: (bits & Bit.reject) !== 0 };
     case 'voteResp':
-      return { type, ...envelope, ...fixed.clock, reject: (bits & Bit.reject) !== 0 };
+      return { type, ...envelope, ...clockOf(clock), reject: (bits & Bit.reject) !== 0 };
     case 'append':
-      return { type, ...envelope, prevIndex: a, prevTerm: b, commit: c, entries: readEntries(fixed, a) };
+      return { type, group, from, to, term, prevIndex: a, prevTerm: b, commit: c, entries: readEntries(fixed, a) };
     case 'appendResp': {
       const reject = (bits & Bit.reject) !== 0;
       const lost = (bits & Bit.lost) !== 0;
-      return { type, ...envelope, ...fixed.clock, reject, index: a, hintIndex: b, hintTerm: c, lost };
+      if (clock === 0) return { type, ...envelope, reject, index: a, hintIndex: b, hintTerm: c, lost };
+      return { type, group, from, to, term, clock, reject, index: a, hintIndex: b, hintTerm: c, lost };
     }
     case 'heartbeat':
-      return { type, ...envelope, ...fixed.clock, commit: a, context: b, ...restOf(bits) };
+      return { type, ...envelope, ...clockOf(clock), commit: a, context: b, ...restOf(bits) };
     case 'heartbeatResp':
-      return { type, ...envelope, ...fixed.clock, context: a, ...restOf(bits) };
+      return { type, ...envelope, ...clockOf(clock), context: a, ...restOf(bits) };
     case 'timeoutNow':
       return { type, ...envelope };
     case 'readIndex':
@@ -94,6 +97,10 @@ function build(type: MessageType, envelope: Envelope, fixed: Fixed): Message {
     case 'snapshot':
       return { type, ...envelope, meta: { index: a, term: b, configuration: readConfiguration(fixed.rest) } };
   }
+}
+
+function clockOf(clock: number): { clock?: number } {
+  return clock === 0 ? {} : { clock };
 }
 
 function restOf(bits: number): { rest?: true } {
