@@ -17,8 +17,8 @@
  * comparison of nodes are based on it. The positions of magic, version, CRC and length and the range of the CRC are the
  * same in all format versions, so that an old program can tell a newer batch from a damaged one.
  */
-import { rarelyCountedBuffer } from '../platform/rarely-counted-memory';
-import { createHash } from 'node:crypto';
+import { copyInto, rarelyCountedBuffer } from '../platform/rarely-counted-memory';
+import { createHash, hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { readU64, writeU64 } from '../platform/u64';
 
@@ -109,9 +109,9 @@ export function sealBatch(fields: BatchFields, payload: readonly Buffer[]): Buff
   batch.fill(0, RESERVED_AT, PREVIOUS_HASH_AT);
   fields.previousHash.copy(batch, PREVIOUS_HASH_AT);
   let at = BATCH_HEADER_BYTES;
-  for (const part of payload) at += part.copy(batch, at);
+  for (const part of payload) at += copyInto(batch, at, part);
   batch.fill(0, end, length);
-  hashOf(batch, length).copy(batch, HASH_AT);
+  hashOf(batch).copy(batch, HASH_AT);
   batch.writeUInt32LE(crcOf(batch, 0, length), CRC_AT);
   return batch;
 }
@@ -175,7 +175,7 @@ export function readHeader(buf: Buffer, at = 0): BatchHeader {
  */
 export function verifyBatch(buf: Buffer): BatchHeader {
   const header = checkBatch(buf);
-  if (!hashOf(buf, header.length).equals(header.hash)) {
+  if (!hashOf(buf).equals(header.hash)) {
     throw new BatchFormatError('hash', `The SHA-256 of batch ${header.index} does not match its header.`);
   }
   return header;
@@ -215,7 +215,17 @@ export function payloadOf(batch: Buffer): Buffer {
   return batch.subarray(BATCH_HEADER_BYTES, BATCH_HEADER_BYTES + batch.readUInt32LE(44));
 }
 
-function hashOf(batch: Buffer, length: number): Buffer {
+/** Where the hashed parts of a small batch are joined: one call for all takes half the time of a hash object. */
+const joined = Buffer.alloc(4_096);
+
+function hashOf(batch: Buffer): Buffer {
+  const { length } = batch;
+  if (length <= joined.length) {
+    const header = HASH_AT - (LENGTH_AT - CRC_AT);
+    joined.set(batch);
+    joined.copyWithin(CRC_AT, LENGTH_AT, HASH_AT).copyWithin(header, BATCH_HEADER_BYTES, length);
+    return hash('sha256', joined.subarray(0, header + length - BATCH_HEADER_BYTES), 'buffer');
+  }
   return createHash('sha256')
     .update(batch.subarray(0, CRC_AT))
     .update(batch.subarray(LENGTH_AT, HASH_AT))

@@ -10,7 +10,7 @@
  * ```
  * The subject follows the body: the name of whoever wrote the records, in UTF-8. Without credentials there is none.
  */
-import { rarelyCountedBuffer } from '../platform/rarely-counted-memory';
+import { copyInto, rarelyCountedBuffer } from '../platform/rarely-counted-memory';
 
 export const CHUNK_HEADER_BYTES = 16;
 
@@ -94,7 +94,8 @@ export function encodeValues(type: number, values: readonly Buffer[]): Buffer {
   for (const value of values) {
     chunk.writeUInt32LE(value.length, at);
     at += LENGTH_BYTES;
-    at += value.copy(chunk, at);
+    chunk.set(value, at);
+    at += value.length;
   }
   return chunk;
 }
@@ -107,7 +108,7 @@ export function encodeRows(rows: Buffer): Buffer {
     );
   }
   const chunk = allocateChunk(RecordType.Ledger, rows.length / LEDGER_ROW_BYTES, rows.length, LEDGER_ROW_BYTES);
-  rows.copy(chunk, CHUNK_HEADER_BYTES);
+  copyInto(chunk, CHUNK_HEADER_BYTES, rows);
   return chunk;
 }
 

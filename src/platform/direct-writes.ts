@@ -1,5 +1,6 @@
 import * as fs from 'node:fs';
 import { FileSystemError } from './files';
+import { copyInto } from './rarely-counted-memory';
 
 /** Smaller writes go through the page cache, where gathering them and reading them again cost little. */
 const LEAST_BYTES = 256 * 1024;
@@ -116,7 +117,7 @@ function fill(stage: Buffer, parts: readonly Buffer[], skipped: number): number 
   let filled = 0;
   let from = skipped;
   for (const part of parts) {
-    if (from < part.length) filled += part.copy(stage, filled, from);
+    if (from < part.length) filled += copyInto(stage, filled, part.subarray(from, from + stage.length - filled));
     from = Math.max(0, from - part.length);
     if (filled === stage.length) break;
   }

@@ -26,3 +26,13 @@ export function rarelyCountedMemory(bytes: number): ArrayBufferLike {
 export function rarelyCountedBuffer(bytes: number): Buffer {
   return bytes < LEAST_BYTES ? Buffer.allocUnsafe(bytes) : Buffer.from(rarelyCountedMemory(bytes));
 }
+
+/**
+ * Copies all of `source` and returns its length; for large buffers, which may be {@link rarelyCountedMemory}. `Buffer.copy` goes byte by byte through shared
+ * memory unless both sides are aligned alike, which takes twenty times as long as `fill`.
+ */
+export function copyInto(target: Buffer, at: number, source: Uint8Array): number {
+  if (target.length < LEAST_BYTES || source.length === 0) target.set(source, at);
+  else target.fill(source, at, at + source.length);
+  return source.length;
+}

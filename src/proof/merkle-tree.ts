@@ -4,7 +4,7 @@
  * which takes half a byte per entry. If a proof needs the leaves of an earlier block, they are calculated again from
  * the log.
  */
-import { createHash } from 'node:crypto';
+import { hash as digest } from 'node:crypto';
 import { BatchKind, type BatchHeader } from '../log/batch';
 
 export const BLOCK_LEAVES = 128;
@@ -19,12 +19,13 @@ const LEAF = Buffer.of(0);
 const NODE = Buffer.of(1);
 
 /** The root of an empty tree is the hash of nothing. */
-const EMPTY_ROOT: Buffer = createHash('sha256').digest();
+const EMPTY_ROOT: Buffer = sha256(Buffer.alloc(0));
 
 const NO_OUTCOMES = sha256(Buffer.alloc(0));
 
 export function sha256(bytes: Buffer): Buffer {
-  return createHash('sha256').update(bytes).digest();
+  // A single call takes half the time of a hash object, and leaves less to collect.
+  return digest('sha256', bytes, 'buffer');
 }
 
 /**
@@ -34,11 +35,11 @@ export function sha256(bytes: Buffer): Buffer {
  * @param outcomesHash SHA-256 of the concatenated outcome rows of its records, if there are any
  */
 export function leafHash(batchHash: Buffer, outcomesHash: Buffer): Buffer {
-  return createHash('sha256').update(LEAF).update(batchHash).update(outcomesHash).digest();
+  return sha256(Buffer.concat([LEAF, batchHash, outcomesHash]));
 }
 
 export function nodeHash(left: Buffer, right: Buffer): Buffer {
-  return createHash('sha256').update(NODE).update(left).update(right).digest();
+  return sha256(Buffer.concat([NODE, left, right]));
 }
 
 /**

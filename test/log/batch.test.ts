@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import {
   BATCH_HEADER_BYTES,
@@ -134,3 +135,15 @@ describe('bytes that are no batch', () => {
     expect(readHeader(shifted, 24)).toMatchObject({ index: fields.index, group: 9 });
   });
 });
+
+test.each([0, 1, 3_936, 3_937, 100_000])(
+  'the hash of a batch with %d bytes of payload is that of the format',
+  (bytes) => {
+    const place = { index: 9, term: 2, baseOffset: 5, commitIndex: 8, group: 1, previousHash: Buffer.alloc(32, 3) };
+    const payload = Buffer.from(Array.from({ length: bytes }, (_, i) => i));
+    const batch = sealBatch({ ...place, kind: 0, count: 1, time: 77 }, [payload]);
+    const covered = Buffer.concat([batch.subarray(0, 8), batch.subarray(12, 128), batch.subarray(160)]);
+    expect(verifyBatch(batch).hash.toString('hex')).toBe(createHash('sha256').update(covered).digest('hex'));
+    expect(batch.subarray(160, 160 + bytes).equals(payload)).toBe(true);
+  },
+);

@@ -1,4 +1,4 @@
-import { rarelyCountedBuffer } from '../../platform/rarely-counted-memory';
+import { copyInto, rarelyCountedBuffer } from '../../platform/rarely-counted-memory';
 import { decodeFrameHeader, FRAME_HEADER_BYTES, verifyFrame, type Frame, type FrameHeader } from './frame';
 
 const NOTHING: Buffer = Buffer.alloc(0);
@@ -64,7 +64,7 @@ export class FrameReader {
     // Node.js aligns such buffers to 8 bytes, so that packed rows can be read in place.
     if (this.body.length !== bodyBytes) this.body = rarelyCountedBuffer(bodyBytes);
     const taken = Math.min(this.chunk.length - this.at, bodyBytes - this.bodyFilled);
-    this.chunk.copy(this.body, this.bodyFilled, this.at, this.at + taken);
+    copyInto(this.body, this.bodyFilled, this.chunk.subarray(this.at, this.at + taken));
     this.at += taken;
     this.bodyFilled += taken;
   }
