@@ -1,5 +1,5 @@
-/** A small sync of a good disk takes less than this. */
-const QUICK_MILLIS = 1;
+/** A small sync of a good disk takes less than this, even with the wait for a processor on a busy machine. */
+const QUICK_MILLIS = 5;
 const QUICK_IN_A_ROW = 16;
 const MOST_BYTES = 32 * 1024;
 
@@ -8,17 +8,19 @@ const MOST_SHARE = 0.25;
 const MOST_AHEAD_MILLIS = 10;
 
 const SLOW_MILLIS = 20;
-const AFTER_SLOW_MILLIS = 60_000;
+/** After a slow sync, other threads do them for so many times as long as it took. */
+const PAUSE_FACTOR = 200;
+const LONGEST_PAUSE_MILLIS = 60_000;
 
 /**
  * Decides which syncs the main thread does itself. A small one on a good disk takes about as long as handing it to another
  * thread and hearing from that, so a caller who is alone is answered sooner. But meanwhile this process does nothing else, not
  * even send heartbeats. So the syncs before must have been quick, no other may be under way, and all groups of a node share
- * one limit of time. A slow sync sends the next ones to the other threads: a few, or those of a minute if it took long.
+ * one limit of time. A slow sync sends the next ones to the other threads: a few, or those of up to a minute if it took long.
  *
  * If the disk hangs in such a sync, the node is as good as gone until it comes back: the others elect another leader, and
  * callers go there. With the sync on another thread, it could send heartbeats, but it could not acknowledge a write either, and
- * a leader would keep its place meanwhile. So a disk that hangs again and again stops a node once a minute at most, and each
+ * a leader would keep its place meanwhile. So a disk that often hangs for an election timeout stops a node once a minute at most, and each
  * time for no longer than the disk does.
  */
 export class QuickSyncs {
@@ -46,11 +48,17 @@ export class QuickSyncs {
       const now = this.nowMillis();
       this.aheadMillis = this.aheadAt(now) + now - startedAt;
       this.countedAt = now;
-      this.judge(now - startedAt, now);
+      this.judge(now - startedAt);
+      if (now - startedAt > SLOW_MILLIS) {
+        this.pausedUntil = now + Math.min(PAUSE_FACTOR * (now - startedAt), LONGEST_PAUSE_MILLIS);
+      }
     }
   }
 
-  /** Runs any other sync, and learns from it how quick the disk is. */
+  /**
+   * Runs any other sync, and learns from it how quick the disk is. A slow one causes no pause: it has not stopped this thread,
+   * and may only seem slow because this thread was busy.
+   */
   async runOnOtherThread(bytes: number, sync: () => Promise<void>): Promise<void> {
     const startedAt = this.nowMillis();
     this.onOtherThreads += 1;
@@ -58,14 +66,12 @@ export class QuickSyncs {
       await sync();
     } finally {
       this.onOtherThreads -= 1;
-      const now = this.nowMillis();
-      if (bytes <= MOST_BYTES) this.judge(now - startedAt, now);
+      if (bytes <= MOST_BYTES) this.judge(this.nowMillis() - startedAt);
     }
   }
 
-  private judge(millis: number, now: number): void {
+  private judge(millis: number): void {
     this.quickInARow = millis <= QUICK_MILLIS ? this.quickInARow + 1 : 0;
-    if (millis > SLOW_MILLIS) this.pausedUntil = now + AFTER_SLOW_MILLIS;
   }
 
   private aheadAt(now: number): number {

@@ -24,7 +24,7 @@ test('this thread syncs only little, and after a row of quick syncs', async () =
 test('after a slow sync, others must show first that the disk is quick again', async () => {
   const { syncs, here, learn } = make();
   await learn();
-  here(1.5);
+  here(6);
   expect(syncs.allows(100)).toBe(false);
   await learn();
   expect(syncs.allows(100)).toBe(true);
@@ -37,14 +37,27 @@ test('a sync of much says nothing about those of little', async () => {
   expect(syncs.allows(100)).toBe(true);
 });
 
-test('after a very slow sync, other threads do them for a minute', async () => {
+test.each([
+  [25, 5_000],
+  [300, 60_000],
+  [9_000, 60_000],
+])('after a sync has stopped this thread for %d ms, other threads do them for %d ms', async (millis, pause) => {
   const { syncs, here, wait, learn } = make();
   await learn();
-  here(21);
-  wait(59_000);
+  here(millis);
+  wait(pause - 1_000);
   await learn();
   expect(syncs.allows(100)).toBe(false);
   wait(1_000);
+  expect(syncs.allows(100)).toBe(true);
+});
+
+test('a very slow sync on another thread only has to be followed by quick ones', async () => {
+  const { syncs, onOtherThread, learn } = make();
+  await learn();
+  await onOtherThread(300);
+  expect(syncs.allows(100)).toBe(false);
+  await learn();
   expect(syncs.allows(100)).toBe(true);
 });
 
