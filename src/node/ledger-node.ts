@@ -34,6 +34,7 @@ import { expectProjection, type NodeProjection, startProjection } from './projec
 import { repairPeers } from './peers/repair-peers';
 import { openRpcPort, type RpcPort } from './rpc-port';
 import { StartupError } from '../platform/startup-error';
+import { upkeepTimers } from '../platform/upkeep-timers';
 import { NodeTracer } from './tracing/node-tracer';
 import { SpanExporter } from './tracing/span-exporter';
 import { programVersion } from './version';
@@ -448,7 +449,7 @@ export class LedgerNode {
     });
     this.lifecycle.started(
       'addresses of pages',
-      systemScheduler.every(PAGE_URL_MILLIS, () => pages.step()),
+      upkeepTimers.every(PAGE_URL_MILLIS, () => pages.step()),
     );
     return pages;
   }

@@ -6,6 +6,7 @@ import { NodeError, type NodePort } from '../group/node-port';
 import { WEBHOOK_REASON_MAX_BYTES } from '../ledger/rules/webhook-rules';
 import { type Webhook, WebhookState } from '../ledger/tables/webhook-table';
 import { type EventLog } from '../platform/environment';
+import { upkeepTimers } from '../platform/upkeep-timers';
 import { publishedPackage } from '../proto/load';
 import { type RecordFilter as FilterMessage } from '../proto/log-v1';
 import { NOBODY } from '../security/caller';
@@ -47,7 +48,7 @@ export interface PostCounts {
 export class WebhookDesk {
   private readonly poster: WebhookPoster;
   private readonly sending = new Map<string, Sending>();
-  private timer: NodeJS.Timeout | undefined;
+  private stopStepping: (() => void) | undefined;
   /** By the name of the webhook. */
   readonly posts = new Map<string, PostCounts>();
 
@@ -56,12 +57,12 @@ export class WebhookDesk {
   }
 
   start(): void {
-    this.timer = setInterval(() => this.step(), STEP_MILLIS);
+    this.stopStepping = upkeepTimers.every(STEP_MILLIS, () => this.step());
   }
 
   /** Resolves when nothing is sent any more. */
   async stop(): Promise<void> {
-    clearInterval(this.timer);
+    this.stopStepping?.();
     const all = [...this.sending.values()];
     for (const { stop } of all) stop.abort();
     await Promise.all(all.map(({ ended }) => ended));

@@ -23,10 +23,11 @@ export interface MembershipLoopOptions {
   readonly scheduler?: Pick<Scheduler, 'every'>;
 }
 
-const STEP_MILLIS = 200;
+/** As for other upkeep, so that an idle node wakes once for all of it. */
+const STEP_MILLIS = 250;
 const CALL_MILLIS = 2_000;
 /** Steps between two checks whether all members support newer rules. */
-const RULES_STEPS = 5;
+const RULES_STEPS = 4;
 
 /** Keeps peer addresses up to date. On the leader, it also runs the MembershipManager. */
 export class MembershipLoop {
