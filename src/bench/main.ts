@@ -1,6 +1,6 @@
 /**
  * The program of `./scripts/bench`. By default it measures the limits of this machine and then clusters of one and
- * three nodes. Its subcommands measure failover, catching up, restarts and the projection.
+ * three nodes. Its subcommands measure failover, catching up, restarts, a large state and the projection.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,11 +19,14 @@ import { optimiseEarly } from '../platform/early-optimisation';
 import { compareWithPeer, comparisonText, PEERS } from './peers/comparison';
 import { idleGroupsText, measureIdleGroups } from './groups/idle-groups';
 import { measureRollingRestart, rollingRestartText } from './groups/rolling-restart';
+import { largeStateText, measureLargeState } from './large-state';
 import { machine, type Report, reportText } from './report';
 
 const DEFAULT_SECONDS = 6;
 const QUICK_SECONDS = 1;
 const DEFAULT_ROUNDS = 5;
+/** Many short rounds, since the differences are smaller than the noise of a shared machine. */
+const LARGE_STATE_ROUNDS = { rounds: 9, seconds: 2 };
 const CATCH_UP_SECONDS = 15;
 const CATCH_UP_PATIENCE = 1_800;
 /** Callers of single transfers over partitions. */
@@ -45,14 +48,15 @@ interface Options {
   readonly rounds?: string;
 }
 
+/** Makes the action of a command, which only chooses what to run. */
+type Does = <T>(run: (options: T, signal: AbortSignal) => Promise<string>) => (options: T) => void;
+
 /** Parses the command line. Returns the measurement to run, which resolves to the text to print. */
 function parse(): (signal: AbortSignal) => Promise<string> {
   let chosen: ((signal: AbortSignal) => Promise<string>) | undefined;
-  const does =
-    <T>(run: (options: T, signal: AbortSignal) => Promise<string>) =>
-    (options: T): void => {
-      chosen = (signal) => run(options, signal);
-    };
+  const does: Does = (run) => (options) => {
+    chosen = (signal) => run(options, signal);
+  };
   const program = new Command('scripts/bench')
     .description('Measures this machine, then a cluster of one node and one of three nodes on it.')
     .option('--quick', `only ${QUICK_SECONDS} s per step, to check that everything works`, false)
@@ -69,6 +73,13 @@ function parse(): (signal: AbortSignal) => Promise<string> {
     .allowExcessArguments(false)
     .exitOverride()
     .action(does(suite));
+  addCommands(program, does);
+  program.parse(process.argv);
+  if (!chosen) throw new CommanderError(EXIT_USAGE, 'bench', 'nothing to measure; see --help');
+  return chosen;
+}
+
+function addCommands(program: Command, does: Does): void {
   program
     .command('failover')
     .description('how long no write is acknowledged after the leader of three nodes has ended')
@@ -88,6 +99,13 @@ function parse(): (signal: AbortSignal) => Promise<string> {
     .option('--transfers <n>', 'transfers in its log', '10000000')
     .option('--starts <n>', 'starts without and with a snapshot', '3')
     .action(does(restart));
+  program
+    .command('large-state')
+    .description(
+      'packed rows on a node with many transfers beside one with few, with a hot account and with random ids',
+    )
+    .option('--transfers <n>', 'transfers in the large state', '50000000')
+    .action(does(largeState));
   program
     .command('idle-groups')
     .description('what three nodes cost without work, alone and with many groups')
@@ -111,9 +129,6 @@ function parse(): (signal: AbortSignal) => Promise<string> {
     .option('--no-embedded', 'measure only the server')
     .option('--replay', 'also measure how fast a node replays its log, as `restart` does', false)
     .action(does(projection));
-  program.parse(process.argv);
-  if (!chosen) throw new CommanderError(EXIT_USAGE, 'bench', 'nothing to measure; see --help');
-  return chosen;
 }
 
 function whole(name: string, value: string, low: number, high: number): number {
@@ -211,6 +226,11 @@ async function restart(options: { transfers: string; starts: string }, signal: A
   const transfers = whole('--transfers', options.transfers, 1, 100_000_000);
   const starts = whole('--starts', options.starts, 1, 20);
   return restartText(await measureRestart({ transfers, starts, signal, onStep }), transfers);
+}
+
+async function largeState(options: { transfers: string }, signal: AbortSignal): Promise<string> {
+  const transfers = whole('--transfers', options.transfers, 1, 500_000_000);
+  return largeStateText(await measureLargeState({ transfers, ...LARGE_STATE_ROUNDS, signal, onStep }));
 }
 
 async function idleGroups(options: { groups: string; for: string }, signal: AbortSignal): Promise<string> {

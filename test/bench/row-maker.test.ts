@@ -33,3 +33,10 @@ describe('rows of the load generator', () => {
     for (let i = 0; i < 10; i++) expect(readPackedRow(rows, i * 64).debitHandle).toBe(7);
   });
 });
+
+test('rows in used memory are those in new memory', () => {
+  const maker = new RowMaker(PREFIX, HANDLES, () => 0x0123456789ab);
+  const used = maker.rows(0, 100, { ids: 'random' });
+  expect(maker.rows(100, 100, { hot: true }, used)).toBe(used);
+  expect(used).toEqual(maker.rows(100, 100, { hot: true }));
+});

@@ -29,9 +29,12 @@ export class RowMaker {
     this.handles = new Uint32Array(BigUint64Array.from(accounts).buffer);
   }
 
-  /** Rows number `first` to `first + count - 1` of the run. Each number has an id of its own. */
-  rows(first: number, count: number, { hot = false, ids = 'timed' }: RowKind = {}): Buffer {
-    const rows = Buffer.alloc(count * PACKED_ROW_BYTES);
+  /**
+   * Rows number `first` to `first + count - 1` of the run. Each number has an id of its own.
+   * @param used as many rows from an earlier call, which are overwritten
+   */
+  rows(first: number, count: number, { hot = false, ids = 'timed' }: RowKind = {}, used?: Buffer): Buffer {
+    const rows = used ?? Buffer.alloc(count * PACKED_ROW_BYTES);
     const words = new Uint32Array(rows.buffer, rows.byteOffset, count * PACKED_ROW_WORDS);
     const { handles } = this;
     const accounts = this.accounts.length;

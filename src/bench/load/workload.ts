@@ -94,12 +94,16 @@ export class Workload {
   /** Sends packed rows in batches over one or more streams. */
   async packedRows({ rowsPerBatch, streams, inFlight, seconds, hot, ids }: PackedLoad): Promise<LoadResult> {
     const clients: LedgerClient[] = [];
+    // New memory for each batch would keep the collector busy, on the processors that the nodes need.
+    const answered: Buffer[] = [];
     try {
       for (let i = 0; i < streams; i++) {
         clients.push(await LedgerClient.connect({ ...connectionOf(this.options), rowBatchesInFlight: inFlight }));
       }
       return await this.run(inFlight, seconds, async (n) => {
-        const outcome = await clients[n % clients.length]!.submitRows(this.rows(rowsPerBatch, { hot, ids }));
+        const rows = this.rows(rowsPerBatch, { hot, ids }, answered.pop());
+        const outcome = await clients[n % clients.length]!.submitRows(rows);
+        answered.push(rows);
         const odd = outcome.refused[0] ?? outcome.repeats[0];
         if (odd)
           throw new Error(`Row ${odd.row} was refused or repeated (result ${odd.result}, replayed ${odd.replayed}).`);
@@ -127,11 +131,11 @@ export class Workload {
     return runClosedLoop({ inFlight, seconds, signal: this.options.signal, call });
   }
 
-  private rows(count: number, kind: Parameters<RowMaker['rows']>[2]): Buffer {
+  private rows(count: number, kind: Parameters<RowMaker['rows']>[2], used: Buffer | undefined): Buffer {
     const first = this.counter;
     this.counter += count;
     this.rowMaker ??= new RowMaker(this.prefix, this.handles);
-    return this.rowMaker.rows(first, count, kind);
+    return this.rowMaker.rows(first, count, kind, used);
   }
 
   /** The n-th id of a single transfer. */

@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Table from 'cli-table3';
 import { ClusterProcess } from '../cluster-process';
+import { median, runByTurns } from '../load/by-turns';
 import { type LoadResult } from '../load/closed-loop';
 import { runStep } from '../load/suite';
 import { Workload } from '../load/workload';
 import { etcd } from './etcd';
 import { nats } from './nats';
 import { type Peer } from './peer';
-import { untilQuiet } from './quiet-machine';
 import { tigerbeetle } from './tigerbeetle';
 
 export const PEERS: Readonly<Record<string, Peer>> = { etcd, nats, tigerbeetle };
@@ -65,34 +65,16 @@ async function compareAt(nodes: number, peer: Peer, folder: string, options: Com
   try {
     sides.push(await startOurs(nodes, options), await startPeer(nodes, peer, join(folder, `${nodes}`), options));
     for (const [step, inFlight] of peer.steps) {
-      const [ours = [], theirs = []] = await runByTurns(sides, step, inFlight, options);
+      options.onStep(step);
+      const loads = sides.map((side) => (seconds: number) => side.run(step, inFlight, seconds));
+      for (const load of loads) if (!options.signal.aborted) await load(warmUp(options.seconds));
+      const [ours = [], theirs = []] = await runByTurns(loads, options);
       compared.push({ nodes, step, ours, theirs });
     }
   } finally {
     for (const side of sides) await side.close();
   }
   return compared;
-}
-
-async function runByTurns(
-  sides: readonly Side[],
-  step: string,
-  inFlight: number,
-  { rounds, seconds, signal, onStep }: ComparisonOptions,
-): Promise<LoadResult[][]> {
-  const results = sides.map((): LoadResult[] => []);
-  onStep(step);
-  for (const side of sides) if (!signal.aborted) await side.run(step, inFlight, warmUp(seconds));
-  for (let round = 0; round < rounds; round++) {
-    // Who begins changes with each round: the second one meets a warmer machine.
-    const order = round % 2 === 0 ? [...sides.keys()] : [...sides.keys()].reverse();
-    for (const which of order) {
-      if (signal.aborted) return results;
-      await untilQuiet();
-      results[which]!.push(await sides[which]!.run(step, inFlight, seconds));
-    }
-  }
-  return results;
 }
 
 async function startOurs(nodes: number, { accounts, signal }: ComparisonOptions): Promise<Side> {
@@ -145,11 +127,4 @@ export function comparisonText(compared: readonly Compared[], peer: string): str
   }
   const rounds = compared[0]?.ours.length ?? 0;
   return `Medians of ${rounds} ${rounds === 1 ? 'round' : 'rounds'} by turns.\n\n${table.toString()}`;
-}
-
-function median(results: readonly LoadResult[], which: 'perSecond' | 'p50Ms' | 'p99Ms'): number {
-  const sorted = results.map((result) => result[which]).sort((a, b) => a - b);
-  const middle = sorted.length >>> 1;
-  if (sorted.length === 0) return Number.NaN;
-  return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
 }
