@@ -15,6 +15,9 @@ interface IndexWaiter {
 const SLICE_MILLIS = 8;
 const READ_BYTES = 1 << 20;
 
+/** How long committed batches that nobody waits for may gather. */
+const GATHER_MILLIS = 10;
+
 interface ApplierEvents {
   /** Called for each batch in order, right after it was applied. */
   applied(header: BatchHeader, outcomes: Buffer, batch: Buffer): void;
@@ -28,6 +31,7 @@ export class Applier {
   private stopped: ReplicaError | undefined;
   private paused = false;
   private waiters: IndexWaiter[] = [];
+  private stopGathering: (() => void) | undefined;
   /** Batches that were read before the first of them had to be prepared. */
   private prefetched: readonly Buffer[] = [];
 
@@ -62,6 +66,17 @@ export class Applier {
     this.run();
   }
 
+  /**
+   * Like `committed`, but waits a moment for more. Small batches take less time together, while the state machine's code and
+   * tables are in the processor's caches. Returns false and does nothing if somebody waits.
+   */
+  gather(index: number): boolean {
+    if (this.hasWaiters || this.stopped) return false;
+    this.commit = Math.max(this.commit, index);
+    this.stopGathering ??= this.scheduler.every(GATHER_MILLIS, () => this.run());
+    return true;
+  }
+
   /** Applies nothing until `stateReplaced`. */
   pause(): void {
     this.paused = true;
@@ -88,6 +103,7 @@ export class Applier {
         ),
       );
     }
+    if (this.stopGathering && !this.hasWaiters) this.scheduler.defer(() => this.run());
     return new Promise((resolve, reject) => this.waiters.push({ index, deadlineAt, resolve, reject }));
   }
 
@@ -108,10 +124,17 @@ export class Applier {
 
   stop(error: ReplicaError): void {
     this.stopped = error;
+    this.endGathering();
     for (const waiter of this.waiters.splice(0)) waiter.reject(error);
   }
 
+  private endGathering(): void {
+    this.stopGathering?.();
+    this.stopGathering = undefined;
+  }
+
   private run(): void {
+    this.endGathering();
     if (this.running || this.stopped || this.paused) return;
     this.running = true;
     try {

@@ -8,6 +8,8 @@ import type { ReplicaOptions } from './replica-options';
 
 interface ReadyHandlers {
   committed(to: number): void;
+  /** Like `committed`, while more commits are about to follow. Returns false if `committed` is needed. */
+  gather(to: number): boolean;
   readConfirmed(context: number, index: number): void;
   readRefused(context: number): void;
   softStateChanged(role: string, leader: NodeId): void;
@@ -24,6 +26,9 @@ interface ReadyHandlers {
  * retries. Otherwise a peer that repeats its requests would fill the memory of a node whose disk hangs.
  */
 const MAX_WAITING_RESPONSES = 1_024;
+
+/** While entries up to this size arrive one by one, a follower applies several together. */
+const SMALL_ENTRY_BYTES = 16 * 1024;
 
 type ClockedMessage = Extract<Message, { type: 'heartbeat' | 'heartbeatResp' | 'appendResp' | 'voteResp' }>;
 
@@ -140,7 +145,7 @@ export class ReadyLoop {
     if (ready.softState) this.handlers.softStateChanged(ready.softState.role, ready.softState.leader);
     for (const state of ready.readStates) this.handlers.readConfirmed(state.context, state.index);
     for (const { context } of ready.readRefusals) this.handlers.readRefused(context);
-    if (ready.committed) this.commit(ready.committed.to, ready.messagesAfterSync.length > 0);
+    if (ready.committed) this.commit(ready.committed.to, ready);
     for (const read of ready.reads) this.load(read.peer, read.from);
     for (const { to } of ready.snapshotsToSend) this.sendSnapshot(to);
     if (ready.installSnapshot) this.install(ready.installSnapshot);
@@ -148,11 +153,12 @@ export class ReadyLoop {
   }
 
   /** Applying takes long. So if a leader waits for this node's disk, that comes first. */
-  private commit(to: number, isAwaited: boolean): void {
-    if (!isAwaited) {
+  private commit(to: number, { messagesAfterSync, entries }: Ready): void {
+    if (messagesAfterSync.length === 0) {
       this.handlers.committed(to);
       return;
     }
+    if (entries.length === 1 && entries[0]!.data.length <= SMALL_ENTRY_BYTES && this.handlers.gather(to)) return;
     this.options.scheduler.defer(() => {
       if (!this.stopped) this.guarded(() => this.handlers.committed(to));
     });

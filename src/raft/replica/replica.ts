@@ -88,6 +88,7 @@ export class Replica {
     );
     this.loop = new ReadyLoop(this.core, options, {
       committed: (to) => this.entriesCommitted(to),
+      gather: (to) => this.rounds.isIdle && this.applier.gather(to),
       readConfirmed: (context, index) => this.rounds.confirmed(context, index),
       readRefused: (context) => this.rounds.refused(context),
       softStateChanged: (_role, leader) => this.leaderChanged(leader),

@@ -42,13 +42,13 @@ describe('what depends on the disk waits for the disk', () => {
 
   test('a leader hears of new entries before this node applies earlier ones', async () => {
     node = new LoneReplica([B, C]);
-    const [first, second] = entries(2, 3);
+    const [first, ...later] = entries(3, 3);
     append([first!], 3);
     await node.settle();
     node.sent.length = 0;
-    node.receive({ type: 'append', from: B, term: 3, prevIndex: 1, prevTerm: 3, entries: [second!], commit: 1 });
+    node.receive({ type: 'append', from: B, term: 3, prevIndex: 1, prevTerm: 3, entries: later, commit: 1 });
     await new Promise(process.nextTick);
-    expect([node.sentOf('appendResp'), node.applied]).toMatchObject([[{ index: 2 }], []]);
+    expect([node.sentOf('appendResp'), node.applied]).toMatchObject([[{ index: 3 }], []]);
     await node.settle();
     expect(node.applied).toEqual([1]);
   });

@@ -1,0 +1,62 @@
+import { encodeValues } from '../../../src/log/chunk';
+import { entryOf } from '../../../src/raft/replica/entries';
+import { BatchChain } from '../../support/batch-chain';
+import { B, C, LoneReplica } from './lone-replica';
+
+describe('a follower that gets one entry after the other', () => {
+  let node: LoneReplica;
+  let chain: BatchChain;
+
+  /** The next entry arrives, and tells that the one before is committed. */
+  const arrive = async (bytes = 1) => {
+    const entry = entryOf(chain.next({ term: 3, payload: encodeValues(0, [Buffer.alloc(bytes)]) }));
+    const prevIndex = entry.index - 1;
+    const previous = { prevIndex, prevTerm: prevIndex === 0 ? 0 : 3 };
+    node.receive({ type: 'append', from: B, term: 3, ...previous, entries: [entry], commit: prevIndex });
+    await node.settle();
+  };
+
+  beforeEach(async () => {
+    node = new LoneReplica([B, C]);
+    chain = new BatchChain();
+    for (let i = 0; i < 3; i++) await arrive();
+  });
+  afterEach(() => node.stop());
+
+  test('acknowledges each at once, and applies them together within 10 ms', () => {
+    expect(node.sentOf('appendResp').map(({ index }) => index)).toEqual([1, 2, 3]);
+    expect(node.applied).toEqual([]);
+    node.ticks(1);
+    expect(node.applied).toEqual([1, 2]);
+  });
+
+  test('applies them at once for a reader', async () => {
+    await node.replica.waitApplied(2, 1_000);
+    expect(node.applied).toEqual([1, 2]);
+  });
+
+  test('does not let a reader wait for more than the entry that it needs', async () => {
+    const waiting = node.replica.waitApplied(3, 1_000);
+    await node.settle();
+    await arrive();
+    expect(node.applied).toEqual([1, 2, 3]);
+    await waiting;
+  });
+
+  test('applies them at once when no more follow', async () => {
+    node.receive({ type: 'append', from: B, term: 3, prevIndex: 3, prevTerm: 3, entries: [], commit: 3 });
+    await node.settle();
+    expect(node.applied).toEqual([1, 2, 3]);
+  });
+
+  test('applies them at once when a large one follows', async () => {
+    await arrive(20_000);
+    expect(node.applied).toEqual([1, 2, 3]);
+  });
+
+  test('applies nothing after its stop', async () => {
+    await node.stop();
+    node.ticks(1);
+    expect(node.applied).toEqual([]);
+  });
+});
