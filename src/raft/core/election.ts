@@ -7,10 +7,7 @@ import { wake } from './resting';
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles';
 import { NO_NODE, type NodeId } from './types';
 
-/**
- * After the leader's process has ended, followers campaign within this many heartbeats: enough that they rarely
- * collide.
- */
+/** While the leader's process is gone, campaigns are retried within this many heartbeats: enough that they rarely collide. */
 const CAMPAIGN_HEARTBEATS = 2;
 /** A candidate gives the others this many times as long for their votes as its own has taken. */
 const SLOWER_DISKS = 2;
@@ -95,7 +92,7 @@ export function handleTimeoutNow(r: RaftState, m: TimeoutNow): void {
 
 /**
  * A peer's process has ended. If it was the leader, there is no leadership left for the election timeout (3.4) and the
- * denial of votes (4.2.3) to protect. So this node forgets the leader and campaigns after a short random time. The
+ * denial of votes (4.2.3) to protect. So this node forgets the leader and campaigns when it is its turn. The
  * rules for pre-votes, terms and votes still hold, so a false report can cost an election but no guarantee; the
  * leader's next message reinstates it.
  *
@@ -107,6 +104,8 @@ export function peerGone(r: RaftState, peer: NodeId): void {
     wake(r);
     r.leader = NO_NODE;
     r.goneLeader = peer;
+    r.electionTimeout = Math.min(r.electionTimeout, r.electionElapsed + ticksUntilTurn(r, peer));
+    return;
   }
   if (r.leader !== NO_NODE || r.goneLeader !== peer) return;
   const { heartbeatTicks } = r.options;
@@ -114,6 +113,15 @@ export function peerGone(r: RaftState, peer: NodeId): void {
   const least = r.role === 'follower' ? 1 : heartbeatTicks + patience(r);
   const wait = r.electionElapsed + least + r.draw(CAMPAIGN_HEARTBEATS * heartbeatTicks);
   r.electionTimeout = Math.min(r.electionTimeout, wait);
+}
+
+/**
+ * All followers learn at about the same time that their leader is gone. So they can take turns in the order of the
+ * configuration, half a heartbeat apart, and the first one doesn't have to wait for fear of a collision.
+ */
+function ticksUntilTurn(r: RaftState, gone: NodeId): number {
+  const candidates = memberIds(r.configuration).filter((id) => id !== gone && isVoter(r.configuration, id));
+  return 1 + Math.max(0, candidates.indexOf(r.id)) * Math.ceil(r.options.heartbeatTicks / 2);
 }
 
 /** Only the first response of each voter counts. */

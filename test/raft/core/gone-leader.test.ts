@@ -125,3 +125,27 @@ test('all followers are told: there is a new leader before an election timeout c
     expect(cluster.applied.get(id(1))).toEqual(['before', 'after']);
   }
 });
+
+test('followers that are told together take turns, so the first one is elected without a collision', () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const cluster = new Cluster(5, { seed, options: { electionTicks: [100, 200], heartbeatTicks: 20 } });
+    cluster.makeLeader(1);
+    cluster.converge();
+    cluster.crash(1);
+    const before = cluster.sent.length;
+    for (const n of [5, 4, 3, 2]) cluster.call(n, (core) => core.peerGone(id(1)));
+    cluster.runUntil(() => cluster.leaders().length === 1, 'another leader', 10);
+    const asking = cluster.sent.slice(before).filter((m) => m.type === 'preVote');
+    expect(new Set(asking.map((m) => m.from))).toEqual(new Set([id(2)]));
+  }
+});
+
+test('if the first in turn is down too, the next one is elected', () => {
+  const cluster = new Cluster(5, { options: { electionTicks: [100, 200], heartbeatTicks: 20 } });
+  cluster.makeLeader(1);
+  cluster.converge();
+  cluster.crash(1);
+  cluster.crash(2);
+  for (const n of [5, 4, 3]) cluster.call(n, (core) => core.peerGone(id(1)));
+  cluster.runUntil(() => cluster.status(3).role === 'leader', 'the second in turn leads', 20);
+});
