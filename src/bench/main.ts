@@ -26,7 +26,7 @@ const DEFAULT_SECONDS = 6;
 const QUICK_SECONDS = 1;
 const DEFAULT_ROUNDS = 5;
 /** Many short rounds, since the differences are smaller than the noise of a shared machine. */
-const LARGE_STATE_ROUNDS = { rounds: 9, seconds: 2 };
+const LARGE_STATE_ROUNDS = { rounds: 15, seconds: 2 };
 const CATCH_UP_SECONDS = 15;
 const CATCH_UP_PATIENCE = 1_800;
 /** Callers of single transfers over partitions. */

@@ -34,6 +34,7 @@ interface PackedLoad {
 /**
  * Puts load on a running cluster with transfers between accounts of its own. They have no balance limits, so that no
  * transfer is refused. Ids are made from a random prefix for this run and a counter, so that none is used twice.
+ * The client repeats calls after an election or a stalled disk. Those that are answered as repeats don't count.
  */
 export class Workload {
   private readonly prefix = randomBytes(8);
@@ -86,8 +87,8 @@ export class Workload {
       const other = debitAccount === creditAccount ? names[(n + 1) % names.length]! : creditAccount;
       const transfer = { id: this.idText(n), debitAccount, creditAccount: other, amount: '0.01', ledger };
       const outcome = await client.transfer(transfer);
-      if (outcome.result !== 'ok' || outcome.replayed) throw new Error(`A transfer was refused: ${outcome.result}.`);
-      return 1;
+      if (outcome.result !== 'ok') throw new Error(`A transfer was refused: ${outcome.result}.`);
+      return outcome.replayed ? 0 : 1;
     });
   }
 
@@ -104,10 +105,9 @@ export class Workload {
         const rows = this.rows(rowsPerBatch, { hot, ids }, answered.pop());
         const outcome = await clients[n % clients.length]!.submitRows(rows);
         answered.push(rows);
-        const odd = outcome.refused[0] ?? outcome.repeats[0];
-        if (odd)
-          throw new Error(`Row ${odd.row} was refused or repeated (result ${odd.result}, replayed ${odd.replayed}).`);
-        return outcome.count;
+        const [refused] = outcome.refused;
+        if (refused) throw new Error(`Row ${refused.row} was refused with result ${refused.result}.`);
+        return outcome.count - outcome.repeats.length;
       });
     } finally {
       await Promise.all(clients.map((client) => client.close()));
