@@ -20,7 +20,7 @@ type Surroundings = Pick<SnapshotTransferOptions, 'id' | 'group' | 'call' | 'pac
 /** Sends snapshots of this group to peers, and receives theirs. */
 export function snapshotTransfer(
   { snapshots, ids, snapshotter, unread }: Pick<GroupStorage, 'snapshots' | 'ids' | 'snapshotter' | 'unread'>,
-  replica: () => Pick<Replica, 'receive' | 'status'>,
+  replica: () => Pick<Replica, 'receive' | 'status' | 'snapshotArriving'>,
   surroundings: Surroundings,
 ): SnapshotTransfer {
   return new SnapshotTransfer({
@@ -30,6 +30,7 @@ export function snapshotTransfer(
     calls: SNAPSHOT_CALLS,
     step: (message) => replica().receive(message),
     onSending: (to, index) => unread.setReader(`peer ${to}`, () => unreadBy(replica().status(), to, index)),
+    onReceived: () => replica().snapshotArriving(),
     onDamaged: () => snapshotter.replaceNewest(),
   });
 }

@@ -26,7 +26,8 @@ describe('a peer that is sent a snapshot', () => {
       ...{ snapshots: group.store, snapshotter: group.snapshotter, unread },
       ids: { receiver: new RunReceiver(new NodeFiles(), folder) },
     } as unknown as Parameters<typeof snapshotTransfer>[0];
-    const transfer = snapshotTransfer(storage, () => ({ receive: () => undefined, status: () => status }), {
+    const replica = { receive: () => undefined, status: () => status, snapshotArriving: () => undefined };
+    const transfer = snapshotTransfer(storage, () => replica, {
       ...{ id: '00000000000000a1', group: 0, events: recordedEvents() },
       call: () => Promise.reject(new CallError('UNAVAILABLE', 'CONNECTION_LOST', 'gone', { sent: true })),
       pace: new CatchUpPace(systemClock, systemScheduler, 1 << 20),

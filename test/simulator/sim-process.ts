@@ -246,7 +246,12 @@ export class SimProcess {
   private snapshotTransfer(storage: GroupStorage): SnapshotTransfer {
     const { machine, life, transport } = this;
     const receive = (message: Message): void => machine.receive(message);
-    return snapshotTransfer(storage, () => ({ receive, status: () => machine.running!.replica.status() }), {
+    const replica = {
+      receive,
+      status: () => machine.running!.replica.status(),
+      snapshotArriving: () => machine.running?.replica.snapshotArriving(),
+    };
+    return snapshotTransfer(storage, () => replica, {
       id: machine.id,
       group: FIRST_GROUP,
       call: (to, group, method, body, deadlineMs) => transport.call(to, group, method, body, deadlineMs),

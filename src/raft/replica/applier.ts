@@ -18,6 +18,9 @@ const READ_BYTES = 1 << 20;
 /** How long committed batches that nobody waits for may gather. */
 const GATHER_MILLIS = 10;
 
+/** Applying goes on when no part of a snapshot has arrived for so long, since its transfer may have failed. */
+const SNAPSHOT_PATIENCE_MILLIS = 2_000;
+
 interface ApplierEvents {
   /** Called for each batch in order, right after it was applied. */
   applied(header: BatchHeader, outcomes: Buffer, batch: Buffer): void;
@@ -32,6 +35,8 @@ export class Applier {
   private paused = false;
   private waiters: IndexWaiter[] = [];
   private stopGathering: (() => void) | undefined;
+  /** Set while applying waits for a snapshot that is arriving. */
+  private stopYielding: (() => void) | undefined;
   /** Batches that were read before the first of them had to be prepared. */
   private prefetched: readonly Buffer[] = [];
 
@@ -77,6 +82,17 @@ export class Applier {
     return true;
   }
 
+  /**
+   * A part of the leader's snapshot has arrived. It will replace the state, so applying older batches would only take time
+   * from its transfer. They are applied if somebody waits for them, or if no further part follows.
+   */
+  yieldToSnapshot(): void {
+    if (this.stopped || this.appliedTo >= this.commit) return;
+    if (this.waiters.some(({ index }) => index <= this.commit)) return;
+    this.endYielding();
+    this.stopYielding = this.scheduler.every(SNAPSHOT_PATIENCE_MILLIS, () => this.resume());
+  }
+
   /** Applies nothing until `stateReplaced`. */
   pause(): void {
     this.paused = true;
@@ -88,7 +104,7 @@ export class Applier {
     this.commit = Math.max(this.commit, index);
     this.paused = false;
     this.wake();
-    this.run();
+    this.resume();
   }
 
   waitFor(index: number, deadlineAt: number): Promise<void> {
@@ -104,6 +120,7 @@ export class Applier {
       );
     }
     if (this.stopGathering && !this.hasWaiters) this.scheduler.defer(() => this.run());
+    if (this.stopYielding && index <= this.commit) this.scheduler.defer(() => this.resume());
     return new Promise((resolve, reject) => this.waiters.push({ index, deadlineAt, resolve, reject }));
   }
 
@@ -125,6 +142,7 @@ export class Applier {
   stop(error: ReplicaError): void {
     this.stopped = error;
     this.endGathering();
+    this.endYielding();
     for (const waiter of this.waiters.splice(0)) waiter.reject(error);
   }
 
@@ -133,9 +151,19 @@ export class Applier {
     this.stopGathering = undefined;
   }
 
+  private endYielding(): void {
+    this.stopYielding?.();
+    this.stopYielding = undefined;
+  }
+
+  private resume(): void {
+    this.endYielding();
+    this.run();
+  }
+
   private run(): void {
     this.endGathering();
-    if (this.running || this.stopped || this.paused) return;
+    if (this.running || this.stopped || this.paused || this.stopYielding) return;
     this.running = true;
     try {
       this.slice();

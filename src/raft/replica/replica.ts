@@ -258,6 +258,11 @@ export class Replica {
     return this.core.configurationAt(index);
   }
 
+  /** A part of the leader's snapshot has arrived; see Applier.yieldToSnapshot. */
+  snapshotArriving(): void {
+    this.applier.yieldToSnapshot();
+  }
+
   /** Applies nothing until `stateReplaced`. */
   pauseApplying(): void {
     this.applier.pause();

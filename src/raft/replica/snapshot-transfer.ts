@@ -35,6 +35,8 @@ export interface SnapshotTransferOptions {
   readonly pace: CatchUpPace;
   /** Called before a snapshot at `index` is sent. From then on the peer needs the log after it. */
   readonly onSending: (to: NodeId, index: number) => void;
+  /** Called for each chunk that this node has received and written. */
+  readonly onReceived: () => void;
   /** The newest snapshot is damaged on this disk and was set aside. Peers need another one. */
   readonly onDamaged: () => void;
   readonly events: EventLog;
@@ -63,7 +65,7 @@ export class SnapshotTransfer {
 
   /** Sends the newest snapshot. Resolves to its index, or to undefined if that failed. `term` is the sender's. */
   async send(to: NodeId, term: number): Promise<number | undefined> {
-    const { store, pace, events } = this.options;
+    const { store, events } = this.options;
     const newest = store.newest;
     if (!newest) return undefined;
     this.options.onSending(to, newest.meta.index);
@@ -73,10 +75,8 @@ export class SnapshotTransfer {
         let at = readU64(await this.ask(to, this.options.calls.begin, encodeBegin(newest)), 0);
         while (at < newest.bytes) {
           const bytes = await reader.read(at, Math.min(CHUNK_BYTES, newest.bytes - at));
-          await this.ask(to, this.options.calls.chunk, Buffer.concat([u64(at), bytes]));
+          await this.sendChunk(to, this.options.calls.chunk, at, bytes);
           at += bytes.length;
-          pace.sent(to, bytes.length);
-          await pace.turn(to);
         }
         for (const attachment of newest.meta.attachments ?? []) await this.sendAttachment(to, attachment);
         await this.ask(to, this.options.calls.finish, u64(term), newest.bytes);
@@ -112,15 +112,13 @@ export class SnapshotTransfer {
 
   /** Sends only what the peer does not have yet. */
   private async sendAttachment(to: NodeId, attachment: Attachment): Promise<void> {
-    const { attachments, calls, pace } = this.options;
+    const { attachments, calls } = this.options;
     let at = readU64(await this.ask(to, calls.attachmentBegin, encodeAttachment(attachment)), 0);
     while (at < attachment.bytes) {
       const bytes = await attachments.read(attachment.name, at, Math.min(CHUNK_BYTES, attachment.bytes - at));
       if (bytes.length === 0)
         throw new SnapshotError('DAMAGED', `The attachment ${attachment.name} ends at byte ${at}.`);
-      at = readU64(await this.ask(to, calls.attachmentChunk, Buffer.concat([u64(at), bytes])), 0);
-      pace.sent(to, bytes.length);
-      await pace.turn(to);
+      at = readU64(await this.sendChunk(to, calls.attachmentChunk, at, bytes), 0);
     }
     try {
       await this.ask(to, calls.attachmentFinish, encodeAttachment(attachment), attachment.bytes);
@@ -129,6 +127,14 @@ export class SnapshotTransfer {
       if (error instanceof CallError && error.reason === 'DAMAGED') await attachments.recheck(attachment.name);
       throw error;
     }
+  }
+
+  /** Waits for the peer's turn first, so that the time for reading and sending a chunk counts towards the pace. */
+  private async sendChunk(to: NodeId, method: number, at: number, bytes: Buffer): Promise<Buffer> {
+    const { pace } = this.options;
+    await pace.turn(to);
+    pace.sent(to, bytes.length);
+    return this.ask(to, method, Buffer.concat([u64(at), bytes]));
   }
 
   /**
@@ -144,7 +150,9 @@ export class SnapshotTransfer {
   async attachmentChunk(call: IncomingCall): Promise<Buffer> {
     this.incomingFrom(call.from);
     const at = readU64(call.body, 0);
-    return u64(await withCallErrors(this.options.attachments.write(at, call.body.subarray(OFFSET_BYTES))));
+    const received = await withCallErrors(this.options.attachments.write(at, call.body.subarray(OFFSET_BYTES)));
+    this.options.onReceived();
+    return u64(received);
   }
 
   /** Serves `attachmentFinish`: verifies the attachment. Older senders leave out its name. */
@@ -173,6 +181,7 @@ export class SnapshotTransfer {
   async chunk(call: IncomingCall): Promise<Buffer> {
     const { snapshot } = this.incomingFrom(call.from);
     await withCallErrors(snapshot.write(readU64(call.body, 0), call.body.subarray(OFFSET_BYTES)));
+    this.options.onReceived();
     return u64(snapshot.received);
   }
 

@@ -1,5 +1,6 @@
 import { readHeader, type BatchHeader } from '../../../src/log/batch';
 import { LogRangeError } from '../../../src/log/log-errors';
+import type { Scheduler } from '../../../src/platform/environment';
 import { Applier } from '../../../src/raft/replica/applier';
 import { ReplicaError } from '../../../src/raft/replica/errors';
 import type { StateMachine } from '../../../src/raft/replica/state-machine';
@@ -332,5 +333,65 @@ describe('an applier whose machine has to read before it can take a batch', () =
     await turn();
     expect(asked).toEqual([1, 2, 3, 4]);
     expect(world.applied).toEqual([1, 2, 3, 4]);
+  });
+});
+
+describe('Applier, while a snapshot arrives', () => {
+  let world: World;
+  let timers: Set<() => void>;
+  const finishSlices = (): void => {
+    while (world.scheduler.runOnce() > 0);
+  };
+
+  beforeEach(() => {
+    world = new World(5);
+    timers = new Set();
+    (world.scheduler as Scheduler).every = (_millis, task) => {
+      timers.add(task);
+      return () => void timers.delete(task);
+    };
+    // Each batch takes a whole slice.
+    world.onApply = () => void (world.clock.monotonic += 100);
+    world.applier.committed(3);
+    world.applier.yieldToSnapshot();
+    world.applier.yieldToSnapshot();
+    finishSlices();
+  });
+
+  test('leaves out the batches that the snapshot replaces', () => {
+    world.applier.stateReplaced(4);
+    world.applier.committed(5);
+    expect(world.applied).toEqual([1, 5]);
+    expect(timers.size).toBe(0);
+  });
+
+  test('goes on if no further part arrives', () => {
+    expect([world.applied, timers.size]).toEqual([[1], 1]);
+    for (const fire of timers) fire();
+    finishSlices();
+    expect([world.applied, timers.size]).toEqual([[1, 2, 3], 0]);
+  });
+
+  test('goes on for a read that needs only what this node has', async () => {
+    const read = world.applier.waitFor(3, Infinity);
+    world.scheduler.runOnce();
+    world.applier.yieldToSnapshot();
+    finishSlices();
+    expect(world.applied).toEqual([1, 2, 3]);
+    await read;
+  });
+
+  test('keeps waiting for a read that needs the snapshot', async () => {
+    const read = world.applier.waitFor(4, Infinity);
+    finishSlices();
+    expect(world.applied).toEqual([1]);
+    world.applier.stateReplaced(4);
+    await read;
+  });
+
+  test('leaves no timer behind when it is stopped', () => {
+    world.applier.stop(new ReplicaError('NO_LEADER', 'stopped'));
+    world.applier.yieldToSnapshot();
+    expect(timers.size).toBe(0);
   });
 });

@@ -58,6 +58,7 @@ describe('a snapshot that leans on other files', () => {
     expect(await leader.transfer.send(follower.id, 5)).toBe(40);
     expect(arrived()).toEqual([true, true, true]);
     expect(follower.steps).toHaveLength(1);
+    expect(follower.received).toBe(1 + runs.length);
   });
 
   test('a late call of an earlier attempt does not let one file pass for another', async () => {

@@ -1,5 +1,6 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { CatchUpPace } from '../../../src/raft/replica/catch-up-pace';
 import { CallError } from '../../../src/raft/transport';
 import { CONFIGURATION, SnapshottedGroup } from './snapshotted-group';
 import { CALLS, TransferEnd as End } from './transfer-end';
@@ -38,6 +39,7 @@ describe('SnapshotTransfer', () => {
     await write(leader, 40);
     expect(await leader.transfer.send(follower.id, 5)).toBe(40);
     expect(leader.offsets()).toEqual([0, MIB, 2 * MIB, 3 * MIB]);
+    expect(follower.received).toBe(4);
     expect(same(leader, follower, '40-2.snap')).toBe(true);
     expect(follower.steps).toEqual([
       {
@@ -175,6 +177,30 @@ describe('SnapshotTransfer', () => {
       code: 'INVALID_ARGUMENT',
       reason: 'BODY_TOO_SHORT',
     });
+  });
+
+  test.each([
+    [0, [1_000, 1_000, 1_000]],
+    [400, [600, 600, 600]],
+    [1_000, []],
+  ])('counts the %d ms that a chunk takes towards a pace of one chunk per second', async (callMillis, expected) => {
+    let now = 0;
+    const waits: number[] = [];
+    const every = (millis: number, task: () => void): (() => void) => {
+      waits.push(millis);
+      now += millis;
+      queueMicrotask(task);
+      return () => undefined;
+    };
+    const pace = new CatchUpPace({ monotonicMillis: () => now }, { every }, MIB);
+    const paced = await End.open('00000000000000c3', peers, undefined, pace);
+    paced.onTheWay = (_method, body) => {
+      now += callMillis;
+      return body;
+    };
+    await write(paced, 40);
+    expect(await paced.transfer.send(follower.id, 5)).toBe(40);
+    expect(waits).toEqual(expected);
   });
 
   test('a chunk that leaves a gap is refused with what is expected', async () => {

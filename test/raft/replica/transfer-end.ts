@@ -26,6 +26,8 @@ export class TransferEnd {
   readonly events = recordedEvents();
   /** How often its own newest snapshot turned out to be damaged. */
   damaged = 0;
+  /** How many chunks it has reported as received. */
+  received = 0;
   /** What it said that it is sending. */
   readonly sending: string[] = [];
   /** Milliseconds that each kind of call may take, as was said last. */
@@ -39,6 +41,7 @@ export class TransferEnd {
     readonly folder: string,
     readonly store: SnapshotStore,
     peers: ReadonlyMap<string, TransferEnd>,
+    pace: CatchUpPace,
   ) {
     this.transfer = new SnapshotTransfer({
       id,
@@ -54,8 +57,9 @@ export class TransferEnd {
         return (peers.get(to) as TransferEnd).serve(method, this.call(group, changed));
       },
       step: (message) => void this.steps.push(message),
-      pace: new CatchUpPace(systemClock, systemScheduler, 1 << 30),
+      pace,
       onDamaged: () => void (this.damaged += 1),
+      onReceived: () => void (this.received += 1),
       onSending: (to, index) => void this.sending.push(`${index} to ${to}`),
       events: this.events,
     });
@@ -65,11 +69,12 @@ export class TransferEnd {
     id: string,
     peers: Map<string, TransferEnd>,
     folder = SnapshottedGroup.folder(),
+    pace = new CatchUpPace(systemClock, systemScheduler, 1 << 30),
   ): Promise<TransferEnd> {
     const files = new NodeFiles();
     await files.makeDirectory(runsIn(folder));
     const store = await SnapshotStore.open({ directory: folder, files, clusterId: CLUSTER, group: 0 });
-    const end = new TransferEnd(id, folder, store, peers);
+    const end = new TransferEnd(id, folder, store, peers, pace);
     peers.set(id, end);
     return end;
   }
