@@ -41,9 +41,10 @@ export class CatalogWatch {
       onStep();
       while (!this.isStopped && catalog() === seen && seen.revision === revision) {
         const left = until - performance.now();
-        if (left <= 0) break;
         await Promise.race([appliedSignal.next(left), this.stopped.next(left)]);
-        if (catalog() === seen && seen.revision === revision) await this.stopped.next(Math.min(left, PAUSE_MILLIS));
+        // Pausing for the last few milliseconds would wake an idle node once more.
+        if (this.isStopped || until - performance.now() < PAUSE_MILLIS) break;
+        if (catalog() === seen && seen.revision === revision) await this.stopped.next(PAUSE_MILLIS);
       }
     }
   }
