@@ -1,7 +1,7 @@
 /** Measures whether packed rows get slower as the state grows, if one account pays all, or if ids are random. */
 import { existsSync, readFileSync } from 'node:fs';
 import { ClusterProcess } from './cluster-process';
-import { median, type Rounds, runByTurns } from './load/by-turns';
+import { median, medianRatio, type Rounds, runByTurns } from './load/by-turns';
 import { type LoadResult } from './load/closed-loop';
 import { untilQuiet } from './load/quiet-machine';
 import { runStep } from './load/suite';
@@ -95,14 +95,14 @@ function bytesWrittenBy(pid: number | undefined): number | undefined {
 export function largeStateText(run: LargeStateRun): string {
   const whole = (value: number): string => Math.round(value).toLocaleString('en');
   const rate = (results: readonly LoadResult[]): number => median(results, 'perSecond');
-  const beside = (results: readonly LoadResult[], base: readonly LoadResult[], name: string): string =>
-    `${whole(rate(results))}/s, ${(rate(results) / rate(base)).toFixed(2)} of ${name}`;
+  const beside = (results: readonly LoadResult[], ratio: number, name: string): string =>
+    `${whole(rate(results))}/s, ${ratio.toFixed(2)} of ${name}`;
   return [
     `Packed rows on one node, medians of ${run.large.length} rounds.`,
     `small state, from ${whole(run.smallState)} transfers on: ${whole(rate(run.small))}/s`,
-    `large state, from ${whole(run.largeState)} transfers on: ${beside(run.large, run.small, 'the small state')}`,
-    `one account pays all: ${beside(run.hot, run.large, 'the large state')}`,
-    `random ids: ${beside(run.randomIds, run.large, 'the large state')}`,
+    `large state, from ${whole(run.largeState)} transfers on: ${beside(run.large, medianRatio(run.large, run.small), 'the small state')}`,
+    `one account pays all: ${beside(run.hot, medianRatio(run.hot, run.large), 'the large state')}`,
+    `random ids: ${beside(run.randomIds, rate(run.randomIds) / rate(run.large), 'the large state')}`,
     `bytes written for a transfer: ${run.bytesPerTransfer === undefined ? 'unknown' : whole(run.bytesPerTransfer)}`,
   ].join('\n');
 }

@@ -111,6 +111,7 @@ function addCommands(program: Command, does: Does): void {
     .description('what three nodes cost without work, alone and with many groups')
     .option('--groups <n>', 'partitions of a stream', '1000')
     .option('--for <seconds>', 'length of each of the two measurements', '30')
+    .option('--settle <seconds>', 'wait before each of them', '20')
     .action(does(idleGroups));
   program
     .command('rolling-restart')
@@ -233,10 +234,14 @@ async function largeState(options: { transfers: string }, signal: AbortSignal): 
   return largeStateText(await measureLargeState({ transfers, ...LARGE_STATE_ROUNDS, signal, onStep }));
 }
 
-async function idleGroups(options: { groups: string; for: string }, signal: AbortSignal): Promise<string> {
+async function idleGroups(
+  options: { groups: string; for: string; settle: string },
+  signal: AbortSignal,
+): Promise<string> {
   const groups = whole('--groups', options.groups, 1, 1_024);
   const seconds = whole('--for', options.for, 1, 3_600);
-  return idleGroupsText(await measureIdleGroups({ groups, seconds, signal, onStep }));
+  const settlingSeconds = whole('--settle', options.settle, 0, 3_600);
+  return idleGroupsText(await measureIdleGroups({ groups, seconds, settlingSeconds, signal, onStep }));
 }
 
 async function rollingRestart(options: { partitions: string }, signal: AbortSignal): Promise<string> {

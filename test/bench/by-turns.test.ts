@@ -1,5 +1,5 @@
 import { largeStateText } from '../../src/bench/large-state';
-import { runByTurns } from '../../src/bench/load/by-turns';
+import { medianRatio, runByTurns } from '../../src/bench/load/by-turns';
 
 // Other tests keep the machine busy.
 jest.mock('../../src/bench/load/quiet-machine', () => ({ untilQuiet: async () => undefined }));
@@ -15,6 +15,13 @@ test('loads take turns in changing order, and each gets its own results', async 
     [2, 5],
     [3, 4],
   ]);
+});
+
+test('two loads are compared round by round', () => {
+  const rates = (...values: number[]) => values.map(result);
+  expect(medianRatio(rates(90, 100, 360), rates(100, 200, 400))).toBe(0.9);
+  // An interrupted run has one more round of the load that came first.
+  expect(medianRatio(rates(90, 5), rates(100))).toBe(0.9);
 });
 
 test('a large state is compared with the small one, and other loads with the large one', () => {

@@ -8,14 +8,14 @@ const NODES = 3;
 const STREAM = 'idle';
 const PATIENCE = 600_000;
 const TICKS_PER_SECOND = 100;
-/** What the start of the nodes, or of the groups, still has to do then. */
-const SETTLING_SECONDS = 20;
 const POLL_MILLIS = 1_000;
 
 interface IdleGroupsOptions {
   readonly groups: number;
   /** For each of the two measurements. */
   readonly seconds: number;
+  /** Waited before each of them. After a start, V8 goes on compiling and collecting garbage for about two minutes. */
+  readonly settlingSeconds: number;
   readonly signal: AbortSignal;
   readonly onStep: (name: string) => void;
 }
@@ -63,10 +63,11 @@ async function untilLed(client: LedgerClient, { groups, signal, onStep }: IdleGr
   }
 }
 
-async function idle(cluster: ClusterProcess, { seconds, signal, onStep }: IdleGroupsOptions): Promise<NodeFigures[]> {
-  onStep(`${SETTLING_SECONDS} s of rest, and ${seconds} s of measuring`);
+async function idle(cluster: ClusterProcess, options: IdleGroupsOptions): Promise<NodeFigures[]> {
+  const { seconds, settlingSeconds, signal, onStep } = options;
+  onStep(`${settlingSeconds} s of rest, and ${seconds} s of measuring`);
   const wait = (duration: number): Promise<void> => pause(duration * 1_000, undefined, { signal });
-  await wait(SETTLING_SECONDS);
+  await wait(settlingSeconds);
   const before = cluster.nodes.map(({ pid }) => processorSeconds(pid));
   const from = performance.now();
   await wait(seconds);
@@ -87,7 +88,7 @@ function processorSeconds(pid: number | undefined): number {
 }
 
 export function idleGroupsText({ groups, empty, full }: IdleGroupsRun): string {
-  const figures = ({ cpu, memory }: NodeFigures): string => `${cpu.toFixed(1)} % of a core, ${memory} MiB`;
+  const figures = ({ cpu, memory }: NodeFigures): string => `${cpu.toFixed(2)} % of a core, ${memory} MiB`;
   const lines = empty.map(
     (before, i) => `node ${i + 1}: ${figures(before)}; with ${groups} groups ${figures(full[i]!)}`,
   );

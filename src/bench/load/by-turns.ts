@@ -28,7 +28,16 @@ export async function runByTurns(
 
 /** NaN if there are no results. */
 export function median(results: readonly LoadResult[], which: 'perSecond' | 'p50Ms' | 'p99Ms'): number {
-  const sorted = results.map((result) => result[which]).sort((a, b) => a - b);
+  return medianOf(results.map((result) => result[which]));
+}
+
+/** Compares the rates of two loads round by round, which cancels out how the machine's speed changes between rounds. */
+export function medianRatio(results: readonly LoadResult[], base: readonly LoadResult[]): number {
+  return medianOf(results.slice(0, base.length).map((result, round) => result.perSecond / base[round]!.perSecond));
+}
+
+function medianOf(values: number[]): number {
+  const sorted = values.sort((a, b) => a - b);
   const middle = sorted.length >>> 1;
   if (sorted.length === 0) return Number.NaN;
   return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
