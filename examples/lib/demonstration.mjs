@@ -58,9 +58,9 @@ export class Demonstration {
 }
 
 /** @param {() => Promise<boolean>} condition */
-export async function until(what, condition) {
-  for (const end = performance.now() + PATIENCE; !(await condition()); await pause(50))
-    if (performance.now() > end) throw new Error(`Waited ${PATIENCE} ms for ${what}.`);
+export async function until(what, condition, { patienceMs = PATIENCE, everyMs = 50 } = {}) {
+  for (const end = performance.now() + patienceMs; !(await condition()); await pause(everyMs))
+    if (performance.now() > end) throw new Error(`Waited ${patienceMs} ms for ${what}.`);
 }
 
 /** Whether something listens on a port of this machine. */

@@ -3,6 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import clusterProcess from '../../../dist/bench/cluster-process.js';
+import { LedgerClient } from '../../../dist/client/index.js';
 import certificateFolder from '../../../dist/security/certificate-folder.js';
 import { until } from '../../lib/demonstration.mjs';
 import { main } from '../../lib/program.mjs';
@@ -40,21 +41,36 @@ async function fromCommand({ addresses, credentials }) {
     LEDGER_CERT_FILE: credentials.certFile,
     LEDGER_KEY_FILE: credentials.keyFile,
   };
-  // The databases start after the nodes.
-  const hasRows = () => ledger(['sql', 'SELECT'], environment).status === 0;
-  await until('the rows in Postgres', async () => hasRows());
-  for (const args of [
-    ['account', 'open', 'bank', '--min-balance', 'none'],
-    ['account', 'open', 'Alice'],
-    ['transfer', 'bank', 'Alice', '0.50', '--id', 'order-1'],
-    ['sql', 'SELECT log_offset, debit_account, credit_account, amount FROM transfer_history'],
-  ]) {
+  const show = (...args) => {
     console.log(`$ ledger ${args.map((arg) => (arg.includes(' ') ? `"${arg}"` : arg)).join(' ')}`);
-    const { stdout, stderr } = ledger(args, environment);
+    const options = { encoding: 'utf8', env: { ...process.env, ...environment } };
+    const { stdout, stderr } = spawnSync(process.execPath, [LEDGER, ...args], options);
     process.stdout.write(stdout + stderr);
-  }
+  };
+  show('account', 'open', 'bank', '--min-balance', 'none');
+  show('account', 'open', 'Alice');
+  show('transfer', 'bank', 'Alice', '0.50', '--id', 'order-1');
+  await untilRow(addresses, credentials);
+  show('sql', 'SELECT log_offset, debit_account, credit_account, amount FROM transfer_history');
 }
 
-function ledger(args, environment) {
-  return spawnSync(process.execPath, [LEDGER, ...args], { encoding: 'utf8', env: { ...process.env, ...environment } });
+/**
+ * The databases start after the nodes and at low priority, which takes minutes on a busy machine. Asking them with a
+ * new process each time would take the CPU that they need.
+ */
+async function untilRow(addresses, credentials) {
+  const client = await LedgerClient.connect({ addresses, ...credentials });
+  const hasRow = async () => {
+    try {
+      return (await client.sql('SELECT 1 FROM transfer_history')).rows.length > 0;
+    } catch (error) {
+      if (error.code === 'UNAVAILABLE' || error.code === 'DEADLINE_EXCEEDED') return false;
+      throw error;
+    }
+  };
+  try {
+    await until('the row in Postgres', hasRow, { patienceMs: 480_000, everyMs: 500 });
+  } finally {
+    await client.close();
+  }
 }
