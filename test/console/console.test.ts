@@ -11,7 +11,7 @@ const ID = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 let postgres, cluster, browser, page, url, keys;
 const errors = [];
 
-async function open() {
+async function startCluster() {
   // One node with rows is enough for statements, and starts sooner.
   postgres = await startPostgres();
   cluster = await ClusterProcess.start({ nodes: 3, databases: [postgres.url, 'off', 'off'], flags: STEADY });
@@ -30,20 +30,37 @@ async function open() {
   await client.listTransfers({ account: 'Alice', timeoutMs: 240_000 });
   await client.close();
   keys = parseKeys((await ledger(['--addr', cluster.addresses.join(','), '--timeout', '60s', 'keys'])).stdout);
+  url = `http://${cluster.node(0).addresses.http}/`;
+}
+
+async function openPage() {
   browser = await openBrowser();
   page = await browser.newPage();
   page.setDefaultTimeout(120_000);
   page.on('pageerror', (error) => errors.push(error.message));
   page.on('dialog', (dialog) => void dialog.accept());
-  url = `http://${cluster.node(0).addresses.http}/`;
 }
 
-async function close() {
+async function closePage() {
   await browser?.close();
-  await cluster?.close();
-  await postgres?.stop();
   expect(errors).toEqual([]);
 }
+
+beforeAll(startCluster);
+
+afterAll(async () => {
+  await cluster?.close();
+  await postgres?.stop();
+});
+
+test('every node serves the page with its script and its styles', async () => {
+  for (const { addresses } of cluster.nodes) {
+    const html = await (await fetch(`http://${addresses.http}/`)).text();
+    const files = html.match(/\/assets\/[^"]+/g).map((path) => fetch(`http://${addresses.http}${path}`));
+    const types = (await Promise.all(files)).map(({ headers }) => headers.get('content-type').split(';')[0]);
+    expect(types).toEqual(['text/javascript', 'text/css']);
+  }
+});
 
 function testsOfWork() {
   test('a transfer is found by its id, with a proof that holds', async () => {
@@ -165,8 +182,8 @@ function testsOfPage() {
 }
 
 function browserTests() {
-  beforeAll(open);
-  afterAll(close);
+  beforeAll(openPage);
+  afterAll(closePage);
   testsOfWork();
   testsOfPage();
 }

@@ -19,11 +19,24 @@ async function startQuickstart() {
   return { quickstart, url: /node-1 .* HTTP (\S+)/.exec(said)[1] };
 }
 
+let quickstart, url;
+
+beforeAll(async () => {
+  ({ quickstart, url } = await startQuickstart());
+});
+
+afterAll(async () => {
+  if (quickstart?.kill('SIGTERM')) await once(quickstart, 'exit');
+});
+
+test('the address that the quickstart prints knows the balance of Bob', async () => {
+  const response = await fetch(new URL('/api/v1/accounts/Bob/balance', url));
+  expect(await response.json()).toMatchObject({ posted: '0.50' });
+});
+
 async function strangerFindsPayment() {
-  const { quickstart, url } = await startQuickstart();
-  let browser;
+  const browser = await openBrowser();
   try {
-    browser = await openBrowser();
     const page = await browser.newPage();
     page.setDefaultTimeout(PATIENCE);
     await page.goto(url);
@@ -37,9 +50,7 @@ async function strangerFindsPayment() {
     await page.getByRole('link', { name: 'Proof' }).click();
     await page.getByText('in the log that a node has signed').waitFor();
   } finally {
-    await browser?.close();
-    quickstart.kill('SIGTERM');
-    await once(quickstart, 'exit');
+    await browser.close();
   }
 }
 

@@ -1,7 +1,8 @@
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseAllDocuments } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
 import { LedgerClient } from '../../src/client';
-import { ROOT } from '../docs/documents';
+import { read, ROOT } from '../docs/documents';
 import { Pods } from './pods';
 import { describeWith, succeed } from './program';
 
@@ -14,6 +15,15 @@ const render = (...values) =>
     .map((document) => document.toJS())
     .filter((resource) => resource !== null);
 const kinds = (resources) => resources.map(({ kind }) => kind).sort();
+
+test('the chart has a default and a schema for each value that its templates use, and no other defaults', () => {
+  const templates = readdirSync(join(CHART, 'templates')).map((name) => read(`deploy/helm/templates/${name}`));
+  const used = new Set([...templates.join('\n').matchAll(/\.Values\.(\w+)/g)].map(([, name]) => name));
+  const { properties } = JSON.parse(read('deploy/helm/values.schema.json'));
+  expect(new Set(Object.keys(parse(read('deploy/helm/values.yaml'))))).toEqual(used);
+  // Helm adds `global` to a chart that is part of another.
+  expect(new Set(Object.keys(properties))).toEqual(new Set([...used, 'global']));
+});
 
 describeWith('helm', 'the Helm chart', () => {
   test('passes its own check, with and without certificates', () => {

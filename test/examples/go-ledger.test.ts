@@ -1,6 +1,14 @@
 import { join } from 'node:path';
+import { Policy } from '../../src/security/rights/policy';
 import { describeWith, succeed } from '../deploy/program';
 import { fences, read, ROOT } from '../docs/documents';
+
+test('the policy of the Go ledger lets root use the log, and nobody else', async () => {
+  const policy = await Policy.read(read('examples/go-ledger/policy.csv'));
+  const rights = (name) => ['produce', 'consume'].filter((action) => policy.grantsOf(name).allows(action, '*'));
+  expect(rights('root')).toEqual(['produce', 'consume']);
+  expect(rights('nobody')).toEqual([]);
+});
 
 describeWith('go', 'the Go ledger', () => {
   describeWith('protoc', 'its client', () => {
@@ -8,7 +16,6 @@ describeWith('go', 'the Go ledger', () => {
       const [, output] = fences(read('examples/go-ledger/README.md'));
       const printed = succeed(join(ROOT, 'examples', 'go-ledger', 'run'));
       expect(printed.trim().replace(/^(time|token) +.*$/gm, (line) => `${line.slice(0, 8)}…`)).toBe(output.text);
-      // Compiling gRPC for Go takes minutes the first time.
-    }, 400_000);
+    });
   });
 });

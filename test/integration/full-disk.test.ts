@@ -43,8 +43,11 @@ function fill({ path }: SmallDisk, left: number): () => void {
 function onSmallDisk(name: string, run: (disk: SmallDisk) => Promise<void>): void {
   const [small] = disks;
   if (small) test(name, () => run(small), 4 * PATIENCE);
-  else test('a small disk that cannot be mounted says why', () => expect(disk).toMatch(/./));
 }
+
+test('a small disk that cannot be mounted says why', () => {
+  expect(mountSmallDisk(Number.NaN)).toMatch(/^a small disk (can be mounted .* only|could not be mounted: .)/);
+});
 
 onSmallDisk(
   'a node whose disk fills up refuses writes, serves reads, lives, and goes on when there is room',

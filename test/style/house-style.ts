@@ -9,6 +9,8 @@ const SILENCED = new RegExp(
   ['eslint' + '-disable', '@ts' + '-ignore', '@ts' + '-nocheck', '@ts' + '-expect-error'].join('|'),
 );
 const NOT_RUN = /\b(it|test|describe)\.(skip|only|todo)\b|\bx(it|test|describe)\(|\bf(it|describe)\(/;
+const MAY_BE_LEFT_OUT = /\b(describeWith|sayNotRun)\(/;
+const ALWAYS_DEFINED = /^test(\.each)?\(/m;
 
 /**
  * @param path relative to the repository, with `/` between its parts
@@ -16,7 +18,13 @@ const NOT_RUN = /\b(it|test|describe)\.(skip|only|todo)\b|\bx(it|test|describe)\
  * @returns one complaint a fault, each with the path, the line where there is one, and what to do
  */
 export function complaintsAbout(path: string, text: string): string[] {
-  return [...complaintsAboutName(path), ...complaintsAboutLines(path, text)];
+  return [...complaintsAboutName(path), ...complaintsAboutLines(path, text), ...complaintsAboutTests(path, text)];
+}
+
+/** Jest fails a file without tests, and CI, which installs every program, would not show that. */
+function complaintsAboutTests(path: string, text: string): string[] {
+  if (!path.endsWith('.test.ts') || !MAY_BE_LEFT_OUT.test(text) || ALWAYS_DEFINED.test(text)) return [];
+  return [`${path}: it may have no test on a bare machine; add a top-level test that needs no other program.`];
 }
 
 function complaintsAboutName(path: string): string[] {

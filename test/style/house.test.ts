@@ -30,6 +30,12 @@ describe('the checker of the house style', () => {
     expect(complaintsAbout(path, '')).toEqual([expect.stringContaining('name the idea')]);
   });
 
+  test('refuses a test file whose tests all need a program that may be missing', () => {
+    const withHelm = "describeWith('helm', 'the chart', () => {\n  test('x', run);\n});\n";
+    expect(complaintsAbout('test/a.test.ts', withHelm)).toEqual([expect.stringContaining('bare machine')]);
+    expect(complaintsAbout('test/a.test.ts', `test('y', run);\n${withHelm}`)).toEqual([]);
+  });
+
   test.each([
     ['// TODO: later', 'open an issue'],
     ['/* FIXME */', 'open an issue'],
