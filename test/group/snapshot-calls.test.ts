@@ -1,10 +1,12 @@
 import { snapshotTransfer } from '../../src/group/snapshot-calls';
+import type { Replica } from '../../src/raft/replica/replica';
 import { UnreadLog } from '../../src/raft/replica/unread-log';
 import { CatchUpPace } from '../../src/raft/replica/catch-up-pace';
 import { systemClock, systemScheduler } from '../../src/platform/environment';
 import type { CoreStatus } from '../../src/raft/core';
 import { CallError } from '../../src/raft/transport';
 import { SnapshottedGroup } from '../raft/replica/snapshotted-group';
+import { TransferEnd } from '../raft/replica/transfer-end';
 import { RunReceiver } from '../../src/ids/run-receiver';
 import { NodeFiles } from '../../src/platform/node-files';
 import { recordedEvents } from '../node/recorded-events';
@@ -45,4 +47,22 @@ describe('a peer that is sent a snapshot', () => {
     expect(needs()).toEqual([false, false, false, false]);
     await group.close();
   });
+});
+
+test('the replica is told of each chunk of a snapshot that arrives', async () => {
+  const end = await TransferEnd.open(PEER, new Map());
+  const snapshotArriving = jest.fn();
+  const storage = { snapshots: end.store, ids: {} } as unknown as Parameters<typeof snapshotTransfer>[0];
+  const replica = { snapshotArriving } as unknown as Replica;
+  const transfer = snapshotTransfer(storage, () => replica, {
+    ...{ id: '00000000000000a1', group: 0, events: recordedEvents(), call: jest.fn() },
+    pace: new CatchUpPace(systemClock, systemScheduler, 1 << 20),
+  });
+  const numbers = (...values: bigint[]): Buffer => Buffer.from(BigUint64Array.from(values).buffer);
+  const [index, term, bytes] = [40n, 2n, 1_000n];
+  await transfer.begin(end.call(0, numbers(index, term, bytes)));
+  for (const at of [0n, 100n]) await transfer.chunk(end.call(0, Buffer.concat([numbers(at), Buffer.alloc(100)])));
+  expect(snapshotArriving).toHaveBeenCalledTimes(2);
+  await expect(transfer.finish(end.call(0, numbers(1n)))).rejects.toBeInstanceOf(CallError);
+  SnapshottedGroup.remove(end.folder);
 });

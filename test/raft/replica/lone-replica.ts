@@ -63,6 +63,7 @@ export class LoneReplica {
   snapshotReaches: number | undefined;
   install: (meta: SnapshotMeta) => Promise<void> = async () => undefined;
   diskFull = false;
+  onApplied: () => void = () => undefined;
   readonly replica: Replica;
   private readonly timers = new Set<{ readonly millis: number; due: number; readonly task: () => void }>();
 
@@ -111,7 +112,10 @@ export class LoneReplica {
       timing: { tickMillis: 10, electionTicks: [10, 20], heartbeatTicks: 2 },
       events: this.events,
       listener: {
-        applied: (header) => void this.applied.push(header.index),
+        applied: (header) => {
+          this.applied.push(header.index);
+          this.onApplied();
+        },
         leaderChanged: () => undefined,
         configurationChanged: () => undefined,
         fatal: (error) => void this.failures.push(error),

@@ -1,6 +1,7 @@
 import { encodeValues } from '../../../src/log/chunk';
 import { ReplicaError } from '../../../src/raft/replica/errors';
 import { ReplicaCluster, type Member } from './cluster';
+import { B, C, LoneReplica } from './lone-replica';
 
 const write = (member: Member, value: string, deadlineMs = 60_000) =>
   member.replica.submit(0, encodeValues(0, [Buffer.from(value)]), 1, deadlineMs);
@@ -89,4 +90,27 @@ describe('Replica', () => {
     expect(answers.map((answer) => answer.status)).toEqual(['fulfilled', 'fulfilled', 'rejected']);
     expect(answers[2]).toMatchObject({ reason: { reason: 'OVERLOADED' } });
   });
+});
+
+test('a replica stops applying while a snapshot arrives, and goes on if nothing more does', async () => {
+  const lone = new LoneReplica([B, C]);
+  await lone.lead(B);
+  const answers: Promise<unknown>[] = [];
+  for (const value of ['a', 'b', 'c']) {
+    answers.push(lone.submit(value, 60_000));
+    await lone.settle();
+  }
+  // Each batch takes a whole slice, so the others are still waiting after the first.
+  lone.onApplied = () => {
+    lone.clock.monotonic += 100;
+    if (lone.applied.length === 2) lone.replica.snapshotArriving();
+  };
+  lone.acknowledge(B);
+  await lone.settle();
+  expect(lone.applied).toEqual([1, 2]);
+  lone.ticks(300);
+  await lone.settle();
+  expect(lone.applied).toEqual([1, 2, 3, 4]);
+  await Promise.all(answers);
+  await lone.stop();
 });
