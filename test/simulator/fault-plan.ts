@@ -57,8 +57,8 @@ const RANDOM_KINDS = [
 ] as const;
 type RandomKind = (typeof RANDOM_KINDS)[number];
 
-/** What a run can be told to leave out; the last is a phase of its own behind the others. */
-export const FAULT_KINDS = [...RANDOM_KINDS, 'half-connected', 'overslept'] as const;
+/** What a run can be told to leave out; the last three are phases of their own, after the others. */
+export const FAULT_KINDS = [...RANDOM_KINDS, 'half-connected', 'overslept', 'leaderless'] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
 type Action = readonly [weight: number, action: () => unknown];

@@ -18,10 +18,14 @@ const TIMEOUT_MILLIS = 4_000;
 const MOST_AT_ONCE = 12;
 
 /** Connects the real client library to simulated nodes. */
-export function connectLibrary(nodes: readonly SimNode[], connections: ConnectionWorld): Promise<LedgerClient> {
+export function connectLibrary(
+  nodes: readonly SimNode[],
+  connections: ConnectionWorld,
+  timeoutMs = TIMEOUT_MILLIS,
+): Promise<LedgerClient> {
   return LedgerClient.connectIn(environmentIn(connections), {
     addresses: nodes.map(({ rpcAddr }) => rpcAddr),
-    timeoutMs: TIMEOUT_MILLIS,
+    timeoutMs,
     attemptTimeoutMs: 800,
     refreshIntervalMs: 1_000,
   });

@@ -9,6 +9,7 @@ import { BANK, RICH_ACCOUNTS } from './draw-transfer';
 import { type FaultKind } from './fault-plan';
 import { HalfConnected, SETTLING_SECONDS, STEADY_SECONDS } from './half-connected';
 import { KINDS_ACCOUNTS, KindsClient } from './kinds-client';
+import { Leaderless, LEADERLESS_SECONDS, OUTAGE_TIMEOUT_MILLIS, UNHEARD_SECONDS } from './leaderless';
 import { connectLibrary, LibraryClient } from './library-client';
 import { leaderThatRests, Overslept } from './overslept';
 import { RecordConsumer } from './record-consumer';
@@ -69,6 +70,7 @@ export class Scenario {
     if (this.bears('half-connected', 'half connected', 0.5)) await this.bearHalfConnected();
     await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
     if (this.bears('overslept', 'overslept', 0.25)) await this.bearOversleeping();
+    if (this.bears('leaderless', 'leaderless', 0.25)) await this.bearLeaderless();
     await this.expectPeace();
     for (const node of this.serving) {
       const peers = this.serving.filter((other) => other !== node);
@@ -120,11 +122,11 @@ export class Scenario {
   }
 
   /** A program that cannot connect tries again, as one that its supervisor starts again. */
-  private async connect(name: string, stopped: () => boolean): Promise<LedgerClient | undefined> {
+  private async connect(name: string, stopped: () => boolean, timeoutMs?: number): Promise<LedgerClient | undefined> {
     const connections = this.sim.connections(name);
     while (!stopped()) {
       try {
-        return await connectLibrary(this.sim.nodes, connections);
+        return await connectLibrary(this.sim.nodes, connections, timeoutMs);
       } catch (error) {
         if (!(error instanceof LedgerError) || error.reason !== 'NO_CLUSTER') throw error;
       }
@@ -216,6 +218,26 @@ export class Scenario {
     );
     sim.network.mend();
     sim.network.isHealed = true;
+    await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
+  }
+
+  private async bearLeaderless(): Promise<void> {
+    const { sim } = this;
+    let client: LedgerClient | undefined;
+    const connecting = this.connect('l3', () => false, OUTAGE_TIMEOUT_MILLIS).then((connected) => (client = connected));
+    await sim.until('connection', RECOVERY_SECONDS, this.watch(connecting));
+    sim.network.isHealed = false;
+    const leaderless = new Leaderless({ ...sim, nodes: this.serving });
+    let stopping = false;
+    const library = new LibraryClient(this.world, 'l3', sim.random('library l3'), client!);
+    const working = this.watch(library.run(() => stopping));
+    await this.pass(UNHEARD_SECONDS);
+    stopping = true;
+    leaderless.killLeaderAndCutLinks();
+    await this.pass(LEADERLESS_SECONDS);
+    sim.network.mend();
+    sim.network.isHealed = true;
+    await sim.until('end of the client', RECOVERY_SECONDS, working);
     await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
   }
 

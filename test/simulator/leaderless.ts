@@ -1,0 +1,44 @@
+import { DEFAULT_LIMITS } from '../../src/group/limits';
+import type { FaultCounts } from './fault-counts';
+import type { Network } from './network';
+import type { SimNode } from './sim-node';
+import type { Trace } from './trace';
+
+interface Targets {
+  readonly nodes: readonly SimNode[];
+  readonly network: Network;
+  readonly counts: FaultCounts;
+  readonly trace: Trace;
+}
+
+/** Long enough for a client's first calls to reach the followers, and too short for an election. */
+export const UNHEARD_SECONDS = 0.12;
+/** A node waits `deadlineMs` for a leader before it refuses. The client gives up in the pause after that refusal. */
+export const OUTAGE_TIMEOUT_MILLIS = DEFAULT_LIMITS.deadlineMs + 400;
+export const LEADERLESS_SECONDS = OUTAGE_TIMEOUT_MILLIS / 1_000 + 0.5;
+
+/**
+ * The leader sends writes to its followers and dies before it hears their answers. Then no node hears another for
+ * longer than a client waits. The client's second attempt is refused, yet the next leader commits the first one.
+ * So the client has to report an unknown outcome. Random faults seldom last that long.
+ */
+export class Leaderless {
+  private readonly leader: SimNode;
+
+  constructor(private readonly targets: Targets) {
+    const { nodes, network, counts, trace } = targets;
+    const leader = nodes.find(({ running }) => running?.replica.isLeader)!;
+    this.leader = leader;
+    for (const node of nodes) if (node !== leader) network.cutLink(node.name, leader.name);
+    trace.add(leader.name, 'hears no answers');
+    counts.add('no leader for a whole timeout');
+  }
+
+  /** While it lives, the leader keeps the client waiting, and there is no second attempt. */
+  killLeaderAndCutLinks(): void {
+    const { nodes, network, trace } = this.targets;
+    for (const from of nodes) for (const to of nodes) if (from !== to) network.cutLink(from.name, to.name);
+    trace.add(this.leader.name, 'is killed, and all links are cut');
+    this.leader.kill();
+  }
+}
