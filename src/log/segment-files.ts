@@ -10,7 +10,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { RoomOnDisk } from '../platform/disk-space';
 import {
   allocate,
@@ -21,6 +21,7 @@ import {
   type RandomAccessFile,
 } from '../platform/files';
 import { SEGMENT_ID_BYTES } from './flush-mark';
+import { LogDamageError } from './log-errors';
 import type { LogBoundary } from './log-store';
 import type { Segment, SegmentFile } from './segment';
 import {
@@ -137,7 +138,7 @@ export class SegmentFiles {
       const head = Buffer.alloc(SEGMENT_HEADER_BYTES);
       await file.read(head, 0);
       const header = decodeSegmentHeader(head);
-      if (typeof header === 'string') throw new Error(`${path} cannot be truncated, because its header is ${header}.`);
+      if (typeof header === 'string') throw headerDamage(path);
       if (header.fileBytes !== bytes) {
         await file.write([encodeSegmentHeader({ ...header, fileBytes: bytes })], 0);
         await file.datasync();
@@ -317,4 +318,10 @@ export class SegmentFiles {
 export function isOrphan(name: string, names: ReadonlySet<string>): boolean {
   if (!name.endsWith(SEGMENT_SUFFIX + OUTCOMES_SUFFIX)) return false;
   return !names.has(name.slice(0, -OUTCOMES_SUFFIX.length));
+}
+
+function headerDamage(file: string): LogDamageError {
+  const first = firstIndexOf(basename(file)) ?? 0;
+  const what = 'A segment cannot be truncated, because its header cannot be read.';
+  return new LogDamageError({ file, position: 0, fromIndex: first, toIndex: first }, what);
 }

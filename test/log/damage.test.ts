@@ -280,3 +280,13 @@ test('an appended batch that the log was not asked to verify is still found out 
   files.inode(FIRST).rot(positionOf(files, batch) + 290, 1);
   await expect(log.read(1, 1)).rejects.toThrow(LogDamageError);
 });
+
+test('truncating a segment whose header was damaged while the log was open fails, and names the damage', async () => {
+  const { files } = await write(3, { clean: true });
+  const log = await openLog(files);
+  files.inode(FIRST).strike(451, Buffer.of(8));
+  await expect(log.truncateSuffix(3)).rejects.toMatchObject({
+    name: 'LogFailedError',
+    cause: { name: 'LogDamageError', damage: { file: FIRST, position: 0, fromIndex: 1 } },
+  });
+});
