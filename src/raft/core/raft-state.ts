@@ -47,6 +47,8 @@ export class RaftState {
   heartbeatElapsed = 0;
   /** Ticks mean nothing until the next `wake`; see resting.ts. */
   resting = false;
+  /** Follower only: it woke by itself and hasn't heard its leader since. */
+  awaitsHeartbeat = false;
   /** Leader only: ticks since the last work. A new leader has none. */
   idleTicks = 0;
   /** Votes received as a candidate or pre-candidate. */

@@ -70,7 +70,13 @@ export function wakeForWork(r: RaftState): void {
 export function wakeFollower(r: RaftState): void {
   if (!r.resting) return;
   wake(r);
-  if (r.isLeader || r.leader === NO_NODE) return;
+  r.awaitsHeartbeat = !r.isLeader;
+  askForHeartbeat(r);
+}
+
+/** Repeated until the leader is heard, because the request can be lost, or overtake this follower's consent to rest. */
+export function askForHeartbeat(r: RaftState): void {
+  if (!r.awaitsHeartbeat || r.leader === NO_NODE) return;
   r.outbox.messages.push({ type: 'heartbeatResp', from: r.id, to: r.leader, term: r.term, context: 0 });
 }
 

@@ -133,6 +133,7 @@ function followLeader(r: RaftState, m: Append | Heartbeat | InstallSnapshot): vo
     !r.isLeader && (r.leader === NO_NODE || r.leader === m.from),
     () => `Term ${r.term} has two leaders, ${r.leader} and ${m.from}.`,
   );
+  r.awaitsHeartbeat = false;
   if (r.role === 'follower' && r.leader === m.from) r.electionElapsed = 0;
   else becomeFollower(r, r.term, m.from);
 }

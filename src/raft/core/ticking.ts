@@ -3,7 +3,7 @@ import { campaign, mayCampaign } from './election';
 import { voteResult } from './quorum';
 import type { RaftState } from './raft-state';
 import { repeatRequests } from './replication';
-import { restIfAllDo } from './resting';
+import { askForHeartbeat, restIfAllDo } from './resting';
 import { becomeFollower } from './roles';
 import { tickTransfer } from './transfer';
 import { NO_NODE } from './types';
@@ -18,6 +18,7 @@ export function tickElection(r: RaftState): void {
     return;
   }
   r.electionElapsed += 1;
+  if (r.electionElapsed % r.options.heartbeatTicks === 0) askForHeartbeat(r);
   if (r.electionElapsed < r.electionTimeout) return;
   if (mayCampaign(r)) campaign(r);
   else r.restartElectionTimer();

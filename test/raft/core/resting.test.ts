@@ -118,3 +118,25 @@ test('a read wakes it only until it is answered', () => {
   cluster.runUntil(() => [1, 2, 3].every((n) => cluster.node(n).core.isResting), 'all rest again', 20);
   expect(cluster.readies.flatMap(({ ready }) => ready.readStates).map(({ context }) => context)).toEqual([7]);
 });
+
+test('a follower that is woken asks again if its leader misses the request', () => {
+  const world = new World();
+  const { cluster } = world;
+  cluster.passes = () => false;
+  cluster.call(2, (core) => core.wake());
+  cluster.passes = () => true;
+  world.untilAllRest(1, 2, 3);
+  expect(cluster.sent.filter(({ type, from }) => type === 'preVote' && from === id(2))).toEqual([]);
+});
+
+test('a follower that has heard its leader since it woke asks for no more heartbeats', () => {
+  const { cluster } = new World(100);
+  cluster.call(2, (core) => core.wake());
+  cluster.propose(1, 'b');
+  cluster.converge();
+  cluster.crash(1);
+  cluster.run(2);
+  const { length } = cluster.sent;
+  cluster.electLeader();
+  expect(cluster.sent.slice(length).filter(({ type, to }) => type === 'heartbeatResp' && to === id(1))).toEqual([]);
+});
