@@ -166,7 +166,11 @@ export class IdStore {
   private async repairOne(error: IdFileDamageError): Promise<void> {
     // A merge in progress may repair or replace the index.
     await this.idle();
-    const isRepaired = await this.indexes.repair(this.archived, error);
+    const isRepaired = await this.indexes.repair(this.archived, error).catch(async (failure: unknown) => {
+      // The rows are damaged as well. If their file stayed, the process would end here after every start.
+      if (failure instanceof IdFileDamageError) await this.setAside(failure);
+      throw failure;
+    });
     const isGone = !isRepaired && error.file.endsWith(INDEX) && !(await this.options.files.exists(error.file));
     if (isRepaired || isGone) return;
     await this.setAside(error);

@@ -68,6 +68,17 @@ describe('damage to ids', () => {
     await expect(written.open()).rejects.toMatchObject({ name: 'SnapshotError', code: 'DAMAGED' });
   });
 
+  test('in rows that is found while their damaged index is rebuilt sets the rows aside, too', async () => {
+    const written = await WrittenRuns.make(1, [2, 1]);
+    const [run] = written.attachments;
+    flip(written, run!.name, RUN_HEADER_BYTES + 77);
+    flip(written, indexOf(written, 0), INDEX_BLOCK_BYTES + 77);
+    const store = await written.open();
+    await expect(store.lookUp(written.idsOf([3, 100]))).rejects.toMatchObject({ file: written.path(run!.name) });
+    await store.stop();
+    expect(written.files.namesIn('/ids')).toContain(`${run!.name}.damaged`);
+  });
+
   test('in extras is named with file and byte, by the look-up and the read that meet it, and by who reads all of the run', async () => {
     const written = await WrittenRuns.make(1, [2, 1]);
     const [run] = written.attachments;
