@@ -244,6 +244,9 @@ export class Scenario {
   /** A majority that hears each other keeps a leader and takes writes, whatever else is cut. */
   private async bearHalfConnected(): Promise<void> {
     const { sim } = this;
+    // The last consumer still writes for a moment. A node that missed that could not win, whatever the others do.
+    await this.pass(PEACE_SECONDS);
+    await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
     sim.network.isHealed = false;
     const half = new HalfConnected({ ...sim, nodes: this.voting }, sim.random('half connected nodes'));
     await this.pass(SETTLING_SECONDS);
