@@ -30,6 +30,9 @@ export interface FaultTargets {
   fail(error: unknown): void;
 }
 
+/** What the phases after the random faults need. */
+export type PhaseTargets = Pick<FaultTargets, 'nodes' | 'network' | 'counts' | 'trace'>;
+
 /** Chooses who is hit, and says so. */
 export class Aim {
   constructor(

@@ -1,16 +1,7 @@
 import type { SeededRandom } from '../support/seeded-random';
-import type { FaultCounts } from './fault-counts';
-import type { Network } from './network';
+import type { PhaseTargets } from './aim';
 import type { SimNode } from './sim-node';
-import type { Trace } from './trace';
 import { violated } from './violation';
-
-interface Targets {
-  readonly nodes: readonly SimNode[];
-  readonly network: Network;
-  readonly counts: FaultCounts;
-  readonly trace: Trace;
-}
 
 /** Seconds: for elections after the links are cut; and how long nothing may change then. */
 export const SETTLING_SECONDS = 2;
@@ -28,7 +19,7 @@ export class HalfConnected {
   private settledTerm: number;
 
   constructor(
-    private readonly targets: Targets,
+    private readonly targets: PhaseTargets,
     random: SeededRandom,
   ) {
     const { nodes, counts, trace } = targets;

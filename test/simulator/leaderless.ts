@@ -1,15 +1,6 @@
 import { DEFAULT_LIMITS } from '../../src/group/limits';
-import type { FaultCounts } from './fault-counts';
-import type { Network } from './network';
+import type { PhaseTargets } from './aim';
 import type { SimNode } from './sim-node';
-import type { Trace } from './trace';
-
-interface Targets {
-  readonly nodes: readonly SimNode[];
-  readonly network: Network;
-  readonly counts: FaultCounts;
-  readonly trace: Trace;
-}
 
 /** Long enough for a client's first calls to reach the followers, and too short for an election. */
 export const UNHEARD_SECONDS = 0.12;
@@ -25,7 +16,7 @@ export const LEADERLESS_SECONDS = OUTAGE_TIMEOUT_MILLIS / 1_000 + 0.5;
 export class Leaderless {
   private readonly leader: SimNode;
 
-  constructor(private readonly targets: Targets) {
+  constructor(private readonly targets: PhaseTargets) {
     const { nodes, network, counts, trace } = targets;
     const leader = nodes.find(({ running }) => running?.replica.isLeader)!;
     this.leader = leader;

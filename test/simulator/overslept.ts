@@ -1,15 +1,6 @@
-import type { FaultCounts } from './fault-counts';
-import type { Network } from './network';
+import type { PhaseTargets } from './aim';
 import type { SimNode } from './sim-node';
-import type { Trace } from './trace';
 import { MILLISECOND } from './virtual-time';
-
-interface Targets {
-  readonly nodes: readonly SimNode[];
-  readonly network: Network;
-  readonly counts: FaultCounts;
-  readonly trace: Trace;
-}
 
 const SLOW_MICROS = 4_000 * MILLISECOND;
 
@@ -24,7 +15,7 @@ export function leaderThatRests(nodes: readonly SimNode[]): SimNode | undefined 
  */
 export class Overslept {
   constructor(
-    private readonly targets: Targets,
+    private readonly targets: PhaseTargets,
     readonly sleeper: SimNode,
   ) {
     const { nodes, network, counts, trace } = targets;
