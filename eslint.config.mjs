@@ -7,8 +7,19 @@ import { pureRoomRules } from './scripts/lint/pure-rooms.mjs';
 export default defineConfig([
   globalIgnores(['node_modules/', 'dist/', 'coverage/', 'data/']),
   {
-    linterOptions: { reportUnusedDisableDirectives: 'error' },
+    // Otherwise a comment could switch off the rule that forbids such comments.
+    linterOptions: { noInlineConfig: true },
     plugins: { house: houseRules },
+    rules: {
+      'house/no-silenced-checks': 'error',
+      'house/no-skipped-tests': 'error',
+      'house/no-unfinished-work': 'error',
+      'house/no-vague-file-names': 'error',
+    },
+  },
+  {
+    files: ['test/support/optional-tests.ts'],
+    rules: { 'house/no-skipped-tests': 'off' },
   },
   {
     files: ['**/*.ts', '**/*.mts', '**/*.tsx'],

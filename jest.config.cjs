@@ -2,7 +2,7 @@
 
 /** Unit tests load the sources through SWC; integration tests start what `npm run build` put into dist/. */
 module.exports = {
-  testEnvironment: 'node',
+  testEnvironment: '<rootDir>/test/support/jest-environment.cjs',
   roots: ['<rootDir>/test'],
   testMatch: ['<rootDir>/test/**/*.test.ts'],
   transform: {

@@ -1,7 +1,5 @@
-/**
- * ESLint rules of this repository's own. `max-lines-per-function` cannot tell a test from the `describe` around it, which
- * is a chapter rather than a function: this one counts every function in a test file but those.
- */
+/** The repository's own ESLint rules. */
+import { relative, sep } from 'node:path';
 
 /**
  * @typedef {import('eslint').Rule.Node} RuleNode
@@ -30,7 +28,10 @@ function groupsTests(node) {
   return parent?.type === 'CallExpression' && parent.callee !== node && rootName(parent.callee) === 'describe';
 }
 
-/** @type {import('eslint').Rule.RuleModule} */
+/**
+ * ESLint's `max-lines-per-function` also counts the callback of `describe`, which only groups tests. This rule does not.
+ * @type {import('eslint').Rule.RuleModule}
+ */
 const maxLinesPerTestFunction = {
   meta: {
     type: 'suggestion',
@@ -51,4 +52,77 @@ const maxLinesPerTestFunction = {
   },
 };
 
-export const houseRules = { rules: { 'max-lines-per-test-function': maxLinesPerTestFunction } };
+/** These words say where something was put instead of what it is. */
+const VAGUE_WORDS = new Set(['util', 'utils', 'utilities', 'helper', 'helpers', 'common', 'misc', 'shared']);
+
+/** @type {import('eslint').Rule.RuleModule} */
+const noVagueFileNames = {
+  meta: {
+    type: 'suggestion',
+    schema: [],
+    messages: { vague: 'The name "{{name}}" does not say what is in it. Name the idea.' },
+  },
+  create: (context) => ({
+    Program() {
+      for (const name of relative(context.cwd, context.filename).split(sep)) {
+        if (name.split(/[^A-Za-z]/).some((word) => VAGUE_WORDS.has(word.toLowerCase()))) {
+          context.report({ loc: { line: 1, column: 0 }, messageId: 'vague', data: { name } });
+        }
+      }
+    },
+  }),
+};
+
+/**
+ * @param {RegExp} pattern what no comment may contain
+ * @param {string} advice
+ * @returns {import('eslint').Rule.RuleModule}
+ */
+function forbiddenInComments(pattern, advice) {
+  return {
+    meta: { type: 'problem', schema: [], messages: { found: `"{{text}}": ${advice}` } },
+    create: (context) => ({
+      Program() {
+        for (const { value, loc } of context.sourceCode.getAllComments()) {
+          const [text] = pattern.exec(value) ?? [];
+          if (text !== undefined && loc) context.report({ loc, messageId: 'found', data: { text } });
+        }
+      },
+    }),
+  };
+}
+
+const SKIPS = [
+  'MemberExpression[property.name=/^(skip|only|todo)$/]',
+  'CallExpression > Identifier.callee[name=/^(xit|xtest|xdescribe|fit|fdescribe)$/]',
+].join(', ');
+
+/** @type {import('eslint').Rule.RuleModule} */
+const noSkippedTests = {
+  meta: {
+    type: 'problem',
+    schema: [],
+    messages: { skipped: 'A skipped test tests nothing. If it needs a program, use test/support/optional-tests.ts.' },
+  },
+  create: (context) => ({
+    /** @param {RuleNode} node */
+    [SKIPS](node) {
+      if (node.type === 'Identifier' || ['it', 'test', 'describe'].includes(rootName(node) ?? '')) {
+        context.report({ node, messageId: 'skipped' });
+      }
+    },
+  }),
+};
+
+export const houseRules = {
+  rules: {
+    'max-lines-per-test-function': maxLinesPerTestFunction,
+    'no-vague-file-names': noVagueFileNames,
+    'no-unfinished-work': forbiddenInComments(/\b(TODO|FIXME|HACK|XXX)\b/, 'Finish the work or open an issue.'),
+    'no-silenced-checks': forbiddenInComments(
+      /eslint-disable|@ts-(ignore|nocheck|expect-error)/,
+      'Correct what the checker found instead of silencing it.',
+    ),
+    'no-skipped-tests': noSkippedTests,
+  },
+};

@@ -1,11 +1,9 @@
 import { spawnSync } from 'node:child_process';
-import { sayNotRun } from '../support/small-disk';
+import { describeUnless, missingProgram } from '../support/optional-tests';
 
-/** Describes tests that need a program, if it is installed; otherwise says that they are not run. */
+/** Describes tests that need a program, which are skipped if it is not installed. */
 export function describeWith(program: string, what: string, tests: () => void): void {
-  const { error } = spawnSync(program, ['--help'], { stdio: 'ignore' });
-  if (error) sayNotRun(what, `there is no program "${program}" on PATH`);
-  else describe(what, tests);
+  describeUnless(missingProgram(program), what, tests);
 }
 
 /** Runs a program that has to succeed, and returns what it prints. */

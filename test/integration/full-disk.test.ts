@@ -1,7 +1,8 @@
 import { existsSync, statfsSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LedgerError } from '../../src/client';
-import { mountSmallDisk, sayNotRun, type SmallDisk } from '../support/small-disk';
+import { reportSkipped } from '../support/optional-tests';
+import { mountSmallDisk, type SmallDisk } from '../support/small-disk';
 import { ChangingCluster } from './changing-cluster';
 
 const MIB = 1 << 20;
@@ -13,8 +14,7 @@ const HURRY = { timeoutMs: 15_000 };
 const cluster = new ChangingCluster();
 const disks: SmallDisk[] = [];
 const disk = mountSmallDisk(24 * MIB, join(cluster.folder, 'node-1'));
-if (typeof disk === 'string') sayNotRun('nodes on a real disk that fills up', disk);
-else disks.push(disk);
+if (typeof disk !== 'string') disks.push(disk);
 
 afterAll(async () => {
   await cluster.stopAll();
@@ -39,10 +39,10 @@ function fill({ path }: SmallDisk, left: number): () => void {
   return () => unlinkSync(filler);
 }
 
-/** Runs only where there is a disk that can fill up; what is said above tells that it did not. */
+/** The test is skipped where no disk can be mounted. */
 function onSmallDisk(name: string, run: (disk: SmallDisk) => Promise<void>): void {
-  const [small] = disks;
-  if (small) test(name, () => run(small), 4 * PATIENCE);
+  if (typeof disk === 'string') reportSkipped(name, disk);
+  else test(name, () => run(disk), 4 * PATIENCE);
 }
 
 test('a small disk that cannot be mounted says why', () => {

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { NodeFiles } from '../../src/platform/node-files';
 import { describeFileSystem, describeFullDisk } from '../support/file-system-contract';
-import { mountSmallDisk, sayNotRun } from '../support/small-disk';
+import { reportSkipped } from '../support/optional-tests';
+import { mountSmallDisk } from '../support/small-disk';
 
 const made: string[] = [];
 const smallDisk = mountSmallDisk(12 * 1024 * 1024);
@@ -23,7 +24,7 @@ afterAll(() => {
 
 describeFileSystem('NodeFiles', async () => ({ files: new NodeFiles(), root: makeRoot() }));
 
-if (typeof smallDisk === 'string') sayNotRun('NodeFiles on a disk that fills up', smallDisk);
+if (typeof smallDisk === 'string') reportSkipped('NodeFiles on a disk that fills up', smallDisk);
 else describeFullDisk('NodeFiles', async () => ({ files: new NodeFiles(), root: smallDisk.path }));
 
 test('files and folders are the owner’s alone', async () => {

@@ -37,10 +37,7 @@ export function mountSmallDisk(bytes: number, at?: string): SmallDisk | string {
   };
 }
 
-/** Tests on a disk that could not be had are not there; this says so where whoever runs the others sees it. */
-export function sayNotRun(what: string, why: string): void {
-  process.stderr.write(`NOT RUN: ${what}: ${why}\n`);
-}
+export { reportSkipped as sayNotRun } from './optional-tests';
 
 /** @returns what it complained about; undefined where it did what was asked */
 function run(command: string, ...args: string[]): string | undefined {

@@ -1,0 +1,39 @@
+'use strict';
+
+const { constants, createContext, runInContext } = require('node:vm');
+const { TestEnvironment } = require('jest-environment-node');
+
+/**
+ * Jest's Node.js environment with an ordinary global object. Jest's own is a proxy behind interceptors, so V8 cannot optimize
+ * any use of `Math`, `Buffer` or `Infinity`, and code that computes runs up to ten times slower than in production.
+ */
+module.exports = class PlainGlobalEnvironment extends TestEnvironment {
+  constructor(config, context) {
+    super(config, context);
+    const prepared = this.global;
+    this.context = createContext(constants.DONT_CONTEXTIFY);
+    this.global = runInContext('globalThis', this.context);
+    copyGlobals(prepared, this.global);
+
+    const { global } = this;
+    this.moduleMocker = new this.moduleMocker.constructor(global);
+    this.fakeTimersModern = new this.fakeTimersModern.constructor({ config: config.projectConfig, global });
+  }
+};
+
+/** Adds what Node.js and jest provide to a context that has only the language's own globals. */
+function copyGlobals(from, to) {
+  for (const key of Reflect.ownKeys(from)) {
+    if (key in to) continue;
+    const { enumerable, value, get } = Object.getOwnPropertyDescriptor(from, key);
+    const define = (found) => Object.defineProperty(to, key, { value: found, writable: true, configurable: true });
+    // Reading some of Node's globals loads a large module, so they stay lazy.
+    const lazy = { get: () => define(from[key])[key], set: define };
+    Object.defineProperty(to, key, { enumerable, configurable: true, ...(get ? lazy : { value, writable: true }) });
+  }
+  // Node's own modules create and expect instances of these classes.
+  Object.assign(to, { global: to, ArrayBuffer, Uint8Array });
+  to.Error.stackTraceLimit = from.Error.stackTraceLimit;
+  to.Symbol.dispose ??= from.Symbol.dispose;
+  to.Symbol.asyncDispose ??= from.Symbol.asyncDispose;
+}
