@@ -16,6 +16,7 @@ import {
 } from '../ledger/rules/webhook-rules';
 import { KEEPS_WEBHOOKS } from '../ledger/tables/tables';
 import { type Webhook, WebhookState } from '../ledger/tables/webhook-table';
+import { redactUrl } from '../platform/redact';
 import { publishedPackage } from '../proto/load';
 import { type RecordFilter as FilterMessage } from '../proto/log-v1';
 import { AllowedTargets, NO_TARGETS } from '../security/allowed-targets';
@@ -99,10 +100,14 @@ export async function resumeWebhook(port: NodePort, name: string, context: CallC
   await report(port, name, WebhookState.ACTIVE, '', context);
 }
 
-/** In the order of creation. */
+/**
+ * In the order of creation.
+ * @param fullUrls shows the credentials that URLs may contain
+ */
 export async function listWebhooks(
   port: NodePort,
   { budget }: Pick<CallContext, 'budget'>,
+  fullUrls = false,
 ): Promise<readonly WebhookView[]> {
   await within(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.patienceMs, 'read');
   const { catalog } = port.ledger;
@@ -111,7 +116,7 @@ export async function listWebhooks(
     const offsets = catalog.consumer(consumerOfWebhook(webhook.name), '')?.offsets;
     const nextOffsets = ends.map((_, partition) => offsets?.[partition] ?? 0);
     const lag = ends.reduce((sum, end, partition) => sum + Math.max(0, end - (nextOffsets[partition] as number)), 0);
-    return viewOf(webhook, nextOffsets, lag);
+    return viewOf(fullUrls ? webhook : { ...webhook, url: redactUrl(webhook.url) }, nextOffsets, lag);
   });
 }
 

@@ -5,6 +5,7 @@ import { ClientReason, LedgerError } from '../client/errors';
 import { InvariantViolation } from '../ledger/invariant';
 import { OptionError } from '../node/config/units';
 import { codeText, errorText } from '../platform/error-text';
+import { REDACTED, redactSecrets } from '../platform/redact';
 import { StartupError } from '../platform/startup-error';
 import { Refused, UsageError } from './ledger/terminal';
 
@@ -30,7 +31,17 @@ const REFUSED_READS: ReadonlySet<string> = new Set([
 const debug = debuglog('ledger');
 
 export function failureOf(error: unknown): Failure {
-  debug(inspect(error));
+  if (debug.enabled) debug(redactSecrets(inspect(error)));
+  const { line, exitCode } = describe(error);
+  return { line: redactSecrets(line), exitCode };
+}
+
+/** A message of the argument parser, which quotes what was typed. The value of a misspelt option may be a secret. */
+export function redactUsage(message: string): string {
+  return redactSecrets(message.replace(/(unknown option '[^'=]*=).*'/, `$1${REDACTED}'`));
+}
+
+function describe(error: unknown): Failure {
   if (error instanceof UsageError || error instanceof OptionError)
     return { line: error.message, exitCode: ExitCode.USAGE };
   if (error instanceof StartupError) return { line: error.message, exitCode: error.exitCode };

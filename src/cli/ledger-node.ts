@@ -6,7 +6,7 @@ import { OPTIONS, environmentName } from '../node/config/option-table';
 import { mergeSources } from '../node/config/sources';
 import { programVersion } from '../node/version';
 import { optimiseEarly } from '../platform/early-optimisation';
-import { ExitCode, failureOf } from './failure';
+import { ExitCode, failureOf, redactUsage } from './failure';
 import { onReaderGone, reportUncaughtErrors, writeFilesCompletely } from './process-end';
 
 const GOSSIP_KEY_BYTES = 32;
@@ -113,7 +113,7 @@ async function main(): Promise<void> {
     if (error instanceof CommanderError && error.exitCode === 0) return;
     const { line, exitCode } =
       error instanceof CommanderError
-        ? { line: `${usageFault(error, program)}; see ledger-node --help`, exitCode: ExitCode.USAGE }
+        ? { line: `${redactUsage(usageFault(error, program))}; see ledger-node --help`, exitCode: ExitCode.USAGE }
         : failureOf(error);
     process.stderr.write(`ledger-node: ${line.replaceAll('\n', ' ')}\n`);
     process.exitCode = exitCode;

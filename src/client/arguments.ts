@@ -35,7 +35,7 @@ import {
   type UInt64,
   type Value,
 } from './types';
-import { type WebhookOptions } from './webhook-calls';
+import { type ListWebhooksOptions, type WebhookOptions } from './webhook-calls';
 
 const MAX_U64 = 0xffff_ffff_ffff_ffffn;
 const MAX_U128 = 1n << 128n;
@@ -329,6 +329,7 @@ export const webhookOptions = optionsOf<ReadOptions & WebhookOptions>({
   filter: recordFilter,
   from: offset,
 });
+export const listWebhooksOptions = optionsOf<ReadOptions & ListWebhooksOptions>({ ...ANY_CALL, fullUrls: flag });
 export const joinOptions = optionsOf<ReadOptions & JoinOptions>({
   ...ANY_CALL,
   onAssigned: plain<NonNullable<JoinOptions['onAssigned']>>('a function', (given) => typeof given === 'function'),

@@ -34,7 +34,9 @@ export function readContexts(environment: Environment): ReadonlyMap<string, Cont
     const content = JSON.parse(text) as Record<string, Record<string, unknown>>;
     return new Map(Object.entries(content).map(([name, context]) => [name, contextOf(context)]));
   } catch (error) {
-    throw invalidArgument(`${file} is damaged: ${(error as Error).message}. Correct it, or delete it.`);
+    // A syntax error quotes the file, which may contain an access token.
+    const why = (error as Error).name === 'SyntaxError' ? 'it is not valid JSON' : (error as Error).message;
+    throw invalidArgument(`${file} is damaged: ${why}. Correct it, or delete it.`);
   }
 }
 

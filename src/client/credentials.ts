@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { type ChannelCredentials, credentials, InterceptingCall, type Interceptor } from '@grpc/grpc-js';
+import { redactSecrets } from '../platform/redact';
 import { openKeyMode } from '../security/key-rights';
 import { invalidArgument } from './errors';
 import { type CredentialOptions } from './types';
@@ -121,7 +122,8 @@ function read(what: string, file: string): Buffer {
   try {
     return readFileSync(file);
   } catch (error) {
-    throw invalidArgument(`${what} cannot be read: ${(error as Error).message}.`);
+    // The caller may have given the key or the token itself in place of its file.
+    throw invalidArgument(`${what} cannot be read: ${redactSecrets((error as Error).message)}.`);
   }
 }
 

@@ -56,6 +56,7 @@ import {
   deleteWebhook,
   listWebhooks,
   pauseWebhook,
+  type ListWebhooksOptions,
   type WebhookOptions,
   type WebhookView,
 } from './webhook-calls';
@@ -478,8 +479,8 @@ export class LedgerClient {
   }
 
   /** The webhooks, and how far they are. */
-  async webhooks(options: CallOptions = {}): Promise<WebhookView[]> {
-    return listWebhooks(this.caller, this.timed(args.callOptions, options));
+  async webhooks(options: ListWebhooksOptions & CallOptions = {}): Promise<WebhookView[]> {
+    return listWebhooks(this.caller, this.timed(args.listWebhooksOptions, options));
   }
 
   async deleteWebhook(name: string, options: CallOptions = {}): Promise<void> {

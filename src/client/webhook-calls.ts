@@ -9,6 +9,7 @@ const LOG = clientDefinition('log.v1.Log');
 
 export interface WebhookView {
   readonly name: string;
+  /** The parts that may be credentials are `***`, unless `fullUrls` was asked for. */
   readonly url: string;
   /** Undefined for all records. */
   readonly filter: RecordFilter | undefined;
@@ -37,6 +38,11 @@ export interface WebhookOptions {
   readonly from?: number;
 }
 
+export interface ListWebhooksOptions {
+  /** Also returns the parts of URLs that may be credentials. */
+  readonly fullUrls?: boolean;
+}
+
 /** Not retried: the retry would be refused, and the first secret lost. @returns the secret */
 export async function createWebhook(
   caller: Caller,
@@ -50,9 +56,12 @@ export async function createWebhook(
   return secret;
 }
 
-export async function listWebhooks(caller: Caller, limits: CallLimits): Promise<WebhookView[]> {
+export async function listWebhooks(
+  caller: Caller,
+  { fullUrls, ...limits }: ListWebhooksOptions & CallLimits,
+): Promise<WebhookView[]> {
   const { webhooks } = await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
-    server.unary(LOG.ListWebhooks, {}, time),
+    server.unary(LOG.ListWebhooks, fullUrls ? { full_urls: true } : {}, time),
   );
   return webhooks.map(webhookView);
 }

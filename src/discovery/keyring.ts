@@ -55,6 +55,9 @@ export class Keyring {
     try {
       text = await readFile(path, 'utf8');
     } catch (error) {
+      if (/^[A-Za-z0-9+/]{43}=/.test(path)) {
+        throw new KeyringError('this is a key, not the name of a file: write the key into a file, and name that file');
+      }
       throw new KeyringError(`the gossip key file ${path} cannot be read: ${messageOf(error)}`, { cause: error });
     }
     try {

@@ -1,10 +1,17 @@
 import pretty from 'pino-pretty';
 import pino, { type Logger } from 'pino';
+import { redactJson } from '../platform/redact';
 import type { NodeConfig } from './config/node-config';
 
 /** Logs to stderr, as JSON or in a readable format. Standard output is for the results of commands. */
 export function nodeLogger(config: Pick<NodeConfig, 'logLevel' | 'logFormat' | 'nodeName'>): Logger {
-  const options = { level: config.logLevel, base: { node: config.nodeName }, timestamp: pino.stdTimeFunctions.isoTime };
+  const options = {
+    level: config.logLevel,
+    base: { node: config.nodeName },
+    timestamp: pino.stdTimeFunctions.isoTime,
+    // Errors of libraries quote URLs with their credentials.
+    hooks: { streamWrite: redactJson },
+  };
   if (config.logFormat === 'json') return pino(options, pino.destination({ dest: 2, sync: false, minLength: 0 }));
   // A transport in another thread could lose the last line before an exit, which matters most.
   return pino({ ...options, base: null }, prettyStream());

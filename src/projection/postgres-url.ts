@@ -157,6 +157,13 @@ function parametersOf(query: string): [string, string][] {
     if (Object.hasOwn(PARAMETERS, name) || name === 'ssl') return [[name, value]];
     if (name === 'client_encoding' && /^(utf-?8|unicode|auto)$/i.test(value)) return [];
     if (name === 'gssencmode' && value !== 'require') return [];
+    // With an unescaped "&" or "?" in a password, this name is a part of that password.
+    if (/password=|@/i.test(query)) {
+      throw new PostgresUrlError(
+        'it has a parameter that this node does not support. In a password write "&" as %26, "/" as %2F and "?" as %3F. ' +
+          `Supported are ${Object.keys(PARAMETERS).join(', ')}`,
+      );
+    }
     throw new PostgresUrlError(
       `"${name.slice(0, QUOTED)}" is not a parameter, or a value of it, that this node supports: leave it out. ` +
         `Supported are ${Object.keys(PARAMETERS).join(', ')}`,

@@ -206,6 +206,10 @@ export interface Webhook<N = string> {
   next_offsets: N[];
 }
 
+export interface ListWebhooksRequest {
+  full_urls: boolean;
+}
+
 export interface ListWebhooksResponse<N = string> {
   webhooks: Webhook<N>[];
 }
@@ -227,7 +231,7 @@ export interface LogDefinition extends ServiceDefinition {
   DeleteStream: MethodDefinition<StreamRequest, object>;
   JoinConsumer: MethodDefinition<Partial<JoinConsumerRequest<Int64>>, JoinConsumerResponse>;
   CreateWebhook: MethodDefinition<CreateWebhookRequestOut, CreateWebhookResponse>;
-  ListWebhooks: MethodDefinition<object, ListWebhooksResponse>;
+  ListWebhooks: MethodDefinition<Partial<ListWebhooksRequest>, ListWebhooksResponse>;
   DeleteWebhook: MethodDefinition<WebhookRequest, object>;
   PauseWebhook: MethodDefinition<WebhookRequest, object>;
   ResumeWebhook: MethodDefinition<WebhookRequest, object>;

@@ -4,6 +4,7 @@ import {
   type CreateWebhookRequest,
   type CreateWebhookResponse,
   type Int64,
+  type ListWebhooksRequest,
   type ListWebhooksResponse,
   type WebhookRequest,
 } from '../../proto/log-v1';
@@ -27,16 +28,19 @@ export function webhookCalls(door: Door): UntypedServiceImplementation {
         return { secret: await createWebhook(port, asked, context) };
       },
     ),
-    ListWebhooks: door.unary<object, ListWebhooksResponse<Int64>>('ListWebhooks', async (_request, context) => ({
-      webhooks: (await listWebhooks(port, context)).map(
-        ({ filter, createdAt, createdBy, nextOffsets, ...webhook }) => ({
-          ...webhook,
-          filter: filter ?? null,
-          ...{ created_at: createdAt, created_by: createdBy, next_offset: nextOffsets[0] ?? 0 },
-          next_offsets: [...nextOffsets],
-        }),
-      ),
-    })),
+    ListWebhooks: door.unary<ListWebhooksRequest, ListWebhooksResponse<Int64>>(
+      'ListWebhooks',
+      async (request, context) => ({
+        webhooks: (await listWebhooks(port, context, request.full_urls)).map(
+          ({ filter, createdAt, createdBy, nextOffsets, ...webhook }) => ({
+            ...webhook,
+            filter: filter ?? null,
+            ...{ created_at: createdAt, created_by: createdBy, next_offset: nextOffsets[0] ?? 0 },
+            next_offsets: [...nextOffsets],
+          }),
+        ),
+      }),
+    ),
     DeleteWebhook: change('DeleteWebhook', deleteWebhook),
     PauseWebhook: change('PauseWebhook', pauseWebhook),
     ResumeWebhook: change('ResumeWebhook', resumeWebhook),

@@ -1,5 +1,5 @@
 /** Webhooks as the description of the API has them. */
-import { content, error, json, path, unavailable } from './openapi-parts';
+import { content, error, json, path, query, unavailable } from './openapi-parts';
 import { MICROSECONDS, NUMBER, object, request, TEXT } from './openapi-types';
 
 const NAME = { ...TEXT, description: '1 to 100 letters, digits, `.`, `_` and `-`.' };
@@ -105,6 +105,7 @@ function listWebhooks(): object {
   return {
     operationId: 'listWebhooks',
     summary: 'The webhooks, and how far they are',
+    parameters: [query('full_urls', 'Also shows the parts of URLs that may be credentials.', { type: 'boolean' })],
     responses: { 200: json('Webhooks', 'The webhooks.', { webhooks: [EXAMPLE] }), ...unavailable() },
   };
 }

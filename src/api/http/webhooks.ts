@@ -1,5 +1,6 @@
 /** `/api/v1/webhooks`: creates, shows, pauses and deletes webhooks. */
 import { type NodePort } from '../../group/node-port';
+import { invalid } from '../errors';
 import { type FilterRequest } from '../follow/record-filter';
 import { createWebhook, deleteWebhook, listWebhooks, pauseWebhook, resumeWebhook, type WebhookView } from '../webhooks';
 import {
@@ -26,15 +27,19 @@ export function webhookRoutes(port: NodePort): Record<string, Methods> {
     });
   return {
     '/api/v1/webhooks': {
-      GET: endpoint(NO_PARAMETERS, async (request) =>
-        ok({ webhooks: (await listWebhooks(port, request)).map(viewJson) }),
-      ),
+      GET: endpoint({ once: ['full_urls'] }, (request) => list(port, request)),
       POST: endpoint(NO_PARAMETERS, (request) => create(port, request)),
     },
     '/api/v1/webhooks/{name}': { DELETE: change(deleteWebhook, 'deleted') },
     '/api/v1/webhooks/{name}/pause': { POST: change(pauseWebhook, 'paused') },
     '/api/v1/webhooks/{name}/resume': { POST: change(resumeWebhook, 'resumed') },
   };
+}
+
+async function list(port: NodePort, request: HttpRequest): Promise<Reply> {
+  const full = request.query.get('full_urls') ?? 'false';
+  if (full !== 'true' && full !== 'false') throw invalid('full_urls', 'QUERY_INVALID', 'full_urls is true or false.');
+  return ok({ webhooks: (await listWebhooks(port, request, full === 'true')).map(viewJson) });
 }
 
 async function create(port: NodePort, request: HttpRequest): Promise<Reply> {

@@ -1,6 +1,6 @@
 import { Command, CommanderError } from 'commander';
 
-import { ExitCode, failureOf } from '../failure';
+import { ExitCode, failureOf, redactUsage } from '../failure';
 import { addAccountCommands } from './commands/accounts';
 import { addBenchCommand } from './commands/bench';
 import { addClusterCommands } from './commands/cluster';
@@ -96,6 +96,6 @@ function optionsBefore(args: readonly string[], command: string): readonly strin
 function exitOfParser(error: CommanderError, terminal: Terminal): number {
   if (error.exitCode === 0) return ExitCode.DONE;
   const what = error.code === 'commander.help' ? 'name a command' : error.message.replace(/^error: /, '');
-  terminal.stderr.write(`ledger: ${what.replaceAll('\n', ' ')}; see ledger --help\n`);
+  terminal.stderr.write(`ledger: ${redactUsage(what).replaceAll('\n', ' ')}; see ledger --help\n`);
   return ExitCode.USAGE;
 }

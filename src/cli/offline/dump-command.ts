@@ -1,11 +1,12 @@
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { decodeLedgerRecord } from '../../client/ledger-record';
+import { decodeLedgerRecord, type LedgerRecord } from '../../client/ledger-record';
 import { NodeFiles } from '../../platform/node-files';
 import { OptionError } from '../../node/config/units';
 import { type DumpedEntry, type DumpedRecord, type DumpItem, dumpLog } from '../../offline/dump';
 import { withDirectory } from '../../offline/locked-directory';
+import { REDACTED, redactUrl } from '../../platform/redact';
 import { StartupError } from '../../platform/startup-error';
 import { timeText } from '../ledger/output';
 import { LEDGER_RECORD, recordJson } from '../record-json';
@@ -16,11 +17,13 @@ const DAMAGED = 1;
 const KINDS = ['records', 'no-op', 'configuration', 'system', 'version'];
 /** Longer values are cut off, except in JSON. */
 const MAX_VALUE_CHARACTERS = 200;
+const SECRET_FIELDS = ['secret', 'hash', 'bytes'];
 
 interface DumpCommandOptions extends OutputOptions {
   readonly dataDir: string;
   readonly from: number;
   readonly group: number;
+  readonly showSecrets: boolean;
 }
 
 export function addDumpCommand(program: Command): void {
@@ -29,11 +32,12 @@ export function addDumpCommand(program: Command): void {
     .description('print the log of a stopped node: every batch and record, with its outcome')
     .requiredOption('--data-dir <DIR>', 'the data directory')
     .option('--from <OFFSET>', 'first offset', offsetOf, 0)
-    .option('--group <NUMBER>', 'Raft group: 0 has the ledger, others are partitions of streams', groupOf, 0);
+    .option('--group <NUMBER>', 'Raft group: 0 has the ledger, others are partitions of streams', groupOf, 0)
+    .option('--show-secrets', 'also print the secrets and full URLs of webhooks, and the hashes of access keys', false);
   addOutputOptions(command).action((options: DumpCommandOptions) => dump(options));
 }
 
-async function dump({ dataDir, from, group, ...output }: DumpCommandOptions): Promise<void> {
+async function dump({ dataDir, from, group, showSecrets, ...output }: DumpCommandOptions): Promise<void> {
   const printer = new Printer(output);
   // Whoever sees the entries needs no progress.
   const bar = new ProgressBar(output.quiet === true || process.stdout.isTTY ? undefined : process.stderr);
@@ -42,7 +46,7 @@ async function dump({ dataDir, from, group, ...output }: DumpCommandOptions): Pr
       throw new StartupError(`${dataDir} has no group ${group}; see its folder "groups"`, 2);
     }
     for await (const item of dumpLog({ dataDir, from, group, files: new NodeFiles() })) {
-      print(printer, item);
+      print(printer, item, showSecrets);
       if (item.kind === 'entry') bar.say(`entry ${item.header.index}`);
       if (item.kind === 'damage') process.exitCode = DAMAGED;
       // The reader of the output may be slower than the disk.
@@ -63,14 +67,14 @@ function offsetOf(value: string): number {
   throw new OptionError(`--from: "${value}" is not an offset; write a whole number`);
 }
 
-function print(printer: Printer, item: DumpItem): void {
+function print(printer: Printer, item: DumpItem, showSecrets: boolean): void {
   switch (item.kind) {
     case 'segment':
       return printer.say({ type: 'segment', file: item.path }, `segment ${item.path}`);
     case 'entry':
       return printEntry(printer, item);
     case 'record':
-      return printRecord(printer, item);
+      return printRecord(printer, item, showSecrets);
     default:
       return printer.finding(item);
   }
@@ -91,7 +95,10 @@ function printEntry(printer: Printer, { header, file, position, configuration, v
   printer.say({ type: 'entry', ...fields, hash: hash.toString('hex'), configuration, version }, what.join('  '));
 }
 
-function printRecord(printer: Printer, { index, offset, subject, type, value, produced }: DumpedRecord): void {
+function printRecord(printer: Printer, item: DumpedRecord, showSecrets: boolean): void {
+  const { index, offset, subject, type, value, produced } = item;
+  const decoded = type === LEDGER_RECORD ? decodeLedgerRecord(value) : undefined;
+  const record = decoded && offset === undefined && !showSecrets ? withoutSecrets(decoded) : decoded;
   const place = offset === undefined ? 'system' : String(offset);
   const document = {
     type: 'record',
@@ -99,10 +106,18 @@ function printRecord(printer: Printer, { index, offset, subject, type, value, pr
     index,
     recordType: type,
     ...(subject !== '' && { subject }),
-    ...recordJson(type, value, produced?.key),
+    ...(record ? { record } : recordJson(type, value, produced?.key)),
     ...(produced && producedJson(produced)),
   };
-  printer.say(document, `  ${place.padStart(8)}  ${type === LEDGER_RECORD ? ledgerText(value) : valueText(value)}`);
+  printer.say(document, `  ${place.padStart(8)}  ${record ? ledgerText(record) : valueText(value)}`);
+}
+
+/** Only system records contain secrets. The bytes of one that cannot be decoded may contain them, too. */
+function withoutSecrets(record: LedgerRecord): LedgerRecord {
+  const fields = { ...record.fields };
+  for (const name of SECRET_FIELDS) if (name in fields) fields[name] = REDACTED;
+  if (typeof fields['url'] === 'string') fields['url'] = redactUrl(fields['url']);
+  return { ...record, fields };
 }
 
 function producedJson({ producer, idempotencyKey }: NonNullable<DumpedRecord['produced']>): object {
@@ -112,8 +127,7 @@ function producedJson({ producer, idempotencyKey }: NonNullable<DumpedRecord['pr
   };
 }
 
-function ledgerText(value: Buffer): string {
-  const { command, fields, outcome } = decodeLedgerRecord(value);
+function ledgerText({ command, fields, outcome }: LedgerRecord): string {
   return `${command} ${pairs(fields)}${outcome ? `  →  ${pairs(outcome)}` : ''}`;
 }
 

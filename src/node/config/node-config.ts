@@ -118,7 +118,8 @@ function quota(text: string): number {
 export function parseDatabase(text: string): NodeConfig['database'] {
   if (text === 'off') return { kind: 'off' };
   if (!/^postgres(ql)?:\/\/./.test(text)) {
-    const shown = text.replace(/\/\/.*@|password=.*/s, '…');
+    // In a notation that is not understood, a password could be anywhere.
+    const shown = text.replace(/^(\w+:(?=\/\/))?.*@/s, '$1…').replace(/[?;=\s].*/s, '…');
     throw new OptionError(
       `"${shown}" is not a database: write postgres://user@host:port/name, or off${ofSocket(text)}`,
     );

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { parse } from 'yaml';
+import { LineCounter, parse, YAMLError } from 'yaml';
 import { reasonOf } from '../../platform/error-text';
 import { OPTIONS, environmentName, type OptionSpec } from './option-table';
 import type { RawOptions } from './node-config';
@@ -83,7 +83,7 @@ function readFile(file: string): RawOptions {
   try {
     const text = readFileSync(file, 'utf8');
     if (text.length > MAX_CONFIG_FILE_BYTES) throw new Error('it is larger than 1 MiB');
-    content = parse(text);
+    content = parseYaml(text);
   } catch (error) {
     throw new OptionError(`--config-file ${file}: cannot be read: ${reasonOf(error)}`);
   }
@@ -98,6 +98,19 @@ function readFile(file: string): RawOptions {
     found[name] = fileValue(option, value, `${file}: ${key}`);
   }
   return found;
+}
+
+/** The parser's own errors and warnings quote the file, which may contain the password of the database. */
+function parseYaml(text: string): unknown {
+  const lineCounter = new LineCounter();
+  try {
+    return parse(text, { lineCounter, prettyErrors: false });
+  } catch (error) {
+    if (!(error instanceof YAMLError)) throw error;
+    const { line, col } = lineCounter.linePos(error.pos[0]);
+    const what = error.code.toLowerCase().replaceAll('_', ' ');
+    throw new OptionError(`it is not valid YAML at line ${line}, column ${col} (${what})`);
+  }
 }
 
 function fileValue(option: OptionSpec, value: unknown, where: string): string | boolean {

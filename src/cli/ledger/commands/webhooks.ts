@@ -17,6 +17,12 @@ interface RecordFilterFlags {
   readonly command?: readonly string[];
 }
 
+interface ShowFlags {
+  readonly fullUrls: boolean;
+}
+
+const FULL_URLS = 'also show the parts of URLs that may be credentials';
+
 /** An option that can be repeated. */
 function collected(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, value];
@@ -38,10 +44,13 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
   webhook
     .command('list')
     .description('the webhooks, and how far they are')
-    .action(() => list(session()));
+    .option('--full-urls', FULL_URLS, false)
+    .action((flags: ShowFlags) => list(session(), flags));
   const one = (name: string, description: string): Command =>
     webhook.command(name).description(description).argument('<name>', 'its name');
-  one('describe', 'one webhook, with the last error').action((name: string) => describe(session(), name));
+  one('describe', 'one webhook, with the last error')
+    .option('--full-urls', FULL_URLS, false)
+    .action((name: string, flags: ShowFlags) => describe(session(), name, flags));
   one('pause', 'send nothing until it is resumed').action((name: string) => change(session(), 'paused', name));
   one('resume', 'go on where it was paused').action((name: string) => change(session(), 'resumed', name));
   one('delete', 'delete it').action((name: string) => change(session(), 'deleted', name));
@@ -69,8 +78,8 @@ function filterOf({ account, ledger, result, command }: RecordFilterFlags): Reco
   };
 }
 
-async function list(session: Session): Promise<void> {
-  const webhooks = await session.withClient((client) => client.webhooks());
+async function list(session: Session, { fullUrls }: ShowFlags): Promise<void> {
+  const webhooks = await session.withClient((client) => client.webhooks({ fullUrls }));
   session.output.list(
     { webhooks },
     ['name', 'state', 'lag', 'url'],
@@ -78,8 +87,8 @@ async function list(session: Session): Promise<void> {
   );
 }
 
-async function describe(session: Session, name: string): Promise<void> {
-  const webhooks = await session.withClient((client) => client.webhooks());
+async function describe(session: Session, name: string, { fullUrls }: ShowFlags): Promise<void> {
+  const webhooks = await session.withClient((client) => client.webhooks({ fullUrls }));
   const webhook = webhooks.find((one) => one.name === name);
   if (!webhook) throw new Refused('webhook_not_found', `There is no webhook "${name}".`);
   const { url, state, reason, since, nextOffsets, lag, createdAt, createdBy } = webhook;

@@ -1,0 +1,59 @@
+/** Removes secrets from text that is printed or logged, because people paste such text into reports. */
+
+/** Stands for a secret in all output. */
+export const REDACTED = '***';
+
+/** Everything up to the last `@` of a URL, because passwords are often written without escapes. */
+const USER_INFO = /\b([a-z][a-z0-9+]{1,15}):\/\/(\S{1,2000})@/gi;
+/** Our own messages show these as examples. */
+const EXAMPLE_USER_INFO = /^(user(:password)?|token)$/i;
+const NAMED_VALUE = /((?:password|passwd|pwd|secret|token|api[-_]?key|signature)=)(?:'[^']{0,2000}'|[^\s&"']+)/gi;
+const ISSUED_SECRET = /\b(lnkey_|whsec_)[\w+/=-]{8,}/g;
+const JWT = /(?<![\w-])eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*/g;
+const PRIVATE_KEY = /(-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----)[^-]*/g;
+
+/** Hides credentials in URLs, values such as `password=…`, access keys, webhook secrets, JWTs and private keys. */
+export function redactSecrets(text: string): string {
+  return text
+    .replace(USER_INFO, (_, scheme: string, userInfo: string) => `${scheme}://${redactUserInfo(scheme, userInfo)}@`)
+    .replace(NAMED_VALUE, `$1${REDACTED}`)
+    .replace(ISSUED_SECRET, `$1${REDACTED}`)
+    .replace(JWT, REDACTED)
+    .replace(PRIVATE_KEY, `$1${REDACTED}`);
+}
+
+function redactUserInfo(scheme: string, userInfo: string): string {
+  if (EXAMPLE_USER_INFO.test(userInfo)) return userInfo;
+  // Postgres has a user name there. Other systems also take a token in its place.
+  if (!/^postgres/i.test(scheme)) return REDACTED;
+  const colon = userInfo.indexOf(':');
+  return colon < 0 ? userInfo : `${userInfo.slice(0, colon)}:${REDACTED}`;
+}
+
+/** As {@link redactSecrets}, for each string in JSON text. The result is valid JSON. */
+export function redactJson(json: string): string {
+  if (redactSecrets(json) === json) return json;
+  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"/g, (text) => JSON.stringify(redactSecrets(JSON.parse(text) as string)));
+}
+
+const MIN_PATH_TOKEN_CHARACTERS = 16;
+
+/**
+ * Hides the parts of an HTTP URL where receivers of webhooks put their tokens: the user info, the values of the query, the
+ * fragment, and long path segments that are not plain lower-case words.
+ */
+export function redactUrl(text: string): string {
+  if (!URL.canParse(text)) return REDACTED;
+  const { protocol, username, password, host, pathname, search, hash } = new URL(text);
+  const isToken = (segment: string): boolean => segment.length >= MIN_PATH_TOKEN_CHARACTERS && /[\dA-Z]/.test(segment);
+  const path = pathname.split('/').map((segment) => (isToken(segment) ? REDACTED : segment));
+  const query = search
+    .slice(1)
+    .split('&')
+    .map((pair) => `${/^[^=]+=(?=[^=])/.exec(pair)?.[0] ?? ''}${REDACTED}`);
+  return [
+    `${protocol}//${username || password ? `${REDACTED}@` : ''}${host}${path.join('/')}`,
+    search && `?${query.join('&')}`,
+    hash && `#${REDACTED}`,
+  ].join('');
+}
