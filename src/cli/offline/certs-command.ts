@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import type { Command } from 'commander';
+import { stringify } from 'yaml';
 import { reasonOf } from '../../platform/error-text';
 import { StartupError } from '../../platform/startup-error';
 import { type CertificateFolder } from '../../security/certificate-folder';
@@ -16,6 +17,8 @@ const NODE = /^([A-Za-z0-9][A-Za-z0-9._-]{0,62})(?:=(.+))?$/;
 const CLIENT = /^[A-Za-z0-9][A-Za-z0-9@._-]{0,63}$/;
 const HOST_NAME = /^(\*\.)?[A-Za-z0-9_][A-Za-z0-9._-]*$/;
 const MAX_DAYS = 3_650;
+/** Each setting stays on its line, and a name such as `no` is text for YAML 1.1 parsers too. */
+const YAML_STYLE = { lineWidth: 0, blockQuote: false, doubleQuotedAsJSON: true, compat: 'yaml-1.1' } as const;
 
 export function addCertsCommand(program: Command): void {
   const certs = program
@@ -55,10 +58,11 @@ async function makeNodes(nodes: readonly string[], options: CertsOptions): Promi
   const days = daysOf(options.days);
   const printer = new Printer(options);
   const folder = await open(options.dir);
-  for (const { name, hosts } of asked) {
+  for (const [index, { name, hosts }] of asked.entries()) {
     const { flags, folder: path } = await folder.addNode(name, hosts, days);
-    const lines = Object.entries(flags).map(([flag, file]) => `  ${flag}: ${file}`);
-    printer.say({ type: 'node', name, folder: path, flags }, [`node-name: ${name}  # ${path}`, ...lines].join('\n'));
+    const settings = stringify({ 'node-name': name, ...flags }, YAML_STYLE).trimEnd();
+    // Each node has a configuration file of its own, so each gets a YAML document of its own.
+    printer.say({ type: 'node', name, folder: path, flags }, index === 0 ? settings : `---\n${settings}`);
   }
 }
 
@@ -75,9 +79,14 @@ async function makeClients(clients: readonly string[], options: CertsOptions): P
   const folder = await open(options.dir);
   for (const name of clients) {
     const { ca, cert, folder: path, key } = await folder.addClient(name, days);
-    const line = `ledger --ca ${ca} --cert ${cert} --key ${key} status`;
+    const line = `ledger --ca ${shellWord(ca)} --cert ${shellWord(cert)} --key ${shellWord(key)} status`;
     printer.say({ type: 'client', name, folder: path, ca, cert, key }, line);
   }
+}
+
+/** Quotes a path for a POSIX shell, if it needs that. */
+function shellWord(path: string): string {
+  return /^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
 }
 
 function daysOf(text: string): number {
