@@ -4,6 +4,7 @@ import { type TransferView } from '../ledger/reader';
 import { partitionOfAccount } from '../partitions/ledger-places';
 import { type SignedHead } from '../proof/signed-head';
 import { type TransferProof } from '../proof/transfer-proof';
+import { EVERYTHING } from '../security/rights/objects';
 import { type CallContext } from './call-context';
 import { type Budget, within } from './deadline';
 import { Fault, faultOfResult, invalid, notFound, refusalInfo } from './errors';
@@ -27,7 +28,9 @@ export async function proofOf(
   demandTransfer(port.ledger, access, value);
   const log = port.partitions ? port.group(partitionOf(value, port.partitions.count)) : port;
   if (log.prove === undefined) throw unavailable();
-  return within(log.prove(formatId(id), value.offset, budget.workMs), budget.patienceMs, 'read');
+  // A batch holds other callers' transfers and produced values, which only the permission to read the log covers.
+  const kind = access.grants.allows('consume', EVERYTHING) ? 'batch' : 'excerpt';
+  return within(log.prove(formatId(id), value.offset, kind), budget.patienceMs, 'read');
 }
 
 /** The partition whose log has the transfer in one record. */

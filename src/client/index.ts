@@ -5,7 +5,16 @@ export { partitionOfKey } from '../partitions/key-partition';
 export type { LogStream } from './log-stream';
 export { packTransfers } from './row-packing';
 export { parseKeys, type ProvenTransfer, type PublishedKeys, verifyProof } from '../proof/verify-proof';
-export { headJson, parseHead, parseProof, ProofError, proofJson, type TransferProof } from '../proof/transfer-proof';
+export {
+  headJson,
+  parseHead,
+  parseProof,
+  ProofError,
+  proofJson,
+  type ProofKind,
+  proofKind,
+  type TransferProof,
+} from '../proof/transfer-proof';
 export { checkpointSize, originOf, verifierKey, witnessRequest } from '../proof/checkpoint';
 export {
   consistencyJson,

@@ -17,6 +17,12 @@ export function ProofView({ id }: { id: string }) {
               Transfer <TransferLink id={id} /> is in the log that a node has signed.
             </p>
             <dl>
+              <dt>Discloses</dt>
+              <dd>
+                {found.format === 'ledger-node/excerpt-proof/1'
+                  ? 'This transfer only'
+                  : 'This transfer and all other records of its batch'}
+              </dd>
               <dt>Signed by node</dt>
               <dd>{found.head.node}</dd>
               <dt>Signed at</dt>

@@ -101,6 +101,7 @@ export interface Hold {
 }
 
 export interface TransferProof {
+  readonly format: string;
   readonly head: {
     readonly node: string;
     readonly size: number;

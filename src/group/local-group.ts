@@ -1,7 +1,7 @@
 import type { LedgerReader } from '../ledger/reader';
 import type { Continuation } from '../proof/consistency-proof';
 import type { SignedHead } from '../proof/signed-head';
-import type { TransferProof } from '../proof/transfer-proof';
+import type { ProofKind, TransferProof } from '../proof/transfer-proof';
 import type { ChangeSignal } from './change-signal';
 import type { GroupRuntime } from './group-runtime';
 import {
@@ -100,8 +100,8 @@ export class LocalGroup implements GroupPort {
     return this.proofs().head();
   }
 
-  prove(id: string, offset: number): Promise<TransferProof> {
-    return this.proofs().prove(id, offset);
+  prove(id: string, offset: number, kind: ProofKind): Promise<TransferProof> {
+    return this.proofs().prove(id, offset, kind);
   }
 
   checkpoint(): string {

@@ -11,7 +11,7 @@ import { type AnswerTo, type AsOf, type HistoryQuestion } from '../ledger/histor
 import { type LedgerReader } from '../ledger/reader';
 import { type Continuation } from '../proof/consistency-proof';
 import { type SignedHead } from '../proof/signed-head';
-import { type TransferProof } from '../proof/transfer-proof';
+import { type ProofKind, type TransferProof } from '../proof/transfer-proof';
 import { type TargetRules } from '../security/allowed-targets';
 import { type Limits } from './limits';
 import { type WriteTimes } from './write-times';
@@ -290,7 +290,7 @@ export interface GroupPort {
   /** The signed head of the log that this node has applied. */
   head?(): SignedHead;
   /** Proves that the transfer with this id, whose record is at `offset`, is in the log. */
-  prove?(id: string, offset: number, deadlineMs: number): Promise<TransferProof>;
+  prove?(id: string, offset: number, kind: ProofKind): Promise<TransferProof>;
   /** The head as a C2SP checkpoint. */
   checkpoint?(): string;
   /** Proves that the first `to` entries of the log continue the first `from`. `to` 0: all applied entries, with a new head. */

@@ -1,13 +1,15 @@
 import type { KeyObject } from 'node:crypto';
-import { NodeError } from './node-port';
+import { NodeError, onlyOnePartition } from './node-port';
 import { readHeader } from '../log/batch';
 import type { LogStore } from '../log/log-store';
 import type { FetchedBatch } from '../projection/source';
 import { BLOCK_LEAVES, type MerkleTree, leafOf } from '../proof/merkle-tree';
 import { signCheckpoint } from '../proof/checkpoint';
 import type { Continuation } from '../proof/consistency-proof';
+import { signExcerpt } from '../proof/excerpt';
 import { signHead, type SignedHead } from '../proof/signed-head';
-import type { TransferProof } from '../proof/transfer-proof';
+import type { ProofKind, TransferProof } from '../proof/transfer-proof';
+import { isTransferAt, recordOfBatch } from '../proof/verify-proof';
 
 interface TransferProofsOptions {
   readonly group: number;
@@ -55,8 +57,11 @@ export class TransferProofs {
   }
 
   /** Proves that the log contains the transfer whose record is at `offset`. Rejects with NodeError. */
-  prove(id: string, offset: number): Promise<TransferProof> {
-    return this.inTurn(() => this.make(id, offset));
+  prove(id: string, offset: number, kind: ProofKind = 'batch'): Promise<TransferProof> {
+    return this.inTurn(async () => {
+      const proof = await this.make(id, offset);
+      return kind === 'batch' ? withinSizeLimit(proof) : this.excerptOf(proof);
+    });
   }
 
   /**
@@ -84,17 +89,22 @@ export class TransferProofs {
     const index = await log.indexOfOffset(offset);
     if (index === undefined) throw notAvailable(offset);
     const [{ batch, outcomes }] = await this.load(index, 1);
-    if (batch.length + outcomes.length > MAX_PROOF_BYTES) {
-      throw new NodeError(
-        'RESOURCE_EXHAUSTED',
-        'PROOF_TOO_LARGE',
-        `The batch of this transfer has ${batch.length} bytes, too many for a proof.`,
-      );
-    }
+    const record = offset - readHeader(batch).baseOffset;
+    // In a transaction over several partitions, even a transfer within one of them is logged as several steps.
+    if (!isTransferAt(batch, record, id))
+      throw onlyOnePartition('Proofs of transfers in a cross-partition transaction');
     const leaves = tree().leavesNeeded(index - 1) && (await this.leavesOf(Math.floor((index - 1) / BLOCK_LEAVES)));
     // There is no await between path and head, so both are of the same tree.
     const path = tree().path(index - 1, leaves);
-    return { id, batch, outcomes, record: offset - readHeader(batch).baseOffset, path, head: this.head() };
+    return { id, batch, outcomes, record, path, head: this.head() };
+  }
+
+  /** The batch may come from a peer, so the node checks it against its own tree before it signs anything of it. */
+  private excerptOf(proof: TransferProof): TransferProof {
+    const { id, head } = proof;
+    const logged = recordOfBatch(proof);
+    const batch = signExcerpt(logged, head, this.options.key);
+    return { id, batch, record: 0, outcomes: Buffer.from(logged.outcome), path: [], head };
   }
 
   private async connect(from: number, to: number): Promise<Continuation> {
@@ -149,6 +159,15 @@ export class TransferProofs {
     if (!first) throw notAvailable(fromIndex);
     return [first, ...rest];
   }
+}
+
+function withinSizeLimit(proof: TransferProof): TransferProof {
+  if (proof.batch.length + proof.outcomes.length <= MAX_PROOF_BYTES) return proof;
+  throw new NodeError(
+    'RESOURCE_EXHAUSTED',
+    'PROOF_TOO_LARGE',
+    `The batch of this transfer has ${proof.batch.length} bytes, too many for a proof.`,
+  );
 }
 
 function beyondTheLog(size: number, entries: number): NodeError {

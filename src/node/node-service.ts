@@ -33,7 +33,7 @@ import type { ChangeSignal } from '../group/change-signal';
 import type { GroupRuntime } from '../group/group-runtime';
 import type { Continuation } from '../proof/consistency-proof';
 import type { SignedHead } from '../proof/signed-head';
-import type { TransferProof } from '../proof/transfer-proof';
+import type { ProofKind, TransferProof } from '../proof/transfer-proof';
 import { LocalGroup, type AnsweringGroup } from '../group/local-group';
 import { backupOfNode } from './groups/node-backup';
 import { readProjection, type NodeProjection } from './projection';
@@ -384,8 +384,8 @@ export class NodeService implements NodePort {
     return this.firstGroup.head();
   }
 
-  prove(id: string, offset: number): Promise<TransferProof> {
-    return this.firstGroup.prove(id, offset);
+  prove(id: string, offset: number, kind: ProofKind): Promise<TransferProof> {
+    return this.firstGroup.prove(id, offset, kind);
   }
 
   checkpoint(): string {

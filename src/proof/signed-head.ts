@@ -61,9 +61,14 @@ export function signHead(head: Head, privateKey: KeyObject): SignedHead {
 
 /** Whether the head was signed with the key that it contains. The caller has to know whose key that is. */
 export function isSignedByItsKey(head: SignedHead): boolean {
-  if (head.publicKey.length !== PUBLIC_KEY_BYTES) return false;
-  const key = createPublicKey({ key: Buffer.concat([DER_PREFIX, head.publicKey]), format: 'der', type: 'spki' });
-  return verify(null, Buffer.from(headText(head), 'utf8'), key, head.signature);
+  return isSignedWith(head.publicKey, Buffer.from(headText(head), 'utf8'), head.signature);
+}
+
+/** @param publicKey raw, 32 bytes */
+export function isSignedWith(publicKey: Buffer, message: Buffer, signature: Buffer): boolean {
+  if (publicKey.length !== PUBLIC_KEY_BYTES) return false;
+  const key = createPublicKey({ key: Buffer.concat([DER_PREFIX, publicKey]), format: 'der', type: 'spki' });
+  return verify(null, message, key, signature);
 }
 
 /** The 32 bytes of an Ed25519 key. */

@@ -1,21 +1,29 @@
 /** The proof that a transfer is in the log and what its outcome was, and its JSON format. */
+import { isExcerpt } from './excerpt';
 import { type SignedHead } from './signed-head';
 
+/** `batch` discloses all records that were written together with the transfer, `excerpt` only the transfer. */
+export type ProofKind = 'batch' | 'excerpt';
+
+/** Both kinds have the same fields, so programs that only store or forward proofs need not know the kinds. */
 export interface TransferProof {
   /** Canonical text. */
   readonly id: string;
-  /** The whole batch with the transfer, as in the log. */
+  /** The whole batch with the transfer, as in the log, or a signed excerpt with the transfer alone. */
   readonly batch: Buffer;
-  /** Number of its record in the batch, from 0. */
+  /** Number of its record in the batch, from 0. It is 0 for an excerpt. */
   readonly record: number;
-  /** 64 bytes for each record of the batch. */
+  /** 64 bytes for each record of the batch or the excerpt. */
   readonly outcomes: Buffer;
-  /** The hashes from the batch's leaf to the root, with the lowest first. */
+  /** The hashes from the batch's leaf to the root, with the lowest first. An excerpt has none. */
   readonly path: readonly Buffer[];
   readonly head: SignedHead;
 }
 
-const FORMAT = 'ledger-node/proof/1';
+const FORMATS: Readonly<Record<ProofKind, string>> = {
+  batch: 'ledger-node/proof/1',
+  excerpt: 'ledger-node/excerpt-proof/1',
+};
 /** Longer than a path in any tree. */
 const MAX_PATH = 64;
 
@@ -24,9 +32,13 @@ export class ProofError extends Error {
   override readonly name = 'ProofError';
 }
 
+export function proofKind({ batch }: Pick<TransferProof, 'batch'>): ProofKind {
+  return isExcerpt(batch) ? 'excerpt' : 'batch';
+}
+
 export function proofJson({ id, batch, record, outcomes, path, head }: TransferProof): object {
   return {
-    format: FORMAT,
+    format: FORMATS[proofKind({ batch })],
     id,
     record,
     batch: batch.toString('base64'),
@@ -53,7 +65,10 @@ export function headJson(head: SignedHead): object {
 /** Reads what `proofJson` wrote. Throws ProofError. */
 export function parseProof(text: string): TransferProof {
   const proof = objectOf(parsed(text), 'the proof');
-  if (proof['format'] !== FORMAT) throw new ProofError(`This is not a proof: its format is not "${FORMAT}".`);
+  // The bytes decide the kind, because older clients write an excerpt with the format of a batch.
+  if (proof['format'] !== FORMATS.batch && proof['format'] !== FORMATS.excerpt) {
+    throw new ProofError(`This is not a proof: its format is not "${FORMATS.batch}" or "${FORMATS.excerpt}".`);
+  }
   return {
     id: textIn(proof, 'id'),
     batch: base64In(proof, 'batch'),

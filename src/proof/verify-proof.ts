@@ -7,12 +7,22 @@ import { ChunkFormatError, iterateChunks, RecordType, type Chunk } from '../log/
 import { formatMinor } from '../ledger/commands/amounts';
 import { type Command } from '../ledger/commands/command-codec';
 import { formatId } from '../ledger/commands/identifiers';
-import { decodeOutcomeRow, isOutcomeRowSet, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
+import { decodeOutcomeRow, isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
 import { commandValue, decodeLogRecord } from '../ledger/commands/record-value';
 import { resultName } from '../ledger/commands/result-codes';
+import { type LoggedRecord, openExcerpt } from './excerpt';
 import { rootFromPath, leafOf } from './merkle-tree';
 import { isSignedByItsKey, PUBLIC_KEY_BYTES, type SignedHead } from './signed-head';
-import { base64In, hexOf, objectOf, parsed, ProofError, type TransferProof } from './transfer-proof';
+import {
+  base64In,
+  hexOf,
+  objectOf,
+  parsed,
+  ProofError,
+  type ProofKind,
+  proofKind,
+  type TransferProof,
+} from './transfer-proof';
 
 /** The published keys of a cluster's nodes, by node id. */
 export interface PublishedKeys {
@@ -22,6 +32,7 @@ export interface PublishedKeys {
 
 /** What a valid proof shows. */
 export interface ProvenTransfer {
+  readonly kind: ProofKind;
   readonly id: string;
   readonly offset: number;
   /** Microseconds since the Unix epoch. */
@@ -58,20 +69,42 @@ export function parseKeys(text: string): PublishedKeys {
 
 /** Throws ProofError with the reason if the proof is not valid. */
 export function verifyProof(proof: TransferProof, published: PublishedKeys): ProvenTransfer {
-  const { head } = proof;
-  checkSignature(head, published);
-  const header = batchHeader(proof.batch);
+  checkSignature(proof.head, published);
+  return provenBy(proof, proofKind(proof) === 'excerpt' ? recordOfExcerpt(proof) : recordOfBatch(proof));
+}
+
+/**
+ * The record that a batch proof points to. Throws ProofError unless the root of the head covers it and it is the
+ * transfer that the proof names. The signature of the head is not checked.
+ */
+export function recordOfBatch({ id, batch, record, outcomes, path, head }: TransferProof): LoggedRecord {
+  const header = batchHeader(batch);
   if (header.group !== head.group) throw new ProofError('The batch belongs to another group than the head.');
-  if (proof.outcomes.length !== header.count * OUTCOME_ROW_BYTES) {
+  if (outcomes.length !== header.count * OUTCOME_ROW_BYTES) {
     throw new ProofError(
-      `The batch has ${header.count} records, but the proof has ${proof.outcomes.length} bytes of outcomes.`,
+      `The batch has ${header.count} records, but the proof has ${outcomes.length} bytes of outcomes.`,
     );
   }
-  const root = rootFromPath(leafOf(header, proof.outcomes), header.index - 1, head.size, proof.path);
+  const root = rootFromPath(leafOf(header, outcomes), header.index - 1, head.size, path);
   if (root?.equals(head.root) !== true) {
     throw new ProofError(`The signed root does not cover batch ${header.index} with these outcomes.`);
   }
-  return provenBy(proof, header);
+  const command = commandAt(batch, record);
+  if (command === undefined || transferIn(command, id) === undefined) throw notTheTransfer(record, id);
+  const outcome = outcomes.subarray(record * OUTCOME_ROW_BYTES, (record + 1) * OUTCOME_ROW_BYTES);
+  return { entry: header.index, offset: header.baseOffset + record, command, outcome };
+}
+
+function recordOfExcerpt({ batch, record, outcomes, path, head }: TransferProof): LoggedRecord {
+  if (record !== 0 || path.length > 0 || outcomes.length !== OUTCOME_ROW_BYTES) {
+    throw new ProofError('An excerpt must have record 0, exactly one outcome and an empty path.');
+  }
+  const logged = openExcerpt(batch, outcomes, head);
+  if (logged === undefined) throw new ProofError('The signature of the excerpt is not valid.');
+  if (logged.entry < 1 || logged.entry > head.size || logged.offset < 0 || logged.offset >= head.nextOffset) {
+    throw new ProofError(`The head does not cover offset ${logged.offset} in entry ${logged.entry}.`);
+  }
+  return logged;
 }
 
 /** Throws ProofError unless the node that the head names has signed it. */
@@ -93,38 +126,54 @@ function batchHeader(batch: Buffer): BatchHeader {
   }
 }
 
-function provenBy({ id, batch, record, outcomes, head }: TransferProof, header: BatchHeader): ProvenTransfer {
-  const command = commandAt(batch, record);
-  const at = record * OUTCOME_ROW_BYTES;
-  if ((command?.kind !== 'transfer' && command?.kind !== 'refer') || formatId(command.id) !== id) {
-    throw new ProofError(`Record ${record} of the batch is not the transfer ${JSON.stringify(id)}.`);
-  }
-  if (!isOutcomeRowSet(outcomes, at)) throw new ProofError(`Record ${record} of the batch has no outcome.`);
-  const row: OutcomeRow = decodeOutcomeRow(outcomes, at);
+function provenBy(proof: TransferProof, logged: LoggedRecord): ProvenTransfer {
+  const { id, record, head } = proof;
+  const command = transferIn(logged.command, id);
+  if (command === undefined) throw notTheTransfer(record, id);
+  if (!isOutcomeRowSet(logged.outcome)) throw new ProofError(`Record ${record} of the proof has no outcome.`);
+  const row = decodeOutcomeRow(logged.outcome);
   const { timestamp, debitHandle, creditHandle } = row;
   return {
+    kind: proofKind(proof),
     id,
     timestamp,
     debitHandle,
     creditHandle,
     command,
-    offset: header.baseOffset + record,
+    offset: logged.offset,
     result: resultName(row.result),
     amount: formatMinor(row.replayed ? 0n : row.amountMoved, row.scale),
-    entry: header.index,
+    entry: logged.entry,
     size: head.size,
     nodeId: head.nodeId,
     signedAt: head.time,
   };
 }
 
-/** Returns undefined if this is not a ledger record. */
-function commandAt(batch: Buffer, record: number): Command | undefined {
+/** Whether this record of the batch is the transfer with this id, and so one that a proof can show. */
+export function isTransferAt(batch: Buffer, record: number, id: string): boolean {
+  const command = commandAt(batch, record);
+  return command !== undefined && transferIn(command, id) !== undefined;
+}
+
+/** Returns undefined unless the `ledger.v1.LogRecord` is the transfer with this id. */
+function transferIn(value: Buffer, id: string): Command | undefined {
+  const command = decodeLogRecord(value)?.command;
+  return (command?.kind === 'transfer' || command?.kind === 'refer') && formatId(command.id) === id
+    ? command
+    : undefined;
+}
+
+function notTheTransfer(record: number, id: string): ProofError {
+  return new ProofError(`Record ${record} of the proof is not the transfer ${JSON.stringify(id)}.`);
+}
+
+/** The record as a `ledger.v1.LogRecord`. Returns undefined if this is not a ledger record. */
+function commandAt(batch: Buffer, record: number): Buffer | undefined {
   let before = 0;
   for (const chunk of chunksOf(batch)) {
     if (record < before + chunk.count) {
-      if (chunk.type !== RecordType.Ledger) return undefined;
-      return decodeLogRecord(commandValue(chunk.width, chunk.record(record - before)))?.command;
+      return chunk.type === RecordType.Ledger ? commandValue(chunk.width, chunk.record(record - before)) : undefined;
     }
     before += chunk.count;
   }

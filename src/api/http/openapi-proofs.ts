@@ -34,7 +34,11 @@ export function proofPaths(): Record<string, object> {
         summary: 'The proof that a transfer is in the log and what was decided of it; `ledger verify-proof` checks it',
         parameters: [path('request_id', 'The id, percent-encoded.', UUID), ...consistency()],
         responses: {
-          200: json('Proof', 'The proof.', PROOF),
+          200: json(
+            'Proof',
+            'The proof: with the whole batch if the caller may `consume` `*`, otherwise with a signed excerpt.',
+            PROOF,
+          ),
           404: json('Error', 'No such transfer.', error('transfer_not_found', 'No transfer with this id was done.')),
           ...unavailable(),
         },

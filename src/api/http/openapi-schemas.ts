@@ -146,7 +146,7 @@ export const SCHEMAS: Readonly<Record<string, object>> = {
     format: TEXT,
     id: TEXT,
     record: { type: 'integer', description: 'Place of the record in the batch.' },
-    batch: { type: 'string', description: 'Base64: the batch as it is in the log.' },
+    batch: { type: 'string', description: 'Base64: the batch as it is in the log, or a signed excerpt of it.' },
     outcomes: { type: 'string', description: 'Base64: 64 bytes for each record of the batch.' },
     path: { type: 'array', items: TEXT, description: 'Hashes from the leaf of the batch to the root.' },
     head: HEAD,

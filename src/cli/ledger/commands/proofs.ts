@@ -175,11 +175,23 @@ function verifyHeads(session: Session, text: string, keys: PublishedKeys): void 
 
 function verifyTransfer(session: Session, proof: string, keys: PublishedKeys): void {
   const proven = checked(() => verifyProof(parseProof(proof), keys));
-  const { id, offset, result, amount, timestamp, debitHandle, creditHandle, entry, size, nodeId, signedAt } = proven;
+  const { kind, id, offset, result, amount, timestamp, debitHandle, creditHandle, entry, size, nodeId, signedAt } =
+    proven;
   session.output.record(
     {
-      ...{ valid: true, id, offset, result, amount, timestamp },
-      ...{ debitHandle, creditHandle, entry, size, node: nodeId, signedAt },
+      valid: true,
+      id,
+      offset,
+      result,
+      amount,
+      timestamp,
+      debitHandle,
+      creditHandle,
+      entry,
+      size,
+      node: nodeId,
+      signedAt,
+      kind,
     },
     [
       ['proven', id],
@@ -192,6 +204,7 @@ function verifyTransfer(session: Session, proof: string, keys: PublishedKeys): v
       ['entry', `${entry} of ${size}`],
       ['signed by node', nodeId],
       ['signed at', timeText(signedAt)],
+      ['kind', kind],
     ],
   );
 }
