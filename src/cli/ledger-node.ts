@@ -1,9 +1,11 @@
 #!/usr/bin/env node
 import { randomBytes } from 'node:crypto';
+import { createRequire } from 'node:module';
 import { Command, CommanderError } from 'commander';
 import { nodeConfig, type NodeConfig, type RawOptions } from '../node/config/node-config';
 import { OPTIONS, environmentName } from '../node/config/option-table';
 import { mergeSources } from '../node/config/sources';
+import type * as Run from '../node/run';
 import { programVersion } from '../node/version';
 import { optimiseEarly } from '../platform/early-optimisation';
 import { ExitCode, failureOf, redactUsage } from './failure';
@@ -100,9 +102,11 @@ async function main(): Promise<void> {
   await addCommands(program, process.argv.slice(2));
   program.action(async () => {
     const config = configOf(program);
+    // Loaded here, so that refusals and other commands don't wait for it. import() would first scan the whole bundle for its
+    // exports, which takes longer than running it.
+    const { runNode } = createRequire(__filename)('../node/run.js') as typeof Run;
+    // Code that only loads modules is not worth optimising, and a changed V8 flag invalidates Node's own code cache.
     optimiseEarly();
-    // Loaded here, so that refusals and other commands don't wait for it.
-    const { runNode } = await import('../node/run.js');
     // A running node logs them.
     stopReporting();
     process.exitCode = await runNode(config);
