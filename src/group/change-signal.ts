@@ -1,7 +1,7 @@
 /** Runs `task` once after this many milliseconds, unless the returned function is called first. */
-type After = (millis: number, task: () => void) => () => void;
+export type After = (millis: number, task: () => void) => () => void;
 
-const systemAfter: After = (millis, task) => {
+export const systemAfter: After = (millis, task) => {
   const timer = setTimeout(task, millis);
   timer.unref();
   return () => clearTimeout(timer);

@@ -5,6 +5,7 @@ import type { NodeId } from '../raft/core';
 import { ReplicaError } from '../raft/replica/errors';
 import { CallError } from '../raft/transport';
 import { ChangeSignal } from './change-signal';
+import type { GroupEnvironment } from './group-environment';
 import type { GroupRuntime } from './group-runtime';
 import {
   decodePosition,
@@ -43,6 +44,7 @@ interface GroupElsewhereOptions {
   /** A group that is elsewhere has no accounts. */
   readonly emptyReader: LedgerReader;
   readonly events: EventLog;
+  readonly environment: GroupEnvironment;
 }
 
 const ASK_MILLIS = 1_000;
@@ -57,15 +59,18 @@ const UNKNOWN: MemberPosition = { leader: '', appliedIndex: 0, firstOffset: 0, n
 export class GroupElsewhere implements GroupPort {
   /** The most recent answer of a member. */
   private known = UNKNOWN;
-  private readonly moved = new ChangeSignal();
+  private readonly moved: ChangeSignal;
+  private readonly now: () => number;
   private following: Promise<void> | undefined;
   private followers = 0;
   private readonly writes: WriteForwarding;
   private readonly records: PeerRecords;
 
   constructor(private readonly options: GroupElsewhereOptions) {
-    const { self, call, nameOf, members, events, local } = options;
-    const now = (): number => performance.now();
+    const { self, call, nameOf, members, events, local, environment } = options;
+    const now = (): number => environment.clock.monotonicMillis();
+    this.now = now;
+    this.moved = new ChangeSignal(environment.after);
     const leaderId = (): NodeId => this.leaderId();
     const notHere = (): Promise<never> => Promise.reject(new ReplicaError('NOT_LEADER', 'The group is not open here.'));
     this.writes = new WriteForwarding({
@@ -110,18 +115,18 @@ export class GroupElsewhere implements GroupPort {
   }
 
   async readRecords(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage> {
-    const until = performance.now() + deadlineMs;
+    const until = this.now() + deadlineMs;
     if (from >= this.known.nextOffset) await this.ask({}, deadlineMs);
     const { firstOffset, nextOffset } = this.known;
     if (from >= nextOffset) return { records: [], firstOffset, nextOffset };
-    const left = Math.max(1, until - performance.now());
+    const left = Math.max(1, until - this.now());
     const local = this.options.local();
     const page = local
       ? await local.records.page(from, maxBytes, left)
       : await this.records.records(from, maxBytes, left);
     if (page) return page;
     // Another member may have dropped less of its log.
-    await this.ask({}, Math.max(1, until - performance.now()));
+    await this.ask({}, Math.max(1, until - this.now()));
     if (from < this.known.firstOffset) return { records: [], firstOffset: this.known.firstOffset, nextOffset };
     throw new NodeError(
       'UNAVAILABLE',
@@ -179,7 +184,7 @@ export class GroupElsewhere implements GroupPort {
   }
 
   private async findLeader(millis: number): Promise<void> {
-    const startedAt = performance.now();
+    const startedAt = this.now();
     const before = this.known.leader;
     try {
       await this.askOnce({}, ASK_MILLIS);
@@ -189,18 +194,18 @@ export class GroupElsewhere implements GroupPort {
     const { leader } = this.known;
     if (leader !== '' && leader !== before) return;
     // Otherwise a group without a leader would be asked without a pause.
-    await this.moved.next(Math.max(1, millis - (performance.now() - startedAt)));
+    await this.moved.next(Math.max(1, millis - (this.now() - startedAt)));
   }
 
   /** Asks until a member answers. Rejects with NodeError. */
   private async ask(question: PositionQuestion, deadlineMs: number): Promise<MemberPosition> {
-    const until = performance.now() + deadlineMs;
+    const until = this.now() + deadlineMs;
     for (;;) {
       this.options.assertRunning();
       try {
-        return await this.askOnce(question, Math.max(1, until - performance.now()));
+        return await this.askOnce(question, Math.max(1, until - this.now()));
       } catch (error) {
-        const isOver = performance.now() + PAUSE_MILLIS >= until;
+        const isOver = this.now() + PAUSE_MILLIS >= until;
         if (!(error instanceof NodeError) || !TEMPORARY.has(error.code) || isOver) throw error;
         await this.moved.next(PAUSE_MILLIS);
       }
@@ -215,12 +220,12 @@ export class GroupElsewhere implements GroupPort {
   /** Asks each member at most once. */
   private async askMembers(question: PositionQuestion, deadlineMs: number): Promise<MemberPosition> {
     const { group, members, call } = this.options;
-    const until = performance.now() + deadlineMs;
+    const until = this.now() + deadlineMs;
     let last = new NodeError('UNAVAILABLE', 'NOT_READY', `No member of group ${group} answers; try again.`, {
       retryAfterMs: ASK_MILLIS,
     });
     for (const member of members()) {
-      const left = until - performance.now();
+      const left = until - this.now();
       if (left <= 0) break;
       try {
         return this.learn(decodePosition(await call(member, PEER_CALLS.position, encodeQuestion(question), left)));

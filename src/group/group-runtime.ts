@@ -5,17 +5,22 @@ import type { SegmentedLog } from '../log/segmented-log';
 import type { NodeId, Server } from '../raft/core';
 import { CatchUpPace } from '../raft/replica/catch-up-pace';
 import { keepBallast } from '../platform/ballast';
-import { systemClock, systemRandom, systemScheduler, type Scheduler } from '../platform/environment';
-import { upkeepTimers } from '../platform/upkeep-timers';
+import type { Scheduler } from '../platform/environment';
 import { Replica } from '../raft/replica/replica';
 import type { SharedQueue } from '../raft/replica/proposal-queue';
-import { DEFAULT_REPLICA_LIMITS, type ReplicaListener, type ReplicaTiming } from '../raft/replica/replica-options';
+import {
+  DEFAULT_REPLICA_LIMITS,
+  type ReplicaListener,
+  type ReplicaOptions,
+  type ReplicaTiming,
+} from '../raft/replica/replica-options';
 import type { SnapshotTransfer } from '../raft/replica/snapshot-transfer';
 import type { UnreadLog } from '../raft/replica/unread-log';
 import type { CallHandler, IncomingCall, PeerTransport } from '../raft/transport';
 import { ChangeSignal } from './change-signal';
 import { FullDisk } from './full-disk';
 import { GroupBackup, type GroupBackupOptions } from './group-backup';
+import { type GroupEnvironment, systemEnvironment } from './group-environment';
 import type { GroupDirectory } from './group-recovery';
 import { GroupStorage, type GroupStorageOptions } from './group-storage';
 import { HoldExpiry } from './hold-expiry';
@@ -51,7 +56,7 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
     readonly electionTimeout: readonly [number, number];
   };
   readonly data: GroupDirectory & { readonly nodeName: string; readonly partitions: number };
-  readonly transport: PeerTransport;
+  readonly transport: Pick<PeerTransport, 'send' | 'call' | 'isLinked' | 'handleInGroup' | 'closeGroup'>;
   /** Signs heads of the log. Without it there are no proofs. */
   readonly signingKey?: KeyObject | undefined;
   readonly nameOf: (id: NodeId) => string;
@@ -67,10 +72,14 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly resumeTraces?: WriteTracing['resume'] | undefined;
   /** Writes that wait in several groups of the node. */
   readonly sharedQueue?: SharedQueue | undefined;
-  /** Runs what the replica does regularly. The system's by default. */
+  /** Runs what the replica does regularly. That of the environment by default. */
   readonly scheduler?: Scheduler | undefined;
   /** Runs what is done about once a second. */
   readonly upkeep?: Pick<Scheduler, 'every'> | undefined;
+  /** The system's by default. */
+  readonly environment?: GroupEnvironment | undefined;
+  /** Replaces `new Replica`. The simulator uses it to set smaller limits and to observe the replica. */
+  readonly createReplica?: ((options: ReplicaOptions, storage: GroupStorage) => Replica) | undefined;
 }
 
 const HAND_OVER_POLL_MILLIS = 10;
@@ -93,9 +102,9 @@ export class GroupRuntime {
   readonly log: SegmentedLog;
   readonly machine: LedgerMachine;
   /** Notified when the applied state has changed. */
-  readonly appliedSignal = new ChangeSignal();
+  readonly appliedSignal: ChangeSignal;
   /** Notified when there is another leader. */
-  readonly leaderSignal = new ChangeSignal();
+  readonly leaderSignal: ChangeSignal;
   readonly writes: WriteForwarding;
   readonly barrier: ReadBarrier;
   readonly records: RecordReader;
@@ -106,6 +115,8 @@ export class GroupRuntime {
   readonly rulesUpgrade: RulesUpgrade;
   readonly stateWatch: StateWatch;
   readonly proofs: TransferProofs | undefined;
+  readonly outcomes: OutcomeKeeper;
+  private readonly environment: GroupEnvironment;
   private readonly peerRecords: PeerRecords;
   private readonly snapshotTransfer: SnapshotTransfer;
   private readonly fullDisk: FullDisk;
@@ -120,6 +131,10 @@ export class GroupRuntime {
   ) {
     const { group, data, transport, events, nameOf, livePeers, crossings, resumeTraces: resume } = options;
     const { log, machine, outcomes } = storage;
+    const { environment = systemEnvironment } = options;
+    this.environment = environment;
+    this.appliedSignal = new ChangeSignal(environment.after);
+    this.leaderSignal = new ChangeSignal(environment.after);
     this.id = group;
     this.log = log;
     this.machine = machine;
@@ -127,7 +142,7 @@ export class GroupRuntime {
     this.replica = this.makeReplica();
     const { replica } = this;
     const call: CallMember = (to, method, body, deadlineMs) => transport.call(to, group, method, body, { deadlineMs });
-    const now = (): number => performance.now();
+    const now = (): number => this.now();
     const leaderChange = (millis: number): Promise<void> => this.leaderSignal.next(millis);
     const rulesVersion = (): number => machine.rulesVersion;
     this.writes = new WriteForwarding({
@@ -141,10 +156,11 @@ export class GroupRuntime {
     this.fullDisk = this.makeFullDisk();
     this.upkeep = this.makeUpkeep();
     this.stateWatch = this.makeStateWatch();
-    this.holdExpiry = new HoldExpiry({ replica, reader: () => machine.reader, events });
+    this.holdExpiry = new HoldExpiry({ replica, reader: () => machine.reader, events, environment });
     this.peerRecords = new PeerRecords({ peers: livePeers, call, events, now });
     const fromPeers = (fromIndex: number, maxBytes: number) => this.peerRecords.batches(fromIndex, maxBytes);
     const keeper = new OutcomeKeeper({ log, outcomes, fromPeers, events });
+    this.outcomes = keeper;
     const shared = {
       log,
       readOutcomes: (offset: number, count: number, batches: readonly Buffer[]) => keeper.read(offset, count, batches),
@@ -174,7 +190,11 @@ export class GroupRuntime {
   }
 
   private get scheduler(): Scheduler {
-    return this.options.scheduler ?? systemScheduler;
+    return this.options.scheduler ?? this.environment.scheduler;
+  }
+
+  private now(): number {
+    return this.environment.clock.monotonicMillis();
   }
 
   get snapshot(): SnapshotView | undefined {
@@ -184,7 +204,7 @@ export class GroupRuntime {
 
   /** Of a group that rests, there is little to look after. Group 0 also looks after the node. */
   private get upkeepScheduler(): Pick<Scheduler, 'every'> {
-    const { upkeep = upkeepTimers } = this.options;
+    const { upkeep = this.environment.upkeep } = this.options;
     return {
       every: (millis, task) => {
         let left = 0;
@@ -206,7 +226,7 @@ export class GroupRuntime {
   static async open(options: GroupOptions): Promise<GroupRuntime> {
     const space = options.disk?.share() ?? (await watchDisk(options));
     try {
-      const { ids = RunThread.usual, scheduler = systemScheduler } = options;
+      const { ids = RunThread.usual, environment = systemEnvironment, scheduler = environment.scheduler } = options;
       const storage = await GroupStorage.open({ ...options, space, ids, scheduler });
       const group = new GroupRuntime(options, storage, space);
       storage.snapshotter.attach(group.replica);
@@ -226,10 +246,10 @@ export class GroupRuntime {
    * at the deadline.
    */
   async handOverBeforeStop(deadlineMs: number): Promise<void> {
-    const until = performance.now() + deadlineMs;
+    const until = this.now() + deadlineMs;
     if (!this.replica.isLeader || this.replica.status().configuration.voters.length < 2) return;
     await this.leadership.handOver('', deadlineMs);
-    while (this.replica.isLeader && performance.now() < until) await this.leaderSignal.next(HAND_OVER_POLL_MILLIS);
+    while (this.replica.isLeader && this.now() < until) await this.leaderSignal.next(HAND_OVER_POLL_MILLIS);
   }
 
   takeSnapshot(): Promise<number> {
@@ -259,7 +279,7 @@ export class GroupRuntime {
     const { quarantine, peerRecords } = this;
     const handle = (method: number, handler: CallHandler): void =>
       this.options.transport.handleInGroup(this.id, method, handler);
-    const millisLeft = (deadline: number): number => Math.max(1, deadline - systemClock.monotonicMillis());
+    const millisLeft = (deadline: number): number => Math.max(1, deadline - this.now());
     const submit = (call: IncomingCall) => this.writes.serve(call.body, millisLeft(call.deadline));
     const records = (call: IncomingCall) => peerRecords.serveRecords(this.records, call.body);
     const batches = (call: IncomingCall) => peerRecords.serveBatches(this.projectionFeed, call.body);
@@ -286,7 +306,7 @@ export class GroupRuntime {
   private makeReplica(): Replica {
     const { group, config, data, transport, events } = this.options;
     const { storage, appliedSignal } = this;
-    return new Replica({
+    const options: ReplicaOptions = {
       group,
       id: data.nodeId,
       log: storage.log,
@@ -306,9 +326,9 @@ export class GroupRuntime {
           this.quarantine.why === undefined ? this.snapshotTransfer.send(to, term) : undefined,
         install: (meta) => storage.snapshotter.install(meta).then(() => appliedSignal.notify()),
       },
-      clock: systemClock,
+      clock: this.environment.clock,
       scheduler: this.scheduler,
-      random: systemRandom,
+      random: this.environment.random,
       limits: {
         ...DEFAULT_REPLICA_LIMITS,
         catchUpBytes: config.catchUpBytes,
@@ -318,7 +338,8 @@ export class GroupRuntime {
       events,
       listener: this.replicaListener(),
       timesCommits: this.options.resumeTraces !== undefined,
-    });
+    };
+    return this.options.createReplica?.(options, storage) ?? new Replica(options);
   }
 
   private replicaListener(): ReplicaListener {
@@ -402,7 +423,7 @@ export class GroupRuntime {
       replica: this.replica,
       call,
       handOver: (deadlineMs) => this.leadership.handOver('', deadlineMs),
-      now: () => performance.now(),
+      now: () => this.now(),
       pause: (millis) => this.leaderSignal.next(millis),
     });
   }
@@ -443,7 +464,7 @@ export class GroupRuntime {
       tree: () => machine.logTree.tree,
       nextOffset: () => machine.nextOffset,
       load: async (fromIndex, maxBytes) => (await projectionFeed.fetch(fromIndex, maxBytes)).batches,
-      nowMicros: () => systemClock.wallMicros(),
+      nowMicros: () => this.environment.clock.wallMicros(),
     });
   }
 
@@ -454,19 +475,19 @@ export class GroupRuntime {
       group,
       events,
       call: (to, toGroup, method, body, deadlineMs) => transport.call(to, toGroup, method, body, { deadlineMs }),
-      pace: new CatchUpPace(systemClock, systemScheduler, config.catchUpBytes),
+      pace: new CatchUpPace(this.environment.clock, this.environment.scheduler, config.catchUpBytes),
     });
   }
 }
 
 /** Watches the free space of the disk that the data directory is on. */
-function watchDisk({ config, data, events }: GroupOptions): Promise<DiskSpace> {
+function watchDisk({ config, data, events, environment = systemEnvironment }: GroupOptions): Promise<DiskSpace> {
   const directory = config.dataDir;
   return DiskSpace.open({
     files: data.files,
     directory,
     reserveBytes: reserveFor(config.segmentBytes),
-    every: (millis, task) => upkeepTimers.every(millis, task),
+    every: (millis, task) => environment.upkeep.every(millis, task),
     onChange: (full, freeBytes) => {
       if (full) events.error({ freeBytes, directory }, 'the disk is full: reads go on, but no writes; make room');
       else events.info({ freeBytes, directory }, 'the disk has room again: writes are accepted');

@@ -3,9 +3,9 @@ import type { LedgerReader } from '../ledger/reader';
 import { encodeValues, RecordType } from '../log/chunk';
 import { EntryKind } from '../raft/core';
 import type { EventLog } from '../platform/environment';
-import { upkeepTimers } from '../platform/upkeep-timers';
 import { ReplicaError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
+import { type GroupEnvironment, systemEnvironment } from './group-environment';
 
 type HoldReader = Pick<LedgerReader, 'nextExpiry' | 'holdsDue'>;
 
@@ -14,6 +14,7 @@ interface HoldExpiryOptions {
   /** A function, because a snapshot may replace the state. */
   readonly reader: () => HoldReader;
   readonly events: EventLog;
+  readonly environment?: GroupEnvironment;
 }
 
 /** Holds that expire within this time are released together. */
@@ -41,23 +42,26 @@ export function expiryRecords(
  * decides when the money is available again. So it does no harm if a leader is late, and a superfluous record has no effect.
  */
 export class HoldExpiry {
-  private timer: NodeJS.Timeout | undefined;
+  private readonly environment: GroupEnvironment;
+  private cancelTimer: (() => void) | undefined;
   /** Log time at which the timer's hold expires. */
   private timerFor = Infinity;
   private running: Promise<void> | undefined;
   private stopLooking: (() => void) | undefined;
 
-  constructor(private readonly options: HoldExpiryOptions) {}
+  constructor(private readonly options: HoldExpiryOptions) {
+    this.environment = options.environment ?? systemEnvironment;
+  }
 
   start(): void {
-    this.stopLooking = upkeepTimers.every(LOOK_MILLIS, () => this.look());
+    this.stopLooking = this.environment.upkeep.every(LOOK_MILLIS, () => this.look());
   }
 
   /** Resolves when the current step has finished. */
   async stop(): Promise<void> {
     this.stopLooking?.();
     this.stopLooking = undefined;
-    clearTimeout(this.timer);
+    this.cancelTimer?.();
     await this.running;
   }
 
@@ -68,9 +72,9 @@ export class HoldExpiry {
     if (next === undefined || next >= this.timerFor) return;
     const millis = (next - replica.logMicros()) / 1_000;
     if (millis > LOOK_MILLIS) return;
-    clearTimeout(this.timer);
+    this.cancelTimer?.();
     this.timerFor = next;
-    this.timer = setTimeout(() => this.run(), Math.max(GATHER_MILLIS, millis));
+    this.cancelTimer = this.environment.after(Math.max(GATHER_MILLIS, millis), () => this.run());
   }
 
   private run(): void {

@@ -17,7 +17,7 @@ import type { Quarantine } from './quarantine';
 import { encodeToken } from './token';
 import type { TransferProofs } from './transfer-proofs';
 
-/** The parts of a group that answer calls. The simulator provides its own. */
+/** The parts of a group that answer calls. */
 export interface AnsweringGroup extends Pick<GroupRuntime, 'machine' | 'writes' | 'barrier' | 'records' | 'replica'> {
   readonly appliedSignal: Pick<ChangeSignal, 'next' | 'notify'>;
   /** Blocks all answers if the state of this node is wrong. */

@@ -27,6 +27,7 @@ import {
 import type { AnswerTo, AsOf, HistoryQuestion } from '../ledger/history';
 import type { LedgerReader } from '../ledger/reader';
 import type { ConsumerDesk } from '../partitions/consumer-desk';
+import type { CrossingTime } from '../partitions/crossing-time';
 import { PartitionedLedger } from '../partitions/ledger-partitions';
 import type { ClusterView } from './membership/cluster-view';
 import type { ChangeSignal } from '../group/change-signal';
@@ -43,7 +44,7 @@ import { WriteTimes } from '../group/write-times';
 import { type TargetRules } from '../security/allowed-targets';
 import { FIRST_GROUP } from './data/data-directory';
 
-/** The parts of group 0 that the service uses. The simulator provides its own. */
+/** The parts of group 0 that the service uses. */
 export interface ServedGroup
   extends
     AnsweringGroup,
@@ -114,9 +115,10 @@ export class NodeService implements NodePort {
   }
 
   /** Called before the doors open, if the ledger has several partitions. */
-  servePartitions(count: number): void {
+  servePartitions(count: number, time?: CrossingTime): void {
     this.partitioned = new PartitionedLedger({
       count,
+      time,
       clusterId: () => this.info.clusterId,
       port: (partition) => this.partition(partition),
       reader: (partition) =>

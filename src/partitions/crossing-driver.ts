@@ -36,7 +36,7 @@ interface CrossingDriverOptions {
   readonly time: CrossingTime;
   readonly events: EventLog;
   /** After so long without an answer from a payee's partition, a linked group is cancelled. */
-  readonly silenceMillis?: number;
+  readonly silenceMillis?: number | undefined;
 }
 
 /** How each transfer of a group ended, by its start. Undefined if this node can no longer find out: another one goes on with it. */

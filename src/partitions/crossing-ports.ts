@@ -8,7 +8,7 @@ import { type CrossingPartition, type LinkedRows } from './crossing';
 import { type CrossingDriver } from './crossing-driver';
 
 /** A partition of the ledger, for the driver. */
-export function partitionOf(port: GroupPort): CrossingPartition {
+export function partitionOf(port: Pick<GroupPort, 'submit'>): CrossingPartition {
   return {
     submit: (records, deadlineMs, trace) => {
       const chunk = encodeValues(RecordType.Ledger, records);

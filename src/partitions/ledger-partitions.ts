@@ -22,6 +22,7 @@ import { type LedgerReader } from '../ledger/reader';
 import { PACKED_ROW_BYTES } from '../ledger/commands/packed-rows';
 import { encodeRows, encodeValues, RecordType } from '../log/chunk';
 import { AccountsPort } from './accounts-port';
+import { type CrossingTime, pause, systemCrossingTime } from './crossing-time';
 import { type Apply, LedgerDryRun } from './ledger-dry-run';
 import { outerHandle, partitionOfAccount } from './ledger-places';
 import { PartitionedReader } from './ledger-reader';
@@ -39,6 +40,8 @@ interface PartitionedLedgerOptions {
   /** What this node has applied of a partition; an empty state if that is not open. */
   readonly reader: (partition: number) => LedgerReader;
   readonly history: LedgerPartitions['history'];
+  /** The system's by default. */
+  readonly time?: CrossingTime | undefined;
 }
 
 /** The commands of one call that go to the same partition. */
@@ -64,9 +67,11 @@ const AGAIN_MILLIS = 25;
 export class PartitionedLedger implements LedgerPartitions, ReadPort {
   readonly count: number;
   readonly ledger: PartitionedReader;
+  private readonly time: CrossingTime;
 
   constructor(private readonly options: PartitionedLedgerOptions) {
     this.count = options.count;
+    this.time = options.time ?? systemCrossingTime;
     this.ledger = new PartitionedReader(options.count, options.reader);
   }
 
@@ -103,7 +108,7 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
     deadlineMs: number,
     trace?: WriteTrace,
   ): Promise<PartitionedAnswer> {
-    const until = performance.now() + deadlineMs;
+    const until = this.time.now() + deadlineMs;
     if (commands.some(({ kind }) => kind === 'create_ledger'))
       return this.createLedgers(commands, subject, until, trace);
     const routes = new LedgerRoutes(this.count, this.ledger);
@@ -131,7 +136,7 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
     answers: readonly PartAnswer[],
     until: number,
   ): Promise<void> {
-    const left = (): number => Math.max(1, until - performance.now());
+    const left = (): number => Math.max(1, until - this.time.now());
     // The leaders may know transfers that this node has not applied yet.
     const { token } = this.answer(outcomes, answers);
     for (const repeat of repeats) {
@@ -148,14 +153,14 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
 
   /** Rows whose accounts are in one partition stay packed there. */
   async submitRows(rows: Buffer, subject: string, deadlineMs: number, trace?: WriteTrace): Promise<PackedAnswer> {
-    const until = performance.now() + deadlineMs;
+    const until = this.time.now() + deadlineMs;
     const { parts, crossing } = splitRows(rows, this.count);
     const transfers = crossing.map((place) => transferAt(rows, place));
     const outcomes = Buffer.alloc((rows.length / PACKED_ROW_BYTES) * OUTCOME_ROW_BYTES);
     const writes = parts.map(async (part) => {
       const count = part.places.length;
       const request = { type: 1, kind: 'records', chunk: encodeRows(part.rows), count, subject, trace } as const;
-      const committed = await this.options.port(part.partition).submit(request, Math.max(1, until - performance.now()));
+      const committed = await this.options.port(part.partition).submit(request, Math.max(1, until - this.time.now()));
       placeOutcomes(part, committed.outcomes, outcomes);
       const { index, baseOffset, time } = committed;
       const token = encodeToken(this.options.clusterId(), { group: part.partition, index });
@@ -207,7 +212,7 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
   ): Promise<PartitionedAnswer> {
     const part: Part = { partition: 0, places: commands.map((_, i) => i), commands: [...commands] };
     const answer = await this.write(part, subject, until, trace);
-    const left = (): number => Math.max(1, until - performance.now());
+    const left = (): number => Math.max(1, until - this.time.now());
     const [position] = answer.positions as [GroupPosition];
     const token = encodeToken(this.options.clusterId(), position);
     await this.reached(0, { level: 'AT_LEAST', token }, left());
@@ -251,17 +256,17 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
     const request = { type: 1, kind: 'records', chunk, count: part.commands.length, subject, trace } as const;
     let first: readonly OutcomeRow[] | undefined;
     for (;;) {
-      const committed = await port.submit(request, Math.max(1, until - performance.now()));
+      const committed = await port.submit(request, Math.max(1, until - this.time.now()));
       const rows = settledRows(rowsIn(committed, part.commands.length), first);
       first = rows;
       const isOpen = rows.some(({ result }) => result === ResultCode.TRANSFER_UNDER_WAY);
-      if (!isOpen || performance.now() + AGAIN_MILLIS >= until) {
+      if (!isOpen || this.time.now() + AGAIN_MILLIS >= until) {
         const { baseOffset, index, time, others = [] } = committed;
         const positions = [{ group: part.partition, index }, ...others];
         return { part, rows, positions, time, offset: baseOffset + part.commands.length - 1 };
       }
       // The leader has changed meanwhile. The next one goes on with the transfer, and answers whoever repeats it.
-      await new Promise((resolve) => setTimeout(resolve, AGAIN_MILLIS));
+      await pause(this.time, AGAIN_MILLIS);
     }
   }
 

@@ -21,7 +21,7 @@ export function lacksLedgers(first: LedgerReader, partition: LedgerReader): bool
  */
 export async function copyLedgers(
   first: LedgerReader,
-  to: GroupPort,
+  to: Pick<GroupPort, 'submit' | 'ledger'>,
   deadlineMs: number,
 ): Promise<Pick<GroupPosition, 'index'> | undefined> {
   const missing = first.ledgers().slice(to.ledger.ledgers().length).slice(0, MOST_AT_ONCE);

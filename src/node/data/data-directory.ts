@@ -69,6 +69,11 @@ export class DataDirectory {
     return directory;
   }
 
+  /** A directory whose stable store is open already and that needs no lock, such as one on a simulated disk. */
+  static around(path: string, files: FileSystem, stable: StableStore): DataDirectory {
+    return new DataDirectory(path, files, stable, { release: () => undefined }, undefined);
+  }
+
   get clusterId(): string {
     return this.stable.identity?.clusterId ?? '';
   }

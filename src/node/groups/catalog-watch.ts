@@ -1,4 +1,5 @@
 import { ChangeSignal } from '../../group/change-signal';
+import { type GroupEnvironment, systemEnvironment } from '../../group/group-environment';
 import type { CatalogReader } from '../../ledger/reader';
 
 interface CatalogWatchOptions {
@@ -7,6 +8,7 @@ interface CatalogWatchOptions {
   readonly appliedSignal: Pick<ChangeSignal, 'next'>;
   /** Must not throw. */
   readonly onStep: () => void;
+  readonly environment?: GroupEnvironment;
 }
 
 /** Time between two steps without a change. */
@@ -16,11 +18,16 @@ const PAUSE_MILLIS = 20;
 
 /** Takes a step soon after the catalog has changed, and every second. */
 export class CatalogWatch {
-  private readonly stopped = new ChangeSignal();
+  private readonly stopped: ChangeSignal;
+  private readonly now: () => number;
   private isStopped = false;
   private watching: Promise<void> | undefined;
 
-  constructor(private readonly options: CatalogWatchOptions) {}
+  constructor(private readonly options: CatalogWatchOptions) {
+    const { after, clock } = options.environment ?? systemEnvironment;
+    this.stopped = new ChangeSignal(after);
+    this.now = () => clock.monotonicMillis();
+  }
 
   start(): void {
     this.watching = this.watch();
@@ -37,13 +44,13 @@ export class CatalogWatch {
     while (!this.isStopped) {
       const seen = catalog();
       const { revision } = seen;
-      const until = performance.now() + STEP_MILLIS;
+      const until = this.now() + STEP_MILLIS;
       onStep();
       while (!this.isStopped && catalog() === seen && seen.revision === revision) {
-        const left = until - performance.now();
+        const left = until - this.now();
         await Promise.race([appliedSignal.next(left), this.stopped.next(left)]);
         // Pausing for the last few milliseconds would wake an idle node once more.
-        if (this.isStopped || until - performance.now() < PAUSE_MILLIS) break;
+        if (this.isStopped || until - this.now() < PAUSE_MILLIS) break;
         if (catalog() === seen && seen.revision === revision) await this.stopped.next(PAUSE_MILLIS);
       }
     }

@@ -1,11 +1,12 @@
 import { ChangeSignal } from '../../group/change-signal';
+import type { GroupEnvironment } from '../../group/group-environment';
 import type { GroupRuntime } from '../../group/group-runtime';
 import { NodeError } from '../../group/node-port';
 import type { CatalogReader } from '../../ledger/reader';
 import { FIRST_STREAM_GROUP } from '../../ledger/tables/catalog-table';
 import { type MemberChange, nextMemberChange } from '../../partitions/group-members';
 import { preferredLeaders } from '../../partitions/group-placement';
-import type { EventLog } from '../../platform/environment';
+import type { Clock, EventLog } from '../../platform/environment';
 import type { Configuration, NodeId } from '../../raft/core';
 
 interface LedGroupsOptions {
@@ -19,6 +20,7 @@ interface LedGroupsOptions {
   /** Resolves when this node has applied all of group 0 that was committed before the call. */
   readonly caughtUp: () => Promise<void>;
   readonly events: EventLog;
+  readonly environment: GroupEnvironment;
 }
 
 /** Missing entries with which a learner may become a voter. */
@@ -34,12 +36,14 @@ const MOST_HANDED_OVER = 16;
 /** What this node does for the groups that it leads: they get the members and the leaders that they should have. */
 export class LedGroups {
   private busy = false;
-  private readonly pause = new ChangeSignal();
+  private readonly pause: ChangeSignal;
   private preferred: ReadonlyMap<number, NodeId> = new Map();
   private preferredBy:
     { readonly catalog: CatalogReader; readonly revision: number; readonly voters: string } | undefined;
 
-  constructor(private readonly options: LedGroupsOptions) {}
+  constructor(private readonly options: LedGroupsOptions) {
+    this.pause = new ChangeSignal(options.environment.after);
+  }
 
   /** Called every second. Never rejects. */
   async step(): Promise<void> {
@@ -121,7 +125,7 @@ export class LedGroups {
       if (to === undefined || to === self || left === 0 || !canLead(group, to)) continue;
       left -= 1;
       events.debug({ group: group.id, to }, 'handing a group to the member that should lead it');
-      await handOver(group, to);
+      await handOver(group, to, this.options.environment.clock);
     }
   }
 }
@@ -133,13 +137,13 @@ function canLead({ replica }: GroupRuntime, id: NodeId): boolean {
   return configuration.voters.includes(id) && peer?.recentActive === true && peer.lag <= CAUGHT_UP_LAG;
 }
 
-async function handOver(group: GroupRuntime, to: NodeId): Promise<void> {
-  const until = performance.now() + HAND_OVER_MILLIS;
+async function handOver(group: GroupRuntime, to: NodeId, clock: Clock): Promise<void> {
+  const until = clock.monotonicMillis() + HAND_OVER_MILLIS;
   try {
     await group.leadership.handOver(to, HAND_OVER_MILLIS);
   } catch (error) {
     if (!(error instanceof NodeError)) throw error;
     return;
   }
-  while (group.replica.isLeader && performance.now() < until) await group.leaderSignal.next(POLL_MILLIS);
+  while (group.replica.isLeader && clock.monotonicMillis() < until) await group.leaderSignal.next(POLL_MILLIS);
 }

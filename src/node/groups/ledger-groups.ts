@@ -4,7 +4,7 @@ import { type CrossingWrites } from '../../group/write-forwarding';
 import { type LedgerReader } from '../../ledger/reader';
 import { CrossingDriver } from '../../partitions/crossing-driver';
 import { crossingWrites, partitionOf } from '../../partitions/crossing-ports';
-import { systemCrossingTime } from '../../partitions/crossing-time';
+import { type CrossingTime, systemCrossingTime } from '../../partitions/crossing-time';
 import { copyLedgers, lacksLedgers } from '../../partitions/ledger-setup';
 import { type EventLog, type Scheduler } from '../../platform/environment';
 
@@ -14,10 +14,14 @@ interface LedgerGroupsOptions {
   /** Undefined if the partition is not open on this node. */
   readonly group: (partition: number) => GroupRuntime | undefined;
   /** Throws a NodeError if the node answers no calls now. */
-  readonly port: (partition: number) => GroupPort;
+  readonly port: (partition: number) => Pick<GroupPort, 'submit' | 'ledger'>;
   readonly emptyReader: LedgerReader;
   readonly scheduler: Scheduler;
   readonly events: EventLog;
+  /** The system's by default. */
+  readonly time?: CrossingTime;
+  /** See CrossingDriver. */
+  readonly silenceMillis?: number;
 }
 
 const LOOK_MILLIS = 100;
@@ -30,7 +34,7 @@ export class LedgerGroups {
   private busy = false;
 
   constructor(private readonly options: LedgerGroupsOptions) {
-    const { count, group, port, emptyReader, events } = options;
+    const { count, group, port, emptyReader, events, time = systemCrossingTime, silenceMillis } = options;
     this.drivers = Array.from(
       { length: count },
       (_, partition) =>
@@ -39,7 +43,8 @@ export class LedgerGroups {
           ledger: () => group(partition)?.machine.reader ?? emptyReader,
           partitionAt: (other) => partitionOf(port(other)),
           isLeader: () => group(partition)?.replica.isLeader === true,
-          time: systemCrossingTime,
+          time,
+          silenceMillis,
           events,
         }),
     );

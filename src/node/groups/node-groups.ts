@@ -1,14 +1,14 @@
 import { GroupRuntime, type GroupOptions } from '../../group/group-runtime';
 import { GroupElsewhere } from '../../group/group-elsewhere';
+import { type GroupEnvironment, systemEnvironment } from '../../group/group-environment';
 import type { CatalogReader, LedgerReader } from '../../ledger/reader';
 import { KEEPS_ACCESS } from '../../ledger/tables/tables';
 import { positionIn, type MemberPosition } from '../../group/member-position';
 import { NodeError, type GroupPort, type RunningBackup } from '../../group/node-port';
 import { backupFromMember } from '../../group/peer-backup';
 import type { CallMember } from '../../group/peer-calls';
-import { systemScheduler, type EventLog } from '../../platform/environment';
+import type { EventLog } from '../../platform/environment';
 import { IntervalTimers } from '../../platform/interval-timers';
-import { upkeepTimers } from '../../platform/upkeep-timers';
 import type { Message, NodeId, Server } from '../../raft/core';
 import type { DataDirectory } from '../data/data-directory';
 import { CatalogWatch } from './catalog-watch';
@@ -38,6 +38,8 @@ interface NodeGroupsOptions {
   /** Called before anything of the group's log can be dropped. */
   readonly onOpen: (group: GroupRuntime) => void;
   readonly events: EventLog;
+  /** The system's by default. */
+  readonly environment?: GroupEnvironment;
 }
 
 const CATCH_UP_MILLIS = 30_000;
@@ -52,15 +54,21 @@ export class NodeGroups {
   private readonly placer: GroupPlacer;
   private readonly led: LedGroups;
   private readonly watch: CatalogWatch;
-  private readonly timers = new IntervalTimers();
-  private readonly upkeep = new IntervalTimers({ ...systemScheduler, every: (...job) => upkeepTimers.every(...job) });
-  private readonly rounds = new GroupRounds(() => this.set.all(), systemScheduler);
+  private readonly environment: GroupEnvironment;
+  private readonly timers: IntervalTimers;
+  private readonly upkeep: IntervalTimers;
+  private readonly rounds: GroupRounds<GroupRuntime>;
   private readonly budgets: GroupBudgets;
   private members: readonly Server[] = [];
   private readonly ports = new Map<number, GroupElsewhere>();
 
   constructor(private readonly options: NodeGroupsOptions) {
-    const { first, data, alive, mayHold, events } = options;
+    const { first, data, alive, mayHold, events, environment = systemEnvironment } = options;
+    const { scheduler, upkeep } = environment;
+    this.environment = environment;
+    this.timers = new IntervalTimers(scheduler);
+    this.upkeep = new IntervalTimers({ ...scheduler, every: (...job) => upkeep.every(...job) });
+    this.rounds = new GroupRounds(() => this.set.all(), scheduler);
     const catalog = (): CatalogReader => first.machine.reader.catalog;
     this.budgets = new GroupBudgets(options.retentionBytes);
     const servers = (): readonly Server[] => first.replica.status().configuration.servers;
@@ -72,7 +80,7 @@ export class NodeGroups {
       caughtUp,
       open: (group) => this.open(group),
       hasLeft: (group) => this.hasLeft(group),
-      now: () => performance.now(),
+      now: () => environment.clock.monotonicMillis(),
       events,
     });
     this.placer = new GroupPlacer({
@@ -93,8 +101,14 @@ export class NodeGroups {
       configuration: () => first.replica.status().configuration,
       caughtUp,
       events,
+      environment,
     });
-    this.watch = new CatalogWatch({ catalog, appliedSignal: first.appliedSignal, onStep: () => this.step() });
+    this.watch = new CatalogWatch({
+      catalog,
+      appliedSignal: first.appliedSignal,
+      onStep: () => this.step(),
+      environment,
+    });
   }
 
   /** Members of these groups, some of which may have left the cluster. */
@@ -174,10 +188,11 @@ export class NodeGroups {
    * not stop before. Resolves when no group needs this node any more, or at the deadline.
    */
   async leave(deadlineMs: number): Promise<void> {
-    const until = performance.now() + deadlineMs;
+    const { clock } = this.environment;
+    const until = clock.monotonicMillis() + deadlineMs;
     const isNeeded = ({ replica }: GroupRuntime): boolean => replica.status().configuration.voters.length <= PAIR;
     for (const group of [...this.set.all()].filter(isNeeded)) {
-      while (performance.now() < until && !(await this.hasLeft(group.id))) {
+      while (clock.monotonicMillis() < until && !(await this.hasLeft(group.id))) {
         // Its own catalog no longer says who should be a member.
         if (group.replica.isLeader) await group.leadership.handOver('', ASK_MILLIS).catch(ignoreNodeError);
         await group.leaderSignal.next(LEAVE_POLL_MILLIS);
@@ -237,6 +252,7 @@ export class NodeGroups {
       nameOf,
       emptyReader,
       events,
+      environment: this.environment,
     });
   }
 
