@@ -3,12 +3,15 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Kafka, logLevel } from 'kafkajs';
+import { type IResourceConfigEntry, Kafka, logLevel } from 'kafkajs';
 import { connect, type NatsConnection } from 'nats';
+import { type Broker, RefusedMessage } from '../../src/cli/ledger/relay/broker';
+import { openKafka as openKafkaBroker } from '../../src/cli/ledger/relay/kafka';
 import { LedgerClient } from '../../src/client';
 import { BROKER_USER, type BrokerProcess, kafkaServer, natsServer, whyNoKafka, whyNoNats } from '../support/brokers';
 import { ClusterProcess } from '../support/cluster-process';
-import { sayNotRun } from '../support/small-disk';
+import { describeUnless } from '../support/optional-tests';
+import { relayedMessages } from '../support/relayed-messages';
 
 const PROGRAM = join(__dirname, '../../dist/cli/ledger.js');
 const RECORDS = 2_000;
@@ -20,6 +23,8 @@ interface Arrived {
   readonly value: string;
   /** Of Kafka. */
   readonly partition?: number;
+  readonly sentAt?: number;
+  readonly writtenAt?: string;
 }
 
 interface Destination {
@@ -29,13 +34,6 @@ interface Destination {
   /** What the broker has, in its order. */
   readonly read: () => Promise<readonly Arrived[]>;
 }
-
-const OPENED = [
-  { name: 'nats', missing: whyNoNats(), open: openNats },
-  { name: 'kafka', missing: whyNoKafka(), open: openKafka },
-];
-for (const { name, missing } of OPENED) if (missing !== undefined) sayNotRun(`the relay to ${name}`, missing);
-const installed = OPENED.filter(({ missing }) => missing === undefined);
 
 let cluster: ClusterProcess;
 let client: LedgerClient;
@@ -54,22 +52,78 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-test('nothing is lost, and each key keeps its order, while relays and brokers are killed', async () => {
-  // At the same time, because the partitions of a killed member are free only after some seconds.
-  const arrived = await Promise.all(installed.map(async ({ open }) => relayThroughKills(await open())));
-  for (const messages of arrived) {
-    const first = new Map<string, Arrived>();
-    for (const message of messages) if (!first.has(message.id)) first.set(message.id, message);
-    expect(first.size).toBe(RECORDS);
-    for (let key = 0; key < KEYS; key++) {
-      const ofKey = [...first.values()].filter((one) => one.key === `key-${key}`);
-      expect(new Set(ofKey.map(({ partition }) => partition)).size).toBe(1);
-      expect(ofKey.map(({ value }) => Number(value))).toEqual(
-        Array.from({ length: RECORDS / KEYS }, (_, i) => key + i * KEYS),
-      );
-    }
-  }
+const THROUGH_KILLS = 'nothing is lost, and each key keeps its order, while relays and brokers are killed';
+
+describeUnless(whyNoNats(), 'NATS', () => {
+  test(THROUGH_KILLS, async () => {
+    const arrived = await relayThroughKills(await openNats());
+    expect(arrived).toHaveLength(RECORDS);
+    expectCompleteAndOrdered(arrived, RECORDS);
+  });
 });
+
+describeUnless(whyNoKafka(), 'Kafka', () => {
+  let broker: BrokerProcess;
+  let kafka: Kafka;
+
+  beforeAll(async () => {
+    broker = await started(await kafkaServer(cluster.folder));
+    kafka = kafkaClient(broker);
+  });
+
+  async function openTopic(topic: string, maxBytes: number): Promise<Broker> {
+    await createTopic(kafka, topic, [{ name: 'max.message.bytes', value: String(maxBytes) }]);
+    const ca = readFileSync(broker.ca, 'utf8');
+    return openKafkaBroker({ kind: 'kafka', servers: [broker.address], ca, sasl: 'plain', ...BROKER_USER }, topic);
+  }
+
+  test('batches that are too large are split without repeating a record, and carry the time of sending', async () => {
+    const sink = await openTopic('small', 4_096);
+    const start = Date.now();
+    // The partition of one key gets batches that are too large while the others still fit.
+    const messages = relayedMessages(400, (i) => ({
+      key: `key-${i % KEYS}`,
+      value: `${i}`.padEnd(i % KEYS === 3 && i > 100 ? 3_000 : 0),
+    }));
+    for (let from = 0; from < messages.length; from += 40) await sink.send(messages.slice(from, from + 40));
+    await sink.close();
+    const arrived = await readTopic(kafka, 'small');
+    expect(arrived).toHaveLength(messages.length);
+    expectCompleteAndOrdered(arrived, messages.length);
+    expect(arrived.filter(({ sentAt }) => sentAt! < start)).toEqual([]);
+    expect(arrived[0]!.writtenAt).toBe(messages[0]!.headers['ledger-timestamp']);
+  });
+
+  test('a single record that is too large is refused by its id', async () => {
+    const sink = await openTopic('tiny', 1_024);
+    const messages = relayedMessages(3, (i) => ({ value: 'x'.repeat(i === 1 ? 2_000 : 1) }));
+    const sending = sink.send(messages);
+    await expect(sending).rejects.toThrow(RefusedMessage);
+    await expect(sending).rejects.toThrow(`${messages[1]!.id} of 2000 bytes as too large. Raise max.message.bytes`);
+    await sink.close();
+  });
+
+  test(THROUGH_KILLS, async () => {
+    await createTopic(kafka, 'orders');
+    const options = [...optionsOf('kafka', broker), '--topic', 'orders'];
+    const read = (): Promise<readonly Arrived[]> => readTopic(kafka, 'orders');
+    expectCompleteAndOrdered(await relayThroughKills({ name: 'kafka', broker, options, read }), RECORDS);
+  });
+});
+
+/** Repeats of a record are ignored. */
+function expectCompleteAndOrdered(messages: readonly Arrived[], count: number): void {
+  const first = new Map<string, Arrived>();
+  for (const message of messages) if (!first.has(message.id)) first.set(message.id, message);
+  expect(first.size).toBe(count);
+  for (let key = 0; key < KEYS; key++) {
+    const ofKey = [...first.values()].filter((one) => one.key === `key-${key}`);
+    expect(new Set(ofKey.map(({ partition }) => partition)).size).toBe(1);
+    expect(ofKey.map(({ value }) => Number(value))).toEqual(
+      Array.from({ length: count / KEYS }, (_, i) => key + i * KEYS),
+    );
+  }
+}
 
 async function relayThroughKills({ name, broker, options, read }: Destination): Promise<readonly Arrived[]> {
   await client.createStream(name, 3);
@@ -148,21 +202,24 @@ async function openNats(): Promise<Destination> {
   return { name: 'nats', broker, options: [...optionsOf('nats', broker), '--subject', 'orders'], read };
 }
 
-async function openKafka(): Promise<Destination> {
-  const broker = await started(await kafkaServer(cluster.folder));
+function kafkaClient({ address, ca }: BrokerProcess): Kafka {
   const { user: username, password } = BROKER_USER;
-  const kafka = new Kafka({
-    brokers: [broker.address],
+  return new Kafka({
+    brokers: [address],
     logLevel: logLevel.NOTHING,
-    ssl: { ca: readFileSync(broker.ca, 'utf8') },
+    connectionTimeout: 30_000,
+    retry: { retries: 12, maxRetryTime: 5_000 },
+    ssl: { ca: readFileSync(ca, 'utf8') },
     sasl: { mechanism: 'plain', username, password },
   });
+}
+
+async function createTopic(kafka: Kafka, topic: string, configEntries: IResourceConfigEntry[] = []): Promise<void> {
   const admin = kafka.admin();
   await admin.connect();
-  await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 4 }], waitForLeaders: true });
+  await admin.createTopics({ topics: [{ topic, numPartitions: 4, configEntries }], waitForLeaders: false });
+  await until(`the topic ${topic}`, async () => (await admin.listTopics()).includes(topic));
   await admin.disconnect();
-  const read = (): Promise<readonly Arrived[]> => readTopic(kafka, 'orders');
-  return { name: 'kafka', broker, options: [...optionsOf('kafka', broker), '--topic', 'orders'], read };
 }
 
 async function readTopic(kafka: Kafka, topic: string): Promise<readonly Arrived[]> {
@@ -172,12 +229,19 @@ async function readTopic(kafka: Kafka, topic: string): Promise<readonly Arrived[
   await admin.disconnect();
   const left = new Map(ends.filter(({ high }) => high !== '0').map(({ partition, high }) => [partition, Number(high)]));
   const arrived: Arrived[] = [];
-  const consumer = kafka.consumer({ groupId: 'test' });
+  const consumer = kafka.consumer({ groupId: topic, maxWaitTimeInMs: 100 });
   await consumer.connect();
   await consumer.subscribe({ topic, fromBeginning: true });
   await consumer.run({
-    eachMessage: async ({ partition, message: { key, value, headers, offset } }) => {
-      arrived.push({ id: String(headers?.['ledger-id']), key: String(key), value: String(value), partition });
+    eachMessage: async ({ partition, message: { key, value, headers, offset, timestamp } }) => {
+      arrived.push({
+        id: String(headers?.['ledger-id']),
+        key: String(key),
+        value: String(value),
+        partition,
+        sentAt: Number(timestamp),
+        writtenAt: String(headers?.['ledger-timestamp']),
+      });
       if (Number(offset) + 1 >= left.get(partition)!) left.delete(partition);
       return Promise.resolve();
     },

@@ -77,6 +77,14 @@ export async function natsServer(folder: string): Promise<BrokerProcess> {
   return new BrokerProcess(`127.0.0.1:${port}`, ca, join(folder, 'nats.log'), ['nats-server', ...flags]);
 }
 
+/** A server without TLS, with these lines in its configuration file. */
+export async function natsServerWith(folder: string, configuration: string): Promise<BrokerProcess> {
+  const [port] = await freePorts(1);
+  const base = join(folder, `nats-${port}`);
+  writeFileSync(`${base}.conf`, `listen: "127.0.0.1:${port}"\njetstream { store_dir: "${base}" }\n${configuration}`);
+  return new BrokerProcess(`127.0.0.1:${port}`, '', `${base}.log`, ['nats-server', '--config', `${base}.conf`]);
+}
+
 async function certificateOf(folder: string, name: string): Promise<{ ca: string; cert: string; key: string }> {
   const certificates = await CertificateFolder.open(join(folder, `${name}-certs`));
   const { flags } = await certificates.addNode(name, [], 30);

@@ -1,7 +1,8 @@
 /** NATS JetStream: one message for each transfer, in a stream that every server keeps and syncs. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { connect, type JetStreamClient, type NatsConnection, StorageType } from 'nats';
+import { jetstream, type JetStreamClient, jetstreamManager, StorageType } from '@nats-io/jetstream';
+import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { freePorts } from '../free-ports';
 import { type LoadResult, runClosedLoop } from '../load/closed-loop';
 import { type Peer, type PeerCluster, type PeerOptions, SINGLE_STEPS, VALUE_BYTES } from './peer';
@@ -41,7 +42,7 @@ async function start({ nodes, folder, command, signal }: PeerOptions): Promise<P
     const connected = await processes[0]!.until('a connection', () => connect({ servers: addresses }));
     connection = connected;
     await processes[0]!.until('a stream', () => createStream(connected, nodes));
-    const stream = connected.jetstream();
+    const stream = jetstream(connected);
     return { run: (inFlight, seconds) => load(stream, inFlight, seconds, signal), close };
   } catch (error) {
     await close();
@@ -51,7 +52,7 @@ async function start({ nodes, folder, command, signal }: PeerOptions): Promise<P
 
 /** The servers refuse it until they have found each other. */
 async function createStream(connection: NatsConnection, nodes: number): Promise<true> {
-  const manager = await connection.jetstreamManager();
+  const manager = await jetstreamManager(connection);
   const storage = StorageType.File;
   await manager.streams.add({ name: SUBJECT, subjects: [SUBJECT], num_replicas: nodes, storage });
   return true;

@@ -2,8 +2,6 @@
 import { readFileSync } from 'node:fs';
 import { type Command } from 'commander';
 import { type Broker, type BrokerSettings, parseBrokerAddress } from '../relay/broker';
-import { openKafka } from '../relay/kafka';
-import { openNats } from '../relay/nats';
 import { relay } from '../relay/relay';
 import { oneOf, type Session } from '../session';
 import { UsageError } from '../terminal';
@@ -60,7 +58,9 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
     try {
       await relay({
         join: () => client.stream(stream).joinInBatches(group, { signal }),
-        ...{ broker, stream: stream ?? '', signal },
+        broker,
+        stream: stream ?? '',
+        signal,
         onSent: (records) => {
           sent += records;
           progress.say(`${sent} records sent`);
@@ -100,7 +100,9 @@ function destinationOf(flags: RelayFlags, to: string | undefined): () => Promise
     ...(toKey !== undefined && { key: contentOf('--to-key', toKey) }),
     ...(toCredentials !== undefined && { credentials: contentOf('--to-credentials', toCredentials) }),
   };
-  return () => (address.kind === 'kafka' ? openKafka(settings, target) : openNats(settings, target));
+  // The clients are loaded on demand, so that other commands start without them.
+  if (address.kind === 'kafka') return async () => (await import('../relay/kafka.js')).openKafka(settings, target);
+  return async () => (await import('../relay/nats.js')).openNats(settings, { subject: target, group: flags.group });
 }
 
 function contentOf(option: string, file: string): string {

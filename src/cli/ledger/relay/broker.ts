@@ -4,7 +4,8 @@ import { type RelayedMessage } from './relayed-message';
 export interface Broker {
   /**
    * Resolves when the broker has stored all of them. Messages with the same key keep their order, and so do those without a key
-   * of the same partition. Rejects with RefusedMessage if it would refuse them again; after any other error, some may be stored.
+   * of the same partition. Rejects with RefusedMessage if it would refuse them again; after any other error, some may be stored,
+   * and the caller sends the same objects again.
    */
   send(messages: readonly RelayedMessage[]): Promise<void>;
   close(): Promise<void>;

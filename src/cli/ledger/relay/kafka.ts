@@ -1,19 +1,27 @@
-import { type Kafka, type Message, type Producer, type SASLOptions } from 'kafkajs';
+import {
+  type Admin,
+  Kafka,
+  logLevel,
+  type Message,
+  type PartitionMetadata,
+  Partitioners,
+  type Producer,
+  type SASLOptions,
+} from 'kafkajs';
 import { errorText } from '../../../platform/error-text';
 import { type Broker, type BrokerSettings, RefusedMessage } from './broker';
+import { type Batch, BatchSizes } from './kafka-batches';
 import { type RelayedMessage } from './relayed-message';
 
-/** Brokers refuse requests beyond 1 MiB unless they are told otherwise. */
-const MOST_REQUEST_BYTES = 900 << 10;
-/** Of a message's headers and frame. */
-const MESSAGE_OVERHEAD = 256;
-const REQUEST_MILLIS = 10_000;
-const CONNECT_MILLIS = 5_000;
+const REQUEST_TIMEOUT_MS = 10_000;
+const CONNECT_TIMEOUT_MS = 5_000;
+/** Partitions that were added to the topic are used after this time, as with Kafka's own clients. */
+const MAX_METADATA_AGE_MS = 300_000;
 
-/** Errors of the protocol that the same message would meet again. */
-const FINAL: ReadonlySet<string> = new Set([
-  'MESSAGE_TOO_LARGE',
-  'RECORD_LIST_TOO_LARGE',
+/** The batch exceeds `max.message.bytes` or `segment.bytes` of the topic. */
+const TOO_LARGE: ReadonlySet<string> = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']);
+/** Errors of the protocol that the same message would get again. */
+const PERMANENT_ERRORS: ReadonlySet<string> = new Set([
   'INVALID_RECORD',
   'INVALID_TOPIC_EXCEPTION',
   'TOPIC_AUTHORIZATION_FAILED',
@@ -23,31 +31,41 @@ const FINAL: ReadonlySet<string> = new Set([
 
 /** Rejects if no broker can be reached or there is no such topic. */
 export async function openKafka(settings: BrokerSettings, topic: string): Promise<Broker> {
-  const { Kafka, logLevel } = await import('kafkajs');
-  const { servers } = settings;
   const kafka = new Kafka({
     clientId: 'ledger-relay',
-    brokers: [...servers],
-    connectionTimeout: CONNECT_MILLIS,
-    requestTimeout: REQUEST_MILLIS,
+    brokers: [...settings.servers],
+    connectionTimeout: CONNECT_TIMEOUT_MS,
+    requestTimeout: REQUEST_TIMEOUT_MS,
     logLevel: logLevel.NOTHING,
     retry: { retries: 3 },
     ...(settings.ca !== undefined && { ssl: tlsOf(settings) }),
     ...(settings.user !== undefined && { sasl: saslOf(settings) }),
   });
-  await checkTopic(kafka, topic);
-  return new KafkaBroker(kafka, topic);
+  const metadata = await withAdmin(kafka, async (admin) => {
+    // Asking for the topic by name could create it.
+    if ((await admin.listTopics()).includes(topic)) return readMetadata(admin, topic);
+    throw new Error(`Kafka has no topic "${topic}", or hides it from this user. Create it first.`);
+  });
+  return new KafkaBroker(kafka, topic, metadata);
 }
 
-async function checkTopic(kafka: Kafka, topic: string): Promise<void> {
+interface TopicMetadata {
+  readonly partitions: PartitionMetadata[];
+  readonly readAt: number;
+}
+
+async function readMetadata(admin: Admin, topic: string): Promise<TopicMetadata> {
+  const { topics } = await admin.fetchTopicMetadata({ topics: [topic] });
+  return { partitions: topics[0]!.partitions, readAt: performance.now() };
+}
+
+async function withAdmin<T>(kafka: Kafka, use: (admin: Admin) => Promise<T>): Promise<T> {
   const admin = kafka.admin();
   await admin.connect().catch((error: unknown) => {
     throw new Error(`Kafka can't be reached or refuses the user: ${errorText(error)}`, { cause: error });
   });
   try {
-    const topics = await admin.listTopics();
-    if (!topics.includes(topic))
-      throw new Error(`Kafka has no topic "${topic}", or hides it from this user. Create it first.`);
+    return await use(admin);
   } finally {
     await admin.disconnect();
   }
@@ -55,67 +73,96 @@ async function checkTopic(kafka: Kafka, topic: string): Promise<void> {
 
 class KafkaBroker implements Broker {
   private producer: Producer | undefined;
+  private readonly sizes = new BatchSizes();
+  /** A retry leaves out what was acknowledged. */
+  private readonly stored = new WeakSet<RelayedMessage>();
+  /** That of Kafka's own clients, so that a key is where they look for it. */
+  private readonly partitionByKey = Partitioners.DefaultPartitioner();
 
   constructor(
     private readonly kafka: Kafka,
     private readonly topic: string,
+    private metadata: TopicMetadata,
   ) {}
 
   async send(messages: readonly RelayedMessage[]): Promise<void> {
-    const producer = (this.producer ??= await this.open());
-    try {
-      for (const part of parts(messages)) {
-        await producer.send({ topic: this.topic, acks: -1, messages: part.map(kafkaMessage) });
+    if (performance.now() - this.metadata.readAt > MAX_METADATA_AGE_MS) {
+      this.metadata = await withAdmin(this.kafka, (admin) => readMetadata(admin, this.topic));
+    }
+    const queues = this.groupByPartition(messages.filter((message) => !this.stored.has(message)));
+    for (let batches; (batches = this.sizes.nextRequest(queues)).length > 0;) {
+      if (!(await this.sendRequest(batches))) continue;
+      for (const batch of batches) {
+        for (const message of queues.get(batch.partition)!.splice(0, batch.messages.length)) this.stored.add(message);
       }
-    } catch (error) {
-      // Its sequence numbers may not fit any more.
-      this.producer = undefined;
-      await producer.disconnect();
-      throw FINAL.has(typeOf(error)) ? new RefusedMessage(`Kafka refused a record: ${errorText(error)}`) : error;
     }
   }
 
   async close(): Promise<void> {
-    await this.producer?.disconnect();
+    const { producer } = this;
+    this.producer = undefined;
+    await producer?.disconnect();
   }
 
-  private async open(): Promise<Producer> {
-    const { Partitioners } = await import('kafkajs');
+  /** @returns false if a batch was too large, and the next request is smaller */
+  private async sendRequest(batches: readonly Batch[]): Promise<boolean> {
+    const producer = (this.producer ??= await this.openProducer());
+    try {
+      await producer.send({ topic: this.topic, acks: -1, messages: batches.flatMap(kafkaMessages) });
+    } catch (error) {
+      // The sequence numbers of this producer may no longer match those of the broker.
+      await this.close();
+      const type = typeOf(error);
+      if (PERMANENT_ERRORS.has(type)) throw new RefusedMessage(`Kafka refused a record: ${errorText(error)}`);
+      if (!TOO_LARGE.has(type)) throw error;
+      if (this.sizes.shrink(batches)) return false;
+      const { id, value } = batches[0]!.messages[0]!;
+      throw new RefusedMessage(
+        `Kafka refused the record ${id} of ${value.length} bytes as too large. Raise max.message.bytes of the topic.`,
+      );
+    }
+    this.sizes.accept(batches);
+    return true;
+  }
+
+  private groupByPartition(messages: readonly RelayedMessage[]): Map<number, RelayedMessage[]> {
+    const { topic } = this;
+    const partitionMetadata = this.metadata.partitions;
+    const queues = new Map<number, RelayedMessage[]>();
+    for (const message of messages) {
+      const { key, value } = message;
+      const partition =
+        key.length === 0
+          ? message.partition % partitionMetadata.length
+          : this.partitionByKey({ topic, partitionMetadata, message: { key, value } });
+      const queue = queues.get(partition);
+      if (queue) queue.push(message);
+      else queues.set(partition, [message]);
+    }
+    return queues;
+  }
+
+  private async openProducer(): Promise<Producer> {
     const producer = this.kafka.producer({
       idempotent: true,
-      // With more, a repeated request could overtake.
+      // With more, a retried request could overtake a later one.
       maxInFlightRequests: 1,
-      // That of Kafka's own clients, so that a key is where they look for it.
-      createPartitioner: () => {
-        const byKey = Partitioners.DefaultPartitioner();
-        return (given) =>
-          given.message.key === null
-            ? Number(given.message.headers?.['ledger-partition']) % given.partitionMetadata.length
-            : byKey(given);
-      },
+      allowAutoTopicCreation: false,
+      createPartitioner: Partitioners.DefaultPartitioner,
     });
     await producer.connect();
     return producer;
   }
 }
 
-function* parts(messages: readonly RelayedMessage[]): Generator<readonly RelayedMessage[], void, undefined> {
-  let part: RelayedMessage[] = [];
-  let bytes = 0;
-  for (const message of messages) {
-    const size = message.value.length + message.key.length + MESSAGE_OVERHEAD;
-    if (part.length > 0 && bytes + size > MOST_REQUEST_BYTES) {
-      yield part;
-      [part, bytes] = [[], 0];
-    }
-    part.push(message);
-    bytes += size;
-  }
-  if (part.length > 0) yield part;
-}
-
-function kafkaMessage({ key, value, headers, timestamp }: RelayedMessage): Message {
-  return { key: key.length > 0 ? key : null, value, headers: { ...headers }, timestamp: String(timestamp) };
+/** Messages get the time of sending. Retention goes by their time, so that of an old record would have it deleted at once. */
+function kafkaMessages({ partition, messages }: Batch): Message[] {
+  return messages.map(({ key, value, headers }) => ({
+    partition,
+    key: key.length > 0 ? key : null,
+    value,
+    headers: { ...headers },
+  }));
 }
 
 function tlsOf({ ca, cert, key }: BrokerSettings): object {

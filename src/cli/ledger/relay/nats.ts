@@ -1,88 +1,150 @@
-import { type JetStreamClient, type MsgHdrs, type NatsConnection } from 'nats';
+import {
+  jetstream,
+  JetStreamApiError,
+  type JetStreamClient,
+  jetstreamManager,
+  type StreamAPI,
+} from '@nats-io/jetstream';
+import { errors, headers as newHeaders, type NatsConnection } from '@nats-io/transport-node';
 import { errorText } from '../../../platform/error-text';
 import { type Broker, type BrokerSettings, RefusedMessage } from './broker';
+import { causeOf, connectToNats, deniedOperation } from './nats-connection';
+import { storedLegacyIds } from './nats-legacy-ids';
 import { type RelayedMessage } from './relayed-message';
 
-const CONNECT_MILLIS = 5_000;
-const PUBLISH_MILLIS = 5_000;
-const RECONNECT_MILLIS = 500;
+const REQUEST_TIMEOUT_MS = 5_000;
 
-/** Rejects if no server can be reached or no JetStream stream takes the subject. */
-export async function openNats(settings: BrokerSettings, subject: string): Promise<Broker> {
-  const nats = await import('nats');
-  const { servers, user, password, ca, cert, key, credentials } = settings;
-  const options = {
-    name: 'ledger-relay',
-    servers: [...servers],
-    timeout: CONNECT_MILLIS,
-    maxReconnectAttempts: -1,
-    reconnectTimeWait: RECONNECT_MILLIS,
-    ...(user !== undefined && { user, pass: password ?? '' }),
-    ...(credentials !== undefined && { authenticator: nats.credsAuthenticator(Buffer.from(credentials)) }),
-    ...(ca !== undefined && { tls: { ...(ca !== 'system' && { ca }), ...(cert && { cert }), ...(key && { key }) } }),
-  };
-  const connection = await nats.connect(options).catch((error: unknown) => {
-    throw new Error(`NATS can't be reached or refuses the user: ${errorText(error)}`, { cause: error });
-  });
+/** Error codes of JetStream that the same message would get again, each with what to do. */
+const PERMANENT_ERRORS: ReadonlyMap<number, string> = new Map([
+  [10054, 'Raise max_msg_size of the JetStream stream.'],
+  [10097, 'Its key is too long for a header of NATS.'],
+  [10109, 'Use a subject of a stream that is not sealed.'],
+]);
+/** JetStream has this one code for a full stream, which can drain, and for a message that its store can never hold. */
+const STORE_FAILED = 10077;
+
+export interface NatsDestination {
+  readonly subject: string;
+  /** The named consumer of the relay. */
+  readonly group: string;
+}
+
+/** Rejects if no server can be reached, or if no JetStream stream takes the subject and the user may find that out. */
+export async function openNats(settings: BrokerSettings, destination: NatsDestination): Promise<Broker> {
+  const connection = await connectToNats(settings);
   try {
-    const manager = await connection.jetstreamManager({ timeout: CONNECT_MILLIS });
-    await manager.streams.find(subject);
+    const { streams } = await jetstreamManager(connection, { checkAPI: false, timeout: REQUEST_TIMEOUT_MS });
+    const stream = await findStream(streams, destination.subject);
+    const legacyIds = async (): Promise<Set<string>> =>
+      stream === undefined ? new Set() : storedLegacyIds(streams, stream, destination.subject);
+    return new NatsBroker(connection, destination, legacyIds);
   } catch (error) {
     await connection.close();
-    const why = `No JetStream stream of NATS takes the subject "${subject}" (${errorText(error)}). Create one first.`;
-    throw new Error(why, { cause: error });
+    throw error;
   }
-  return new NatsBroker(connection, subject, nats.headers);
+}
+
+/** Undefined for a user who may publish but may not call the JetStream API. */
+async function findStream(streams: StreamAPI, subject: string): Promise<string | undefined> {
+  try {
+    return await streams.find(subject);
+  } catch (error) {
+    const denied = deniedOperation(error);
+    if (denied === 'publish') return undefined;
+    throw new Error(denied === 'subscription' ? NEEDS_INBOX : noStream(subject, errorText(error)), { cause: error });
+  }
+}
+
+const NEEDS_INBOX = 'NATS does not let this user receive acknowledgements. Allow it to subscribe to "_INBOX.>".';
+
+function noStream(subject: string, detail: string): string {
+  return `No JetStream stream of NATS takes the subject "${subject}" (${detail}). Create one first.`;
 }
 
 class NatsBroker implements Broker {
   private readonly jetStream: JetStreamClient;
+  /** Read before the first batch: by then, the relay that had its partitions has stopped. */
+  private legacyIds: Set<string> | undefined;
+  /** A retry can come after the duplicate window of the stream, so it leaves out what was acknowledged. */
+  private readonly stored = new WeakSet<RelayedMessage>();
 
   constructor(
     private readonly connection: NatsConnection,
-    private readonly subject: string,
-    private readonly newHeaders: () => MsgHdrs,
+    private readonly destination: NatsDestination,
+    private readonly readLegacyIds: () => Promise<Set<string>>,
   ) {
-    this.jetStream = connection.jetstream({ timeout: PUBLISH_MILLIS });
+    this.jetStream = jetstream(connection, { timeout: REQUEST_TIMEOUT_MS });
   }
 
-  /** Lanes are sent side by side, but each waits for its answers: what is sent again after a failure must not come too late. */
+  /** Keys are sent concurrently. Within a key, each message waits for the previous one, so that a retry keeps the order. */
   async send(messages: readonly RelayedMessage[]): Promise<void> {
-    const most = this.connection.info?.max_payload ?? Infinity;
-    const tooLarge = messages.find(({ value }) => value.length > most);
-    if (tooLarge) {
-      const { id, value } = tooLarge;
-      throw new RefusedMessage(
-        `Record ${id} has ${value.length} bytes, but NATS takes at most ${most}: raise max_payload.`,
-      );
+    if (this.connection.isClosed()) {
+      const why = errorText((await this.connection.closed()) ?? 'no reason was given');
+      throw new RefusedMessage(`NATS closed the connection (${why}). Check the credentials and start the relay again.`);
     }
-    const sent = await Promise.allSettled(Array.from(lanesOf(messages), (lane) => this.sendLane(lane)));
-    const failed = sent.find((one) => one.status === 'rejected');
-    if (failed) throw failed.reason;
+    const legacyIds = (this.legacyIds ??= await this.readLegacyIds());
+    for (const message of messages) if (legacyIds.delete(message.id)) this.stored.add(message);
+    const unsent = messages.filter((message) => !this.stored.has(message));
+    const results = await Promise.allSettled(Array.from(groupByKey(unsent), (queue) => this.sendInOrder(queue)));
+    const failures = results.flatMap((result): unknown[] => (result.status === 'rejected' ? [result.reason] : []));
+    if (failures.length > 0) throw failures.find((error) => error instanceof RefusedMessage) ?? failures[0];
   }
 
   async close(): Promise<void> {
     await this.connection.close();
   }
 
-  private async sendLane(lane: readonly RelayedMessage[]): Promise<void> {
-    for (const { id, key, value, headers: given } of lane) {
-      const headers = this.newHeaders();
-      for (const [name, text] of Object.entries(given)) headers.set(name, text);
-      if (key.length > 0) headers.set('ledger-key', key.toString('base64'));
-      await this.jetStream.publish(this.subject, value, { msgID: id, headers });
+  private async sendInOrder(queue: readonly RelayedMessage[]): Promise<void> {
+    const { subject, group } = this.destination;
+    for (const message of queue) {
+      const headers = newHeaders();
+      for (const [name, text] of Object.entries(message.headers)) headers.set(name, text);
+      if (message.key.length > 0) headers.set('ledger-key', message.key.toString('base64'));
+      // JetStream drops a repeated id within a whole stream, which may take the subjects of several relays.
+      const msgID = `${subject} ${group} ${message.id}`;
+      await this.jetStream.publish(subject, message.value, { msgID, headers }).catch((error: unknown) => {
+        throw this.explain(error, message);
+      });
+      this.stored.add(message);
     }
+  }
+
+  /** Returns a RefusedMessage if a retry would fail in the same way. */
+  private explain(error: unknown, { id, value }: RelayedMessage): unknown {
+    const { subject } = this.destination;
+    if (causeOf(error, errors.NoRespondersError)) {
+      // This also happens while a server starts or a stream elects its leader.
+      return new Error(noStream(subject, 'none responds at the moment'), { cause: error });
+    }
+    const advice = this.adviceFor(error);
+    if (advice === undefined) return error;
+    const what = `NATS refused the record ${id} of ${value.length} bytes: ${errorText(error)}.`;
+    return new RefusedMessage(`${what} ${advice}`, { cause: error });
+  }
+
+  /** Undefined if the error may be temporary. */
+  private adviceFor(error: unknown): string | undefined {
+    const denied = deniedOperation(error);
+    if (denied === 'publish') return `Allow this user to publish to "${this.destination.subject}".`;
+    if (denied === 'subscription') return NEEDS_INBOX;
+    if (error instanceof errors.InvalidSubjectError) return 'Give a --subject without spaces.';
+    if (error instanceof errors.InvalidArgumentError && error.message.includes('max_payload')) {
+      return `The server takes ${this.connection.info?.max_payload} bytes, including headers: raise max_payload.`;
+    }
+    if (!(error instanceof JetStreamApiError)) return undefined;
+    if (error.code === STORE_FAILED && /too? large/.test(error.message)) return 'Raise max_bytes of the stream.';
+    return PERMANENT_ERRORS.get(error.code);
   }
 }
 
-/** The messages of each key, and without a key those of each partition. */
-function lanesOf(messages: readonly RelayedMessage[]): Iterable<readonly RelayedMessage[]> {
-  const lanes = new Map<string, RelayedMessage[]>();
+/** Messages without a key are grouped by their partition. */
+function groupByKey(messages: readonly RelayedMessage[]): Iterable<readonly RelayedMessage[]> {
+  const queues = new Map<string, RelayedMessage[]>();
   for (const message of messages) {
     const name = `${message.partition}/${message.key.toString('latin1')}`;
-    const lane = lanes.get(name);
-    if (lane) lane.push(message);
-    else lanes.set(name, [message]);
+    const queue = queues.get(name);
+    if (queue) queue.push(message);
+    else queues.set(name, [message]);
   }
-  return lanes.values();
+  return queues.values();
 }

@@ -10,8 +10,6 @@ export interface RelayedMessage {
   readonly value: Buffer;
   readonly partition: number;
   readonly headers: Readonly<Record<string, string>>;
-  /** Milliseconds since the Unix epoch. */
-  readonly timestamp: number;
 }
 
 /**
@@ -31,9 +29,9 @@ export function messageOf(record: ConsumedRecord, stream: string): RelayedMessag
       'ledger-id': id,
       'ledger-partition': String(partition),
       'ledger-offset': String(offset),
+      'ledger-timestamp': String(timestamp),
       ...(isLedgerRecord && { 'content-type': 'application/json' }),
     },
-    timestamp: Math.floor(timestamp / 1000),
   };
 }
 

@@ -1,0 +1,45 @@
+/**
+ * Relays of earlier releases set `Nats-Msg-Id` to the id of the record alone. If one of them was killed, its last records are
+ * delivered again, and JetStream would not recognise them under today's message id. The relay looks them up instead.
+ */
+import { type StoredMsg, type StreamAPI } from '@nats-io/jetstream';
+import { deniedOperation } from './nats-connection';
+
+/** A consumer commits its position every second. Each of these limits is well above what a relay sends in that time. */
+const MAX_MESSAGES = 50_000;
+const MAX_BYTES = 256 << 20;
+const MAX_AGE_MS = 120_000;
+const CONCURRENT_READS = 32;
+
+/**
+ * The ids of the last records on a subject, if an earlier release sent the newest of them. Otherwise the set is empty, and so it
+ * is for a user who may not read the stream.
+ */
+export async function storedLegacyIds(streams: StreamAPI, stream: string, subject: string): Promise<Set<string>> {
+  const ids = new Set<string>();
+  const last = await streams.getMessage(stream, { last_by_subj: subject }).catch((error: unknown) => {
+    if (deniedOperation(error) === 'publish') return null;
+    throw error;
+  });
+  if (last === null || legacyIdOf(last) === undefined) return ids;
+  const first = Math.max(1, last.seq - MAX_MESSAGES + 1);
+  const since = last.time.getTime() - MAX_AGE_MS;
+  let bytes = 0;
+  for (let newest = last.seq; newest >= first && bytes < MAX_BYTES; newest -= CONCURRENT_READS) {
+    const length = Math.min(CONCURRENT_READS, newest - first + 1);
+    const reads = Array.from({ length }, (_, i) => streams.getMessage(stream, { seq: newest - i }));
+    for (const message of await Promise.all(reads)) {
+      if (message === null) continue;
+      if (message.time.getTime() < since) return ids;
+      bytes += message.data.length;
+      const id = message.subject === subject ? legacyIdOf(message) : undefined;
+      if (id !== undefined) ids.add(id);
+    }
+  }
+  return ids;
+}
+
+function legacyIdOf({ header }: StoredMsg): string | undefined {
+  const id = header.get('ledger-id');
+  return id !== '' && id === header.get('Nats-Msg-Id') ? id : undefined;
+}
