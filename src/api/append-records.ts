@@ -1,7 +1,7 @@
 /** Appends what producers send. */
 import { appendOnce, type AppendedRecord } from '../group/append-once';
 import { type Limits } from '../group/limits';
-import { type GroupPort, type NodePort } from '../group/node-port';
+import { type GroupPort, NodeError, type NodePort } from '../group/node-port';
 import { KEEPS_STREAMS } from '../ledger/tables/tables';
 import {
   IDEMPOTENCY_KEY_MAX_BYTES,
@@ -11,7 +11,7 @@ import {
 } from '../log/produced-record';
 import { type CallContext } from './call-context';
 import { within } from './deadline';
-import { invalid } from './errors';
+import { Fault, invalid } from './errors';
 import { demandRules } from './system-changes';
 
 /** Throws INVALID_ARGUMENT for a record beyond the limits. */
@@ -51,5 +51,11 @@ export function appendRecords(
   const port: Pick<GroupPort, 'submit'> = trace
     ? { submit: (request, millis) => to.submit({ ...request, trace }, millis) }
     : to;
-  return within(appendOnce(port, records, caller.subject, left), budget.patienceMs, 'write');
+  return within(appendOnce(port, records, caller.subject, left).catch(throwAsConflict), budget.patienceMs, 'write');
+}
+
+/** Callers get a reused idempotency key with the same status as a reused transfer id. */
+function throwAsConflict(error: unknown): never {
+  const isConflict = error instanceof NodeError && error.reason === 'IDEMPOTENCY_KEY_REUSED';
+  throw isConflict ? new Fault('ALREADY_EXISTS', error.reason, error.message) : error;
 }

@@ -9,12 +9,13 @@ import { isStreamName } from '../ledger/commands/identifiers';
 import { ResultCode } from '../ledger/commands/result-codes';
 import {
   consumerOfWebhook,
+  MAX_SECRET_OVERLAP_MS,
   MOST_WEBHOOKS,
   WEBHOOK_NAME_MAX,
   WEBHOOK_SECRET_BYTES,
   WEBHOOK_URL_MAX_BYTES,
 } from '../ledger/rules/webhook-rules';
-import { KEEPS_WEBHOOKS } from '../ledger/tables/tables';
+import { KEEPS_WEBHOOKS, ROTATES_SECRETS } from '../ledger/tables/tables';
 import { type Webhook, WebhookState } from '../ledger/tables/webhook-table';
 import { redactUrl } from '../platform/redact';
 import { publishedPackage } from '../proto/load';
@@ -55,6 +56,7 @@ const STATES = {
   [WebhookState.FAILING]: 'failing',
   [WebhookState.PAUSED]: 'paused',
 } as const;
+const DEFAULT_OVERLAP_MS = 86_400_000;
 const PAUSED_BY_HAND = 'Paused by an operator.';
 
 /** @returns the secret, which nobody can find out again */
@@ -77,13 +79,36 @@ export async function createWebhook(port: NodePort, asked: NewWebhook, context: 
     createdBy,
   };
   const result = await change(port, { kind: 'create_webhook', ...fields }, context);
-  if (result === ResultCode.OK) return `whsec_${secret.toString('base64')}`;
+  if (result === ResultCode.OK) return secretText(secret);
   if (result === ResultCode.LIMIT_VIOLATED) {
     const message = `The cluster has ${MOST_WEBHOOKS} webhooks, and no more are taken.`;
     throw new Fault('FAILED_PRECONDITION', 'TOO_MANY_WEBHOOKS', message);
   }
   const message = `There is a webhook "${name}". Delete it first, or choose another name.`;
   throw new Fault('ALREADY_EXISTS', 'WEBHOOK_EXISTS', message);
+}
+
+/**
+ * Gives the webhook a new secret, and returns it.
+ * @param overlapMs for how long requests are signed with the earlier secrets, too; a day by default
+ */
+export async function rotateWebhookSecret(
+  port: NodePort,
+  { name, overlapMs = DEFAULT_OVERLAP_MS }: { readonly name: string; readonly overlapMs?: number | undefined },
+  context: CallContext,
+): Promise<string> {
+  checkName(name);
+  if (overlapMs > MAX_SECRET_OVERLAP_MS) {
+    throw invalid('overlap_ms', 'WEBHOOK_OVERLAP_INVALID', 'An old secret can stay in use for at most 30 days.');
+  }
+  demandRules(port, ROTATES_SECRETS, 'the rotation of secrets');
+  const secret = randomBytes(WEBHOOK_SECRET_BYTES);
+  found(name, await change(port, { kind: 'rotate_webhook_secret', name, secret, overlapMs }, context));
+  return secretText(secret);
+}
+
+function secretText(secret: Buffer): string {
+  return `whsec_${secret.toString('base64')}`;
 }
 
 export async function deleteWebhook(port: NodePort, name: string, context: CallContext): Promise<void> {

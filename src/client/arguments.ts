@@ -35,7 +35,7 @@ import {
   type UInt64,
   type Value,
 } from './types';
-import { type ListWebhooksOptions, type WebhookOptions } from './webhook-calls';
+import { type ListWebhooksOptions, type RotateSecretOptions, type WebhookOptions } from './webhook-calls';
 
 const MAX_U64 = 0xffff_ffff_ffff_ffffn;
 const MAX_U128 = 1n << 128n;
@@ -330,6 +330,18 @@ export const webhookOptions = optionsOf<ReadOptions & WebhookOptions>({
   from: offset,
 });
 export const listWebhooksOptions = optionsOf<ReadOptions & ListWebhooksOptions>({ ...ANY_CALL, fullUrls: flag });
+export const rotateSecretOptions = optionsOf<ReadOptions & RotateSecretOptions>({
+  ...ANY_CALL,
+  overlapMs: wholeNumber,
+});
+export const resetConsumerOptions = optionsOf<ReadOptions & { readonly partition?: number }>({
+  ...ANY_CALL,
+  partition: uint32,
+});
+export const resetTarget = plain<'earliest' | 'latest' | number>(
+  '"earliest", "latest" or an offset',
+  (to) => to === 'earliest' || to === 'latest' || offset(to) === undefined,
+);
 export const joinOptions = optionsOf<ReadOptions & JoinOptions>({
   ...ANY_CALL,
   onAssigned: plain<NonNullable<JoinOptions['onAssigned']>>('a function', (given) => typeof given === 'function'),

@@ -31,6 +31,7 @@ export { resultName } from '../ledger/commands/result-codes';
 export { whyUnsendable } from './arguments';
 export type { DryRunStream } from './dry-run';
 export type { AccessKeyView, GroupStatus, MemberView, NodeStatus, ServerStatus, SqlRows } from './cluster-calls';
-export type { ListWebhooksOptions, WebhookOptions, WebhookView } from './webhook-calls';
+export type { ListWebhooksOptions, RotateSecretOptions, WebhookOptions, WebhookView } from './webhook-calls';
+export type { ResetConsumerOptions } from './log-stream';
 export { type ClientSettings, clientSettings, type SettingsOptions } from './settings';
 export type * from './types';

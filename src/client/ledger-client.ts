@@ -57,6 +57,8 @@ import {
   listWebhooks,
   pauseWebhook,
   type ListWebhooksOptions,
+  rotateWebhookSecret,
+  type RotateSecretOptions,
   type WebhookOptions,
   type WebhookView,
 } from './webhook-calls';
@@ -481,6 +483,18 @@ export class LedgerClient {
   /** The webhooks, and how far they are. */
   async webhooks(options: ListWebhooksOptions & CallOptions = {}): Promise<WebhookView[]> {
     return listWebhooks(this.caller, this.timed(args.listWebhooksOptions, options));
+  }
+
+  /**
+   * Gives a webhook a new secret, and resolves to it. Requests are signed with the earlier secrets, too, for `overlapMs`.
+   *
+   * @example
+   * const secret = await client.rotateWebhookSecret('shop', { overlapMs: 3_600_000 });
+   */
+  async rotateWebhookSecret(name: string, options: RotateSecretOptions & CallOptions = {}): Promise<string> {
+    const timed = this.timed(args.rotateSecretOptions, options);
+    const call = rotateWebhookSecret(this.caller, checked(args.name, name, 'name'), timed);
+    return written(call, { advice: 'Rotate again to get a secret that you know.' });
   }
 
   async deleteWebhook(name: string, options: CallOptions = {}): Promise<void> {

@@ -27,6 +27,8 @@ const COMMANDS = [
   'create_webhook',
   'delete_webhook',
   'report_webhook',
+  'rotate_webhook_secret',
+  'delete_consumer',
   'start_crossing',
   'reserve_crossing',
   'decide_crossing',
@@ -57,6 +59,8 @@ interface WireOutcome {
   readonly hold: string;
   readonly hold_id: Buffer;
   readonly hold_text_id: string;
+  readonly debit_account: string;
+  readonly credit_account: string;
 }
 
 type PlainFields = Record<string, string | number | boolean>;
@@ -120,7 +124,7 @@ function bytesText(name: string, value: Buffer): string {
   return value.toString('base64');
 }
 
-function outcomeFields(outcome: WireOutcome): PlainFields {
+function outcomeFields({ debit_account, credit_account, ...outcome }: WireOutcome): PlainFields {
   const { amount_moved, amount_held, amount_released, hold, hold_id, hold_text_id, result, ...rest } = outcome;
   const amount = (bytes: Buffer): string => formatMinor(bytes.length === 16 ? u128FromBytes(bytes) : 0n, outcome.scale);
   return {
@@ -131,5 +135,7 @@ function outcomeFields(outcome: WireOutcome): PlainFields {
     ...(hold === '0' ? {} : { hold }),
     ...(hold_id.length === 16 ? { hold_id: formatUuid(hold_id) } : {}),
     ...(hold_text_id === '' ? {} : { hold_text_id }),
+    ...(debit_account === '' ? {} : { debit_account }),
+    ...(credit_account === '' ? {} : { credit_account }),
   };
 }

@@ -1,4 +1,4 @@
-import { type Stream } from '../proto/log-v1';
+import { type ConsumerPosition as PositionMessage, type Stream } from '../proto/log-v1';
 import { clientDefinition } from '../proto/load';
 import * as args from './arguments';
 import { type Caller, type CallLimits } from './caller';
@@ -11,6 +11,7 @@ import { checked, type ObjectShape } from './shape';
 import {
   type CallOptions,
   type ConsumedRecord,
+  type ConsumerPosition,
   type JoinOptions,
   type LogRange,
   type RecordPlace,
@@ -37,6 +38,11 @@ export interface StreamClient {
   forWrite(): ServerConnection;
   /** Adds advice to the error of a write. */
   written<T>(call: Promise<T>): Promise<T>;
+}
+
+export interface ResetConsumerOptions extends CallOptions {
+  /** Default: all partitions. An offset needs it if the stream has several. */
+  readonly partition?: number;
 }
 
 /** A named stream: a log in each of its partitions. */
@@ -94,6 +100,42 @@ export class LogStream {
     return consumerBatches(name, this.client.following(timed), timed.onAssigned, MOST_RECORDS_AT_ONCE);
   }
 
+  /**
+   * Moves a named consumer to the first record that is retained, to the next one that is written, or to an offset. Resolves to the
+   * new positions. Rejects with CONSUMER_ACTIVE while the consumer has members.
+   *
+   * @example
+   * await client.stream('orders').resetConsumer('billing', 'earliest');
+   */
+  async resetConsumer(
+    consumer: string,
+    to: 'earliest' | 'latest' | number,
+    options: ResetConsumerOptions = {},
+  ): Promise<ConsumerPosition[]> {
+    const { partition, ...limits } = this.client.timed(args.resetConsumerOptions, options);
+    checked(args.resetTarget, to, 'to');
+    const request = {
+      consumer: checked(args.name, consumer, 'consumer'),
+      stream: this.name,
+      ...(typeof to === 'number' ? { offset: to } : { to }),
+      ...(partition !== undefined && { partition }),
+    };
+    const { positions } = await this.client.caller.call(
+      { ...limits, target: 'leader', kind: 'idempotent' },
+      (server, time) => server.unary(LOG.ResetConsumer, request, time),
+    );
+    return positions.map(positionView);
+  }
+
+  /** Removes the positions of a named consumer. Rejects with CONSUMER_ACTIVE while the consumer has members. */
+  async deleteConsumer(consumer: string, options: CallOptions = {}): Promise<void> {
+    const limits = this.client.timed(args.callOptions, options);
+    const request = { consumer: checked(args.name, consumer, 'consumer'), stream: this.name };
+    await this.client.caller.call({ ...limits, target: 'leader', kind: 'once' }, (server, time) =>
+      server.unary(LOG.DeleteConsumer, request, time),
+    );
+  }
+
   /** How far the log of a partition goes, according to its leader. */
   async range(partition = 0, options: CallOptions = {}): Promise<LogRange> {
     const log = { stream: this.name, partition: checked(args.partition, partition, 'partition') };
@@ -131,9 +173,7 @@ export async function describeStream(caller: Caller, name: string, limits: CallL
       ...{ partition, group, leader, members },
       ...{ firstOffset: Number(first_offset), nextOffset: Number(next_offset) },
     })),
-    positions: answer.positions.map(({ consumer, partition, next_offset, lag }) => ({
-      ...{ consumer, partition, nextOffset: Number(next_offset), lag: Number(lag) },
-    })),
+    positions: answer.positions.map(positionView),
   };
 }
 
@@ -146,4 +186,8 @@ export async function deleteStream(caller: Caller, name: string, limits: CallLim
 
 function streamView({ name, partitions, created_at }: Stream): StreamView {
   return { name, partitions, createdAt: Number(created_at) };
+}
+
+function positionView({ consumer, partition, next_offset, lag }: PositionMessage): ConsumerPosition {
+  return { consumer, partition, nextOffset: Number(next_offset), lag: Number(lag) };
 }

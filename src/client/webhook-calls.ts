@@ -56,6 +56,24 @@ export async function createWebhook(
   return secret;
 }
 
+export interface RotateSecretOptions {
+  /** For how long requests are signed with the earlier secrets, too: 0 to 30 days. Default: one day. */
+  readonly overlapMs?: number;
+}
+
+/** Not retried, since each call makes another secret. @returns the new secret */
+export async function rotateWebhookSecret(
+  caller: Caller,
+  name: string,
+  { overlapMs, ...limits }: RotateSecretOptions & CallLimits,
+): Promise<string> {
+  const request = { name, ...(overlapMs !== undefined && { overlap_ms: overlapMs }) };
+  const { secret } = await caller.call({ ...limits, target: 'leader', kind: 'once' }, (server, time) =>
+    server.unary(LOG.RotateWebhookSecret, request, time),
+  );
+  return secret;
+}
+
 export async function listWebhooks(
   caller: Caller,
   { fullUrls, ...limits }: ListWebhooksOptions & CallLimits,

@@ -173,6 +173,7 @@ export class GroupRuntime {
       ...shared,
       ledgerCodes: (number) => machine.reader.ledgerByNumber(number)?.code,
       holds: (number) => machine.reader.hold(number),
+      accountNames: (handle) => machine.reader.accountByHandle(handle)?.name,
       fromPeers: (from, maxBytes, deadlineMs) => this.peerRecords.records(from, maxBytes, deadlineMs),
     });
     this.projectionFeed = new ProjectionFeed({ ...shared, signal: this.appliedSignal, fromPeers });

@@ -379,6 +379,15 @@ export interface ConsumerMembership {
   leave(): Promise<void>;
 }
 
+/** Resets or deletes a named consumer. */
+export interface ConsumerChange {
+  readonly consumer: string;
+  /** Empty for the default stream. */
+  readonly stream: string;
+  /** The new positions in some partitions, or `delete`. */
+  readonly to: readonly Omit<AssignedPartition, 'epoch'>[] | 'delete';
+}
+
 /** A node, which is also the port of its group 0. */
 export interface NodePort extends GroupPort {
   readonly info: NodeInfo;
@@ -399,6 +408,8 @@ export interface NodePort extends GroupPort {
    * @param stream empty for the default one
    */
   joinConsumer?(consumer: string, stream: string, deadlineMs: number): Promise<ConsumerMembership>;
+  /** Rejects with CONSUMER_ACTIVE while the consumer has members. */
+  changeConsumer(change: ConsumerChange, deadlineMs: number): Promise<void>;
   /** Copies the state, to try more records than `dryRun` accepts. Rejects with RESOURCE_EXHAUSTED if there is a copy already. */
   beginDryRun?(request: DryRunStart): Promise<DryRun>;
 

@@ -60,6 +60,8 @@ export const PEER_CALLS = {
   consumerMembers: 30,
   /** As `submit`, with the traces that the write belongs to. Older programs don't know it. */
   submitTraced: 31,
+  /** Asks the leader of group 0 to reset or delete a named consumer. Programs know it since version 4 of the rules. */
+  consumerChange: 40,
 } as const;
 
 /** Calls another member of the group with one of PEER_CALLS. Rejects with CallError. */

@@ -1,4 +1,5 @@
 import type { LedgerReader } from '../ledger/reader';
+import { recordDigest } from '../ledger/tables/key-memory';
 import { KEEPS_STREAMS } from '../ledger/tables/tables';
 import { iterateChunks, RecordType } from '../log/chunk';
 import { decodeProducedRecord, type ProducerSequence } from '../log/produced-record';
@@ -17,6 +18,7 @@ const REFUSALS = {
   SEQUENCE_GAP: 'FAILED_PRECONDITION',
   SEQUENCE_FORGOTTEN: 'FAILED_PRECONDITION',
   PARTLY_REPEATED: 'FAILED_PRECONDITION',
+  IDEMPOTENCY_KEY_REUSED: 'FAILED_PRECONDITION',
   TOO_MANY_PRODUCERS: 'RESOURCE_EXHAUSTED',
   TOO_MANY_IDEMPOTENCY_KEYS: 'RESOURCE_EXHAUSTED',
 } as const;
@@ -31,7 +33,8 @@ class Unapplied {
   /** Where they are in the log; Infinity until they are there. */
   index = Infinity;
   readonly producers = new Map<bigint, Pick<ProducerSequence, 'epoch' | 'sequence'>>();
-  readonly keys = new Set<string>();
+  /** The digests of the records, by their idempotency keys. */
+  readonly keys = new Map<string, number>();
 }
 
 type RecordJudgement = 'new' | 'wait' | number | WriteRefusedError;
@@ -84,17 +87,17 @@ export class ProducerCheck implements AppendCheck {
   private judgeRecord(record: Buffer, next: Unapplied): RecordJudgement {
     const { producer, idempotencyKey } = decodeProducedRecord(record);
     if (producer) return this.judgeSequence(producer, next);
-    return idempotencyKey === '' ? 'new' : this.judgeKey(idempotencyKey, next);
+    return idempotencyKey === '' ? 'new' : this.judgeKey(idempotencyKey, recordDigest(record), next);
   }
 
-  private judgeKey(key: string, next: Unapplied): RecordJudgement {
-    if (next.keys.has(key)) return partlyRepeated();
+  private judgeKey(key: string, digest: number, next: Unapplied): RecordJudgement {
+    if (next.keys.has(key)) return next.keys.get(key) === digest ? partlyRepeated() : keyReused(key);
     if (this.unapplied.some(({ keys }) => keys.has(key))) return 'wait';
     const { keys } = this.machine.reader.producers;
     const offset = keys.find(key, this.logMicros());
-    if (offset !== undefined) return offset;
+    if (offset !== undefined) return [0, digest].includes(keys.digestOf(key)) ? offset : keyReused(key, offset);
     if (keys.count >= MOST_KEYS) return tooManyKeys();
-    next.keys.add(key);
+    next.keys.set(key, digest);
     return 'new';
   }
 
@@ -118,7 +121,9 @@ export class ProducerCheck implements AppendCheck {
 
 /** Records of one call are appended all or not at all, and their offsets follow each other. */
 function together(found: readonly RecordJudgement[]): Judgement {
-  const refused = found.find((one) => one instanceof WriteRefusedError);
+  const refusals = found.filter((one) => one instanceof WriteRefusedError);
+  // After PARTLY_REPEATED the records are sent one by one, and those before a conflict would be appended.
+  const refused = refusals.find(({ reason }) => reason === 'IDEMPOTENCY_KEY_REUSED') ?? refusals[0];
   if (refused) return { refused };
   if (found.includes('wait')) return 'wait';
   if (found.every((one) => one === 'new')) return 'append';
@@ -161,6 +166,16 @@ function partlyRepeated(): WriteRefusedError {
   return refusal(
     'PARTLY_REPEATED',
     'Some of these records are in the log already, and some are not. Send them one by one.',
+  );
+}
+
+/** @param offset of the first record; undefined if that is in the same request */
+function keyReused(key: string, offset?: number): WriteRefusedError {
+  const first = offset === undefined ? 'an earlier record of this request' : `the record at offset ${offset}`;
+  return refusal(
+    'IDEMPOTENCY_KEY_REUSED',
+    `The idempotency key ${JSON.stringify(key)} belongs to ${first}, which has another value or key. ` +
+      'This record was not appended; give it an idempotency key of its own.',
   );
 }
 

@@ -5,7 +5,7 @@ import { decodeProducedRecord } from '../log/produced-record';
 import { LogDamageError, LogRangeError } from '../log/log-errors';
 import type { LogStore } from '../log/log-store';
 import { OUTCOME_ROW_BYTES, isOutcomeRowSet } from '../ledger/commands/outcome-row';
-import { recordValue, type Holds, type LedgerCodes } from '../ledger/commands/record-value';
+import { recordValue, type AccountNames, type Holds, type LedgerCodes } from '../ledger/commands/record-value';
 import { OutcomeDamageError, type OutcomeKeeper } from './outcome-keeper';
 
 interface RecordReaderOptions {
@@ -18,6 +18,7 @@ interface RecordReaderOptions {
   readonly damageAt: (offset: number) => OutcomeDamageError;
   readonly ledgerCodes: LedgerCodes;
   readonly holds: Holds;
+  readonly accountNames?: AccountNames;
   readonly appliedIndex: () => number;
   /** The offset after the last applied record. */
   readonly nextOffset: () => number;
@@ -150,8 +151,9 @@ export class RecordReader {
       const { value, key } = decodeProducedRecord(bytes);
       return { type: RecordType.Value, value, ...(key.length > 0 && { key }) };
     }
-    const { ledgerCodes, holds } = this.options;
-    return { type: chunk.type, value: recordValue(chunk.type, chunk.width, bytes, outcomes, row, ledgerCodes, holds) };
+    const { ledgerCodes, holds, accountNames } = this.options;
+    const value = recordValue(chunk.type, chunk.width, bytes, outcomes, row, ledgerCodes, holds, accountNames);
+    return { type: chunk.type, value };
   }
 }
 

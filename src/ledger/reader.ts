@@ -184,6 +184,8 @@ export interface ProducerReader {
     readonly count: number;
     /** Offset of the record that was written with this key, if it is remembered at `time`. */
     find(key: string, time: number): number | undefined;
+    /** The `recordDigest` of that record; 0 if it is not known. */
+    digestOf(key: string): number;
   };
 }
 

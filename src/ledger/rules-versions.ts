@@ -27,6 +27,11 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
     brings: 'who wrote each record, access keys and the policy, streams, webhooks, transfers between partitions',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
+  {
+    version: 4,
+    brings: 'rotation of webhook secrets, deletion of consumers, digests of records with idempotency keys',
+    apply: (state, batch, payload) => state.apply(batch, payload),
+  },
 ];
 
 /** A log or snapshot needs rules that this program does not know. Ignoring them would lead to a different state. */

@@ -28,8 +28,17 @@ import { WebhookRules } from './rules/webhook-rules';
 import { writeSnapshot } from './snapshot/snapshot-writer';
 import { StateHasher, StateSlices } from './snapshot/state-hash';
 import { assertInvariants } from './snapshot/state-invariants';
+import { recordDigest } from './tables/key-memory';
 import { type ArchivedRow, type RowArchive } from './tables/row-archive';
-import { CROSSES_PARTITIONS, KEEPS_ACCESS, KEEPS_STREAMS, KEEPS_WEBHOOKS, Tables } from './tables/tables';
+import {
+  CHANGES_CONSUMERS,
+  CROSSES_PARTITIONS,
+  KEEPS_ACCESS,
+  KEEPS_STREAMS,
+  KEEPS_WEBHOOKS,
+  ROTATES_SECRETS,
+  Tables,
+} from './tables/tables';
 import { SUBJECT_SHIFT } from './tables/transfer-row';
 import { type TransferTable } from './tables/transfer-table';
 
@@ -261,9 +270,10 @@ export class LedgerState {
     const { context, tables } = this;
     const { offset, time } = context;
     for (let i = 0; i < count && offset >= 0; i++) {
-      const { producer, idempotencyKey } = decodeProducedRecord(chunk.record(i));
+      const record = chunk.record(i);
+      const { producer, idempotencyKey } = decodeProducedRecord(record);
       if (producer) tables.producers.append(producer, offset + i, time);
-      if (idempotencyKey !== '') tables.producers.keys.add(idempotencyKey, offset + i, time);
+      if (idempotencyKey !== '') tables.producers.keys.add(idempotencyKey, offset + i, time, recordDigest(record));
     }
     context.skip(count);
   }
@@ -350,6 +360,14 @@ export class LedgerState {
         if (this.tables.rulesVersion < KEEPS_STREAMS || context.offset >= 0) return this.refuseMalformed();
         this.applyCatalog(command);
         break;
+      case 'delete_consumer':
+        if (this.tables.rulesVersion < CHANGES_CONSUMERS || context.offset >= 0) return this.refuseMalformed();
+        this.applyCatalog(command);
+        break;
+      case 'rotate_webhook_secret':
+        if (this.tables.rulesVersion < ROTATES_SECRETS || context.offset >= 0) return this.refuseMalformed();
+        this.webhookRules.apply(command, context);
+        break;
       case 'create_webhook':
       case 'delete_webhook':
       case 'report_webhook':
@@ -376,6 +394,7 @@ export class LedgerState {
     if (command.kind === 'create_stream') catalogRules.createStream(command, context);
     else if (command.kind === 'delete_stream') catalogRules.deleteStream(command, context);
     else if (command.kind === 'place_group') catalogRules.placeGroup(command, context);
+    else if (command.kind === 'delete_consumer') this.positionRules.delete(command, context);
     else this.positionRules.commit(command, context);
   }
 

@@ -33,6 +33,8 @@ export function openConsumerDesk(
   });
   const serve = group.quarantine.guarded((call: IncomingCall) => desk.serve(call.body));
   transport.handleInGroup(group.id, PEER_CALLS.consumerBeat, serve);
+  const serveChange = group.quarantine.guarded((call: IncomingCall) => desk.serveChange(call.body));
+  transport.handleInGroup(group.id, PEER_CALLS.consumerChange, serveChange);
   transport.handleInGroup(group.id, PEER_CALLS.consumerMembers, () => Promise.resolve(desk.serveMembers()));
   return desk;
 }

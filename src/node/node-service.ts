@@ -4,6 +4,7 @@ import {
   NodeError,
   type Committed,
   type Consistency,
+  type ConsumerChange,
   type ConsumerMembership,
   type GroupPort,
   type LedgerPartitions,
@@ -88,7 +89,7 @@ export class NodeService implements NodePort {
   private readonly firstGroup: LocalGroup;
   private cluster: ClusterView | undefined;
   private others: OtherGroups | undefined;
-  private consumers: Pick<ConsumerDesk, 'join'> | undefined;
+  private consumers: Pick<ConsumerDesk, 'join' | 'change'> | undefined;
   /** Undefined if there is only partition 0. */
   private partitioned: PartitionedLedger | undefined;
   private open = false;
@@ -146,7 +147,7 @@ export class NodeService implements NodePort {
   }
 
   /** Called before the doors open. */
-  serveConsumers(consumers: Pick<ConsumerDesk, 'join'>): void {
+  serveConsumers(consumers: Pick<ConsumerDesk, 'join' | 'change'>): void {
     this.consumers = consumers;
   }
 
@@ -212,6 +213,12 @@ export class NodeService implements NodePort {
     this.running();
     if (!this.consumers) throw new Error('The service runs without a desk for consumers.');
     return this.consumers.join(consumer, stream, deadlineMs);
+  }
+
+  async changeConsumer(change: ConsumerChange, deadlineMs: number): Promise<void> {
+    this.running();
+    if (!this.consumers) throw new Error('The service runs without a desk for consumers.');
+    return this.consumers.change(change, deadlineMs);
   }
 
   beginDryRun(request: DryRunStart): Promise<DryRun> {

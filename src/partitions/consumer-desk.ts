@@ -1,5 +1,5 @@
 import { type ChangeSignal } from '../group/change-signal';
-import { type ConsumerMembership, NodeError } from '../group/node-port';
+import { type ConsumerChange, type ConsumerMembership, NodeError } from '../group/node-port';
 import {
   type CallMember,
   decodeJson,
@@ -97,14 +97,25 @@ export class ConsumerDesk {
 
   /** Serves PEER_CALLS.consumerBeat. */
   async serve(body: Buffer): Promise<Buffer> {
-    const beat = decodeBeat(body);
+    return encodeJson(await this.sessions.beat(decodeBeat(body)).catch(throwAsCallError));
+  }
+
+  /** Serves PEER_CALLS.consumerChange. */
+  async serveChange(body: Buffer): Promise<Buffer> {
+    await this.sessions.change(decodeChange(body)).catch(throwAsCallError);
+    return encodeJson({});
+  }
+
+  /** Resets or deletes a consumer, on the leader of group 0. Rejects with a NodeError. */
+  async change(change: ConsumerChange, deadlineMs: number): Promise<void> {
+    const { replica, call } = this.options;
+    const { leaderId } = replica;
+    if (leaderId === '') throw noLeader('no leader is known');
     try {
-      return encodeJson(await this.sessions.beat(beat));
+      if (leaderId === replica.id) await this.sessions.change(change);
+      else await call(leaderId, PEER_CALLS.consumerChange, encodeJson(change), deadlineMs);
     } catch (error) {
-      const isExpected = error instanceof NodeError || error instanceof ReplicaError;
-      if (!isExpected) throw error;
-      const code = error instanceof NodeError ? error.code : 'UNAVAILABLE';
-      throw new CallError(code, error.reason, error.message, { sent: true });
+      throw nodeErrorOf(error);
     }
   }
 
@@ -122,9 +133,17 @@ export class ConsumerDesk {
   }
 }
 
+function throwAsCallError(error: unknown): never {
+  if (!(error instanceof NodeError) && !(error instanceof ReplicaError)) throw error;
+  const code = error instanceof NodeError ? error.code : 'UNAVAILABLE';
+  throw new CallError(code, error.reason, error.message, { sent: true });
+}
+
 /** What the leader says of the consumer itself. After any other error, the next beat may succeed. */
 const REFUSALS: ReadonlyMap<string, NodeError['code']> = new Map([
   ['STREAM_NOT_FOUND', 'NOT_FOUND'],
+  ['CONSUMER_NOT_FOUND', 'NOT_FOUND'],
+  ['CONSUMER_ACTIVE', 'FAILED_PRECONDITION'],
   ['TOO_MANY_CONSUMERS', 'RESOURCE_EXHAUSTED'],
   ['RULES_TOO_OLD', 'FAILED_PRECONDITION'],
 ]);
@@ -159,6 +178,12 @@ function beatOf(value: unknown): Beat {
   };
 }
 
+function decodeChange(body: Buffer): ConsumerChange {
+  const fields = decodeJson(body);
+  const to = fields['to'] === 'delete' ? 'delete' : listField(fields, 'to').map(offsetIn);
+  return { consumer: textField(fields, 'consumer'), stream: textField(fields, 'stream'), to };
+}
+
 function decodeAnswer(body: Buffer): BeatAnswer {
   const fields = decodeJson(body);
   return {
@@ -168,15 +193,18 @@ function decodeAnswer(body: Buffer): BeatAnswer {
   };
 }
 
-function positionsField(fields: Readonly<Record<string, unknown>>, name: string): readonly PartitionPosition[] {
+type Fields = Readonly<Record<string, unknown>>;
+
+function positionsField(fields: Fields, name: string): readonly PartitionPosition[] {
+  return listField(fields, name).map((position) => ({ ...offsetIn(position), epoch: numberField(position, 'epoch') }));
+}
+
+function offsetIn(position: Fields): Omit<PartitionPosition, 'epoch'> {
+  return { partition: numberField(position, 'partition'), nextOffset: numberField(position, 'nextOffset') };
+}
+
+function listField(fields: Fields, name: string): readonly Fields[] {
   const list = fields[name];
   if (!Array.isArray(list)) throw new PeerBodyError(`A peer sent a JSON body whose "${name}" is not a list.`);
-  return list.map((item: unknown) => {
-    const position = (item ?? {}) as Readonly<Record<string, unknown>>;
-    return {
-      partition: numberField(position, 'partition'),
-      epoch: numberField(position, 'epoch'),
-      nextOffset: numberField(position, 'nextOffset'),
-    };
-  });
+  return list.map((item: unknown) => (item ?? {}) as Fields);
 }

@@ -1,4 +1,4 @@
-import { NodeError } from '../group/node-port';
+import { type ConsumerChange, NodeError } from '../group/node-port';
 import { type PartitionPosition } from '../ledger/commands/commands';
 import { ResultCode } from '../ledger/commands/result-codes';
 import { type CatalogReader } from '../ledger/reader';
@@ -58,6 +58,9 @@ interface Session {
   readonly sharing: PartitionSharing;
 }
 
+/** `createdAt` is that of the stream, or 0 for any stream of that name. */
+type ConsumerName = Pick<Beat, 'consumer' | 'stream' | 'createdAt'>;
+
 interface StoredPositions {
   readonly createdAt: number;
   readonly epochs: readonly number[];
@@ -87,14 +90,41 @@ export class ConsumerSessions {
    */
   async beat(beat: Beat): Promise<BeatAnswer> {
     await this.lead();
-    const session = this.sessionOf(beat);
+    const session = this.sessionWithRoom(beat);
     const { sharing } = session;
     const { done, claims } = sharing.take(beat, this.options.now());
     const { offsets } = this.stored(beat);
     const news = done.filter(({ partition, nextOffset }) => nextOffset > (offsets[partition] ?? 0));
     if (news.length + claims.length > 0) await this.commit(beat, session, news, claims);
-    if (sharing.isOver && this.sessions.get(keyOf(beat)) === session) this.sessions.delete(keyOf(beat));
+    this.dropIfOver(beat, session);
     return this.answer(beat, sharing);
+  }
+
+  /** Resets or deletes a consumer that has no members. Rejects as `beat` does. */
+  async change({ consumer, stream, to }: ConsumerChange): Promise<void> {
+    await this.lead();
+    const name = { consumer, stream, createdAt: 0 };
+    const session = this.sessionOf(name);
+    try {
+      if (session.sharing.mayHaveMembers(this.options.now()))
+        throw consumerActive(consumer, this.options.sessionMillis);
+      if (!this.options.catalog().consumer(consumer, stream)) throw consumerNotFound(consumer);
+      if (to === 'delete') {
+        const result = await this.writer.write({ kind: 'delete_consumer', consumer, stream }, session.term);
+        if (result === ResultCode.ACCOUNT_NOT_FOUND) throw consumerNotFound(consumer);
+        if (result !== ResultCode.OK) throw notCommitted(result, consumer, stream);
+      } else {
+        // Each position is committed twice: the first one raises the epoch, and the second one sets the offset.
+        const positions = session.sharing.fence(to);
+        await this.commit(name, session, positions, positions);
+      }
+    } finally {
+      this.dropIfOver(name, session);
+    }
+  }
+
+  private dropIfOver(name: ConsumerName, session: Session): void {
+    if (session.sharing.isOver && this.sessions.get(keyOf(name)) === session) this.sessions.delete(keyOf(name));
   }
 
   /** Resolves when this node leads and knows everything that earlier leaders have committed. */
@@ -121,23 +151,28 @@ export class ConsumerSessions {
 
   private know(beat: Beat): void {
     try {
-      this.sessionOf(beat).sharing.know(beat, this.options.now());
+      this.sessionWithRoom(beat).sharing.know(beat, this.options.now());
     } catch (error) {
       // Its stream was deleted, which its next beat will be told.
       if (!(error instanceof NodeError)) throw error;
     }
   }
 
-  private sessionOf(beat: Beat): Session {
-    const { createdAt, epochs } = this.stored(beat);
-    const known = this.sessions.get(keyOf(beat));
+  private sessionOf(name: ConsumerName): Session {
+    const { createdAt, epochs } = this.stored(name);
+    const known = this.sessions.get(keyOf(name));
     const session =
       known?.createdAt === createdAt ? known : { createdAt, term: this.term, sharing: this.share(epochs) };
+    this.sessions.set(keyOf(name), session);
+    return session;
+  }
+
+  private sessionWithRoom(beat: Beat): Session {
+    const session = this.sessionOf(beat);
     if (!session.sharing.hasRoomFor(beat.member)) {
       const message = `"${beat.consumer}" has ${MOST_MEMBERS} members, and no more are taken.`;
       throw new NodeError('RESOURCE_EXHAUSTED', 'TOO_MANY_CONSUMERS', message);
     }
-    this.sessions.set(keyOf(beat), session);
     return session;
   }
 
@@ -146,7 +181,7 @@ export class ConsumerSessions {
   }
 
   private async commit(
-    { consumer, stream }: Beat,
+    { consumer, stream }: ConsumerName,
     { sharing, term }: Session,
     done: readonly PartitionPosition[],
     claims: readonly PartitionPosition[],
@@ -165,7 +200,7 @@ export class ConsumerSessions {
   }
 
   /** What the state has of the consumer; zeros if it is new. */
-  private stored({ consumer, stream, createdAt }: Beat): StoredPositions {
+  private stored({ consumer, stream, createdAt }: ConsumerName): StoredPositions {
     const catalog = this.options.catalog();
     const { ledgerPartitions = 1 } = this.options;
     const found =
@@ -189,12 +224,23 @@ export class ConsumerSessions {
   }
 }
 
-function keyOf({ stream, consumer }: Beat): string {
+function keyOf({ stream, consumer }: ConsumerName): string {
   return `${stream}/${consumer}`;
 }
 
 function streamNotFound(stream: string): NodeError {
   return new NodeError('NOT_FOUND', 'STREAM_NOT_FOUND', `There is no stream "${stream}", or it was deleted.`);
+}
+
+function consumerNotFound(consumer: string): NodeError {
+  return new NodeError('NOT_FOUND', 'CONSUMER_NOT_FOUND', `This stream has no consumer "${consumer}".`);
+}
+
+function consumerActive(consumer: string, sessionMillis: number): NodeError {
+  const message =
+    `The consumer "${consumer}" has members. Stop them, or pause its webhook, and try again. ` +
+    `A member that was killed still counts for ${sessionMillis / 1000} seconds.`;
+  return new NodeError('FAILED_PRECONDITION', 'CONSUMER_ACTIVE', message);
 }
 
 function notCommitted(result: ResultCode, consumer: string, stream: string): NodeError {

@@ -103,6 +103,25 @@ export class PartitionSharing {
     return { done, claims };
   }
 
+  /** Whether there is a member, or may be one that this leader has not heard from yet. */
+  mayHaveMembers(now: number): boolean {
+    this.expire(now);
+    return this.members.size > 0 || now < this.learnsUntil;
+  }
+
+  /**
+   * Takes a new epoch for each of these partitions, so that late positions of earlier members do not count. The result has to be
+   * committed and `settled`, like the claims of a member.
+   */
+  fence(positions: readonly Omit<PartitionPosition, 'epoch'>[]): readonly PartitionPosition[] {
+    const claims = positions.flatMap(({ partition, nextOffset }) => {
+      const slot = this.slots[partition];
+      return slot ? [{ partition, epoch: ++slot.epoch, nextOffset }] : [];
+    });
+    if (claims.length > 0) this.unsettled += 1;
+    return claims;
+  }
+
   /** A member that an earlier leader had. The beat that it sent last may still arrive. */
   know({ member: name, round, holds }: Beat, now: number): void {
     const member = this.members.get(name) ?? { name, round: round - 1, seenAt: now, slots: 0 };

@@ -1,4 +1,8 @@
-import { type CommitPositionsCommand, encodeCommand } from '../ledger/commands/command-codec';
+import {
+  type CommitPositionsCommand,
+  type DeleteConsumerCommand,
+  encodeCommand,
+} from '../ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
 import { type ResultCode } from '../ledger/commands/result-codes';
 import { encodeValues, RecordType } from '../log/chunk';
@@ -14,7 +18,7 @@ interface PositionWriterOptions {
 }
 
 interface Waiting {
-  readonly command: CommitPositionsCommand;
+  readonly command: CommitPositionsCommand | DeleteConsumerCommand;
   readonly term: number;
   readonly resolve: (result: ResultCode) => void;
   readonly reject: (error: unknown) => void;
@@ -35,7 +39,7 @@ export class PositionWriter {
    * Resolves when it is committed and applied on this node. Rejects with ReplicaError.
    * @param term in which this node gave the partitions. In a later one, another leader may have given them to others.
    */
-  write(command: CommitPositionsCommand, term: number): Promise<ResultCode> {
+  write(command: Waiting['command'], term: number): Promise<ResultCode> {
     return new Promise((resolve, reject) => {
       this.waiting.push({ command, term, resolve, reject });
       if (this.waiting.length === 1) this.options.after(GATHER_MILLIS, () => this.flush());

@@ -174,6 +174,21 @@ export interface JoinConsumerResponseOut {
   assigned?: PartitionPosition<Int64>[];
 }
 
+export interface ConsumerRequest {
+  consumer: string;
+  stream: string;
+}
+
+export interface ResetConsumerRequest<N = string> extends ConsumerRequest {
+  partition?: number;
+  to: string;
+  offset?: N;
+}
+
+export interface ResetConsumerResponse<N = string> {
+  positions: ConsumerPosition<N>[];
+}
+
 export interface CreateWebhookRequest {
   name: string;
   url: string;
@@ -218,6 +233,11 @@ export interface WebhookRequest {
   name: string;
 }
 
+export interface RotateWebhookSecretRequest<N = string> {
+  name: string;
+  overlap_ms?: N;
+}
+
 /** As a client sees it: what it sends, what it receives. */
 export interface LogDefinition extends ServiceDefinition {
   Produce: MethodDefinition<ProduceRequestOut, ProduceResponse>;
@@ -230,9 +250,12 @@ export interface LogDefinition extends ServiceDefinition {
   DescribeStream: MethodDefinition<StreamRequest, DescribeStreamResponse>;
   DeleteStream: MethodDefinition<StreamRequest, object>;
   JoinConsumer: MethodDefinition<Partial<JoinConsumerRequest<Int64>>, JoinConsumerResponse>;
+  ResetConsumer: MethodDefinition<Partial<ResetConsumerRequest<Int64>>, ResetConsumerResponse>;
+  DeleteConsumer: MethodDefinition<ConsumerRequest, object>;
   CreateWebhook: MethodDefinition<CreateWebhookRequestOut, CreateWebhookResponse>;
   ListWebhooks: MethodDefinition<Partial<ListWebhooksRequest>, ListWebhooksResponse>;
   DeleteWebhook: MethodDefinition<WebhookRequest, object>;
   PauseWebhook: MethodDefinition<WebhookRequest, object>;
   ResumeWebhook: MethodDefinition<WebhookRequest, object>;
+  RotateWebhookSecret: MethodDefinition<RotateWebhookSecretRequest<Int64>, CreateWebhookResponse>;
 }

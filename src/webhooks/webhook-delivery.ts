@@ -2,31 +2,33 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Budget } from '../api/deadline';
 import { recordFeed } from '../api/follow/record-feed';
 import { type RecordFilter } from '../api/follow/record-filter';
-import { recordJson } from '../api/http/record-json';
-import { type AssignedPartition, type ConsumerMembership, type LogRecordView, type NodePort } from '../group/node-port';
+import { type AssignedPartition, type ConsumerMembership, type NodePort } from '../group/node-port';
 import { consumerOfWebhook } from '../ledger/rules/webhook-rules';
 import { type Webhook, WebhookState } from '../ledger/tables/webhook-table';
 import { errorText } from '../platform/error-text';
+import { backoffMs, retryAfterMs } from './retry-delay';
 import { signedHeaders } from './signature';
-import { type Post } from './webhook-post';
+import { eventOf, type WebhookEvent } from './webhook-event';
+import { type Post, type PostAnswer } from './webhook-post';
 
-const SHORTEST_PAUSE_MILLIS = 500;
-const LONGEST_PAUSE_MILLIS = 300_000;
-const ANSWER_MILLIS = 10_000;
+/** Standard Webhooks recommends 15 to 30 seconds. */
+const ANSWER_TIMEOUT_MS = 15_000;
 const BUDGET: Budget = { workMs: 5_000, patienceMs: 6_000 };
 /** A single failure is not worth a record in the log. */
 const FAILURES_TO_REPORT = 3;
+/** A longer `Retry-After` is reported at once, so that operators see why nothing is sent. */
+const RETRY_AFTER_TO_REPORT_MS = 5_000;
 /** The receiver says that it wants nothing any more. */
 const GONE = 410;
 
 export interface DeliveryOptions {
-  readonly port: Pick<NodePort, 'joinConsumer' | 'group' | 'partitions'>;
-  readonly post: (post: Post) => Promise<number>;
+  readonly port: Pick<NodePort, 'joinConsumer' | 'group' | 'partitions' | 'info'>;
+  readonly post: (post: Post) => Promise<PostAnswer>;
   /** Each partition needs one of its own. */
   readonly filter: () => RecordFilter | undefined;
   /** Milliseconds that a receiver may fail until its webhook is paused. */
   readonly giveUpMillis: number;
-  /** Microseconds since the Unix epoch. */
+  /** The time of the log, in microseconds since the Unix epoch. */
   readonly now: () => number;
   /** The webhook as all nodes know it now; undefined if it was deleted. */
   readonly current: () => Webhook | undefined;
@@ -48,9 +50,11 @@ export class WebhookDelivery {
   private failure: Error | undefined;
   /** Partitions whose next record was refused. */
   private readonly troubled = new Set<number>();
+  /** The end of the receiver's `Retry-After`, on the monotonic clock. It applies to all partitions. */
+  private notBefore = 0;
 
   constructor(
-    private readonly webhook: Webhook,
+    private webhook: Webhook,
     private readonly options: DeliveryOptions,
   ) {}
 
@@ -115,14 +119,16 @@ export class WebhookDelivery {
     const filter = this.options.filter();
     const from = Math.max(nextOffset, firstOffset);
     for await (const { record, nextOffset: next } of recordFeed(from, { port, filter, budget: () => BUDGET, signal })) {
-      if (record && (await this.deliver(partition, record, signal)) === 'paused') return;
+      const event = record && (await eventOf(this.options.port, partition, record));
+      if (event && (await this.deliver(partition, event, signal)) === 'paused') return;
       member.done(partition, next);
     }
   }
 
-  private async deliver(partition: number, record: LogRecordView, signal: AbortSignal): Promise<'done' | 'paused'> {
-    for (let failures = 0; ;) {
-      const trouble = await this.attempt(partition, record, signal);
+  private async deliver(partition: number, event: WebhookEvent, signal: AbortSignal): Promise<'done' | 'paused'> {
+    for (let failures = 1; ; failures++) {
+      while (this.retryAfterLeftMs() > 0) await pause(this.retryAfterLeftMs(), undefined, { signal });
+      const trouble = await this.attempt(event, signal);
       this.options.onPost(trouble === undefined);
       if (trouble === undefined) {
         this.troubled.delete(partition);
@@ -131,37 +137,58 @@ export class WebhookDelivery {
         return 'done';
       }
       this.troubled.add(partition);
-      failures += 1;
       if (trouble === 'gone') return this.pause('The receiver answered 410: it wants no more.');
-      if (failures >= FAILURES_TO_REPORT && (await this.failed(trouble)) === 'paused') return 'paused';
-      await pause(Math.min(LONGEST_PAUSE_MILLIS, SHORTEST_PAUSE_MILLIS * 2 ** Math.min(failures - 1, 20)), undefined, {
-        signal,
-      });
+      const isReported = failures >= FAILURES_TO_REPORT || this.retryAfterLeftMs() > RETRY_AFTER_TO_REPORT_MS;
+      if (isReported && (await this.failed(trouble)) === 'paused') return 'paused';
+      await pause(this.retryAfterLeftMs() + backoffMs(failures, Math.random()), undefined, { signal });
     }
   }
 
+  private retryAfterLeftMs(): number {
+    return Math.max(0, this.notBefore - performance.now());
+  }
+
   /** @returns what is wrong; undefined if the receiver has accepted the record */
-  private async attempt(partition: number, record: LogRecordView, signal: AbortSignal): Promise<string | undefined> {
-    const { url, secret } = this.webhook;
-    const isPartitioned = this.options.port.partitions !== undefined;
-    const body = JSON.stringify({ ...(isPartitioned && { partition }), ...recordJson(record) });
-    const place = isPartitioned ? `${partition}-${record.offset}` : record.offset;
-    // The time is part of the id, because a cluster that was restored may have other records at later offsets.
-    const id = `record-${place}-${record.timestamp}`;
-    const headers = signedHeaders(secret, { id, seconds: Math.floor(this.options.now() / 1_000_000), body });
+  private async attempt({ id, body }: WebhookEvent, signal: AbortSignal): Promise<string | undefined> {
+    const { port, post } = this.options;
+    // Receivers compare this with their own clocks. The time of the log can be ahead of those for hours.
+    const seconds = Math.floor(Date.now() / 1000);
+    const headers = {
+      'user-agent': `ledger-node/${port.info.version}`,
+      ...signedHeaders(this.secrets(), { id, seconds, body }),
+    };
     try {
-      const status = await this.options.post({ url: new URL(url), body, headers, timeoutMs: ANSWER_MILLIS, signal });
-      if (status === GONE) return 'gone';
-      return status >= 200 && status < 300 ? undefined : `The receiver answered ${status}.`;
+      const { status, retryAfter } = await post({
+        url: new URL(this.webhook.url),
+        body,
+        headers,
+        timeoutMs: ANSWER_TIMEOUT_MS,
+        signal,
+      });
+      if (status >= 200 && status < 300) return undefined;
+      this.notBefore = Math.max(this.notBefore, performance.now() + retryAfterMs(retryAfter, Date.now()));
+      return status === GONE ? 'gone' : `The receiver answered ${status}.`;
     } catch (error) {
       signal.throwIfAborted();
       return `The receiver could not be reached: ${errorText(error)}`;
     }
   }
 
+  /** The current secret, and the earlier ones that have not expired. A rotation applies to the next attempt. */
+  private secrets(): readonly Buffer[] {
+    const current = this.options.current();
+    // Another webhook may have this name now.
+    if (current?.createdAt === this.webhook.createdAt) this.webhook = current;
+    const { secret, oldSecrets } = this.webhook;
+    const now = this.options.now();
+    return [secret, ...oldSecrets.filter(({ expiresAt }) => expiresAt > now).map((old) => old.secret)];
+  }
+
   private async failed(trouble: string): Promise<'failing' | 'paused'> {
     const { current, giveUpMillis, now, report } = this.options;
     const known = current();
+    // An operator has paused it during this attempt. A report would undo that.
+    if (known?.state === WebhookState.PAUSED) return 'paused';
     const isFailing = known?.state === WebhookState.FAILING;
     if (isFailing && now() - known.since > giveUpMillis * 1000) {
       return this.pause(`Failed for ${Math.round(giveUpMillis / 3_600_000)} hours. ${trouble}`);

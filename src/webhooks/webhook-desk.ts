@@ -17,7 +17,7 @@ import { WebhookPoster } from './webhook-post';
 const STEP_MILLIS = 250;
 /** Between two starts of a delivery that has failed. */
 const RESTART_MILLIS = 1_000;
-const GIVE_UP_MILLIS = 24 * 3_600_000;
+const GIVE_UP_MILLIS = 3 * 24 * 3_600_000;
 const BUDGET = { workMs: 5_000, patienceMs: 6_000 };
 
 export interface WebhookDeskOptions {
@@ -28,7 +28,7 @@ export interface WebhookDeskOptions {
   readonly events: EventLog;
   /** The clock of the log, in microseconds since the Unix epoch. */
   readonly now: () => number;
-  /** Milliseconds that a receiver may fail until its webhook is paused; by default a day. */
+  /** Milliseconds that a receiver may fail until its webhook is paused; by default three days. */
   readonly giveUpMillis?: number;
 }
 

@@ -17,6 +17,12 @@ export interface Post {
   readonly signal: AbortSignal;
 }
 
+export interface PostAnswer {
+  readonly status: number;
+  /** The header `Retry-After`. */
+  readonly retryAfter: string | undefined;
+}
+
 /** Sends requests to allowed addresses only. It follows no redirects, and connections stay open for the next request. */
 export class WebhookPoster {
   private readonly agents = {
@@ -37,8 +43,8 @@ export class WebhookPoster {
       });
   }
 
-  /** Resolves to the status of the answer. Rejects if there is none in time. */
-  post({ url, body, headers, timeoutMs, signal }: Post): Promise<number> {
+  /** Rejects if there is no answer in time. */
+  post({ url, body, headers, timeoutMs, signal }: Post): Promise<PostAnswer> {
     const host = hostOf(url);
     // An address is not looked up.
     if (isIP(host) !== 0 && !this.targets.allows(host, host)) return Promise.reject(notAllowed(host));
@@ -58,7 +64,9 @@ export class WebhookPoster {
         });
         // The status alone counts, even if the rest is cut off.
         response.on('error', () => undefined);
-        response.on('close', () => end(() => resolve(response.statusCode ?? 0)));
+        response.on('close', () =>
+          end(() => resolve({ status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'] })),
+        );
       });
       const give = (error: Error): void => void request.destroy(error);
       const timer = setTimeout(() => give(new Error(`no answer within ${timeoutMs / 1000} seconds`)), timeoutMs);

@@ -135,3 +135,14 @@ test('a right that ends also ends the streams that are open', async () => {
   expect(await reading.ending()).toMatchObject(wanted);
   expect(await member.ending()).toMatchObject(wanted);
 });
+
+test('resetting and deleting a consumer needs the permission admin on its stream', async () => {
+  const name = { consumer: 'b', stream: 'orders.old' };
+  const denied = { code: status.PERMISSION_DENIED };
+  expect(await failureOf(call(of('billing'), LOG.ResetConsumer, { ...name, to: 'latest' }))).toMatchObject(denied);
+  expect(await failureOf(call(of('billing'), LOG.DeleteConsumer, name))).toMatchObject(denied);
+  for (const stream of ['', 'salaries']) {
+    expect(await failureOf(call(of('owner'), LOG.DeleteConsumer, { ...name, stream }))).toMatchObject(denied);
+  }
+  expect(await failureOf(call(of('owner'), LOG.DeleteConsumer, name))).toMatchObject({ reason: 'CONSUMER_NOT_FOUND' });
+});

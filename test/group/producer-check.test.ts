@@ -212,3 +212,33 @@ test('repeats that come together, and at the next leader, are appended once', as
   });
   await cluster.stop();
 });
+
+test('an idempotency key with another value or key is a conflict, and nothing of its chunk is appended', () => {
+  const leader = new Leader();
+  const other = { ...keyed('a'), value: Buffer.from('w') };
+  expect(leader.append(keyed('a'), other)).toBe('IDEMPOTENCY_KEY_REUSED');
+  expect(leader.append(keyed('a'))).toBe('append');
+  expect(leader.append(other)).toBe('wait');
+  leader.apply();
+  expect(leader.append(keyed('b'), keyed('b'), other)).toBe('IDEMPOTENCY_KEY_REUSED');
+  expect(leader.append({ ...keyed('a'), key: value })).toBe('IDEMPOTENCY_KEY_REUSED');
+  expect(leader.append(keyed('a'))).toBe(0);
+  leader.time += PRODUCER_MEMORY_MICROS + 1;
+  expect(leader.append(other)).toBe('append');
+});
+
+test.each([
+  [3, { replayed: 4_999 }],
+  [4, { refused: { reason: 'IDEMPOTENCY_KEY_REUSED' } }],
+])('after a snapshot under rules %i, another value gives %j', (rules, expected) => {
+  const state = new LedgerState();
+  state.switchRules(rules);
+  const records = Array.from({ length: 5_000 }, (_, i) => keyed(`key ${i}`));
+  state.apply({ time: 1, baseOffset: 0, kind: 'records' }, encodeProducedChunk(records));
+  const restored = LedgerState.restore(state.snapshot());
+  expect(restored.hash()).toBe(state.hash());
+  const judge = (some: readonly ProducedRecord[]): Judgement =>
+    new ProducerCheck(restored, () => 2).judge(encodeProducedChunk(some), { term: 1, appliedTerm: 1, appliedIndex: 1 });
+  expect(judge(records)).toEqual({ replayed: 0 });
+  expect(judge([{ ...keyed('key 4999'), value: Buffer.from('w') }])).toMatchObject(expected);
+});

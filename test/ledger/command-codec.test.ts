@@ -77,6 +77,8 @@ describe('commands in the log', () => {
       ...{ filter: Buffer.alloc(0), from: undefined, others: [0, 2 ** 40], createdBy: '' },
     },
     { kind: 'delete_webhook', name: 'shop' },
+    { kind: 'rotate_webhook_secret', name: 'shop', secret: Buffer.alloc(32, 8), overlapMs: 2_592_000_000 },
+    { kind: 'delete_consumer', consumer: 'billing', stream: 'orders' },
     { kind: 'report_webhook', name: 'shop', state: 2, reason: 'down' },
     {
       kind: 'commit_positions',

@@ -2,10 +2,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { LedgerState } from '../../src/ledger/state';
+import { recordDigest } from '../../src/ledger/tables/key-memory';
 import { Tables } from '../../src/ledger/tables/tables';
+import { encodeProducedRecord, NO_KEY } from '../../src/log/produced-record';
 
 /** Bytes that were written once. They are never made anew: every later version has to read them. */
 interface Kept {
+  /** The version of the rules that they were written under; 3 if it is absent. */
+  readonly rules?: number;
   readonly batches: readonly {
     readonly time: number;
     readonly baseOffset: number;
@@ -66,6 +70,13 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
       ['webhook.mail', 0],
     ]);
   },
+  'rules-4': ({ reader: { catalog, producers } }) => {
+    const oldSecrets = [{ secret: Buffer.alloc(32, 1), expiresAt: 61_003_000 }];
+    expect(catalog.webhook('shop')).toMatchObject({ secret: Buffer.alloc(32, 2), oldSecrets });
+    expect(catalog.consumers('').map(({ consumer }) => consumer)).toEqual(['webhook.shop']);
+    const record = { value: Buffer.from('paid'), key: NO_KEY, idempotencyKey: 'order-7' };
+    expect(producers.keys.digestOf('order-7')).toBe(recordDigest(encodeProducedRecord(record)));
+  },
   'crossings-payers': ({ reader }) => {
     expect(reader.crossings().map(({ decision }) => decision?.result)).toEqual([0, 2, undefined]);
     expect(reader.transferById({ kind: 'text', text: 'finished' })).toMatchObject({ creditAccount: 'bob', result: 0 });
@@ -117,12 +128,12 @@ const holdEnds = ({ reader }: LedgerState): unknown[] =>
 const readKept = (name: string): Kept =>
   JSON.parse(readFileSync(join(__dirname, 'kept-formats', `${name}.json`), 'utf8')) as Kept;
 
-describe.each(Object.entries(STATES))('%s, written under version 3 of the rules', (name, expectState) => {
+describe.each(Object.entries(STATES))('%s, as it was written', (name, expectState) => {
   const kept = readKept(name);
 
   test('batches are decided as they were then', () => {
     const state = new LedgerState(new Tables(7));
-    state.switchRules(3);
+    state.switchRules(kept.rules ?? 3);
     for (const { payload, outcomes, ...batch } of kept.batches) {
       expect(state.apply(batch, bytes(payload)).equals(bytes(outcomes))).toBe(true);
     }

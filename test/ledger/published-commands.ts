@@ -71,6 +71,9 @@ export function published(command: Command): object {
     }));
     return { commit_positions: { consumer, stream, positions } };
   }
+  if (command.kind === 'delete_consumer') {
+    return { delete_consumer: { consumer: command.consumer, stream: command.stream } };
+  }
   if (command.kind === 'create_access_key') {
     const { name, hash, createdBy: created_by } = command;
     return { create_access_key: { name, hash, created_by } };
@@ -88,6 +91,10 @@ function publishedByName(command: CrossingCommand | WebhookCommand): object {
   if (command.kind === 'delete_webhook' || command.kind === 'report_webhook') {
     const { kind, ...fields } = command;
     return { [kind]: fields };
+  }
+  if (command.kind === 'rotate_webhook_secret') {
+    const { kind, overlapMs: overlap_ms, ...fields } = command;
+    return { [kind]: { ...fields, overlap_ms } };
   }
   return publishedCrossing(command);
 }

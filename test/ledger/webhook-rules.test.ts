@@ -114,3 +114,38 @@ test('an older version of the rules knows none', () => {
   const ledger = new LedgerUnderTest(new Tables(0), 2);
   expect(results(ledger, SHOP)).toEqual(['malformed_record']);
 });
+
+const rotate = (byte: number, overlapMs: number): Command => ({
+  kind: 'rotate_webhook_secret',
+  name: 'shop',
+  secret: Buffer.alloc(32, byte),
+  overlapMs,
+});
+
+test('old secrets stay until the shortest overlap since their rotation ends', () => {
+  const ledger = new LedgerUnderTest();
+  const old = () =>
+    ledger.state.reader.catalog
+      .webhook('shop')!
+      .oldSecrets.map(({ secret, expiresAt }) => [secret[0], expiresAt - ledger.time]);
+  expect(results(ledger, rotate(2, 0), SHOP, rotate(2, 2 ** 40))).toEqual([
+    'account_not_found',
+    'ok',
+    'malformed_record',
+  ]);
+  results(ledger, rotate(2, 50), rotate(3, 70), rotate(3, 0));
+  expect(old()).toEqual([
+    [2, 70_000],
+    [1, 50_000],
+  ]);
+  results(ledger, ...Array.from({ length: 20 }, (_, i) => rotate(10 + i, 70)));
+  expect(old()).toHaveLength(10);
+  results(ledger, rotate(4, 0));
+  expect(old()).toEqual([]);
+});
+
+test('rules 3 know neither rotation nor the deletion of consumers', () => {
+  const remove: Command = { kind: 'delete_consumer', consumer: consumerOfWebhook('shop'), stream: '' };
+  const ledger = new LedgerUnderTest(new Tables(0), 3);
+  expect(results(ledger, SHOP, rotate(2, 0), remove)).toEqual(['ok', 'malformed_record', 'malformed_record']);
+});

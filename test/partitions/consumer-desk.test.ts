@@ -1,5 +1,5 @@
 import { ChangeSignal } from '../../src/group/change-signal';
-import { type AssignedPartition, type ConsumerMembership } from '../../src/group/node-port';
+import { type AssignedPartition, type ConsumerChange, type ConsumerMembership } from '../../src/group/node-port';
 import { PEER_CALLS } from '../../src/group/peer-calls';
 import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
 import { encodeValues } from '../../src/log/chunk';
@@ -84,7 +84,8 @@ class World {
           throw new CallError('UNAVAILABLE', 'NO_ANSWER', 'cut', { sent: true });
         const desk = this.desks[to === 'a' ? 0 : 1]!;
         if (method === PEER_CALLS.consumerMembers) return desk.serveMembers();
-        return desk.serve(body).catch((error: CallError) => {
+        const served = method === PEER_CALLS.consumerChange ? desk.serveChange(body) : desk.serve(body);
+        return served.catch((error: CallError) => {
           throw new CallError(error.code, error.reason, error.message, { sent: true, remote: true });
         });
       },
@@ -287,4 +288,46 @@ test('what a member has claimed is remembered when it leaves at once, so that no
   sharing.settled(next.claims, true);
   sharing.take({ ...of, member: 'second', round: 2, leaves: true }, 4);
   expect(sharing.isOver).toBe(true);
+});
+
+test('a consumer is reset and deleted through a follower, but not while it has members', async () => {
+  const world = new World();
+  const change = (to: ConsumerChange['to']) =>
+    world.finish(world.desks[1]!.change({ consumer: 'billing', stream: 'orders', to }, 2_000));
+  await expect(change('delete')).rejects.toMatchObject({ code: 'NOT_FOUND', reason: 'CONSUMER_NOT_FOUND' });
+  const member = await world.join(0);
+  member.done(0, 7);
+  member.done(1, 9);
+  await expect(change('delete')).rejects.toMatchObject({ code: 'FAILED_PRECONDITION', reason: 'CONSUMER_ACTIVE' });
+  await world.finish(member.leave());
+  // A member that joins during the reset begins at the new position.
+  const reset = world.desks[0]!.change(
+    { consumer: 'billing', stream: 'orders', to: [{ partition: 1, nextOffset: 3 }] },
+    2_000,
+  );
+  const next = await world.join(0);
+  await reset;
+  expect((await next.assigned(undefined, signal)).map(({ nextOffset }) => nextOffset)).toEqual([7, 3, 0, 0, 0]);
+  await world.finish(next.leave());
+  await change([{ partition: 0, nextOffset: 20 }]);
+  expect(world.offsets()).toEqual([20, 3, 0, 0, 0]);
+  await change('delete');
+  expect(world.offsets()).toEqual([]);
+  expect(await world.shares(await world.join(1))).toEqual([[0, 1, 2, 3, 4]]);
+  expect(world.offsets()).toEqual([0, 0, 0, 0, 0]);
+});
+
+test('a member that was cut off does not undo a reset when it comes back', async () => {
+  const world = new World();
+  const member = await world.join(1);
+  world.cut.add('b');
+  member.done(0, 50);
+  await world.pass(8);
+  await world.finish(
+    world.desks[0]!.change({ consumer: 'billing', stream: 'orders', to: [{ partition: 0, nextOffset: 3 }] }, 2_000),
+  );
+  world.cut.clear();
+  await world.pass(3);
+  expect(world.offsets()[0]).toBe(3);
+  expect((await member.assigned(undefined, signal))[0]).toMatchObject({ partition: 0, nextOffset: 3 });
 });

@@ -15,6 +15,7 @@ import { decodeProducedRecord } from '../../src/log/produced-record';
 import {
   type Committed,
   type Consistency,
+  type ConsumerChange,
   type ConsumerMembership,
   groupNotFound,
   type LogRecordView,
@@ -101,6 +102,10 @@ export class SingleNodePort implements NodePort {
 
   joinConsumer(consumer: string, stream: string, deadlineMs: number): Promise<ConsumerMembership> {
     return this.consumers.join(consumer, stream, deadlineMs);
+  }
+
+  changeConsumer(change: ConsumerChange, deadlineMs: number): Promise<void> {
+    return this.consumers.change(change, deadlineMs);
   }
 
   get ledger(): LedgerState['reader'] {

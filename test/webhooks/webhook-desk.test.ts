@@ -28,13 +28,14 @@ let isLeader: boolean;
 let looks = 0;
 /** What the receiver answers. */
 let answer: (value: unknown) => number;
+let answerHeaders: Record<string, string>;
 let arrived: Arrived[];
 const receiver = createServer((request, response) => {
   let body = '';
   request.on('data', (part: Buffer) => (body += part.toString()));
   request.on('end', () => {
     arrived.push({ headers: request.headers, body });
-    response.writeHead(answer((JSON.parse(body) as { value?: string }).value), { location: '/elsewhere' }).end('{}');
+    response.writeHead(answer((JSON.parse(body) as { value?: string }).value), answerHeaders).end('{}');
   });
 });
 let url: string;
@@ -50,6 +51,7 @@ beforeEach(() => {
   port.webhookTargets = LOOPBACK;
   isLeader = true;
   answer = () => 204;
+  answerHeaders = { location: '/elsewhere' };
   arrived = [];
   desk = start();
 });
@@ -65,7 +67,7 @@ function start(giveUpMillis?: number): WebhookDesk {
   return one;
 }
 
-/** Near the time of the node's log. */
+/** Near the time of the node's log, which is years from the wall clock. */
 const now = (): number => 1_700_000_000_000_000 + performance.now() * 1000;
 const ignore = (): void => undefined;
 const fail = (details: object): void => {
@@ -105,7 +107,7 @@ test('records from the creation on arrive in order, signed', async () => {
   const key = Buffer.from(secret.replace('whsec_', ''), 'base64');
   const signed = `${id}.${String(headers['webhook-timestamp'])}.${body}`;
   expect(headers['webhook-signature']).toBe(`v1,${createHmac('sha256', key).update(signed).digest('base64')}`);
-  expect(Math.abs(Number(headers['webhook-timestamp']) - now() / 1_000_000)).toBeLessThan(60);
+  expect(Math.abs(Number(headers['webhook-timestamp']) - Date.now() / 1000)).toBeLessThan(60);
   expect(new Set(arrived.map((one) => one.headers['webhook-id'])).size).toBe(3);
   await until('the position', async () => (await listWebhooks(port, CONTEXT))[0]?.lag === 0);
   expect(desk.posts.get('shop')).toEqual({ done: 3, failed: 0 });
@@ -194,4 +196,16 @@ test('an address that is not allowed gets no request, although another node has 
   await until('the state', async () => (await listWebhooks(port, CONTEXT))[0]?.state === 'failing');
   expect(await state()).toMatchObject({ reason: expect.stringContaining('--webhook-allow') as string });
   expect(arrived).toEqual([]);
+});
+
+test('after a long Retry-After the webhook is failing, and waits', async () => {
+  answer = () => 429;
+  answerHeaders = { 'retry-after': '3600' };
+  await create();
+  await produce('a');
+  await until('the state', async () => (await listWebhooks(port, CONTEXT))[0]?.state === 'failing');
+  const before = looks;
+  // Without the header, a second attempt would be due after two of these steps.
+  await until('five steps', () => looks >= before + 5);
+  expect(arrived).toHaveLength(1);
 });

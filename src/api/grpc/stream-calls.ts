@@ -1,17 +1,30 @@
-/** Creating, showing and deleting streams: the part of `log.v1.Log` that has no records. */
+/** Managing streams and their consumers: the part of `log.v1.Log` that has no records. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { type CatalogStream } from '../../ledger/tables/catalog-table';
 import {
+  type ConsumerPosition as PositionMessage,
+  type ConsumerRequest,
   type CreateStreamRequest,
   type CreateStreamResponse,
   type DescribeStreamResponse,
   type Int64,
   type ListStreamsResponse,
+  type ResetConsumerRequest,
+  type ResetConsumerResponse,
   type Stream,
   type StreamRequest,
 } from '../../proto/log-v1';
-import { createStream, deleteStream, describeStream, listStreams, type StreamView } from '../streams';
+import { deleteConsumer, resetConsumer } from '../consumers';
+import {
+  type ConsumerPosition,
+  createStream,
+  deleteStream,
+  describeStream,
+  listStreams,
+  type StreamView,
+} from '../streams';
 import { type Door } from './door';
+import { offsetOf } from './record-codec';
 
 export function streamCalls(door: Door): UntypedServiceImplementation {
   const { port, partitions } = door;
@@ -31,6 +44,17 @@ export function streamCalls(door: Door): UntypedServiceImplementation {
       await deleteStream(port, name, context);
       return {};
     }),
+    ResetConsumer: door.unary<ResetConsumerRequest, ResetConsumerResponse<Int64>>(
+      'ResetConsumer',
+      async ({ consumer, stream, partition, to, offset }, context) => {
+        const reset = { consumer, stream, partition, to, offset: offset === undefined ? undefined : offsetOf(offset) };
+        return { positions: (await resetConsumer(port, partitions, reset, context)).map(positionOut) };
+      },
+    ),
+    DeleteConsumer: door.unary<ConsumerRequest, object>('DeleteConsumer', async (request, context) => {
+      await deleteConsumer(port, request, context);
+      return {};
+    }),
   };
 }
 
@@ -45,8 +69,10 @@ function describedOut({ stream, partitions, positions }: StreamView): DescribeSt
       ...{ partition, group, leader, members: [...members] },
       ...{ first_offset: firstOffset, next_offset: nextOffset },
     })),
-    positions: positions.map(({ consumer, partition, nextOffset, lag }) => ({
-      ...{ consumer, partition, next_offset: nextOffset, lag },
-    })),
+    positions: positions.map(positionOut),
   };
+}
+
+function positionOut({ consumer, partition, nextOffset, lag }: ConsumerPosition): PositionMessage<Int64> {
+  return { consumer, partition, next_offset: nextOffset, lag };
 }

@@ -6,10 +6,18 @@ import {
   type Int64,
   type ListWebhooksRequest,
   type ListWebhooksResponse,
+  type RotateWebhookSecretRequest,
   type WebhookRequest,
 } from '../../proto/log-v1';
 import { type CallContext } from '../call-context';
-import { createWebhook, deleteWebhook, listWebhooks, pauseWebhook, resumeWebhook } from '../webhooks';
+import {
+  createWebhook,
+  deleteWebhook,
+  listWebhooks,
+  pauseWebhook,
+  resumeWebhook,
+  rotateWebhookSecret,
+} from '../webhooks';
 import { type Door } from './door';
 import { offsetOf } from './record-codec';
 
@@ -44,5 +52,12 @@ export function webhookCalls(door: Door): UntypedServiceImplementation {
     DeleteWebhook: change('DeleteWebhook', deleteWebhook),
     PauseWebhook: change('PauseWebhook', pauseWebhook),
     ResumeWebhook: change('ResumeWebhook', resumeWebhook),
+    RotateWebhookSecret: door.unary<RotateWebhookSecretRequest, CreateWebhookResponse>(
+      'RotateWebhookSecret',
+      async ({ name, overlap_ms }, context) => {
+        const overlapMs = overlap_ms === undefined ? undefined : Number(overlap_ms);
+        return { secret: await rotateWebhookSecret(port, { name, overlapMs }, context) };
+      },
+    ),
   };
 }

@@ -39,6 +39,16 @@ export const STREAM_SCHEMAS: Readonly<Record<string, object>> = {
     positions: { type: 'array', items: POSITION },
   }),
   DeletedStream: object({ deleted: NAME }),
+  ResetRequest: request(
+    {
+      to: { type: 'string', enum: ['earliest', 'latest'], description: 'Give this or `offset`.' },
+      offset: { type: 'integer', minimum: 0, description: 'The next record to read.' },
+      partition: { type: 'integer', minimum: 0, description: 'Left out: all partitions.' },
+    },
+    [],
+  ),
+  ResetPositions: object({ positions: { type: 'array', items: POSITION } }),
+  DeletedConsumer: object({ deleted: NAME }),
   ProduceRequest: request(
     { records: { type: 'array', minItems: 1, items: { $ref: '#/components/schemas/NewRecord' } } },
     ['records'],
@@ -64,14 +74,27 @@ export const STREAM_SCHEMAS: Readonly<Record<string, object>> = {
   ]),
 };
 
+const IDEMPOTENCY_KEY = {
+  name: 'Idempotency-Key',
+  in: 'header',
+  required: false,
+  description: 'The `idempotency_key` of a request with one record.',
+  schema: TEXT,
+};
+
 const EXAMPLE = { name: 'orders', partitions: 4, created_at: 1700000000000000 };
 
 export function streamPaths(): Record<string, object> {
+  const stream = path('name', 'The name of the stream.', 'orders');
   return {
     '/api/v1/streams': { get: listStreams(), post: createStream() },
     '/api/v1/streams/{name}': { get: describeStream(), delete: deleteStream() },
     '/api/v1/streams/{name}/records': { post: produceToStream() },
     '/api/v1/records': { post: produce() },
+    '/api/v1/consumers/{consumer}': { delete: deleteConsumer('deleteConsumer', []) },
+    '/api/v1/consumers/{consumer}/reset': { post: resetConsumer('resetConsumer', []) },
+    '/api/v1/streams/{name}/consumers/{consumer}': { delete: deleteConsumer('deleteStreamConsumer', [stream]) },
+    '/api/v1/streams/{name}/consumers/{consumer}/reset': { post: resetConsumer('resetStreamConsumer', [stream]) },
   };
 }
 
@@ -125,10 +148,41 @@ function deleteStream(): object {
   };
 }
 
+/** @param stream its parameter; none for the log of the ledger */
+function resetConsumer(operationId: string, stream: readonly object[]): object {
+  const positions = [{ consumer: 'billing', partition: 0, next_offset: 0, lag: 42 }];
+  return {
+    operationId,
+    summary: 'Move the positions of a named consumer that has no members',
+    parameters: [...stream, path('consumer', 'The name of the consumer.', 'billing')],
+    requestBody: { required: true, content: content('ResetRequest', { to: 'earliest' }) },
+    responses: { 200: json('ResetPositions', 'The new positions.', { positions }), ...consumerErrors() },
+  };
+}
+
+function deleteConsumer(operationId: string, stream: readonly object[]): object {
+  return {
+    operationId,
+    summary: 'Delete a named consumer that has no members',
+    parameters: [...stream, path('consumer', 'The name of the consumer.', 'billing')],
+    responses: { 200: json('DeletedConsumer', 'It is gone.', { deleted: 'billing' }), ...consumerErrors() },
+  };
+}
+
+function consumerErrors(): object {
+  return {
+    400: json('Error', 'The request has a fault.', error('consumer_name_invalid', 'A consumer has a name.')),
+    404: json('Error', 'No such consumer.', error('consumer_not_found', 'This stream has no consumer "billing".')),
+    422: json('Error', 'It has members.', error('consumer_active', 'The consumer "billing" has members.')),
+    ...unavailable(),
+  };
+}
+
 function produce(): object {
   return {
     operationId: 'produce',
     summary: 'Append records to the log of the ledger',
+    parameters: [IDEMPOTENCY_KEY],
     requestBody: {
       required: true,
       content: content('ProduceRequest', { records: [{ value: 'paid', key: 'order-7' }] }),
@@ -138,6 +192,11 @@ function produce(): object {
         records: [{ partition: 0, offset: 42 }],
       }),
       400: json('Error', 'The request has a fault.', error('record_too_large', 'The value has 2000000 bytes.')),
+      409: json(
+        'Error',
+        'An idempotency key belongs to another record.',
+        error('idempotency_key_reused', 'The idempotency key "order-7" belongs to the record at offset 41.'),
+      ),
       ...unavailable(),
     },
   };
@@ -149,7 +208,7 @@ function produceToStream(): object {
     ...rest,
     operationId: 'produceToStream',
     summary: 'Append records to a stream',
-    parameters: [path('name', 'The name.', 'orders')],
+    parameters: [path('name', 'The name.', 'orders'), IDEMPOTENCY_KEY],
     responses: { ...responses, 404: noStream() },
   };
 }

@@ -52,10 +52,22 @@ export const WEBHOOK_SCHEMAS: Readonly<Record<string, object>> = {
       ),
     },
   }),
+  RotationRequest: request(
+    {
+      overlap_ms: {
+        type: 'integer',
+        minimum: 0,
+        description: 'For how long the earlier secrets still sign requests, up to 30 days. Left out: one day.',
+      },
+    },
+    [],
+  ),
   DeletedWebhook: object({ deleted: NAME }),
   PausedWebhook: object({ paused: NAME }),
   ResumedWebhook: object({ resumed: NAME }),
 };
+
+const SECRET = 'whsec_Dg4ODg4ODg4ODg4ODg4ODg4ODg4ODg4ODg4ODg4ODg4=';
 
 const EXAMPLE = {
   ...{ name: 'shop', url: 'https://shop.example/ledger', filter: { accounts: ['Bob'] }, state: 'active', reason: '' },
@@ -81,6 +93,7 @@ export function webhookPaths(): Record<string, object> {
     '/api/v1/webhooks/{name}/resume': {
       post: change('resumeWebhook', 'Go on where it was paused', 'ResumedWebhook', { resumed: 'shop' }),
     },
+    '/api/v1/webhooks/{name}/rotate-secret': { post: rotateSecret() },
   };
 }
 
@@ -93,11 +106,18 @@ function createWebhook(): object {
     summary: 'Post records to a URL as they come',
     requestBody: { required: true, content: content('WebhookRequest', { name, url, filter }) },
     responses: {
-      201: json('NewWebhook', 'It is created.', { name, secret: 'whsec_Dg4ODg4ODg4ODg4ODg4ODg4ODg4ODg4ODg4ODg4ODg4=' }),
+      201: json('NewWebhook', 'It is created.', { name, secret: SECRET }),
       400: json('Error', 'The request has a fault, or the nodes may not send there.', notAllowed),
       409: json('Error', 'The name is taken.', exists),
       ...unavailable(),
     },
+  };
+}
+
+function rotateSecret(): object {
+  return {
+    ...change('rotateWebhookSecret', 'Give a webhook a new secret', 'NewWebhook', { name: 'shop', secret: SECRET }),
+    requestBody: { required: false, content: content('RotationRequest', { overlap_ms: 3_600_000 }) },
   };
 }
 
@@ -116,6 +136,7 @@ function change(operationId: string, summary: string, schema: string, example: o
     parameters: [path('name', 'The name.', 'shop')],
     responses: {
       200: json(schema, 'Done.', example),
+      400: json('Error', 'The request has a fault.', error('webhook_name_invalid', 'A webhook has a name.')),
       404: json('Error', 'No such webhook.', error('webhook_not_found', 'There is no webhook "shop".')),
       ...unavailable(),
     },

@@ -17,9 +17,11 @@ import {
   parseObject,
   refuseUnknownFields,
 } from './body';
+import { invalidIdempotencyKey, withIdempotencyKey } from './idempotency-key';
 import { NO_PARAMETERS } from './query';
 import { ok, type Reply } from './reply';
 import { endpoint, type HttpRequest, type Methods } from './router';
+import { REPLAYED } from './transfers';
 
 const FIELDS = ['value', 'value_base64', 'key', 'key_base64', 'partition', 'idempotency_key'];
 
@@ -38,9 +40,12 @@ async function produce(port: NodePort, limits: Limits, partitions: Partitions, r
   refuseUnknownFields(body, ['records']);
   if (!Array.isArray(given)) throw notTheJson('records must be a list');
   if (given.length === 0) throw invalid('records', 'RECORD_REQUIRED', 'Give at least one record.');
+  if (request.idempotencyKey !== undefined && given.length > 1) {
+    throw invalidIdempotencyKey('Idempotency-Key names one record. Give each of several its own idempotency_key.');
+  }
   const places: RecordPlace[] = [];
   const records = given.map((item: unknown, i) => {
-    const fields = asObject(item);
+    const fields = withIdempotencyKey(asObject(item), 'idempotency_key', request.idempotencyKey);
     refuseUnknownFields(fields, FIELDS, `in records[${i}]`);
     const record = recordIn(fields);
     checkProduced(record, limits);
@@ -65,7 +70,7 @@ async function produce(port: NodePort, limits: Limits, partitions: Partitions, r
       for (const [n, i] of indexes.entries()) appended[i] = placeJson(done[n]!, partition);
     }),
   );
-  return ok({ records: appended }, 201);
+  return ok({ records: appended }, 201, appended.every((place) => 'replayed' in place) ? REPLAYED : {});
 }
 
 function recordIn(fields: JsonObject): ProducedRecord {

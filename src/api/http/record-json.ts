@@ -15,12 +15,16 @@ const AMOUNTS_OF_OUTCOME: ReadonlySet<string> = new Set(['amount_moved', 'amount
 const SIGNED_MINOR: ReadonlySet<string> = new Set(['default_min_balance', 'default_max_balance']);
 const UUIDS: ReadonlySet<string> = new Set(['id', 'pending_id', 'reverses', 'group_id', 'hold_id']);
 
-export function recordJson({ offset, term, timestamp, type, value, subject, key }: LogRecordView): object {
+/** @param start for a step of a cross-partition transfer that does not contain the transfer: the record that does */
+export function recordJson(
+  { offset, term, timestamp, type, value, subject, key }: LogRecordView,
+  start?: LogRecordView,
+): object {
   return {
     ...{ offset, term, timestamp, type },
     ...(subject !== undefined && { subject }),
     ...(key && bytesJson('key', key)),
-    ...(type === RecordType.Ledger ? ledgerJson(value) : bytesJson('value', value)),
+    ...(type === RecordType.Ledger ? ledgerJson(value, start?.value) : bytesJson('value', value)),
   };
 }
 
@@ -28,16 +32,29 @@ function bytesJson(name: string, bytes: Buffer): object {
   return isUtf8(bytes) ? { [name]: bytes.toString('utf8') } : { [`${name}_base64`]: bytes.toString('base64') };
 }
 
-function ledgerJson(value: Buffer): object {
+function decode(value: Buffer): WireMessage {
   const type = publishedPackage()['ledger.v1.LogRecord'] as unknown as MessageTypeDefinition<object, object>;
-  const { outcome, undecodable, ...commands } = type.deserialize(value) as WireMessage;
+  return type.deserialize(value) as WireMessage;
+}
+
+function ledgerJson(value: Buffer, start: Buffer | undefined): object {
+  const { outcome, undecodable, ...commands } = decode(value);
   const [command, fields] = Object.entries(commands).find(([, message]) => isMessage(message)) ?? ['undecodable', {}];
   const bytes = Buffer.isBuffer(undecodable) ? { bytes: undecodable.toString('base64') } : {};
   return {
     command,
-    fields: { ...plain(fields as WireMessage), ...(command === 'undecodable' && bytes) },
+    fields: {
+      ...transferIn(start ? decode(start)['start_crossing'] : fields),
+      ...plain(fields as WireMessage),
+      ...(command === 'undecodable' && bytes),
+    },
     ...(isMessage(outcome) && { outcome: outcomeJson(outcome) }),
   };
+}
+
+/** The steps of a cross-partition transfer contain the transfer. Its fields are given as those of any other transfer. */
+function transferIn(step: unknown): Record<string, Plain> {
+  return isMessage(step) && isMessage(step['transfer']) ? plain(step['transfer']) : {};
 }
 
 function isMessage(value: unknown): value is WireMessage {

@@ -11,6 +11,8 @@ export interface HttpRequest extends CallContext {
   readonly query: URLSearchParams;
   /** The header `Last-Event-ID`, of a reader of events that comes again. */
   readonly lastEventId?: string | undefined;
+  /** The header `Idempotency-Key`, of the writes that take it; see idempotency-key.ts. */
+  readonly idempotencyKey?: string | undefined;
   /** Empty for a method without one. */
   readonly body: Buffer;
 }

@@ -22,6 +22,7 @@ import { consoleRoutes } from './console-page';
 import { EVENT_HEADERS, type EventReply, EventStream, type EventStreamTimes } from './event-stream';
 import { eventRoutes } from './events';
 import { RequestGuard } from './guard';
+import { idempotencyKeyOf } from './idempotency-key';
 import { ledgerRoutes } from './ledgers';
 import { MemberPages } from './member-pages';
 import { openApiRoutes } from './openapi';
@@ -216,6 +217,7 @@ class HttpDoor {
     const access = await this.options.admission.admit(call, credentials);
     if (endpoint.parameters !== ANY_PARAMETERS) refuseUnknownParameters(query, endpoint.parameters);
     if (this.stopping && !READING.has(request.method ?? '')) throw shuttingDown();
+    const idempotencyKey = idempotencyKeyOf(request, call);
     const lastEventId = request.headers['last-event-id']?.toString();
     const budget = budgetOf(Infinity, this.limits.deadlineMs);
     const { caller } = access;
@@ -224,7 +226,9 @@ class HttpDoor {
     const parent = tracer && request.headers['traceparent']?.toString();
     const trace = parent === undefined ? undefined : tracer?.begin(call, [parent]);
     const context = { caller, access, quotaOwner: owner, budget, receivedAt, trace };
-    const reply = await traced(trace, () => endpoint.handler({ params, query, lastEventId, body, ...context }));
+    const reply = await traced(trace, () =>
+      endpoint.handler({ params, query, lastEventId, idempotencyKey, body, ...context }),
+    );
     await access.conclude();
     return reply;
   }

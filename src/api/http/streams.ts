@@ -1,15 +1,28 @@
-/** `/api/v1/streams`: creates, shows and deletes streams. */
+/** `/api/v1/streams`: creates, shows and deletes streams, and resets and deletes their consumers. */
 import { type CatalogStream } from '../../ledger/tables/catalog-table';
 import { type NodePort } from '../../group/node-port';
+import { type ConsumerName, deleteConsumer, resetConsumer } from '../consumers';
 import { type Partitions } from '../partitions';
-import { createStream, deleteStream, describeStream, listStreams } from '../streams';
+import { type ConsumerPosition, createStream, deleteStream, describeStream, listStreams } from '../streams';
 import { optionalInteger, optionalText, parseObject, refuseUnknownFields } from './body';
 import { NO_PARAMETERS } from './query';
 import { ok, type Reply } from './reply';
 import { endpoint, type HttpRequest, type Methods } from './router';
 
 export function streamRoutes(port: NodePort, partitions: Partitions): Record<string, Methods> {
+  const consumer: Methods = {
+    DELETE: endpoint(NO_PARAMETERS, async (request) => {
+      const name = consumerIn(request);
+      await deleteConsumer(port, name, request);
+      return ok({ deleted: name.consumer });
+    }),
+  };
+  const consumerReset: Methods = { POST: endpoint(NO_PARAMETERS, (request) => reset(port, partitions, request)) };
   return {
+    '/api/v1/consumers/{consumer}': consumer,
+    '/api/v1/consumers/{consumer}/reset': consumerReset,
+    '/api/v1/streams/{name}/consumers/{consumer}': consumer,
+    '/api/v1/streams/{name}/consumers/{consumer}/reset': consumerReset,
     '/api/v1/streams': {
       GET: endpoint(NO_PARAMETERS, async (request) =>
         ok({ streams: (await listStreams(port, request)).map(streamJson) }),
@@ -43,8 +56,26 @@ async function describe(port: NodePort, partitions: Partitions, request: HttpReq
       ...{ partition, group, leader: leader === '' ? null : leader, members },
       ...{ first_offset: firstOffset, next_offset: nextOffset },
     })),
-    positions: positions.map(({ nextOffset, ...position }) => ({ ...position, next_offset: nextOffset })),
+    positions: positions.map(positionJson),
   });
+}
+
+async function reset(port: NodePort, partitions: Partitions, request: HttpRequest): Promise<Reply> {
+  const body = parseObject(request.body);
+  const to = optionalText(body, 'to') ?? '';
+  const offset = optionalInteger(body, 'offset');
+  const partition = optionalInteger(body, 'partition');
+  refuseUnknownFields(body, ['to', 'offset', 'partition']);
+  const positions = await resetConsumer(port, partitions, { ...consumerIn(request), to, offset, partition }, request);
+  return ok({ positions: positions.map(positionJson) });
+}
+
+function consumerIn(request: HttpRequest): ConsumerName {
+  return { consumer: request.params['consumer'] ?? '', stream: nameIn(request) };
+}
+
+function positionJson({ nextOffset, ...position }: ConsumerPosition): object {
+  return { ...position, next_offset: nextOffset };
 }
 
 function nameIn({ params }: HttpRequest): string {

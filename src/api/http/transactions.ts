@@ -20,6 +20,7 @@ import {
   parseObject,
   refuseUnknownFields,
 } from './body';
+import { withIdempotencyKey } from './idempotency-key';
 import { ok, type Reply, replyOfFault } from './reply';
 import { NO_PARAMETERS } from './query';
 import { endpoint, type HttpRequest, type Methods } from './router';
@@ -43,7 +44,7 @@ async function createTransaction(
   transfers: TransferWrites,
   request: HttpRequest,
 ): Promise<Reply> {
-  const body = parseObject(request.body);
+  const body = withIdempotencyKey(parseObject(request.body), 'id', request.idempotencyKey);
   const isDryRun = optionalFlag(body, 'dry_run');
   const items = itemsIn(body);
   checkCount(items.length, limits, 'transfers');

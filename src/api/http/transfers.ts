@@ -19,6 +19,7 @@ import { type TransferWrites } from '../transfer-writes';
 import { optionalText, parseObject } from './body';
 import { listTransfers } from './history';
 import { LIST_PARAMETERS } from './history-query';
+import { withIdempotencyKey } from './idempotency-key';
 import { CONSISTENCY_ONLY, consistencyOf, NO_PARAMETERS } from './query';
 import { ok, type Reply, replyOfFault } from './reply';
 import { endpoint, type HttpRequest, type Methods } from './router';
@@ -46,7 +47,7 @@ export function transferRoutes(port: NodePort, limits: Limits, transfers: Transf
 }
 
 async function createTransfer(port: NodePort, transfers: TransferWrites, request: HttpRequest): Promise<Reply> {
-  const body = parseObject(request.body);
+  const body = withIdempotencyKey(parseObject(request.body), 'request_id', request.idempotencyKey);
   // A field of the wrong type counts as invalid JSON, which is reported first.
   const item = transferIn(body);
   // The id is checked first for all kinds of transfers.
@@ -79,7 +80,7 @@ async function follow(
   request: HttpRequest,
   action: Following,
 ): Promise<Reply> {
-  const body = parseObject(request.body);
+  const body = withIdempotencyKey(parseObject(request.body), 'request_id', request.idempotencyKey);
   const to = request.params['request_id'] ?? '';
   const reverses = action === 'reverse' ? to : '';
   const pending = action === 'reverse' ? '' : to;

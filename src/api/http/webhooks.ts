@@ -2,7 +2,15 @@
 import { type NodePort } from '../../group/node-port';
 import { invalid } from '../errors';
 import { type FilterRequest } from '../follow/record-filter';
-import { createWebhook, deleteWebhook, listWebhooks, pauseWebhook, resumeWebhook, type WebhookView } from '../webhooks';
+import {
+  createWebhook,
+  deleteWebhook,
+  listWebhooks,
+  pauseWebhook,
+  resumeWebhook,
+  rotateWebhookSecret,
+  type WebhookView,
+} from '../webhooks';
 import {
   asObject,
   type JsonObject,
@@ -33,6 +41,7 @@ export function webhookRoutes(port: NodePort): Record<string, Methods> {
     '/api/v1/webhooks/{name}': { DELETE: change(deleteWebhook, 'deleted') },
     '/api/v1/webhooks/{name}/pause': { POST: change(pauseWebhook, 'paused') },
     '/api/v1/webhooks/{name}/resume': { POST: change(resumeWebhook, 'resumed') },
+    '/api/v1/webhooks/{name}/rotate-secret': { POST: endpoint(NO_PARAMETERS, (request) => rotate(port, request)) },
   };
 }
 
@@ -51,6 +60,14 @@ async function create(port: NodePort, request: HttpRequest): Promise<Reply> {
   refuseUnknownFields(body, ['name', 'url', 'filter', 'from']);
   const filter = given === undefined ? undefined : filterOf(asObject(given));
   return ok({ name, secret: await createWebhook(port, { name, url, filter, from }, request) }, 201);
+}
+
+async function rotate(port: NodePort, request: HttpRequest): Promise<Reply> {
+  const body = request.body.length === 0 ? {} : parseObject(request.body);
+  const overlapMs = optionalInteger(body, 'overlap_ms');
+  refuseUnknownFields(body, ['overlap_ms']);
+  const name = request.params['name'] ?? '';
+  return ok({ name, secret: await rotateWebhookSecret(port, { name, overlapMs }, request) });
 }
 
 function filterOf(object: JsonObject): FilterRequest {

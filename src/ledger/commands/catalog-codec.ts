@@ -4,9 +4,16 @@ import { MessageFields } from './message-fields';
 import { WireWriter } from './wire';
 
 /** Field numbers of these commands in LogRecord. */
-export const CatalogField = { CREATE_STREAM: 20, DELETE_STREAM: 21, PLACE_GROUP: 22, COMMIT_POSITIONS: 23 } as const;
+export const CatalogField = {
+  CREATE_STREAM: 20,
+  DELETE_STREAM: 21,
+  PLACE_GROUP: 22,
+  COMMIT_POSITIONS: 23,
+  DELETE_CONSUMER: 28,
+} as const;
 
 export function isCatalogField(field: number): boolean {
+  if (field === CatalogField.DELETE_CONSUMER) return true;
   return field >= CatalogField.CREATE_STREAM && field <= CatalogField.COMMIT_POSITIONS;
 }
 
@@ -30,6 +37,10 @@ export function writeCatalogCommand(record: WireWriter, command: CatalogCommand)
       out.string(2, command.stream);
       for (const position of command.positions) out.message(3, positionBytes(position));
       return record.message(CatalogField.COMMIT_POSITIONS, out.finish());
+    case 'delete_consumer':
+      out.string(1, command.consumer);
+      out.string(2, command.stream);
+      return record.message(CatalogField.DELETE_CONSUMER, out.finish());
   }
 }
 
@@ -54,6 +65,10 @@ export function readCatalogCommand(
       const members = message.read(bytes, start, end, 'nb') ? message.allTexts(2) : undefined;
       return members && { kind: 'place_group', group: message.number(1), members };
     }
+    case CatalogField.DELETE_CONSUMER:
+      return message.read(bytes, start, end, 'bb') && message.isText(1, 2)
+        ? { kind: 'delete_consumer', consumer: message.text(1), stream: message.text(2) }
+        : undefined;
     default: {
       const positions = message.read(bytes, start, end, 'bbb') ? message.all(3).map(readPosition) : [undefined];
       if (!message.isText(1, 2) || !positions.every((position) => position !== undefined)) return undefined;

@@ -105,11 +105,13 @@ export function encodeCommand(command: Command): Buffer {
     case 'delete_stream':
     case 'place_group':
     case 'commit_positions':
+    case 'delete_consumer':
       writeCatalogCommand(record, command);
       break;
     case 'create_webhook':
     case 'delete_webhook':
     case 'report_webhook':
+    case 'rotate_webhook_secret':
       writeWebhookCommand(record, command);
       break;
     default:

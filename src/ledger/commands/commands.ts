@@ -171,7 +171,16 @@ export interface PartitionPosition {
   readonly nextOffset: number;
 }
 
-export type CatalogCommand = CreateStreamCommand | DeleteStreamCommand | PlaceGroupCommand | CommitPositionsCommand;
+/** Removes the positions of a named consumer in a stream, since version 4 of the rules. */
+export interface DeleteConsumerCommand {
+  readonly kind: 'delete_consumer';
+  readonly consumer: string;
+  /** Empty for the default stream. */
+  readonly stream: string;
+}
+
+export type CatalogCommand =
+  CreateStreamCommand | DeleteStreamCommand | PlaceGroupCommand | CommitPositionsCommand | DeleteConsumerCommand;
 
 /** Webhooks: system records of group 0, since version 3 of the rules. */
 export interface CreateWebhookCommand {
@@ -202,7 +211,17 @@ export interface ReportWebhookCommand {
   readonly reason: string;
 }
 
-export type WebhookCommand = CreateWebhookCommand | DeleteWebhookCommand | ReportWebhookCommand;
+/** Gives a webhook a new secret, since version 4 of the rules. */
+export interface RotateWebhookSecretCommand {
+  readonly kind: 'rotate_webhook_secret';
+  readonly name: string;
+  readonly secret: Buffer;
+  /** For how long the earlier secrets still sign requests, at most. */
+  readonly overlapMs: number;
+}
+
+export type WebhookCommand =
+  CreateWebhookCommand | DeleteWebhookCommand | ReportWebhookCommand | RotateWebhookSecretCommand;
 
 /** A post, a void or a reversal of a transfer between partitions. */
 export interface CrossingReference extends ReferringCommand {

@@ -17,6 +17,9 @@ export type LedgerCodes = (number: number) => string | undefined;
 /** A hold by its number, e.g. from `LedgerReader.hold`. These fields never change, so any later state can be used. */
 export type Holds = (number: number) => { readonly amount: bigint; readonly transferId: string } | undefined;
 
+/** The name of an account by its handle. Names never change, so any later state can be used. */
+export type AccountNames = (handle: number) => string | undefined;
+
 /** Field numbers of ledger.v1.Outcome. */
 const Field = {
   RESULT: 1,
@@ -35,6 +38,8 @@ const Field = {
   HOLD: 14,
   HOLD_ID: 15,
   HOLD_TEXT_ID: 16,
+  DEBIT_ACCOUNT: 17,
+  CREDIT_ACCOUNT: 18,
 } as const;
 
 /**
@@ -45,6 +50,7 @@ const Field = {
  * @param outcomes contains the record's outcome row at `at`; not used for type 0
  * @param holds if not given, the outcome has no id of the hold, and no released amount if only part of the hold was
  * posted
+ * @param names if not given, the outcome has only the handles of the accounts
  */
 export function recordValue(
   type: number,
@@ -54,6 +60,7 @@ export function recordValue(
   at: number,
   ledgerCodes: LedgerCodes,
   holds?: Holds,
+  names?: AccountNames,
 ): Buffer {
   if (type === 0) return bytes;
   invariant(isOutcomeRowSet(outcomes, at), 'A record can only be returned after its outcome is known.');
@@ -63,7 +70,7 @@ export function recordValue(
   if (row.result === ResultCode.MALFORMED_RECORD) record.message(LogRecordField.UNDECODABLE, bytes);
   else if (width === PACKED_ROW_BYTES) record.raw(encodePackedCommand(bytes));
   else record.raw(bytes);
-  record.message(LogRecordField.OUTCOME, encodeOutcome(row, ledgerCodes(row.ledgerNumber) ?? '', holds));
+  record.message(LogRecordField.OUTCOME, encodeOutcome(row, ledgerCodes(row.ledgerNumber) ?? '', holds, names));
   return record.finish();
 }
 
@@ -100,7 +107,12 @@ function encodePackedCommand(bytes: Buffer): Buffer {
   });
 }
 
-function encodeOutcome(row: OutcomeRow, ledger: string, holds: Holds | undefined): Buffer {
+function encodeOutcome(
+  row: OutcomeRow,
+  ledger: string,
+  holds: Holds | undefined,
+  names: AccountNames | undefined,
+): Buffer {
   const out = new WireWriter();
   out.uint(Field.RESULT, row.result);
   out.bool(Field.REPLAYED, row.replayed);
@@ -115,6 +127,8 @@ function encodeOutcome(row: OutcomeRow, ledger: string, holds: Holds | undefined
   out.bool(Field.OPENED_DEBIT, row.openedDebit);
   out.bool(Field.OPENED_CREDIT, row.openedCredit);
   if (row.effect !== 'none') encodeHold(out, row, holds);
+  out.string(Field.DEBIT_ACCOUNT, names?.(row.debitHandle) ?? '');
+  out.string(Field.CREDIT_ACCOUNT, names?.(row.creditHandle) ?? '');
   return out.finish();
 }
 

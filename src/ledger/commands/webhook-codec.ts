@@ -4,10 +4,10 @@ import { MessageFields } from './message-fields';
 import { WireWriter } from './wire';
 
 /** Field numbers of these commands in LogRecord. */
-export const WebhookField = { CREATE: 24, DELETE: 25, REPORT: 26 } as const;
+export const WebhookField = { CREATE: 24, DELETE: 25, REPORT: 26, ROTATE_SECRET: 27 } as const;
 
 export function isWebhookField(field: number): boolean {
-  return field >= WebhookField.CREATE && field <= WebhookField.REPORT;
+  return field >= WebhookField.CREATE && field <= WebhookField.ROTATE_SECRET;
 }
 
 const OFFSET_BYTES = 8;
@@ -32,6 +32,10 @@ export function writeWebhookCommand(record: WireWriter, command: WebhookCommand)
       out.uint(2, command.state);
       out.string(3, command.reason);
       return record.message(WebhookField.REPORT, out.finish());
+    case 'rotate_webhook_secret':
+      out.bytes(2, command.secret);
+      out.uint(3, command.overlapMs);
+      return record.message(WebhookField.ROTATE_SECRET, out.finish());
   }
 }
 
@@ -63,6 +67,11 @@ export function readWebhookCommand(
   if (field === WebhookField.DELETE) {
     return message.read(bytes, start, end, 'b') && message.isText(1)
       ? { kind: 'delete_webhook', name: message.text(1) }
+      : undefined;
+  }
+  if (field === WebhookField.ROTATE_SECRET) {
+    return message.read(bytes, start, end, 'bbn') && message.isText(1) && message.areSafe(3)
+      ? { kind: 'rotate_webhook_secret', name: message.text(1), secret: message.bytes(2), overlapMs: message.number(3) }
       : undefined;
   }
   return message.read(bytes, start, end, 'bnb') && message.isText(1, 3)

@@ -1,4 +1,4 @@
-import { type CommitPositionsCommand, type PartitionPosition } from '../commands/commands';
+import { type CommitPositionsCommand, type DeleteConsumerCommand, type PartitionPosition } from '../commands/commands';
 import { isStreamName } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
 import { type CatalogTable } from '../tables/catalog-table';
@@ -44,6 +44,12 @@ export class PositionRules {
       else offsets[partition] = nextOffset;
     }
     answer(context, result);
+  }
+
+  delete({ consumer, stream }: DeleteConsumerCommand, context: ApplyContext): void {
+    if (!this.table.find(consumer, stream)) return answer(context, ResultCode.ACCOUNT_NOT_FOUND);
+    this.table.delete(consumer, stream);
+    answer(context, ResultCode.OK);
   }
 }
 

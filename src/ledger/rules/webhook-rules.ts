@@ -2,6 +2,7 @@ import {
   type CreateWebhookCommand,
   type DeleteWebhookCommand,
   type ReportWebhookCommand,
+  type RotateWebhookSecretCommand,
   type WebhookCommand,
 } from '../commands/commands';
 import { isStreamName } from '../commands/identifiers';
@@ -18,7 +19,11 @@ export const WEBHOOK_URL_MAX_BYTES = 2_000;
 export const WEBHOOK_FILTER_MAX_BYTES = 64 << 10;
 export const WEBHOOK_REASON_MAX_BYTES = 500;
 export const WEBHOOK_SECRET_BYTES = 32;
+export const MAX_SECRET_OVERLAP_MS = 30 * 86_400_000;
+/** Each one adds a signature to every request. A further rotation drops the oldest. */
+export const MAX_OLD_SECRETS = 10;
 const CONSUMER_PREFIX = 'webhook.';
+const MICROS_PER_MS = 1_000;
 const MICROS_PER_SECOND = 1_000_000;
 const STATES: ReadonlySet<number> = new Set(Object.values(WebhookState));
 
@@ -41,6 +46,7 @@ export class WebhookRules {
   apply(command: WebhookCommand, context: ApplyContext): void {
     if (command.kind === 'create_webhook') this.create(command, context);
     else if (command.kind === 'delete_webhook') this.delete(command, context);
+    else if (command.kind === 'rotate_webhook_secret') this.rotate(command, context);
     else this.report(command, context);
   }
 
@@ -58,8 +64,16 @@ export class WebhookRules {
     }
     const { time } = context;
     webhooks.set({
-      ...{ name, url, secret, filter, createdBy, createdAt: time },
-      ...{ state: WebhookState.ACTIVE, reason: '', since: time },
+      name,
+      url,
+      secret,
+      oldSecrets: [],
+      filter,
+      createdBy,
+      createdAt: time,
+      state: WebhookState.ACTIVE,
+      reason: '',
+      since: time,
     });
     const partitions = 1 + others.length;
     const consumer = consumerOfWebhook(name);
@@ -76,6 +90,23 @@ export class WebhookRules {
     if (!webhooks.find(name)) return answer(context, ResultCode.ACCOUNT_NOT_FOUND);
     webhooks.remove(name);
     positions.delete(consumerOfWebhook(name), '');
+    answer(context, ResultCode.OK);
+  }
+
+  /** Keeps all secrets that have not expired: the receiver may never have got the latest one. */
+  private rotate({ name, secret, overlapMs }: RotateWebhookSecretCommand, context: ApplyContext): void {
+    if (secret.length !== WEBHOOK_SECRET_BYTES || overlapMs > MAX_SECRET_OVERLAP_MS) {
+      return answer(context, ResultCode.MALFORMED_RECORD);
+    }
+    const webhook = this.tables.webhooks.find(name);
+    if (!webhook) return answer(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (webhook.secret.equals(secret)) return answer(context, ResultCode.OK, OutcomeFlag.REPLAYED);
+    const end = context.time + overlapMs * MICROS_PER_MS;
+    const oldSecrets = [{ secret: webhook.secret, expiresAt: end }, ...webhook.oldSecrets]
+      .map((old) => ({ ...old, expiresAt: Math.min(old.expiresAt, end) }))
+      .filter(({ expiresAt }) => expiresAt > context.time)
+      .slice(0, MAX_OLD_SECRETS);
+    this.tables.webhooks.set({ ...webhook, secret, oldSecrets });
     answer(context, ResultCode.OK);
   }
 

@@ -13,6 +13,7 @@
  * PRODUCERS 17, PRODUCER_KEYS 18                after it: see producer-frames.ts; none while there are no producers
  * CONSUMER 19                                  after them: one frame for each, see consumer-frames.ts
  * WEBHOOK 20                                   after them: one frame for each, see webhook-frames.ts
+ * KEY_DIGESTS 21                               after them, since rules 4: one for each PRODUCER_KEYS, see key-memory.ts
  * 30 to 34                                      after them: transfers between partitions, see crossing-format.ts
  * EXTRAS 12    after TRANSFERS: the extras of rows that contain the length of their extras; only whole entries in a frame
  * END 11       empty; without it the snapshot is incomplete
@@ -49,6 +50,7 @@ export const FrameKind = {
   PRODUCER_KEYS: 18,
   CONSUMER: 19,
   WEBHOOK: 20,
+  KEY_DIGESTS: 21,
 } as const;
 
 /** Frames are sorted by this. */

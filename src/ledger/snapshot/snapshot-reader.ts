@@ -29,6 +29,7 @@ const FIRST_FRAME_BYTES = 64 << 10;
  */
 export class SnapshotReader {
   private readonly tables: Tables;
+  private digestPages = 0;
   private counts: SnapshotCounts | undefined;
   /** The frame being received. Not from Node's buffer pool, because its content must be aligned to words. */
   private frame = Buffer.allocUnsafeSlow(FIRST_FRAME_BYTES);
@@ -158,6 +159,9 @@ export class SnapshotReader {
         return decodeProducers(body, tables.producers);
       case FrameKind.PRODUCER_KEYS:
         if (!tables.producers.keys.restore(body)) throw badPage(body.length);
+        return;
+      case FrameKind.KEY_DIGESTS:
+        if (!tables.producers.keys.restoreDigests(this.digestPages++, body)) throw badPage(body.length);
         return;
       case FrameKind.CONSUMER:
         return tables.positions.restore(decodeConsumer(body));

@@ -12,7 +12,7 @@ import {
   FRAME_HEADER_BYTES,
   FrameKind,
 } from './snapshot-format';
-import { type Tables } from '../tables/tables';
+import { STORES_KEY_DIGESTS, type Tables } from '../tables/tables';
 import { encodeWebhook } from './webhook-frames';
 
 /**
@@ -39,6 +39,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const catalog = encodeCatalog(tables.catalog);
   const producers = encodeProducers(tables.producers);
   const keys = tables.producers.keys.capture();
+  const digests = tables.rulesVersion >= STORES_KEY_DIGESTS ? tables.producers.keys.captureDigests() : [];
   const consumers = tables.positions.all().map(encodeConsumer);
   const webhooks = tables.webhooks.all().map(encodeWebhook);
   // Names never change, so those that there are now can be read later.
@@ -66,6 +67,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
     for (const page of keys) yield frame(FrameKind.PRODUCER_KEYS, page);
     for (const consumer of consumers) yield frame(FrameKind.CONSUMER, consumer);
     for (const webhook of webhooks) yield frame(FrameKind.WEBHOOK, webhook);
+    for (const page of digests) yield frame(FrameKind.KEY_DIGESTS, page);
     yield* crossings;
     yield frame(FrameKind.END, Buffer.alloc(0));
   }

@@ -10,8 +10,8 @@ import { encodeWebhook } from './webhook-frames';
 import { encodeAccessKey, encodeHead, encodeLedger, encodeSubjects } from './snapshot-format';
 
 /**
- * SHA-256 of the whole state, over everything that a snapshot contains. Full pages that never change are hashed only
- * once. So a later call hashes what was added since, and all accounts and holds.
+ * SHA-256 of the whole state, over everything that a snapshot contains except the digests of KeyMemory. Full pages that
+ * never change are hashed only once. So a later call hashes what was added since, and all accounts and holds.
  */
 export class StateHasher {
   private readonly arena = new RunningHash();

@@ -1,10 +1,11 @@
 /**
  * A webhook in a snapshot is a protobuf message:
- * `{ 1 name, 2 URL, 3 secret, 4 filter, 5 created at, 6 created by, 7 state, 8 reason, 9 since }`.
+ * `{ 1 name, 2 URL, 3 secret, 4 filter, 5 created at, 6 created by, 7 state, 8 reason, 9 since, 10 old secrets }`.
+ * Field 10 is repeated and exists since version 4 of the rules: `{ 1 secret, 2 expires at }`.
  */
 import { MessageFields } from '../commands/message-fields';
 import { WireWriter } from '../commands/wire';
-import { type Webhook } from '../tables/webhook-table';
+import { type OldSecret, type Webhook } from '../tables/webhook-table';
 import { SnapshotFormatError } from './snapshot-format';
 
 export function encodeWebhook(webhook: Webhook): Buffer {
@@ -18,18 +19,25 @@ export function encodeWebhook(webhook: Webhook): Buffer {
   out.uint(7, webhook.state);
   out.string(8, webhook.reason);
   out.uint(9, webhook.since);
+  for (const { secret, expiresAt } of webhook.oldSecrets) {
+    const old = new WireWriter();
+    old.bytes(1, secret);
+    old.uint(2, expiresAt);
+    out.message(10, old.finish());
+  }
   return out.finish();
 }
 
 export function decodeWebhook(frame: Buffer): Webhook {
   const message = new MessageFields();
-  if (!message.read(frame, 0, frame.length, 'bbbbnbnbn')) {
+  if (!message.read(frame, 0, frame.length, 'bbbbnbnbnb')) {
     throw new SnapshotFormatError('A webhook in the snapshot is damaged.');
   }
   return {
     name: message.text(1),
     url: message.text(2),
     secret: message.bytes(3),
+    oldSecrets: message.all(10).map(decodeOldSecret),
     filter: message.bytes(4),
     createdAt: message.number(5),
     createdBy: message.text(6),
@@ -37,4 +45,11 @@ export function decodeWebhook(frame: Buffer): Webhook {
     reason: message.text(8),
     since: message.number(9),
   };
+}
+
+function decodeOldSecret(bytes: Buffer): OldSecret {
+  const message = new MessageFields();
+  if (!message.read(bytes, 0, bytes.length, 'bn'))
+    throw new SnapshotFormatError('A webhook in the snapshot is damaged.');
+  return { secret: message.bytes(1), expiresAt: message.number(2) };
 }

@@ -1,12 +1,23 @@
+import { createHash } from 'node:crypto';
+
 const PAGE_BYTES = 64 << 10;
 /** u64 offset, u64 time, u8 length of the key. */
 const HEAD_BYTES = 17;
 const KEY_MAX_BYTES = 255;
+/** Enough to notice a caller's mistake, and exact as a number. */
+const DIGEST_BYTES = 6;
+
+/** Identifies the content of an encoded record. Never 0, which stands for an unknown digest. */
+export function recordDigest(record: Buffer): number {
+  return createHash('sha256').update(record).digest().readUIntLE(0, DIGEST_BYTES) || 1;
+}
 
 interface Page {
   /** Number of the page, counted from the first one ever. */
   readonly number: number;
   readonly bytes: Buffer;
+  /** The digests of the records, see `digestAt`. */
+  readonly digests: Buffer;
   used: number;
   /** Time of its last key. */
   time: number;
@@ -15,6 +26,9 @@ interface Page {
 /**
  * The keys of records, with the offsets of the records, for a limited time. Pages are only ever appended to and dropped as
  * a whole, so a snapshot can read them later.
+ *
+ * The digests of the records are not part of the state's hash, and the rules never read them: snapshots from before version
+ * 4 of the rules have none, so nodes may differ in which digests they know. Only the leader's ProducerCheck uses them.
  */
 export class KeyMemory {
   private readonly pages: Page[] = [];
@@ -37,12 +51,19 @@ export class KeyMemory {
     const place = this.places.get(key);
     if (place === undefined) return undefined;
     const at = place % PAGE_BYTES;
-    const page = this.pages[Math.floor(place / PAGE_BYTES) - this.pages[0]!.number]!;
+    const page = this.pageAt(place);
     return readInteger(page.bytes, at + 8) < time - this.lifeMicros ? undefined : readInteger(page.bytes, at);
   }
 
+  /** The digest of the last record with this key; 0 if it is not known. */
+  digestOf(key: string): number {
+    const place = this.places.get(key);
+    if (place === undefined) return 0;
+    return this.pageAt(place).digests.readUIntLE(digestAt(place % PAGE_BYTES), DIGEST_BYTES);
+  }
+
   /** Keys of more than 255 bytes are not remembered. Nobody can produce one. */
-  add(key: string, offset: number, time: number): void {
+  add(key: string, offset: number, time: number, digest: number): void {
     while (this.pages[0] && this.pages[0].time < time - this.lifeMicros) this.drop(this.pages.shift()!);
     const name = Buffer.from(key, 'utf8');
     if (name.length > KEY_MAX_BYTES) return;
@@ -51,12 +72,25 @@ export class KeyMemory {
     entry.writeBigUInt64LE(BigInt(time), 8);
     entry.writeUInt8(name.length, HEAD_BYTES - 1);
     name.copy(entry, HEAD_BYTES);
-    this.append(key, entry, time);
+    this.append(key, entry, time, digest);
   }
 
   /** The keys as they are now. What is added later is not in these views. */
   capture(): readonly Buffer[] {
     return this.pages.map(({ bytes, used }) => bytes.subarray(0, used));
+  }
+
+  /** The digests of each page of `capture`. */
+  captureDigests(): readonly Buffer[] {
+    return this.pages.map(({ digests, used }) => digests.subarray(0, digestAt(used)));
+  }
+
+  /** Adds what `captureDigests` has returned for the page at this index. Returns false if it does not fit the page. */
+  restoreDigests(index: number, digests: Buffer): boolean {
+    const page = this.pages[index];
+    if (page === undefined || digests.length !== digestAt(page.used)) return false;
+    digests.copy(page.digests);
+    return true;
   }
 
   /** Adds a page from `capture`. Returns false if it is malformed. */
@@ -66,14 +100,19 @@ export class KeyMemory {
       const end = at + HEAD_BYTES + page.readUInt8(at + HEAD_BYTES - 1);
       if (end > page.length) return false;
       const entry = page.subarray(at, end);
-      this.append(page.toString('utf8', at + HEAD_BYTES, end), entry, readInteger(entry, 8));
+      this.append(page.toString('utf8', at + HEAD_BYTES, end), entry, readInteger(entry, 8), 0);
       at = end;
     }
     return true;
   }
 
-  private append(key: string, entry: Buffer, time: number): void {
+  private pageAt(place: number): Page {
+    return this.pages[Math.floor(place / PAGE_BYTES) - this.pages[0]!.number]!;
+  }
+
+  private append(key: string, entry: Buffer, time: number, digest: number): void {
     const page = this.pageFor(entry.length);
+    page.digests.writeUIntLE(digest, digestAt(page.used), DIGEST_BYTES);
     this.places.set(key, page.number * PAGE_BYTES + page.used);
     page.used += entry.copy(page.bytes, page.used);
     page.time = time;
@@ -82,7 +121,13 @@ export class KeyMemory {
   private pageFor(bytes: number): Page {
     const last = this.pages.at(-1);
     if (last && last.used + bytes <= PAGE_BYTES) return last;
-    const page = { number: (last?.number ?? -1) + 1, bytes: Buffer.alloc(PAGE_BYTES), used: 0, time: 0 };
+    const page = {
+      number: (last?.number ?? -1) + 1,
+      bytes: Buffer.alloc(PAGE_BYTES),
+      digests: Buffer.alloc(digestAt(PAGE_BYTES)),
+      used: 0,
+      time: 0,
+    };
     this.pages.push(page);
     return page;
   }
@@ -96,6 +141,11 @@ export class KeyMemory {
       at = end;
     }
   }
+}
+
+/** The position of the digest of the entry at `at`. Every entry has at least HEAD_BYTES, so no two entries share one. */
+function digestAt(at: number): number {
+  return Math.floor(at / HEAD_BYTES) * DIGEST_BYTES;
 }
 
 function readInteger(bytes: Buffer, at: number): number {

@@ -30,6 +30,12 @@ export const CROSSES_PARTITIONS = 3;
 
 /** Since this version of the rules, there are webhooks. */
 export const KEEPS_WEBHOOKS = 3;
+/** Since this version of the rules, the secret of a webhook can be rotated. */
+export const ROTATES_SECRETS = 4;
+/** Since this version of the rules, consumers can be reset and deleted. */
+export const CHANGES_CONSUMERS = 4;
+/** Since this version of the rules, snapshots contain the digests of records with idempotency keys. */
+export const STORES_KEY_DIGESTS = 4;
 
 /** The sizes of the tables at one moment, to roll back to. */
 interface TableMark {

@@ -4,6 +4,8 @@ export interface Webhook {
   readonly url: string;
   /** Signs what is sent. Every node has to know it. */
   readonly secret: Buffer;
+  /** Secrets from before a rotation, newest first. Some may have expired. */
+  readonly oldSecrets: readonly OldSecret[];
   /** An encoded log.v1.RecordFilter; empty for all records. */
   readonly filter: Buffer;
   /** Microseconds since the Unix epoch. */
@@ -15,6 +17,13 @@ export interface Webhook {
   readonly reason: string;
   /** Since when it has this state, in microseconds since the Unix epoch. */
   readonly since: number;
+}
+
+/** A secret that still signs requests, so that the receiver has time to switch to the new one. */
+export interface OldSecret {
+  readonly secret: Buffer;
+  /** Log time, in microseconds since the Unix epoch. */
+  readonly expiresAt: number;
 }
 
 export const WebhookState = { ACTIVE: 0, FAILING: 1, PAUSED: 2 } as const;

@@ -271,8 +271,9 @@ export class NodeGroups {
     void this.placer.step();
     void this.led.step();
     const members = new Map<NodeId, Server>();
-    for (const { replica, rulesUpgrade } of this.set.all()) {
-      void rulesUpgrade.step();
+    for (const { machine, replica, rulesUpgrade } of this.set.all()) {
+      // Group 0 switches first. Until then, asking the members of each group would only keep quiescent groups awake.
+      if (machine.rulesVersion < this.options.first.machine.rulesVersion) void rulesUpgrade.step();
       for (const server of replica.status().configuration.servers)
         if (server.rpcAddr !== '') members.set(server.id, server);
     }

@@ -99,6 +99,7 @@ export class LedgerReplay {
       case 'create_webhook':
       case 'delete_webhook':
       case 'report_webhook':
+      case 'rotate_webhook_secret':
         // They would send the records of the first partition alone.
         if (this.partitions.length === 1) add(this.first);
         break;

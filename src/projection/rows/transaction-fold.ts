@@ -277,6 +277,8 @@ export class TransactionFold {
       case 'create_webhook':
       case 'delete_webhook':
       case 'report_webhook':
+      case 'rotate_webhook_secret':
+      case 'delete_consumer':
         break;
       case 'start_crossing':
       case 'reserve_crossing':
@@ -329,6 +331,8 @@ const WITHOUT_ROWS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
   'create_webhook',
   'delete_webhook',
   'report_webhook',
+  'rotate_webhook_secret',
+  'delete_consumer',
 ]);
 
 /** Like the state machine: a payload that is malformed anywhere has no chunks at all. */

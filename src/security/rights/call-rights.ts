@@ -39,6 +39,8 @@ export const CALL_RIGHTS: Readonly<Record<string, CallRight>> = {
   'log.v1.Log/ListStreams': KNOW_STREAMS,
   'log.v1.Log/DescribeStream': KNOW_STREAMS,
   'log.v1.Log/DeleteStream': CHANGE_STREAM,
+  'log.v1.Log/ResetConsumer': CHANGE_STREAM,
+  'log.v1.Log/DeleteConsumer': CHANGE_STREAM,
   'log.v1.Log/JoinConsumer': on('the stream', 'consume'),
 
   // A webhook sends whatever it is told to, on its own.
@@ -47,6 +49,7 @@ export const CALL_RIGHTS: Readonly<Record<string, CallRight>> = {
   'log.v1.Log/DeleteWebhook': everything('admin'),
   'log.v1.Log/PauseWebhook': everything('admin'),
   'log.v1.Log/ResumeWebhook': everything('admin'),
+  'log.v1.Log/RotateWebhookSecret': everything('admin'),
 
   'ledger.v1.Ledger/CreateLedgers': NEW_LEDGERS,
   'ledger.v1.Ledger/OpenAccounts': ACCOUNTS_TO_OPEN,
@@ -114,11 +117,16 @@ export const CALL_RIGHTS: Readonly<Record<string, CallRight>> = {
   'GET /api/v1/streams': KNOW_STREAMS,
   'GET /api/v1/streams/{name}': KNOW_STREAMS,
   'DELETE /api/v1/streams/{name}': CHANGE_STREAM,
+  'DELETE /api/v1/consumers/{consumer}': CHANGE_STREAM,
+  'POST /api/v1/consumers/{consumer}/reset': CHANGE_STREAM,
+  'DELETE /api/v1/streams/{name}/consumers/{consumer}': CHANGE_STREAM,
+  'POST /api/v1/streams/{name}/consumers/{consumer}/reset': CHANGE_STREAM,
   'POST /api/v1/webhooks': everything('admin'),
   'GET /api/v1/webhooks': everything('admin'),
   'DELETE /api/v1/webhooks/{name}': everything('admin'),
   'POST /api/v1/webhooks/{name}/pause': everything('admin'),
   'POST /api/v1/webhooks/{name}/resume': everything('admin'),
+  'POST /api/v1/webhooks/{name}/rotate-secret': everything('admin'),
   'GET /api/v1/head': credentials,
   'GET /api/v1/head/consistency': credentials,
   'GET /api/v1/checkpoint': credentials,

@@ -59,7 +59,10 @@ export function addRecordCommands(program: Command, session: () => Session): voi
     .description('append a value, or each line of stdin, and print the offsets')
     .argument('[value]', 'the value (default, or "-": the lines of stdin)')
     .option('--key <key>', 'what the records are about, such as an order (with --cert: its private key)')
-    .option('--id <id>', 'your own id of this record: within a day, the same command again appends nothing')
+    .option(
+      '--id <id>',
+      'your own id of this record: within a day, the same command again appends nothing, and another value is refused',
+    )
     .option('--stream <name>', 'to this stream (default: the log of the ledger)')
     .option('--partition <number>', 'to this partition of it (default: by key, or in turns)', PARTITION)
     .action((value: string | undefined, options: ProduceFlags) => produce(session(), value, options));

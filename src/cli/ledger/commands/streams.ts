@@ -1,9 +1,19 @@
-/** stream create, list, describe and delete. */
+/** stream create, list, describe, delete, reset-consumer and delete-consumer. */
 import { type Command } from 'commander';
 import { type StreamDescription } from '../../../client';
 import { wholeNumber } from '../arguments';
 import { type Output, timeText } from '../output';
 import { type Session } from '../session';
+import { UsageError } from '../terminal';
+
+interface ConsumerFlags {
+  readonly stream?: string;
+}
+
+interface ResetFlags extends ConsumerFlags {
+  readonly to: 'earliest' | 'latest' | number;
+  readonly partition?: number;
+}
 
 export function addStreamCommands(program: Command, session: () => Session): void {
   const stream = program.command('stream').description('logs of their own, each with one or more partitions');
@@ -32,6 +42,40 @@ export function addStreamCommands(program: Command, session: () => Session): voi
     .description('delete a stream with all its records')
     .argument('<name>', 'its name')
     .action((name: string) => remove(session(), name));
+  const ofConsumer = (name: string, description: string): Command =>
+    stream
+      .command(name)
+      .description(description)
+      .argument('<consumer>', 'its name, as in consume --group')
+      .option('--stream <name>', 'in this stream (default: the log of the ledger)');
+  ofConsumer('reset-consumer', 'reset a consumer that has no members, so that it reads records again or skips them')
+    .requiredOption('--to <position>', 'earliest, latest, or the offset of the next record to read', resetTarget)
+    .option('--partition <number>', 'only in this partition', wholeNumber('--partition', 0, 2 ** 32 - 1))
+    .action((consumer: string, flags: ResetFlags) => resetConsumer(session(), consumer, flags));
+  ofConsumer('delete-consumer', 'delete a consumer that has no members').action(
+    (consumer: string, flags: ConsumerFlags) => deleteConsumer(session(), consumer, flags),
+  );
+}
+
+function resetTarget(value: string): ResetFlags['to'] {
+  if (value === 'earliest' || value === 'latest') return value;
+  if (/^\d{1,15}$/.test(value)) return Number(value);
+  throw new UsageError(`--to: "${value}" is not a position: write earliest, latest or an offset`);
+}
+
+async function resetConsumer(session: Session, consumer: string, { stream, to, partition }: ResetFlags): Promise<void> {
+  const options = partition === undefined ? {} : { partition };
+  const positions = await session.withClient((client) => client.stream(stream).resetConsumer(consumer, to, options));
+  session.output.list(
+    { positions },
+    ['partition', 'next offset', 'lag'],
+    positions.map((position) => [position.partition, position.nextOffset, position.lag]),
+  );
+}
+
+async function deleteConsumer(session: Session, consumer: string, { stream }: ConsumerFlags): Promise<void> {
+  await session.withClient((client) => client.stream(stream).deleteConsumer(consumer));
+  session.output.record({ deleted: consumer }, [['deleted', consumer]]);
 }
 
 async function create(session: Session, name: string, partitions: number): Promise<void> {

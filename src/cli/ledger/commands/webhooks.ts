@@ -1,7 +1,7 @@
-/** webhook create, list, describe, pause, resume and delete. */
+/** webhook create, list, describe, pause, resume, rotate-secret and delete. */
 import { type Command } from 'commander';
 import { type RecordFilter, type WebhookView } from '../../../client';
-import { wholeNumber } from '../arguments';
+import { durationMs, wholeNumber } from '../arguments';
 import { timeText } from '../output';
 import { type Session } from '../session';
 import { Refused } from '../terminal';
@@ -53,6 +53,13 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
     .action((name: string, flags: ShowFlags) => describe(session(), name, flags));
   one('pause', 'send nothing until it is resumed').action((name: string) => change(session(), 'paused', name));
   one('resume', 'go on where it was paused').action((name: string) => change(session(), 'resumed', name));
+  one('rotate-secret', 'give it a new secret, and print that; it is shown only once')
+    .option(
+      '--overlap <duration>',
+      'also sign with the old secret for so long; 0 ends it at once (default: 1d)',
+      overlapOf,
+    )
+    .action((name: string, { overlap }: { overlap?: number }) => rotate(session(), name, overlap));
   one('delete', 'delete it').action((name: string) => change(session(), 'deleted', name));
 }
 
@@ -61,6 +68,19 @@ async function create(session: Session, name: string, url: string, flags: Create
   const filter = filterOf(flags);
   const options = { ...(filter && { filter }), ...(from !== undefined && { from }) };
   const secret = await session.withClient((client) => client.createWebhook(name, url, options));
+  printSecret(session, name, secret);
+}
+
+function overlapOf(value: string): number {
+  return /^0(ms|s|m|h|d)?$/.test(value) ? 0 : durationMs('--overlap', value, Infinity);
+}
+
+async function rotate(session: Session, name: string, overlapMs: number | undefined): Promise<void> {
+  const options = overlapMs === undefined ? {} : { overlapMs };
+  printSecret(session, name, await session.withClient((client) => client.rotateWebhookSecret(name, options)));
+}
+
+function printSecret(session: Session, name: string, secret: string): void {
   if (session.output.json) return session.output.document({ name, secret });
   // Alone on stdout, so that it can go into a file.
   session.output.line(secret);

@@ -155,6 +155,21 @@ const LOG: Reasons = {
   RECORD_TOO_LARGE: ['INVALID_ARGUMENT', 'A record has at most 1 MiB.', 'Split it.'],
   RECORD_KEY_TOO_LONG: ['INVALID_ARGUMENT', 'The key of a record has at most 1,024 bytes.', 'Use a shorter one.'],
   IDEMPOTENCY_KEY_TOO_LONG: ['INVALID_ARGUMENT', 'An idempotency key has at most 64 bytes.', 'Use a shorter one.'],
+  IDEMPOTENCY_KEY_REUSED: [
+    'ALREADY_EXISTS',
+    'The partition has a record with this idempotency key and another value or key.',
+    'Give the new record an idempotency key of its own.',
+  ],
+  IDEMPOTENCY_KEY_INVALID: [
+    'INVALID_ARGUMENT',
+    'The header `Idempotency-Key` is malformed, differs from the id in the body, or comes with several records.',
+    CORRECT,
+  ],
+  IDEMPOTENCY_KEY_NOT_SUPPORTED: [
+    'INVALID_ARGUMENT',
+    'Only transfers, transactions and records take the header `Idempotency-Key`.',
+    'Send the request without it.',
+  ],
   RECORD_TYPE_RESERVED: ['INVALID_ARGUMENT', 'Producers can only write records of type 0.', CORRECT],
   STREAM_NOT_FOUND: ['NOT_FOUND', 'There is no stream of this name.', 'See `ledger stream list`.'],
   STREAM_EXISTS: [
@@ -260,6 +275,17 @@ const CONSUMERS: Reasons = {
   CONSUMER_NAME_INVALID: [
     'INVALID_ARGUMENT',
     'A consumer has a name of 1 to 128 letters, digits, `.`, `_` and `-`.',
+    CORRECT,
+  ],
+  CONSUMER_NOT_FOUND: ['NOT_FOUND', 'The stream has no consumer of this name.', 'See `ledger stream describe`.'],
+  CONSUMER_ACTIVE: [
+    'FAILED_PRECONDITION',
+    'A consumer cannot be reset or deleted while it has members.',
+    'Stop them, or pause its webhook, and try again.',
+  ],
+  RESET_INVALID: [
+    'INVALID_ARGUMENT',
+    'A consumer is reset to `earliest`, to `latest`, or to an offset in one partition.',
     CORRECT,
   ],
   TOO_MANY_CONSUMERS: [
@@ -388,6 +414,7 @@ const ACCESS_KEYS: Reasons = {
   ],
   WEBHOOK_EXISTS: ['ALREADY_EXISTS', 'There is a webhook of this name.', 'Delete it first, or choose another name.'],
   WEBHOOK_NOT_FOUND: ['NOT_FOUND', 'There is no webhook of this name.', 'See `ledger webhook list`.'],
+  WEBHOOK_OVERLAP_INVALID: ['INVALID_ARGUMENT', 'An old secret can stay in use for at most 30 days.', CORRECT],
   TOO_MANY_WEBHOOKS: ['FAILED_PRECONDITION', 'A cluster has at most 100 webhooks.', 'Delete those that nobody uses.'],
   TOO_MANY_ACCESS_KEYS: [
     'FAILED_PRECONDITION',

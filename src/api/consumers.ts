@@ -1,0 +1,111 @@
+/** Resets and deletes named consumers, for all APIs. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { type ConsumerChange, NodeError, type NodePort } from '../group/node-port';
+import { isStreamName } from '../ledger/commands/identifiers';
+import { consumerOfWebhook, isConsumerOfWebhook } from '../ledger/rules/webhook-rules';
+import { CHANGES_CONSUMERS } from '../ledger/tables/tables';
+import { WebhookState } from '../ledger/tables/webhook-table';
+import { streamObject } from '../security/rights/objects';
+import { type CallContext } from './call-context';
+import { within } from './deadline';
+import { invalid, notFound } from './errors';
+import { outsideLog } from './log-range';
+import { type Partitions } from './partitions';
+import { type ConsumerPosition, describeStream, type PartitionView } from './streams';
+import { demandRules } from './system-changes';
+
+const WEBHOOK_STOP_POLL_MS = 100;
+
+export interface ConsumerName {
+  readonly consumer: string;
+  /** Empty for the default stream. */
+  readonly stream: string;
+}
+
+export interface ConsumerReset extends ConsumerName {
+  /** Undefined for all partitions. */
+  readonly partition: number | undefined;
+  /** `earliest` or `latest`; empty if `offset` is given. */
+  readonly to: string;
+  readonly offset: number | undefined;
+}
+
+/** Resolves to the new positions. */
+export async function resetConsumer(
+  port: NodePort,
+  partitions: Partitions,
+  reset: ConsumerReset,
+  context: CallContext,
+): Promise<readonly ConsumerPosition[]> {
+  const { consumer, stream, to, offset } = reset;
+  checkRequest(reset, context);
+  if (offset === undefined ? to !== 'earliest' && to !== 'latest' : to !== '') {
+    throw invalid('to', 'RESET_INVALID', 'Give either "to", which is earliest or latest, or an offset.');
+  }
+  const { partitions: all } = await describeStream(port, partitions, stream, context);
+  const positions = partitionsToReset(all, reset).map((view) => {
+    const nextOffset = offset ?? (to === 'earliest' ? view.firstOffset : view.nextOffset);
+    if (nextOffset < view.firstOffset || nextOffset > view.nextOffset) throw outsideLog(nextOffset, view);
+    return { consumer, partition: view.partition, nextOffset, lag: view.nextOffset - nextOffset };
+  });
+  const offsets = positions.map(({ partition, nextOffset }) => ({ partition, nextOffset }));
+  await change(port, { consumer, stream, to: offsets }, context);
+  return positions;
+}
+
+export async function deleteConsumer(port: NodePort, name: ConsumerName, context: CallContext): Promise<void> {
+  const { consumer, stream } = name;
+  checkRequest(name, context);
+  if (isConsumerOfWebhook(consumer)) {
+    throw invalid(
+      'consumer',
+      'CONSUMER_NAME_INVALID',
+      'This consumer belongs to a webhook. Delete the webhook instead.',
+    );
+  }
+  await change(port, { consumer, stream, to: 'delete' }, context);
+}
+
+function checkRequest({ consumer, stream }: ConsumerName, { access }: CallContext): void {
+  access.demand('admin', streamObject(stream));
+  const rule = 'a name of 1 to 128 letters, digits, ".", "_" and "-".';
+  if (stream !== '' && !isStreamName(stream)) throw invalid('stream', 'STREAM_NAME_INVALID', `A stream has ${rule}`);
+  if (!isStreamName(consumer)) throw invalid('consumer', 'CONSUMER_NAME_INVALID', `A consumer has ${rule}`);
+}
+
+function partitionsToReset(
+  all: readonly PartitionView[],
+  { partition, offset }: ConsumerReset,
+): readonly PartitionView[] {
+  if (partition === undefined) {
+    if (offset === undefined || all.length === 1) return all;
+    const message = `Name a partition, too: each of the ${all.length} partitions has its own offsets.`;
+    throw invalid('partition', 'RESET_INVALID', message);
+  }
+  const view = all[partition];
+  if (view) return [view];
+  throw notFound('PARTITION_NOT_FOUND', `The stream has no partition ${partition}; its last one is ${all.length - 1}.`);
+}
+
+/** A webhook that was paused a moment ago is still a member of its consumer, so this waits until it has left. */
+async function change(port: NodePort, asked: ConsumerChange, { budget }: CallContext): Promise<void> {
+  const deadline = performance.now() + budget.workMs;
+  const left = (): number => Math.max(1, deadline - performance.now());
+  // This node may not know yet of new rules, or that the webhook is paused.
+  await within(port.barrier({ level: 'LINEARIZABLE' }, left()), budget.patienceMs, 'read');
+  demandRules(port, CHANGES_CONSUMERS, 'how to reset and delete consumers');
+  for (;;) {
+    try {
+      return await within(port.changeConsumer(asked, left()), budget.patienceMs, 'write');
+    } catch (error) {
+      const isActive = error instanceof NodeError && error.reason === 'CONSUMER_ACTIVE';
+      if (!isActive || !isPausedWebhook(port, asked) || left() < 5 * WEBHOOK_STOP_POLL_MS) throw error;
+      await pause(WEBHOOK_STOP_POLL_MS);
+    }
+  }
+}
+
+function isPausedWebhook(port: NodePort, { consumer }: ConsumerName): boolean {
+  const webhooks = port.ledger.catalog.webhooks();
+  return webhooks.some(({ name, state }) => state === WebhookState.PAUSED && consumerOfWebhook(name) === consumer);
+}

@@ -1,0 +1,58 @@
+/** The header `Idempotency-Key`. A write honours it or refuses it: ignoring it would make the caller's retries unsafe. */
+import { type IncomingMessage } from 'node:http';
+import { formatId, normaliseId } from '../../ledger/commands/identifiers';
+import { type Fault, invalid } from '../errors';
+import { type JsonObject, optionalText } from './body';
+
+const HEADER = 'Idempotency-Key';
+
+/** These writes have an id in their bodies, and the header is another way to give it. */
+const TAKES_IDEMPOTENCY_KEY: ReadonlySet<string> = new Set([
+  'POST /api/v1/transfers',
+  'POST /api/v1/transfers/{request_id}/post',
+  'POST /api/v1/transfers/{request_id}/void',
+  'POST /api/v1/transfers/{request_id}/reverse',
+  'POST /api/v1/transactions',
+  'POST /api/v1/records',
+  'POST /api/v1/streams/{name}/records',
+]);
+
+/**
+ * The key of a write; undefined if it has none. Throws INVALID_ARGUMENT if the call cannot honour it.
+ * @param call method and pattern, see Match
+ */
+export function idempotencyKeyOf(request: IncomingMessage, call: string): string | undefined {
+  if (request.headers['idempotency-key'] === undefined || call.startsWith('GET ')) return undefined;
+  if (!TAKES_IDEMPOTENCY_KEY.has(call)) {
+    const message = `Only transfers, transactions and records take the header ${HEADER}. Send this request without it.`;
+    throw invalid(HEADER, 'IDEMPOTENCY_KEY_NOT_SUPPORTED', message);
+  }
+  const [value = '', ...more] = request.headersDistinct['idempotency-key'] ?? [];
+  // The IETF draft of this header puts the key in quotes, and most clients do not.
+  const key = /^"(.*)"$/.exec(value)?.[1] ?? value;
+  if (more.length === 0 && /^[ !#-[\]-~]+$/.test(key)) return key;
+  throw invalidIdempotencyKey(`Give ${HEADER} once, in printable ASCII without quotes or backslashes inside.`);
+}
+
+/** The body with the key as its id. Throws INVALID_ARGUMENT if the body has another id. */
+export function withIdempotencyKey(
+  body: JsonObject,
+  field: 'request_id' | 'id' | 'idempotency_key',
+  key: string | undefined,
+): JsonObject {
+  if (key === undefined) return body;
+  const given = optionalText(body, field) ?? '';
+  if (given === '') return { ...body, [field]: key };
+  if (given === key || (field !== 'idempotency_key' && canonicalId(given) === canonicalId(key))) return body;
+  throw invalidIdempotencyKey(`${HEADER} and ${field} differ. Give only one of them, or the same value in both.`);
+}
+
+/** A UUID has several spellings. */
+function canonicalId(text: string): string {
+  const id = normaliseId(text);
+  return id === undefined ? text : formatId(id);
+}
+
+export function invalidIdempotencyKey(message: string): Fault {
+  return invalid(HEADER, 'IDEMPOTENCY_KEY_INVALID', message);
+}

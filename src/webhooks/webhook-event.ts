@@ -1,0 +1,51 @@
+/** What a webhook posts for a record of the log. */
+import { recordJson } from '../api/http/record-json';
+import { type LogRecordView, type NodePort } from '../group/node-port';
+import { decodeLogRecord, type LogRecord } from '../ledger/commands/record-value';
+import { RecordType } from '../log/chunk';
+
+const READ_TIMEOUT_MS = 5_000;
+
+type Port = Pick<NodePort, 'group' | 'partitions'>;
+
+/** The same for every attempt. */
+export interface WebhookEvent {
+  readonly id: string;
+  /** JSON. */
+  readonly body: string;
+}
+
+/** Resolves to undefined for a replayed request: it changed nothing, and a receiver could take it for a second payment. */
+export async function eventOf(port: Port, partition: number, record: LogRecordView): Promise<WebhookEvent | undefined> {
+  const content = record.type === RecordType.Ledger ? decodeLogRecord(record.value) : undefined;
+  if (content?.outcome?.replayed) return undefined;
+  const isPartitioned = port.partitions !== undefined;
+  const start = content && (await startOf(port, partition, content));
+  const place = isPartitioned ? `${partition}-${record.offset}` : record.offset;
+  return {
+    // The time is part of the id, because a cluster that was restored may have other records at later offsets.
+    id: `record-${place}-${record.timestamp}`,
+    body: JSON.stringify({ ...(isPartitioned && { partition }), ...recordJson(record, start) }),
+  };
+}
+
+/**
+ * Two steps of a cross-partition transfer move money, but refer to the transfer only by the offset of its first record.
+ * Resolves to that record, unless the log has dropped it.
+ */
+async function startOf(
+  port: Port,
+  partition: number,
+  { command, outcome }: LogRecord,
+): Promise<LogRecordView | undefined> {
+  if (command?.kind !== 'decide_crossing' && command?.kind !== 'settle_crossing') return undefined;
+  // The decision about a whole multi-payer transaction concerns no account, and must not look like a payment.
+  if (!outcome?.debitHandle) return undefined;
+  const log = port.group(command.kind === 'settle_crossing' ? command.from : partition);
+  const read = () => log.readRecords(command.start, 1, READ_TIMEOUT_MS);
+  const page = await read();
+  if (command.start < page.nextOffset) return page.records[0];
+  // This node's replica of the payer's partition is behind.
+  await log.leaderOffset(READ_TIMEOUT_MS);
+  return (await read()).records[0];
+}
