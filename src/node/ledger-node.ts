@@ -47,6 +47,8 @@ export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids'> {
   /** The cluster is this node alone, so that a new one begins without a search for others. */
   readonly alone?: boolean;
   readonly dryRuns?: Partial<DryRunOptions>;
+  /** For the variables of OpenTelemetry. A ledger that is embedded in another program reads none. */
+  readonly environment?: NodeJS.ProcessEnv;
 }
 
 /** Maximum number of clusters that are remembered in `callers`. */
@@ -130,7 +132,7 @@ export class LedgerNode {
       projection: () =>
         this.projection?.view() ?? { state: config.database.kind === 'off' ? 'off' : 'starting', lagRecords: 0 },
     });
-    this.spans = config.otlpEndpoint === undefined ? undefined : this.exporterTo(config.otlpEndpoint);
+    this.spans = this.openExporter(parts.environment ?? {});
     this.tracer = this.spans && new NodeTracer((span) => this.spans?.add(span), wallMillis);
     this.doors = new Doors(this.service, config, events, this.tracer);
   }
@@ -150,10 +152,10 @@ export class LedgerNode {
     return this.starting;
   }
 
-  private exporterTo(endpoint: string): SpanExporter {
-    const { nodeName } = this.config;
+  private openExporter(environment: NodeJS.ProcessEnv): SpanExporter | undefined {
+    const { nodeName, otlpEndpoint: endpoint } = this.config;
     const names = { 'service.name': 'ledger-node', 'service.instance.id': nodeName, 'service.version': this.version };
-    return new SpanExporter({ endpoint, resource: names, events: this.events });
+    return SpanExporter.open({ endpoint, environment, resource: names, events: this.events });
   }
 
   private async startParts(): Promise<void> {

@@ -28,7 +28,7 @@ export async function runNode(given: NodeConfig): Promise<number> {
   process.on('uncaughtException', fatal);
   process.on('unhandledRejection', fatal);
   try {
-    return await runUntilStopped(new LedgerNode(config, log, fatal), log);
+    return await runUntilStopped(new LedgerNode(config, log, fatal, { environment: process.env }), log);
   } finally {
     if (config.dev) await rm(config.dataDir, { recursive: true, force: true });
   }

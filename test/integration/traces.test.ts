@@ -24,7 +24,7 @@ interface Span {
 
 interface Attribute {
   readonly key: string;
-  readonly value: { readonly stringValue?: string; readonly intValue?: string };
+  readonly value: { readonly stringValue?: string; readonly intValue?: number };
 }
 
 interface Message {
@@ -153,7 +153,7 @@ test('a transfer between two partitions has spans for each of its steps', async 
     steps.sort((a, b) => Number(BigInt(a.startTimeUnixNano) - BigInt(b.startTimeUnixNano)));
     expect(steps.map(pathOf)).toEqual(Array(3).fill(['POST /api/v1/transfers', 'apply']));
     const groups = steps.map(({ attributes }) => attributes.find(({ key }) => key === 'ledger.group')?.value.intValue);
-    expect(groups).toEqual([from, to, from].map(String));
+    expect(groups).toEqual([from, to, from]);
   } finally {
     await divided.close();
   }

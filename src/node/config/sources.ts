@@ -37,9 +37,6 @@ function refuseUnbuilt(name: string, where: string): OptionSpec {
 
 function readEnvironment(environment: Readonly<Record<string, string | undefined>>): RawOptions {
   const found: Record<string, string | boolean> = {};
-  // The name that all programs with OpenTelemetry know.
-  const collector = environment['OTEL_EXPORTER_OTLP_ENDPOINT'];
-  if (collector !== undefined && collector !== '') found['otlp-endpoint'] = collector;
   for (const option of OPTIONS) {
     const variable = environmentName(option.name);
     const text = environment[variable];

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { CallTrace, CallTracer } from '../../api/call-trace';
 import { MOST_TRACES, type WriteParts, type WriteTrace } from '../../group/node-port';
-import type { Span } from './span-exporter';
+import type { Span } from './span-messages';
 
 const TRACEPARENT = /^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/;
 const SAMPLED = 1;

@@ -1,119 +1,92 @@
-import type { EventLog } from '../../platform/environment';
+import { join } from 'node:path';
+import { Worker } from 'node:worker_threads';
+import { type EventLog, systemClock } from '../../platform/environment';
+import { LogAllowance } from '../../platform/log-allowance';
+import { type Environment, otlpSettings } from './otlp-settings';
+import type { ExportThreadData, FromExportThread, Span, ToExportThread } from './span-messages';
 
-/** A finished span. */
-export interface Span {
-  readonly traceId: string;
-  readonly spanId: string;
-  readonly parentSpanId: string;
-  readonly name: string;
-  readonly isServer: boolean;
-  /** Milliseconds since the Unix epoch, with fractions. */
-  readonly start: number;
-  readonly end: number;
-  readonly attributes: Readonly<Record<string, string | number>>;
-  /** What went wrong. */
-  readonly error?: string | undefined;
-}
-
-interface SpanExporterOptions {
-  /** Base URL of a collector, such as `http://localhost:4318`. */
-  readonly endpoint: string;
-  /** Describes this node. */
+export interface SpanExporterOptions {
+  /** The option `--otlp-endpoint`: the base URL of a collector, such as `http://localhost:4318`. */
+  readonly endpoint: string | undefined;
+  readonly environment: Environment;
+  /** Describes this node, unless the environment says otherwise. */
   readonly resource: Readonly<Record<string, string>>;
   readonly events: EventLog;
 }
 
-/** Further spans are dropped until there is room. */
-const MOST_WAITING = 2_048;
-const MOST_AT_ONCE = 512;
-const SEND_MILLIS = 1_000;
-const ANSWER_MILLIS = 5_000;
-const [INTERNAL, SERVER] = [1, 2];
-const FAILED = 2;
+/** Further spans are dropped until the thread has taken these. */
+const MAX_WAITING_SPANS = 8_192;
+const MAX_HEAP_MB = 256;
+/** A collector that is down must not delay the stop of a node for longer. */
+const FLUSH_TIMEOUT_MS = 3_000;
 
-/** Sends spans to a collector in the background, as JSON (OTLP/HTTP 1.x). What it does not take is lost. */
+/**
+ * Hands spans to OpenTelemetry's exporter, which runs in a thread of its own. There, loading it and encoding spans do not delay
+ * consensus, a failure cannot end the node, and retries can be cut short.
+ */
 export class SpanExporter {
+  private readonly worker: Worker;
+  private readonly exited: Promise<void>;
+  private readonly warnings: LogAllowance;
   private waiting: Span[] = [];
   private dropped = 0;
-  private sending: Promise<void> | undefined;
-  private hasWarned = false;
-  private readonly timer: NodeJS.Timeout;
+  /** Whether the thread has yet to confirm the last spans. It is also busy while it starts. */
+  private isBusy = true;
+  private hasExited = false;
 
-  constructor(private readonly options: SpanExporterOptions) {
-    this.timer = setInterval(() => this.sendSoon(), SEND_MILLIS);
-    this.timer.unref();
+  /** Undefined if neither the option nor the environment asks for traces. Nothing is loaded then. */
+  static open({ endpoint, environment, resource, events }: SpanExporterOptions): SpanExporter | undefined {
+    const settings = otlpSettings(endpoint, environment, (message) => events.warn({}, message));
+    return settings && new SpanExporter({ settings, resource }, events);
+  }
+
+  private constructor(data: ExportThreadData, events: EventLog) {
+    this.warnings = new LogAllowance(systemClock, events);
+    this.worker = new Worker(join(__dirname, 'export-thread.js'), {
+      workerData: data,
+      env: data.settings.variables,
+      resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB },
+      name: 'trace export',
+    });
+    this.worker.on('message', (message: FromExportThread) => this.receive(message));
+    this.worker.on('error', (error) => events.warn({ err: error }, 'the export of traces failed and is turned off'));
+    this.exited = new Promise((resolve) => {
+      this.worker.once('exit', () => {
+        this.hasExited = true;
+        this.waiting = [];
+        resolve();
+      });
+    });
+    this.worker.unref();
   }
 
   add(span: Span): void {
-    if (this.waiting.length < MOST_WAITING) this.waiting.push(span);
+    if (this.hasExited) return;
+    if (this.waiting.length < MAX_WAITING_SPANS) this.waiting.push(span);
     else this.dropped += 1;
-    if (this.waiting.length >= MOST_AT_ONCE) this.sendSoon();
+    if (!this.isBusy) this.post(false);
   }
 
-  /** Resolves when what waits is sent, or after one failure. */
+  /** Resolves when the remaining spans are sent, or after a few seconds. */
   async stop(): Promise<void> {
-    clearInterval(this.timer);
-    await this.sending;
-    await this.send();
+    this.worker.ref();
+    this.post(true);
+    const timer = setTimeout(() => void this.worker.terminate(), FLUSH_TIMEOUT_MS);
+    await this.exited;
+    clearTimeout(timer);
   }
 
-  private sendSoon(): void {
-    if (this.waiting.length > 0) this.sending ??= this.send().finally(() => (this.sending = undefined));
-  }
-
-  /** Never rejects. */
-  private async send(): Promise<void> {
-    const { endpoint, events } = this.options;
-    while (this.waiting.length > 0) {
-      const spans = this.waiting.splice(0, MOST_AT_ONCE);
-      try {
-        const response = await fetch(`${endpoint}/v1/traces`, {
-          method: 'POST',
-          headers: { 'content-type': 'application/json' },
-          body: JSON.stringify(this.message(spans)),
-          redirect: 'error',
-          signal: AbortSignal.timeout(ANSWER_MILLIS),
-        });
-        await response.arrayBuffer();
-        if (!response.ok) throw new Error(`the collector answered ${response.status}`);
-        this.hasWarned = false;
-      } catch (error) {
-        if (!this.hasWarned) events.warn({ endpoint, err: error, lost: spans.length }, 'spans were not taken');
-        this.hasWarned = true;
-        return;
-      }
-    }
-    if (this.dropped > 0) events.warn({ dropped: this.dropped }, 'there were more spans than the collector takes');
+  private receive(message: FromExportThread): void {
+    if (message.kind === 'warning') return this.warnings.warn({}, message.text);
+    this.isBusy = false;
+    if (this.dropped > 0) this.warnings.warn({ dropped: this.dropped }, 'there were more spans than can be exported');
     this.dropped = 0;
+    if (this.waiting.length > 0) this.post(false);
   }
 
-  private message(spans: readonly Span[]): object {
-    const resource = { attributes: attributesOf(this.options.resource) };
-    return {
-      resourceSpans: [{ resource, scopeSpans: [{ scope: { name: 'ledger-node' }, spans: spans.map(spanOf) }] }],
-    };
+  private post(isLast: boolean): void {
+    this.worker.postMessage({ spans: this.waiting, isLast } satisfies ToExportThread);
+    this.waiting = [];
+    this.isBusy = true;
   }
-}
-
-function spanOf({ isServer, start, end, attributes, error, ...ids }: Span): object {
-  return {
-    ...ids,
-    kind: isServer ? SERVER : INTERNAL,
-    startTimeUnixNano: nanoseconds(start),
-    endTimeUnixNano: nanoseconds(end),
-    attributes: attributesOf(attributes),
-    status: error === undefined ? {} : { code: FAILED, message: error },
-  };
-}
-
-function attributesOf(values: Readonly<Record<string, string | number>>): object[] {
-  return Object.entries(values).map(([key, value]) => ({
-    key,
-    value: typeof value === 'string' ? { stringValue: value } : { intValue: String(value) },
-  }));
-}
-
-/** A double has only microseconds of today's time. */
-function nanoseconds(millis: number): string {
-  return `${Math.round(millis * 1_000)}000`;
 }

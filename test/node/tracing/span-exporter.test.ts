@@ -1,68 +1,134 @@
-import { createServer } from 'node:http';
+import { once } from 'node:events';
+import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import { type AddressInfo } from 'node:net';
-import { NodeTracer } from '../../../src/node/tracing/node-tracer';
-import { type Span, SpanExporter } from '../../../src/node/tracing/span-exporter';
+import { buffer } from 'node:stream/consumers';
+import { setTimeout as pause } from 'node:timers/promises';
+import { gunzipSync } from 'node:zlib';
+import { Server as GrpcServer, ServerCredentials } from '@grpc/grpc-js';
+import type * as exporters from '../../../src/node/tracing/span-exporter';
+import { type Span } from '../../../src/node/tracing/span-messages';
 
+// The thread needs compiled files.
+const { SpanExporter } = jest.requireActual<typeof exporters>('../../../dist/node/tracing/span-exporter');
+
+const IDS = { traceId: 'a'.repeat(32), spanId: 'b'.repeat(16), parentSpanId: 'c'.repeat(16) };
 const SPAN: Span = {
-  ...{ traceId: 'a'.repeat(32), spanId: 'b'.repeat(16), parentSpanId: 'c'.repeat(16), name: 'work', isServer: true },
-  ...{ start: 1_700_000_000_000.25, end: 1_700_000_000_001, attributes: { index: 7 } },
+  ...IDS,
+  name: 'work',
+  isServer: true,
+  start: 1_700_000_000_000.25,
+  end: 1_700_000_000_001,
+  attributes: { index: 7 },
+  error: 'LATE',
 };
-const warnings: object[] = [];
-const ignore = (): void => undefined;
-const events = { debug: ignore, info: ignore, warn: (fields: object) => void warnings.push(fields), error: ignore };
 
-interface Message {
-  readonly resourceSpans: readonly { readonly scopeSpans: readonly { readonly spans: readonly object[] }[] }[];
-}
+let collector: Server;
+let endpoint: string;
+let requests: { readonly headers: IncomingHttpHeaders; readonly body: Buffer }[];
+/** The statuses of the next answers; 0 gives none. */
+let statuses: number[];
+let warnings: string[];
 
-test('spans go out in parts, no more of them wait than is said, and what is refused is lost', async () => {
-  const messages: Message[] = [];
-  const statuses = [200, 200, 200, 200, 503];
-  const collector = createServer((request, response) => {
-    let body = '';
-    request.on('data', (part: Buffer) => (body += part.toString()));
-    request.on('end', () => {
-      messages.push(JSON.parse(body) as Message);
-      response.writeHead(statuses[messages.length - 1] ?? 200).end('{}');
+beforeEach(async () => {
+  [requests, statuses, warnings] = [[], [], []];
+  collector = createServer((request, response) => {
+    void buffer(request).then((body) => {
+      requests.push({ headers: request.headers, body });
+      const status = statuses.shift() ?? 200;
+      if (status !== 0) response.writeHead(status, { 'retry-after': '1' }).end();
     });
   });
-  await new Promise<void>((resolve) => collector.listen(0, '127.0.0.1', resolve));
-  const endpoint = `http://127.0.0.1:${(collector.address() as AddressInfo).port}`;
-  const exporter = new SpanExporter({ endpoint, resource: { 'service.name': 'ledger-node' }, events });
-  for (let i = 0; i < 3_000; i++) exporter.add(SPAN);
-  await exporter.stop();
-  const spans = messages.flatMap(({ resourceSpans }) => resourceSpans[0]!.scopeSpans[0]!.spans);
-  // The first 512 left at once.
-  expect(spans).toHaveLength(2_048 + 512);
-  expect(spans[0]).toEqual({
-    ...{ traceId: SPAN.traceId, spanId: SPAN.spanId, parentSpanId: SPAN.parentSpanId, name: 'work', kind: 2 },
-    ...{ startTimeUnixNano: '1700000000000250000', endTimeUnixNano: '1700000000001000000', status: {} },
-    attributes: [{ key: 'index', value: { intValue: '7' } }],
-  });
-  expect(warnings).toEqual([expect.objectContaining({ lost: 512 }), { dropped: 440 }]);
+  await once(collector.listen(0, '127.0.0.1'), 'listening');
+  endpoint = `http://127.0.0.1:${(collector.address() as AddressInfo).port}`;
+});
+
+afterEach(() => {
+  collector.closeAllConnections();
   collector.close();
 });
 
-test('only callers who have sampled their trace get spans', () => {
-  const spans: Span[] = [];
-  const tracer = new NodeTracer(
-    (span) => spans.push(span),
-    () => 1_000,
+/** Exports one span, and stops the exporter once the condition holds. */
+async function exportUntil(variables: Record<string, string>, condition: () => boolean): Promise<void> {
+  const ignore = (): void => undefined;
+  const warn = (_: object, message: string): void => void warnings.push(message);
+  const exporter = SpanExporter.open({
+    endpoint: undefined,
+    environment: { OTEL_EXPORTER_OTLP_ENDPOINT: endpoint, OTEL_BSP_SCHEDULE_DELAY: '0', ...variables },
+    resource: { 'service.name': 'ledger-node', 'service.instance.id': 'one' },
+    events: { debug: ignore, info: ignore, warn, error: ignore },
+  })!;
+  exporter.add(SPAN);
+  const deadline = performance.now() + 120_000;
+  while (!condition() && performance.now() < deadline) await pause(20);
+  await exporter.stop();
+}
+
+test('spans are sent as JSON with the headers and the service of the environment, and again after a 503', async () => {
+  statuses = [503];
+  await exportUntil(
+    { OTEL_EXPORTER_OTLP_HEADERS: 'x-team=a%20b', OTEL_SERVICE_NAME: 'pay' },
+    () => requests.length > 1,
   );
-  const [trace, parent] = ['a'.repeat(32), 'b'.repeat(16)];
-  for (const text of ['', 'junk', `00-${trace}-${parent}-00`, `00-${trace}-short-01`]) {
-    expect(tracer.begin('call', [text])).toBeUndefined();
-  }
-  const call = tracer.begin('call', [`00-${trace}-${parent}-01`]);
-  call?.wrote(0, 7, { replicated: 3, applied: 1 });
-  call?.end('LATE');
-  const [replicate, apply, whole] = spans;
-  expect(whole).toMatchObject({ traceId: trace, parentSpanId: parent, name: 'call', error: 'LATE' });
-  expect(replicate).toMatchObject({ name: 'replicate', parentSpanId: whole?.spanId, start: 996, end: 999 });
-  expect(apply).toMatchObject({ name: 'apply', parentSpanId: whole?.spanId, start: 999, end: 1_000 });
-  // Another node goes on below the same span.
-  tracer.resume(call?.parents ?? [])?.wrote(2, 9, { replicated: 3, applied: 1 });
-  const attributes = { 'ledger.group': 2, 'ledger.log.index': 9 };
-  expect(spans[3]).toMatchObject({ traceId: trace, name: 'replicate', parentSpanId: whole?.spanId, attributes });
-  expect(tracer.resume(['', 'junk'])).toBeUndefined();
+  expect(requests.map(({ headers }) => headers['x-team'])).toEqual(['a b', 'a b']);
+  const [{ resource, scopeSpans }] = JSON.parse(requests[1]!.body.toString()).resourceSpans;
+  expect(resource.attributes).toEqual([
+    { key: 'service.name', value: { stringValue: 'pay' } },
+    { key: 'service.instance.id', value: { stringValue: 'one' } },
+  ]);
+  expect(scopeSpans[0].spans).toMatchObject([
+    {
+      ...IDS,
+      name: 'work',
+      kind: 2,
+      startTimeUnixNano: '1700000000000250000',
+      endTimeUnixNano: '1700000000001000000',
+      status: { code: 2, message: 'LATE' },
+      attributes: [{ key: 'index', value: { intValue: 7 } }],
+    },
+  ]);
+  expect(warnings).toEqual([]);
+});
+
+test('protobuf is compressed on request, and a collector that never answers does not prevent a stop', async () => {
+  statuses = [0];
+  const variables = {
+    OTEL_EXPORTER_OTLP_PROTOCOL: 'http/protobuf',
+    OTEL_EXPORTER_OTLP_COMPRESSION: 'gzip',
+    OTEL_EXPORTER_OTLP_TIMEOUT: '3600000',
+  };
+  await exportUntil(variables, () => requests.length > 0);
+  expect(requests[0]!.headers['content-type']).toBe('application/x-protobuf');
+  expect(gunzipSync(requests[0]!.body).toString('hex')).toContain(IDS.traceId);
+});
+
+test('gRPC takes host:port', async () => {
+  const received: Buffer[] = [];
+  const server = new GrpcServer();
+  const same = (bytes: Buffer): Buffer => bytes;
+  const handle = ({ request }: { request: Buffer }, done: (error: null, reply: Buffer) => void): void => {
+    received.push(request);
+    done(null, Buffer.alloc(0));
+  };
+  server.register('/opentelemetry.proto.collector.trace.v1.TraceService/Export', handle, same, same, 'unary');
+  const port = await new Promise((resolve) =>
+    server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_, bound) => resolve(bound)),
+  );
+  const variables = {
+    OTEL_EXPORTER_OTLP_ENDPOINT: `127.0.0.1:${String(port)}`,
+    OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc',
+    OTEL_EXPORTER_OTLP_INSECURE: 'true',
+  };
+  await exportUntil(variables, () => received.length > 0);
+  server.forceShutdown();
+  expect(received[0]?.toString('hex')).toContain(IDS.traceId);
+});
+
+test.each([
+  ['http/json', 'the collector did not take 1 spans'],
+  ['grpc', 'the OTEL_* variables cannot be used'],
+])('a header that %s cannot send is a warning that does not show it', async (protocol, says) => {
+  const variables = { OTEL_EXPORTER_OTLP_PROTOCOL: protocol, OTEL_EXPORTER_OTLP_HEADERS: 'key=secret%0Ax' };
+  await exportUntil(variables, () => warnings.length > 0);
+  expect(warnings[0]).toContain(says);
+  expect(warnings.join()).not.toContain('secret');
 });

@@ -1,0 +1,95 @@
+/** The main file of the thread that sends spans with OpenTelemetry's batch processor and OTLP exporters. */
+import { parentPort, workerData } from 'node:worker_threads';
+import { diag, DiagLogLevel, type HrTime, SpanKind, SpanStatusCode, TraceFlags } from '@opentelemetry/api';
+import { detectResources, envDetector, type Resource, resourceFromAttributes } from '@opentelemetry/resources';
+import { BatchSpanProcessor, type ReadableSpan, type SpanExporter } from '@opentelemetry/sdk-trace-base';
+import { errorText } from '../../platform/error-text';
+import type { OtlpSettings } from './otlp-settings';
+import type { ExportThreadData, FromExportThread, Span, ToExportThread } from './span-messages';
+
+const SCOPE = { name: 'ledger-node' };
+const port = parentPort!;
+
+function post(message: FromExportThread): void {
+  port.postMessage(message);
+}
+
+/** Errors about a header quote its value, which may be a credential. */
+function warn(text: string): void {
+  post({ kind: 'warning', text: text.replace(/".*"/s, '"…"') });
+}
+
+async function loadExporter({ protocol, url }: OtlpSettings): Promise<SpanExporter> {
+  const { OTLPTraceExporter } = await {
+    'http/json': () => import('@opentelemetry/exporter-trace-otlp-http'),
+    'http/protobuf': () => import('@opentelemetry/exporter-trace-otlp-proto'),
+    grpc: () => import('@opentelemetry/exporter-trace-otlp-grpc'),
+  }[protocol]();
+  return new OTLPTraceExporter({ url });
+}
+
+/** Warns of the first failure after a success, so that a collector that is down does not fill the log. */
+function reportingFailures(exporter: SpanExporter): SpanExporter {
+  let isFailing = false;
+  return {
+    export: (spans, done) =>
+      exporter.export(spans, (result) => {
+        const { error } = result;
+        if (error && !isFailing) warn(`the collector did not take ${spans.length} spans: ${error.message}`);
+        isFailing = error !== undefined;
+        done(result);
+      }),
+    shutdown: () => exporter.shutdown(),
+  };
+}
+
+function readableSpan(span: Span, resource: Resource): ReadableSpan {
+  const { traceId, spanId, parentSpanId, start, end, error } = span;
+  const context = { traceId, spanId, traceFlags: TraceFlags.SAMPLED };
+  return {
+    name: span.name,
+    kind: span.isServer ? SpanKind.SERVER : SpanKind.INTERNAL,
+    spanContext: () => context,
+    parentSpanContext: { ...context, spanId: parentSpanId, isRemote: span.isServer },
+    startTime: hrTime(start),
+    endTime: hrTime(end),
+    duration: hrTime(end - start),
+    status: error === undefined ? { code: SpanStatusCode.UNSET } : { code: SpanStatusCode.ERROR, message: error },
+    attributes: span.attributes,
+    links: [],
+    events: [],
+    ended: true,
+    resource,
+    instrumentationScope: SCOPE,
+    droppedAttributesCount: 0,
+    droppedEventsCount: 0,
+    droppedLinksCount: 0,
+  };
+}
+
+/** A double holds today's time only to the microsecond. */
+function hrTime(millis: number): HrTime {
+  const micros = Math.round(millis * 1_000);
+  return [Math.floor(micros / 1e6), (micros % 1e6) * 1_000];
+}
+
+async function main({ settings, resource: defaults }: ExportThreadData): Promise<void> {
+  // The SDK's errors are failed exports, which `reportingFailures` reports.
+  const skip = (): void => undefined;
+  diag.setLogger({ error: skip, warn, info: skip, debug: skip, verbose: skip }, DiagLogLevel.WARN);
+  const resource = resourceFromAttributes(defaults).merge(detectResources({ detectors: [envDetector] }));
+  const processor = new BatchSpanProcessor(reportingFailures(await loadExporter(settings)), settings.batching);
+  port.on('message', ({ spans, isLast }: ToExportThread) => {
+    for (const span of spans) processor.onEnd(readableSpan(span, resource));
+    if (!isLast) return post({ kind: 'ready' });
+    void processor
+      .shutdown()
+      .catch((error: unknown) => warn(`the last spans were not sent: ${errorText(error)}`))
+      .finally(() => process.exit());
+  });
+  post({ kind: 'ready' });
+}
+
+main(workerData as ExportThreadData).catch((error: unknown) => {
+  warn(`the OTEL_* variables cannot be used, so no traces are sent: ${errorText(error)}`);
+});

@@ -1,0 +1,104 @@
+/**
+ * Reads the standard `OTEL_*` variables. They are often set for a whole machine or namespace, so a value that cannot be used is a
+ * warning and never an error, as the specification of OpenTelemetry's SDK configuration asks.
+ */
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+const PROTOCOLS = ['http/json', 'http/protobuf', 'grpc'] as const;
+export type OtlpProtocol = (typeof PROTOCOLS)[number];
+
+export interface OtlpSettings {
+  readonly protocol: OtlpProtocol;
+  /** Where spans are sent, including the path. */
+  readonly url: string;
+  readonly batching: {
+    readonly scheduledDelayMillis: number;
+    readonly exportTimeoutMillis: number;
+    readonly maxQueueSize: number;
+    readonly maxExportBatchSize: number;
+  };
+  /** The variables that the exporter reads itself: headers, timeout, compression, certificates and the resource. */
+  readonly variables: Readonly<Record<string, string>>;
+}
+
+const MAX_DELAY_MS = 3_600_000;
+const MAX_SPANS = 100_000;
+
+/**
+ * Undefined if no spans are to be sent.
+ * @param endpoint the option `--otlp-endpoint`, which takes precedence over the environment
+ */
+export function otlpSettings(
+  endpoint: string | undefined,
+  environment: Environment,
+  warn: (message: string) => void,
+): OtlpSettings | undefined {
+  const variables: Record<string, string> = {};
+  for (const [name, value = ''] of Object.entries(environment)) {
+    if (name.startsWith('OTEL_') && value.trim() !== '') variables[name] = value.trim();
+  }
+  const endpointName = variableFor('ENDPOINT', variables);
+  if (endpoint === undefined && (endpointName === undefined || isTurnedOff(variables))) return undefined;
+  let protocol = protocolOf(variables, warn);
+  // This protocol describes the collector of the environment, not that of the option.
+  if (protocol === 'grpc' && endpoint !== undefined && endpointName !== undefined) protocol = 'http/json';
+  const url =
+    endpoint === undefined
+      ? urlOf(variables[endpointName!]!, protocol, endpointName === 'OTEL_EXPORTER_OTLP_ENDPOINT')
+      : urlOf(endpoint, protocol, true);
+  if (url === undefined) {
+    warn(`${endpointName} is not the URL of a collector, such as http://localhost:4318; no traces are sent`);
+    return undefined;
+  }
+  const others = Object.entries(variables).filter(([name]) => !name.endsWith('_ENDPOINT'));
+  return { protocol, url, batching: batchingOf(variables, warn), variables: Object.fromEntries(others) };
+}
+
+/** The variable for traces takes precedence over that for all signals. */
+function variableFor(setting: string, variables: Environment): string | undefined {
+  return [`OTEL_EXPORTER_OTLP_TRACES_${setting}`, `OTEL_EXPORTER_OTLP_${setting}`].find((name) => name in variables);
+}
+
+function isTurnedOff(variables: Environment): boolean {
+  const lowerCase = (name: string): string | undefined => variables[name]?.toLowerCase();
+  const exporters = (lowerCase('OTEL_TRACES_EXPORTER') ?? 'otlp').split(',').map((name) => name.trim());
+  return (
+    lowerCase('OTEL_SDK_DISABLED') === 'true' ||
+    lowerCase('OTEL_TRACES_SAMPLER') === 'always_off' ||
+    !exporters.includes('otlp')
+  );
+}
+
+function protocolOf(variables: Environment, warn: (message: string) => void): OtlpProtocol {
+  const name = variableFor('PROTOCOL', variables);
+  if (name === undefined) return 'http/json';
+  const protocol = PROTOCOLS.find((known) => known === variables[name]!.toLowerCase());
+  if (protocol === undefined) warn(`${name} is none of ${PROTOCOLS.join(', ')}; traces are sent as http/json`);
+  return protocol ?? 'http/json';
+}
+
+/** Undefined if the text is no endpoint for this protocol. Only gRPC may do without a scheme. */
+function urlOf(text: string, protocol: OtlpProtocol, isBase: boolean): string | undefined {
+  if (protocol === 'grpc' && !text.includes('://')) return URL.canParse(`https://${text}`) ? text : undefined;
+  if (!/^https?:\/\//i.test(text) || !URL.canParse(text)) return undefined;
+  const url = new URL(text);
+  if (isBase && protocol !== 'grpc') url.pathname = `${url.pathname.replace(/\/+$/, '')}/v1/traces`;
+  return url.href;
+}
+
+/** The SDK does not check these numbers, and loops for ever with a batch size of 0. */
+function batchingOf(variables: Environment, warn: (message: string) => void): OtlpSettings['batching'] {
+  const count = (name: string, fallback: number, min: number, max: number): number => {
+    const value = Number(variables[name] ?? fallback);
+    if (Number.isInteger(value) && value >= min && value <= max) return value;
+    warn(`${name} is not a whole number from ${min} to ${max}; ${fallback} is used instead`);
+    return fallback;
+  };
+  return {
+    scheduledDelayMillis: count('OTEL_BSP_SCHEDULE_DELAY', 1_000, 0, MAX_DELAY_MS),
+    exportTimeoutMillis: count('OTEL_BSP_EXPORT_TIMEOUT', 30_000, 1, MAX_DELAY_MS),
+    maxQueueSize: count('OTEL_BSP_MAX_QUEUE_SIZE', 2_048, 1, MAX_SPANS),
+    maxExportBatchSize: count('OTEL_BSP_MAX_EXPORT_BATCH_SIZE', 512, 1, MAX_SPANS),
+  };
+}

@@ -1,0 +1,30 @@
+/** What the node and the thread that exports its spans send to each other. */
+import type { OtlpSettings } from './otlp-settings';
+
+/** A finished span. */
+export interface Span {
+  readonly traceId: string;
+  readonly spanId: string;
+  readonly parentSpanId: string;
+  readonly name: string;
+  readonly isServer: boolean;
+  /** Milliseconds since the Unix epoch, with fractions. */
+  readonly start: number;
+  readonly end: number;
+  readonly attributes: Readonly<Record<string, string | number>>;
+  /** What went wrong. */
+  readonly error?: string | undefined;
+}
+
+export interface ExportThreadData {
+  readonly settings: OtlpSettings;
+  readonly resource: Readonly<Record<string, string>>;
+}
+
+export interface ToExportThread {
+  readonly spans: readonly Span[];
+  /** The thread sends all that it has and exits. */
+  readonly isLast: boolean;
+}
+
+export type FromExportThread = { readonly kind: 'ready' } | { readonly kind: 'warning'; readonly text: string };
