@@ -5,6 +5,7 @@
 import { types } from 'node:util';
 import { isTimeNumber } from '../ledger/commands/time-numbers';
 import { type Fields, listOf, misfitText, objectOf, type ObjectShape, oneOf, plain, type Shape } from './shape';
+import { isSqlParameter } from './sql-parameters';
 import {
   type AccountChange,
   type AccountInput,
@@ -277,6 +278,12 @@ export const sqlOptions = optionsOf<ReadOptions & SqlOptions>({
   ...ANY_CALL,
   server: text,
   maxRows: uint32,
+  parameters: listOf(
+    plain(
+      'text (also for amounts), a whole number, a bigint, a boolean, a Date, bytes, null or a list of these',
+      isSqlParameter,
+    ),
+  ),
   token: text,
 });
 export const pathOptions = optionsOf<PathOptions>({ ...ANY_CALL, partition: uint32 });

@@ -178,8 +178,9 @@ export async function readRows(
   server: ServerConnection,
   request: wire.SqlRequest,
   timeoutMs: number,
+  signal: AbortSignal | undefined,
 ): Promise<SqlRows> {
-  const { columns, offset, offsets, rows, truncated } = await server.unary(CLUSTER.Sql, request, timeoutMs);
+  const { columns, offset, offsets, rows, truncated } = await server.unary(CLUSTER.Sql, request, timeoutMs, signal);
   return {
     columns,
     rows: rows.map(({ values }) => values.map(({ is_null: isNull, text }) => (isNull ? null : text))),

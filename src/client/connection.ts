@@ -74,20 +74,21 @@ export class Connection {
     await this.admittedLink(timeoutMs);
   }
 
-  /** Rejects with a LedgerError. */
+  /** Rejects with a LedgerError. `signal` cancels the call on the server too. */
   async unary<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Request,
     timeoutMs: number,
+    signal?: AbortSignal,
   ): Promise<Response> {
     const deadline = Date.now() + timeoutMs;
     const { client } = await this.admittedLink(timeoutMs);
     const noteLeader = (metadata: Metadata): void => this.noteLeader(metadata);
     const span = startSpan(method.path.slice(1));
-    if (span === undefined) return unary(client, this.address, method, request, deadline, noteLeader);
+    if (span === undefined) return unary(client, this.address, method, request, { deadline, signal }, noteLeader);
     const sent = new Metadata();
     sent.set('traceparent', span.traceparent);
-    return inSpan(span, unary(client, this.address, method, request, deadline, noteLeader, sent));
+    return inSpan(span, unary(client, this.address, method, request, { deadline, signal }, noteLeader, sent));
   }
 
   /** A bidirectional stream; the caller encodes and decodes its messages. Throws a LedgerError unless `isReady`. */
@@ -205,7 +206,7 @@ class Link {
   private async shakeHands(address: string): Promise<void> {
     try {
       const deadline = Date.now() + HANDSHAKE_TIMEOUT;
-      const { cluster_id: clusterId } = await unary(this.client, address, STATUS, { state_hash: false }, deadline);
+      const { cluster_id: clusterId } = await unary(this.client, address, STATUS, { state_hash: false }, { deadline });
       if (this.state !== 'handshake') {
         const message = `${address}: the connection was lost right after it was made.`;
         throw new LedgerError('UNAVAILABLE', ClientReason.NOT_CONNECTED, message, { address });
@@ -242,7 +243,7 @@ function unary<Request, Response>(
   address: string,
   { path, requestSerialize, responseDeserialize }: MethodDefinition<Request, Response>,
   request: Request,
-  deadline: number,
+  { deadline, signal }: { readonly deadline: number; readonly signal?: AbortSignal | undefined },
   onMetadata: (metadata: Metadata) => void = () => undefined,
   metadata = new Metadata(),
 ): Promise<Response> {
@@ -255,10 +256,14 @@ function unary<Request, Response>(
       metadata,
       { deadline },
       (error, response) => {
+        signal?.removeEventListener('abort', cancel);
         if (error) reject(fromServiceError(error, address));
         else resolve(response!);
       },
     );
+    const cancel = (): void => call.cancel();
     call.on('metadata', onMetadata);
+    if (signal?.aborted) cancel();
+    else signal?.addEventListener('abort', cancel);
   });
 }

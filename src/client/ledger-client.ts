@@ -48,6 +48,7 @@ import { recordStream } from './record-stream';
 import { RowLane } from './row-lane';
 import { SeenPosition } from './seen-position';
 import { checked, fieldsOf, type ObjectShape } from './shape';
+import { sqlValueOf } from './sql-parameters';
 import { memberIds } from './transaction-ids';
 import { TransferLane } from './transfer-lane';
 import { uuidV7 } from './uuid-v7';
@@ -89,6 +90,7 @@ import {
   type LogRange,
   type OpenAccountOutcome,
   type ProduceOptions,
+  type ReadConsistency,
   type ReadOptions,
   type ReadPosition,
   type RecordView,
@@ -607,11 +609,31 @@ export class LedgerClient {
     return written(call, { advice: 'A snapshot that was begun is finished in any case; status() shows it.' });
   }
 
-  /** Reads the rows of one server's projection with an SQL statement (docs/projection.md). */
-  async sql(statement: string, options: SqlOptions = {}): Promise<SqlRows> {
-    const { maxRows = 0, server = '', token = '', ...limits } = this.timed(args.sqlOptions, options);
-    const request = { statement: checked(args.statement, statement, 'statement'), max_rows: maxRows, token };
-    return this.askOne(server, limits, (connection, timeoutMs) => readRows(connection, request, timeoutMs));
+  /**
+   * Reads the rows of one server's projection with an SQL statement (docs/projection.md). The rows reflect this client's
+   * own writes. The timeout and `signal` cancel the statement in the database.
+   *
+   * @example
+   * await client.sql('SELECT posted FROM account_balances WHERE account = $1', { parameters: ['Alice'] });
+   */
+  async sql(statement: string, options: SqlOptions & ReadOptions = {}): Promise<SqlRows> {
+    const timed = this.timed(args.sqlOptions, options);
+    const { consistency = 'at-least', maxRows = 0, parameters = [], server = '', signal } = timed;
+    const request = {
+      statement: checked(args.statement, statement, 'statement'),
+      parameters: parameters.map(sqlValueOf),
+      max_rows: maxRows,
+      token: timed.token ?? (await this.tokenFor(consistency, timed)),
+    };
+    return this.askOne(server, timed, (connection, timeoutMs) => readRows(connection, request, timeoutMs, signal));
+  }
+
+  /** The token that gives SQL this consistency. */
+  private async tokenFor(consistency: ReadConsistency, { signal, timeoutMs }: CallLimits): Promise<string> {
+    if (typeof consistency === 'object') return 'atLeast' in consistency ? consistency.atLeast : '';
+    if (consistency !== 'linearizable') return consistency === 'stale' ? '' : this.seen.token;
+    const page = await this.calls.listAccounts({ pageSize: 1, timeoutMs, ...(signal && { signal }) });
+    return page.position.token;
   }
 
   /** The servers of the cluster, as last heard. */

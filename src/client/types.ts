@@ -650,6 +650,16 @@ export interface SqlOptions extends CallOptions {
   readonly server?: string;
   /** At most 10,000. Default: 1,000. */
   readonly maxRows?: number;
-  /** Token of an earlier answer. Waits until the rows reflect it. */
+  /** The values of `$1`, `$2`, …, at most 1,000. */
+  readonly parameters?: readonly SqlParameter[];
+  /**
+   * Waits until the rows reflect the answer with this token. Default: everything that this client has written or read.
+   * With an empty token, the rows are read as they are.
+   */
   readonly token?: string;
 }
+
+/** A number must be a safe integer; pass amounts as text. */
+export type SqlScalar = string | number | bigint | boolean | Date | Uint8Array | null;
+/** A list becomes a Postgres array, as in `WHERE account = ANY($1)`. */
+export type SqlParameter = SqlScalar | readonly SqlScalar[];

@@ -2,7 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { LedgerClient } from '../client';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LedgerClient, LedgerError } from '../client';
 import { RunsInPlace } from '../ids/run-maker';
 import { LedgerNode, type ProgramParts } from '../node/ledger-node';
 import type { EventLog } from '../platform/environment';
@@ -23,6 +24,10 @@ export interface EmbeddedLedger {
 /** Maximum total length of the files of a ledger in memory. Writes beyond it are refused as on a full disk. */
 const MEMORY_BYTES = 1024 * 1024 * 1024;
 
+/** The first start of the embedded Postgres takes a few seconds, and much longer on a busy machine. */
+const SQL_START_TIMEOUT_MS = 180_000;
+const SQL_POLL_MS = 50;
+
 const SILENT: EventLog = { debug: nothing, info: nothing, warn: nothing, error: nothing };
 
 function nothing(): void {
@@ -31,7 +36,7 @@ function nothing(): void {
 
 /**
  * Starts a ledger in this process. It is a cluster of one node with the ledger `USD`, and listens on 127.0.0.1 only.
- * Rejects with an error that says what to do if an option or the folder cannot be used.
+ * With the embedded database it resolves once SQL works. Rejects with an error that says what to do if an option or the folder cannot be used.
  *
  * @example
  * const ledger = await startLedger();
@@ -55,11 +60,13 @@ export async function startLedger(options: EmbeddedOptions = {}): Promise<Embedd
     void closeNode().then(() => reportFailure(error, options.onFailure));
   };
   const node = new LedgerNode(config, options.log ?? SILENT, fatal, parts);
-  let client: LedgerClient;
+  let client: LedgerClient | undefined;
   try {
     await node.start();
     client = await LedgerClient.connect({ addresses: [node.addresses.rpc] });
+    if (config.database.kind === 'embedded') await untilSqlWorks(client);
   } catch (error) {
+    await client?.close();
     await closeNode();
     throw error;
   }
@@ -70,6 +77,30 @@ export async function startLedger(options: EmbeddedOptions = {}): Promise<Embedd
     url: node.addresses.http === undefined ? undefined : `http://${node.addresses.http}`,
     stop: () => (stopping ??= client.close().then(closeNode)),
   };
+}
+
+/** A projection that is paused may still have its rows, so it does not keep the ledger from starting. */
+async function untilSqlWorks(client: LedgerClient): Promise<void> {
+  const deadline = performance.now() + SQL_START_TIMEOUT_MS;
+  for (;;) {
+    const [server] = await client.status();
+    const state = server?.status?.projection ?? 'starting';
+    if (state === 'running' || (state.startsWith('paused') && (await answersSql(client)))) return;
+    if (performance.now() > deadline) {
+      throw new Error(`startLedger: the embedded Postgres did not start within ${SQL_START_TIMEOUT_MS} ms (${state}).`);
+    }
+    await sleep(SQL_POLL_MS);
+  }
+}
+
+async function answersSql(client: LedgerClient): Promise<boolean> {
+  try {
+    await client.sql('SELECT 1');
+    return true;
+  } catch (error) {
+    if (error instanceof LedgerError && error.code === 'UNAVAILABLE') return false;
+    throw error;
+  }
 }
 
 function reportFailure(error: unknown, onFailure: EmbeddedOptions['onFailure']): void {

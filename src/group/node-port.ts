@@ -209,6 +209,8 @@ export interface RowsRequest {
   /** The values of `$1`, `$2`, … as text. */
   readonly parameters?: readonly (string | null)[];
   readonly maxRows: number;
+  /** Cancels the statement. */
+  readonly signal?: AbortSignal;
 }
 
 /** Values are as Postgres prints them, and null for NULL. */

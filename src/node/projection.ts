@@ -22,7 +22,7 @@ export interface NodeProjection {
   /** Resolves when the rows reflect the batches at these positions. Rejects with ReadRefusedError. */
   reached(positions: readonly GroupPosition[], timeoutMs: number): Promise<void>;
   /** Rejects with ReadRefusedError. */
-  read(request: ReadRequest): Promise<ReadAnswer>;
+  read(request: ReadRequest, signal?: AbortSignal): Promise<ReadAnswer>;
   /**
    * Rejects with NodeError.
    * @param partition of the ledger that the question is about
@@ -172,9 +172,9 @@ class LedgerProjection implements NodeProjection {
   }
 
   /** Every process can read the rows of all partitions. */
-  read(request: ReadRequest): Promise<ReadAnswer> {
+  read(request: ReadRequest, signal?: AbortSignal): Promise<ReadAnswer> {
     const running = this.partitions.find(({ process }) => process.status().state === 'running');
-    return (running?.process ?? this.of(0)).read(request);
+    return (running?.process ?? this.of(0)).read(request, signal);
   }
 
   async ask<Q extends HistoryQuestion>(
@@ -215,7 +215,7 @@ const FAULTS: Readonly<Record<ReadFailure, readonly [NodeErrorCode, string]>> = 
  */
 export async function readProjection(
   projection: NodeProjection | undefined,
-  request: RowsRequest,
+  { sql, parameters = [], maxRows, signal }: RowsRequest,
   positions: readonly GroupPosition[],
   deadlineMs: number,
 ): Promise<RowsAnswer> {
@@ -226,7 +226,7 @@ export async function readProjection(
   try {
     await projection.reached(positions, deadlineMs);
     const timeoutMs = Math.max(1, until - performance.now());
-    return await projection.read({ parameters: [], ...request, timeoutMs });
+    return await projection.read({ sql, parameters, maxRows, timeoutMs }, signal);
   } catch (error) {
     if (!(error instanceof ReadRefusedError)) throw error;
     const [code, reason] = FAULTS[error.reason];

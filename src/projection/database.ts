@@ -18,10 +18,27 @@ export interface TableResult {
   readonly rows: readonly (readonly (string | null)[])[];
 }
 
+/** A statement that a user wrote. It may run for ever and return any amount of data. */
+export interface BoundedStatement {
+  readonly sql: string;
+  readonly parameters: readonly (string | null)[];
+  /** The cursor that the statement declares, if the rows come from one. */
+  readonly cursor: string | undefined;
+  readonly maxRows: number;
+  /** By `performance.now()`. */
+  readonly deadline: number;
+  readonly signal: AbortSignal;
+}
+
+export interface BoundedTable extends TableResult {
+  /** Whether the limits cut off some rows. */
+  readonly isCut: boolean;
+}
+
 export interface Queries {
   /** One statement; `$1` … stand for the parameters, as text. Rejects with the database's own message. */
   query(sql: string, parameters?: readonly (string | null)[]): Promise<QueryResult>;
-  /** Like `query`, for a statement that a user wrote. */
+  /** Like `query`, with the values of each row by position. */
   table(sql: string, parameters?: readonly (string | null)[]): Promise<TableResult>;
   /**
    * Several statements without parameters, in order.
@@ -37,6 +54,11 @@ export interface Transaction extends Queries {
    * @returns how many rows were written
    */
   copy(table: string, columns: readonly string[], rows: readonly Buffer[]): Promise<number>;
+  /**
+   * Returns the first rows of a statement. At its deadline or signal the statement is cancelled and rejects with
+   * SQLSTATE 57014. The transaction must be rolled back afterwards.
+   */
+  bounded(statement: BoundedStatement): Promise<BoundedTable>;
 }
 
 /** A connection that one caller has to itself. */

@@ -5,6 +5,8 @@ import type { PGlite, Results, Transaction as PGliteTransaction } from '@electri
   'resolution-mode': 'import',
 };
 import {
+  type BoundedStatement,
+  type BoundedTable,
   copyStatement,
   type Database,
   DatabaseBrokenError,
@@ -13,7 +15,9 @@ import {
   type TextRow,
   type Transaction,
 } from './database';
+import { EmbeddedBackend, MemoryLimit } from './embedded-backend';
 import { EmbeddedFolder } from './embedded-folder';
+import { EmbeddedStatement, type StatementSupervisor } from './embedded-statement';
 
 /**
  * Only this process uses the database, and after a crash the folder is made again from the ledger's log. So it gets
@@ -45,13 +49,16 @@ export class EmbeddedDatabase implements Database {
   private constructor(
     private readonly pglite: PGlite,
     private readonly folder: EmbeddedFolder,
+    private readonly memory: MemoryLimit,
+    private readonly supervisor: StatementSupervisor | undefined,
   ) {}
 
   /** Rejects if another process has the folder. Empties a folder that was not closed cleanly. */
-  static async open(dir: string): Promise<EmbeddedDatabase> {
+  static async open(dir: string, supervisor?: StatementSupervisor): Promise<EmbeddedDatabase> {
     const folder = await EmbeddedFolder.open(dir);
+    const memory = new MemoryLimit();
     try {
-      return new EmbeddedDatabase(await start(folder.dataDir), folder);
+      return new EmbeddedDatabase(await start(folder.dataDir, memory), folder, memory, supervisor);
     } catch (error) {
       await folder.leaveDirty();
       throw new DatabaseBrokenError(`The embedded Postgres did not start: ${String(error)}`, { cause: error });
@@ -75,7 +82,7 @@ export class EmbeddedDatabase implements Database {
     return this.pglite.transaction((inner) => work(this.transactionOn(inner)));
   }
 
-  /** Text for every type, since users' statements may return types that the schema doesn't have. */
+  /** Text for every type, since a statement may return types that the schema doesn't have. */
   private async byColumn(queries: Pick<PGlite, 'query'>): Promise<{ rowMode: 'array'; parsers: typeof asText }> {
     if (!this.everyType) {
       const { rows } = await this.guarded(() => queries.query<{ oid: string }>('SELECT oid FROM pg_type'));
@@ -94,7 +101,7 @@ export class EmbeddedDatabase implements Database {
   async close(): Promise<void> {
     if (this.broken) return this.folder.leaveDirty();
     await this.pglite.close();
-    await this.folder.closeCleanly();
+    this.folder.closeCleanly();
   }
 
   private transactionOn(inner: PGliteTransaction): Transaction {
@@ -112,7 +119,15 @@ export class EmbeddedDatabase implements Database {
         const sql = copyStatement(table, columns, `'/dev/blob'`);
         return resultOf(await this.guarded(() => inner.query(sql, [], { blob: new Blob([...rows]) }))).affected;
       },
+      bounded: (statement) => this.guarded(() => this.bounded(statement)),
     };
+  }
+
+  private async bounded(statement: BoundedStatement): Promise<BoundedTable> {
+    const { folder, memory, pglite, supervisor } = this;
+    const { protocol } = await import('@electric-sql/pglite');
+    const backend = new EmbeddedBackend(pglite, folder.dataDir);
+    return new EmbeddedStatement({ pglite, protocol, backend, memory, folder, supervisor }, statement).run();
   }
 
   /** An error without an SQLSTATE doesn't come from Postgres: the WebAssembly machine has failed. */
@@ -132,7 +147,7 @@ function hasSqlState(error: unknown): boolean {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' && error.code.length === 5;
 }
 
-async function start(dataDir: string): Promise<PGlite> {
+async function start(dataDir: string, memory: MemoryLimit): Promise<PGlite> {
   // Loaded here, so that a projection into a server does not pay for it.
   const { PGlite } = await import('@electric-sql/pglite');
   const isNew = !existsSync(dataDir);
@@ -140,6 +155,7 @@ async function start(dataDir: string): Promise<PGlite> {
   return PGlite.create({
     dataDir,
     startParams: [...PGlite.defaultStartParams, ...settings],
+    extensions: { memory: memory.extension },
     parsers: asText,
     serializers: asText,
     ...(isNew && existsSync(EMPTY) && { loadDataDir: new Blob([await readFile(EMPTY)]) }),

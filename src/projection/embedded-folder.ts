@@ -1,5 +1,15 @@
-import { open, mkdir, readFile, readdir, realpath, rename, rm, stat, unlink, writeFile } from 'node:fs/promises';
-import { readFileSync } from 'node:fs';
+import {
+  closeSync,
+  fsyncSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { mkdir, readFile, realpath, rm, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /** The content of the mark `clean`. A folder with another layout would have another mark, and be made again. */
@@ -52,26 +62,27 @@ export class EmbeddedFolder {
     const data = join(dir, 'data');
     let onDisk: ReadonlyMap<string, string> = new Map();
     if (await EmbeddedFolder.isClean(dir)) {
-      onDisk = await statesBelow(data);
+      onDisk = statesBelow(data);
       await unlink(join(dir, 'clean'));
     } else {
       await rm(join(dir, 'clean'), { force: true });
       await rm(data, { recursive: true, force: true });
     }
-    await syncPath(dir);
+    syncPath(dir);
     return new EmbeddedFolder(dir, onDisk);
   }
 
-  /** Only once Postgres has closed its files. */
-  async closeCleanly(): Promise<void> {
-    for (const [path, state] of await statesBelow(this.dataDir)) {
-      if (this.onDisk.get(path) !== state) await syncPath(path);
+  /** Only once Postgres has shut down. It is synchronous, because it may be called from within a statement. */
+  closeCleanly(): void {
+    for (const [path, state] of statesBelow(this.dataDir)) {
+      if (this.onDisk.get(path) !== state) syncPath(path);
     }
     const mark = join(this.dir, 'clean');
-    await writeFile(`${mark}.new`, CLEAN, { flush: true });
-    await rename(`${mark}.new`, mark);
-    await syncPath(this.dir);
-    await this.leaveDirty();
+    writeFileSync(`${mark}.new`, CLEAN, { flush: true });
+    renameSync(`${mark}.new`, mark);
+    syncPath(this.dir);
+    unlinkSync(join(this.dir, 'lock'));
+    EmbeddedFolder.openHere.delete(this.dir);
   }
 
   /** Gives the folder up. Unless it was closed cleanly before, whoever opens it next starts with nothing. */
@@ -143,25 +154,25 @@ async function textOf(path: string): Promise<string | undefined> {
  * Size and time of change of a folder and all that is in it. Postgres has a thousand files, of which a session changes
  * a few; to sync the others again could take longer than a node has to stop.
  */
-async function statesBelow(dir: string, states = new Map<string, string>()): Promise<Map<string, string>> {
-  const state = async (path: string) => {
-    const { size, mtimeNs, ino } = await stat(path, { bigint: true });
+function statesBelow(dir: string, states = new Map<string, string>()): Map<string, string> {
+  const state = (path: string): void => {
+    const { size, mtimeNs, ino } = statSync(path, { bigint: true });
     states.set(path, `${ino} ${size} ${mtimeNs}`);
   };
-  for (const entry of await readdir(dir, { withFileTypes: true })) {
+  for (const entry of readdirSync(dir, { withFileTypes: true })) {
     const path = join(dir, entry.name);
-    if (entry.isDirectory()) await statesBelow(path, states);
-    else if (entry.isFile()) await state(path);
+    if (entry.isDirectory()) statesBelow(path, states);
+    else if (entry.isFile()) state(path);
   }
-  await state(dir);
+  state(dir);
   return states;
 }
 
-async function syncPath(path: string): Promise<void> {
-  const handle = await open(path, 'r');
+function syncPath(path: string): void {
+  const descriptor = openSync(path, 'r');
   try {
-    await handle.sync();
+    fsyncSync(descriptor);
   } finally {
-    await handle.close();
+    closeSync(descriptor);
   }
 }

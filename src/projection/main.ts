@@ -35,14 +35,16 @@ async function main(): Promise<void> {
   const notYet = new ReadRefusedError('unavailable', 'The projection is being started; try again soon.');
   const link = new NodeLink(
     () => stop.abort(),
-    (request) => (desk ? desk.read(request) : Promise.reject(notYet)),
+    (request, signal) => (desk ? desk.read(request, signal) : Promise.reject(notYet)),
   );
   // Ctrl-C and a service manager signal this process as well, but the node decides when it ends.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
   process.once('disconnect', () => stop.abort());
   // A node that runs while another version is installed starts this program without the argument.
   const [, , lifeline] = process.argv;
-  if (lifeline !== undefined) endWithNode({ lifeline: Number(lifeline), graceMs: ORPHAN_DEADLINE });
+  if (lifeline !== undefined) {
+    endWithNode({ lifeline: Number(lifeline), graceMs: ORPHAN_DEADLINE, cancellations: link.cancellations.sender });
+  }
 
   const config = await link.configuration;
   if (stop.signal.aborted) {
@@ -77,12 +79,12 @@ async function project(
     identity: config,
     openDatabase: async () => {
       delete opened.current;
-      const database = await openDatabase(target, schema);
+      const database = await openDatabase(target, schema, link);
       opened.current = database;
       embedded.use(database);
       return database;
     },
-    openBeside: target.kind === 'postgres' ? () => openDatabase(target, schema) : undefined,
+    openBeside: target.kind === 'postgres' ? () => openDatabase(target, schema, link) : undefined,
     onMigration: target.kind === 'postgres' && partitions > 1 ? unionIn(target.url, partitions) : undefined,
     source: link,
     onStatus: (status) => {
@@ -100,8 +102,8 @@ async function project(
   }
 }
 
-async function openDatabase(target: ProjectionTarget, schema: string): Promise<Database> {
-  if (target.kind === 'embedded') return EmbeddedDatabase.open(target.dir);
+async function openDatabase(target: ProjectionTarget, schema: string, link: NodeLink): Promise<Database> {
+  if (target.kind === 'embedded') return EmbeddedDatabase.open(target.dir, link);
   const database = await PostgresDatabase.connect(target.url);
   return schema === 'ledger' ? database : new NamedSchema(database, schema);
 }

@@ -1,4 +1,6 @@
 import { type AsOf, type HistoryQuestion } from '../ledger/history';
+import { Cancellations } from './cancellations';
+import { type StatementSupervisor } from './embedded-statement';
 import { HistoryRefusal } from './history/history-desk';
 import { type FromChild, HEARTBEAT, type ProjectionConfig, type ToChild } from './protocol';
 import { type ReadAnswer, ReadRefusedError, type ReadRequest } from './read-rows';
@@ -8,20 +10,26 @@ import { type Fetched, type ProjectionSource, type ProjectionStatus } from './so
  * Milliseconds between reports of progress, since reads may be waiting for it. A change of state is reported at once.
  */
 const REPORT_INTERVAL = 25;
+const BLOCKED = 'a long SQL statement is using the embedded Postgres; it is cancelled at its timeout';
 
 /** @returns the answer, rejects with a {@link HistoryRefusal} */
 type Answerer = (question: HistoryQuestion, needs: AsOf, deadlineMs: number) => Promise<object>;
 
 /** The projection's end of the IPC channel: fetches batches from the node, reports progress, and takes questions. */
-export class NodeLink implements ProjectionSource {
+export class NodeLink implements ProjectionSource, StatementSupervisor {
   /** Resolves when the node has sent it. */
   readonly configuration: Promise<ProjectionConfig>;
+  readonly cancellations = new Cancellations();
   private group = 0;
   private request = 0;
   private pending: { resolve: (fetched: Fetched) => void; reject: (error: Error) => void } | undefined;
   private latest: ProjectionStatus | undefined;
   private reported: ProjectionStatus | undefined;
   private reportedAt = 0;
+  /** Replaces `latest` while a statement blocks the projector. */
+  private blocked: ProjectionStatus | undefined;
+  /** Resolves when the last message has been written. */
+  private sent: Promise<void> = Promise.resolve();
   private readonly timer: NodeJS.Timeout;
   private readonly answerer: Promise<Answerer>;
   private give!: (answerer: Answerer) => void;
@@ -30,7 +38,7 @@ export class NodeLink implements ProjectionSource {
    * @param onStop called when the node wants this process to end
    * @param read answers somebody's question about the rows
    */
-  constructor(onStop: () => void, read: (request: ReadRequest) => Promise<ReadAnswer>) {
+  constructor(onStop: () => void, read: (request: ReadRequest, signal: AbortSignal) => Promise<ReadAnswer>) {
     this.answerer = new Promise((resolve) => (this.give = resolve));
     this.configuration = new Promise((resolve) => {
       process.on('message', (message: ToChild) => {
@@ -40,7 +48,10 @@ export class NodeLink implements ProjectionSource {
         } else if (message.type === 'stop') {
           onStop();
         } else if (message.type === 'read') {
-          this.read(message.number, read(message));
+          this.read(
+            message.number,
+            this.cancellations.run(message.number, (signal) => read(message, signal)),
+          );
         } else if (message.type === 'ask') {
           void this.ask(message);
         } else {
@@ -73,6 +84,28 @@ export class NodeLink implements ProjectionSource {
   startAgain(): void {
     this.close();
     this.send({ type: 'startAgain' });
+  }
+
+  flush(): Promise<void> {
+    this.report();
+    return this.sent;
+  }
+
+  pollCancellations(): void {
+    this.cancellations.poll();
+  }
+
+  reportBlocked(isBlocked: boolean): void {
+    if (!isBlocked) this.blocked = undefined;
+    else if (this.latest) this.blocked ??= { ...this.latest, state: 'paused', why: BLOCKED, rowsPerSecond: 0 };
+    this.report();
+  }
+
+  restart(message: string): void {
+    const number = this.cancellations.oldest;
+    if (number !== undefined) this.send({ type: 'readFailed', number, reason: 'refused', message });
+    this.startAgain();
+    process.kill(process.pid, 'SIGKILL');
   }
 
   /** Reports for the last time and lets the process end. */
@@ -113,15 +146,16 @@ export class NodeLink implements ProjectionSource {
 
   private report(): void {
     const now = performance.now();
-    const changed = this.latest !== this.reported;
-    if (!this.latest || (!changed && now - this.reportedAt < HEARTBEAT)) return;
-    this.reported = this.latest;
+    const status = this.blocked ?? this.latest;
+    if (!status || (status === this.reported && now - this.reportedAt < HEARTBEAT)) return;
+    this.reported = status;
     this.reportedAt = now;
-    this.send({ type: 'status', status: this.latest });
+    this.send({ type: 'status', status });
   }
 
   private send(message: FromChild): void {
     // Without a channel the node is gone, and this process is ending.
-    if (process.connected) process.send?.(message, undefined, undefined, () => undefined);
+    if (!process.connected) return;
+    this.sent = new Promise((resolve) => process.send?.(message, undefined, undefined, () => resolve()));
   }
 }

@@ -1,13 +1,11 @@
 import { type FromChild } from './protocol';
-import { type ReadAnswer, ReadRefusedError } from './read-rows';
-
-/** Milliseconds to wait beyond a read's own limit, at which the process should have ended it. */
-const GRACE = 1_000;
+import { cancelledRead, lateRead, type ReadAnswer, ReadRefusedError } from './read-rows';
 
 interface PendingRead {
   readonly resolve: (answer: ReadAnswer) => void;
   readonly reject: (error: Error) => void;
-  readonly late: NodeJS.Timeout;
+  /** Stops watching the timeout and the caller's signal. */
+  readonly release: () => void;
 }
 
 /** The reads that the node has sent to the projection's process. */
@@ -15,35 +13,47 @@ export class PendingReads {
   private readonly reads = new Map<number, PendingRead>();
   private last = 0;
 
+  /** @param cancel tells the process that the read with this number is no longer wanted */
+  constructor(private readonly cancel: (number: number) => void) {}
+
   /** @param send given the number of the read. Rejects with {@link ReadRefusedError} */
-  add(timeoutMs: number, send: (number: number) => void): Promise<ReadAnswer> {
+  add(timeoutMs: number, signal: AbortSignal | undefined, send: (number: number) => void): Promise<ReadAnswer> {
+    if (signal?.aborted) return Promise.reject(cancelledRead());
     const number = ++this.last;
     return new Promise((resolve, reject) => {
-      const late = setTimeout(() => {
-        this.reads.delete(number);
-        reject(new ReadRefusedError('late', `The projection has not answered within ${timeoutMs} ms.`));
-      }, timeoutMs + GRACE);
-      this.reads.set(number, { resolve, reject, late });
+      const late = setTimeout(() => this.fail(number, lateRead(timeoutMs)), timeoutMs);
+      const onAbort = (): void => this.fail(number, cancelledRead());
+      signal?.addEventListener('abort', onAbort);
+      const release = (): void => {
+        clearTimeout(late);
+        signal?.removeEventListener('abort', onAbort);
+      };
+      this.reads.set(number, { resolve, reject, release });
       send(number);
     });
   }
 
-  /** Drops the answer if the read has run out of time. */
+  /** Drops the answer if the read was cancelled. */
   settle(message: Extract<FromChild, { number: number }>): void {
-    const read = this.reads.get(message.number);
-    if (!read) return;
-    this.reads.delete(message.number);
-    clearTimeout(read.late);
-    if (message.type === 'readFailed') read.reject(new ReadRefusedError(message.reason, message.message));
-    else read.resolve(message);
+    const read = this.take(message.number);
+    if (message.type === 'readFailed') read?.reject(new ReadRefusedError(message.reason, message.message));
+    else read?.resolve(message);
   }
 
-  /** Fails all reads, since the process is gone. */
+  /** Cancels all reads, since the process is ending or gone. */
   failAll(why: string): void {
-    for (const { late, reject } of this.reads.values()) {
-      clearTimeout(late);
-      reject(new ReadRefusedError('unavailable', why));
-    }
-    this.reads.clear();
+    for (const number of [...this.reads.keys()]) this.fail(number, new ReadRefusedError('unavailable', why));
+  }
+
+  private fail(number: number, error: ReadRefusedError): void {
+    this.cancel(number);
+    this.take(number)?.reject(error);
+  }
+
+  private take(number: number): PendingRead | undefined {
+    const read = this.reads.get(number);
+    this.reads.delete(number);
+    read?.release();
+    return read;
   }
 }

@@ -1,5 +1,6 @@
 import { DatabaseError } from 'pg';
 import { from as copyFrom } from 'pg-copy-streams';
+import { StatementError } from './bounded-rows';
 import {
   copyStatement,
   type Database,
@@ -10,6 +11,7 @@ import {
   type Transaction,
 } from './database';
 import { connectToPostgres, type PostgresConnection, reasonOf } from './postgres-connection';
+import { runOnServer } from './postgres-statement';
 
 /**
  * Milliseconds. No statement takes as long (but for those that come with a patience of their own), unless the server or
@@ -170,6 +172,11 @@ export class PostgresDatabase implements Database {
     },
     script: (sql, patience) => this.run(sql, patience),
     copy: (table, columns, rows) => this.answered(() => this.copy(copyStatement(table, columns, 'STDIN'), rows)),
+    bounded: (statement) =>
+      this.answered(
+        () => runOnServer(this.client, statement, () => this.cut('a statement was cancelled')),
+        statement.deadline - performance.now() + this.answerDeadline,
+      ),
   };
 
   private async run(sql: string, patience?: number): Promise<void> {
@@ -199,6 +206,7 @@ export class PostgresDatabase implements Database {
     try {
       return await ask();
     } catch (error) {
+      if (error instanceof StatementError) throw error;
       if (error instanceof DatabaseError && !ENDS_SESSION.test(error.code ?? '')) throw error;
       this.lost ??= error instanceof Error ? error : new Error(String(error));
       throw new DatabaseLostError(`The connection to Postgres is lost: ${reasonOf(error)}.`, { cause: error });

@@ -1,5 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
+import { type Writable } from 'node:stream';
 import { lastWords } from '../platform/error-text';
 import { type AnswerTo, type AsOf, type HistoryQuestion } from '../ledger/history';
 import { AskedQuestions } from './history/asked-questions';
@@ -8,7 +9,7 @@ import { Backoff } from './pause';
 import { PendingReads } from './pending-reads';
 import { type FromChild, HEARTBEAT, type ProjectionConfig, type ToChild } from './protocol';
 import { type ReadAnswer, ReadRefusedError, type ReadRequest } from './read-rows';
-import { type ProjectionSource, type ProjectionStatus } from './source';
+import { type ProjectionSource, type ProjectionStatus, STANDING_BY } from './source';
 
 interface ProjectionProcessOptions {
   /** What to project and where to. */
@@ -30,8 +31,12 @@ const LONGEST_RESTART = 30_000;
 const STOP_DEADLINE = 5_000;
 /** Milliseconds without a sign of life before it is killed: a crashed WebAssembly machine can spin for ever. */
 const SILENCE_DEADLINE = 180_000;
+/** The longest that a user's statement may run. In the embedded Postgres, the projection waits for it. */
+const MAX_READ_MS = { embedded: 60_000, postgres: 600_000 };
+/** Milliseconds between checks of the checkpoint while another node writes the rows. */
+const STANDBY_POLL_MS = 25;
 const KEPT_STDERR = 4_096;
-/** File descriptor, in the process, of a pipe that ends with this one. */
+/** File descriptor, in the process, of a pipe that ends with this one. It carries the numbers of cancelled reads. */
 const LIFELINE = 4;
 /** Mebibytes of JavaScript's heap; buffers and WebAssembly's memory are bounded elsewhere. */
 const HEAP_LIMIT = 256;
@@ -48,6 +53,7 @@ process.once('exit', () => {
  */
 export class ProjectionProcess {
   private child: ChildProcess | undefined;
+  private lifeline: Writable | undefined;
   private gone: Promise<void> = Promise.resolve();
   private wanted = false;
   private restart: NodeJS.Timeout | undefined;
@@ -55,7 +61,7 @@ export class ProjectionProcess {
   private heardAt = 0;
   private startAgain = false;
   private complaint = '';
-  private readonly reads = new PendingReads();
+  private readonly reads = new PendingReads((number) => this.lifeline?.write(`${number}\n`));
   private readonly waiting = new Set<() => void>();
   private readonly backoff = new Backoff(FIRST_RESTART, LONGEST_RESTART);
   private readonly questions = new AskedQuestions(
@@ -80,13 +86,19 @@ export class ProjectionProcess {
     return this.child?.pid;
   }
 
-  /** Reads the rows as they are now, however far behind. Rejects with {@link ReadRefusedError}. */
-  read(request: ReadRequest): Promise<ReadAnswer> {
+  /**
+   * Reads the rows as they are now, however far behind. Rejects with {@link ReadRefusedError}.
+   * @param signal cancels the statement
+   */
+  read(request: ReadRequest, signal?: AbortSignal): Promise<ReadAnswer> {
     const { child } = this;
-    if (!child) {
+    if (!child || !this.wanted) {
       return Promise.reject(new ReadRefusedError('unavailable', `The projection does not run: ${this.latest.why}`));
     }
-    return this.reads.add(request.timeoutMs, (number) => this.send(child, { type: 'read', number, ...request }));
+    const timeoutMs = Math.min(request.timeoutMs, MAX_READ_MS[this.options.config.target.kind]);
+    return this.reads.add(timeoutMs, signal, (number) =>
+      this.send(child, { type: 'read', number, ...request, timeoutMs }),
+    );
   }
 
   /** Resolves when the rows reflect the batch at `index`; rejects with {@link ReadRefusedError} after `timeoutMs`. */
@@ -95,7 +107,9 @@ export class ProjectionProcess {
     while (this.latest.checkpointIndex < index) {
       const left = until - performance.now();
       if (left <= 0) throw this.behind(index, timeoutMs);
-      await this.moved(left);
+      const isStandingBy = this.latest.why === STANDING_BY;
+      if (isStandingBy && (await this.indexInDatabase(left)) >= index) return;
+      await this.moved(isStandingBy ? STANDBY_POLL_MS : left);
     }
   }
 
@@ -127,6 +141,8 @@ export class ProjectionProcess {
     clearTimeout(this.restart);
     const { child } = this;
     if (child) {
+      // A statement that went on would keep the embedded database from closing in time.
+      this.reads.failAll('The node is stopping.');
       this.send(child, { type: 'stop' });
       stopping.add(child);
       const late = setTimeout(() => child.kill('SIGKILL'), this.options.stopDeadline ?? STOP_DEADLINE);
@@ -135,6 +151,12 @@ export class ProjectionProcess {
       stopping.delete(child);
     }
     this.tell({ ...this.latest, state: 'paused', why: 'it was stopped', rowsPerSecond: 0 });
+  }
+
+  private async indexInDatabase(timeoutMs: number): Promise<number> {
+    const sql = 'SELECT raft_index FROM ledger.checkpoint WHERE partition = $1';
+    const { rows } = await this.read({ sql, parameters: [String(this.options.config.group)], maxRows: 1, timeoutMs });
+    return Number(rows[0]?.[0] ?? 0);
   }
 
   private behind(index: number, timeoutMs: number): ReadRefusedError {
@@ -169,6 +191,8 @@ export class ProjectionProcess {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
     });
     this.child = child;
+    // A write fails only if the process is ending, and `close` follows.
+    this.lifeline = (child.stdio?.[LIFELINE] as Writable | undefined)?.on('error', () => undefined);
     this.heardAt = performance.now();
     this.watch = setInterval(() => this.killWhenSilent(child), HEARTBEAT);
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {
@@ -193,7 +217,12 @@ export class ProjectionProcess {
   private ended(how: string): void {
     clearInterval(this.watch);
     this.child = undefined;
-    this.reads.failAll(`The process of the projection ended (${how}).`);
+    this.lifeline = undefined;
+    this.reads.failAll(
+      this.startAgain
+        ? 'The embedded Postgres is being restarted; try again soon.'
+        : `The process of the projection ended (${how}).`,
+    );
     if (!this.startAgain || !this.wanted) this.questions.refuseAll(`its process ended (${how})`);
     if (!this.wanted) return;
     const wait = this.startAgain ? 0 : this.backoff.next();

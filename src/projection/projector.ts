@@ -3,7 +3,7 @@ import { type ProjectorIdentity } from './checkpoint';
 import { type Database, DatabaseBrokenError } from './database';
 import { type Backoff, sleep } from './pause';
 import { type Following, type MigrationSteps, ProjectionSession } from './session';
-import { type Fetched, type ProjectionSource, type ProjectionStatus } from './source';
+import { type Fetched, type ProjectionSource, type ProjectionStatus, STANDING_BY } from './source';
 import { type TransactionFold } from './rows/transaction-fold';
 
 interface ProjectorOptions {
@@ -73,7 +73,7 @@ export class Projector {
 
   private async oneSession(signal: AbortSignal): Promise<void> {
     const { identity, openDatabase, ...options } = this.options;
-    const standby = (): void => this.pause('another node projects into this database');
+    const standby = (): void => this.pause(STANDING_BY);
     const database = await openDatabase();
     const session = await ProjectionSession.open(database, identity, signal, standby, options);
     if (!session) return;

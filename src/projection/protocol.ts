@@ -21,7 +21,7 @@ export type ToChild =
   | ({ readonly type: 'configure' } & ProjectionConfig)
   | ({ readonly type: 'fetched'; readonly request: number } & Fetched)
   | { readonly type: 'fetchFailed'; readonly request: number; readonly message: string }
-  /** A user's statement. The process refuses more than it can take. */
+  /** A user's statement. The process refuses more than it can take. {@link Cancellations} cancels one. */
   | ({ readonly type: 'read'; readonly number: number } & ReadRequest)
   | {
       readonly type: 'ask';
@@ -55,7 +55,10 @@ export type FromChild =
       readonly reason: HistoryRefusalReason;
       readonly message: string;
     }
-  /** The embedded folder has just been created, which takes four times the memory that a fresh process needs. */
+  /**
+   * The process ends as planned. Either it has created the embedded folder, which takes four times the memory that a
+   * fresh process needs, or it has shut Postgres down to end a statement.
+   */
   | { readonly type: 'startAgain' };
 
 /** Milliseconds between signs of life. */

@@ -1,5 +1,6 @@
 /** Runs a user's statement: a single one that only reads, with limits on rows, size and time. */
-import { type Database, DatabaseBrokenError, type TableResult, type Transaction } from './database';
+import { QUERY_CANCELED } from './bounded-rows';
+import { type BoundedTable, type Database, DatabaseBrokenError, type Transaction } from './database';
 
 export interface ReadRequest {
   /** One statement; `$1` … stand for the parameters. */
@@ -12,9 +13,7 @@ export interface ReadRequest {
 }
 
 /** Values as Postgres prints them. */
-export interface ReadAnswer extends TableResult {
-  /** Whether the limits cut off some rows. */
-  readonly isCut: boolean;
+export interface ReadAnswer extends BoundedTable {
   /** The last record and the last entry of the log that the rows reflect; -1 and 0: none. */
   readonly offset: number;
   readonly index: number;
@@ -37,31 +36,40 @@ export class ReadRefusedError extends Error {
   }
 }
 
-/** Characters in the values of an answer. Whatever they are, it fits into a message of 4 MiB. */
-const MAX_CHARACTERS = 1024 * 1024;
-/** In units of the planner. In WebAssembly a slow machine does some hundred thousand a second. */
-const MOST_COST = 2_000_000;
-const QUERY_CANCELED = '57014';
-/** Statements that cannot be used with a cursor; they return few rows. */
+/** An error message of Postgres can quote a value of any length. */
+const MAX_MESSAGE_LENGTH = 1_000;
+/** Statements that cannot be used with a cursor. Every other one must be a query, or DECLARE refuses it. */
 const DIRECT = /^\s*(explain|show)\b/i;
+const CURSOR = 'asked';
 
-/**
- * @param interruptible whether a statement that takes too long can be ended; else one that is expected to take too long
- * is refused
- * @throws ReadRefusedError
- */
-export async function readRows(database: Database, request: ReadRequest, interruptible: boolean): Promise<ReadAnswer> {
+export function lateRead(timeoutMs: number): ReadRefusedError {
+  const message = `The statement did not finish within ${Math.round(timeoutMs)} ms and was cancelled.`;
+  return new ReadRefusedError('late', message);
+}
+
+export function cancelledRead(): ReadRefusedError {
+  return new ReadRefusedError('late', 'The statement was cancelled because its caller no longer waits for it.');
+}
+
+interface ReadLimits {
+  /** By `performance.now()`. The statement is cancelled then, or when `signal` is aborted. */
+  readonly deadline: number;
+  readonly signal: AbortSignal;
+  readonly isOnServer: boolean;
+}
+
+/** @throws ReadRefusedError */
+export async function readRows(database: Database, request: ReadRequest, limits: ReadLimits): Promise<ReadAnswer> {
   try {
     await database.transaction(async (transaction) => {
-      throw new Answered(await answer(transaction, request, interruptible));
+      throw new Answered(await answer(transaction, request, limits));
     });
   } catch (error) {
     if (error instanceof Answered) return error.rows;
     if (error instanceof ReadRefusedError || error instanceof DatabaseBrokenError) throw error;
-    const state = error instanceof Error && 'code' in error ? error.code : undefined;
-    if (typeof state !== 'string') throw error;
-    const message = error instanceof Error ? error.message : String(error);
-    throw new ReadRefusedError(state === QUERY_CANCELED ? 'late' : 'refused', message, { cause: error });
+    if (!(error instanceof Error) || !('code' in error) || typeof error.code !== 'string') throw error;
+    if (error.code === QUERY_CANCELED) throw limits.signal.aborted ? cancelledRead() : lateRead(request.timeoutMs);
+    throw new ReadRefusedError('refused', error.message.slice(0, MAX_MESSAGE_LENGTH), { cause: error });
   }
   throw new Error('A transaction that throws its answer has returned.');
 }
@@ -73,17 +81,22 @@ class Answered extends Error {
   }
 }
 
-async function answer(transaction: Transaction, request: ReadRequest, interruptible: boolean): Promise<ReadAnswer> {
-  const { sql, parameters, maxRows, timeoutMs } = request;
+async function answer(
+  transaction: Transaction,
+  { sql, parameters, maxRows, timeoutMs }: ReadRequest,
+  { deadline, signal, isOnServer }: ReadLimits,
+): Promise<ReadAnswer> {
   // One snapshot, so that the checkpoint belongs to the rows.
   await transaction.query('SET TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY');
-  if (interruptible) await transaction.query(`SET LOCAL statement_timeout = ${Math.max(1, Math.ceil(timeoutMs))}`);
+  // A server ends the statement by itself if this process dies. The embedded Postgres has no timers.
+  if (isOnServer) await transaction.query(`SET LOCAL statement_timeout = ${Math.max(1, Math.ceil(timeoutMs))}`);
   await transaction.query('SET LOCAL search_path = ledger, pg_catalog');
   const place = await placeOf(transaction);
-  if (DIRECT.test(sql)) return { ...bounded(await transaction.table(sql, parameters), maxRows), ...place };
-  if (!interruptible) await refuseLongOnes(transaction, sql, parameters);
-  await transaction.query(`DECLARE asked NO SCROLL CURSOR FOR ${sql}`, parameters);
-  return { ...bounded(await transaction.table(`FETCH FORWARD ${maxRows + 1} FROM asked`), maxRows), ...place };
+  if (signal.aborted) throw cancelledRead();
+  if (performance.now() >= deadline) throw lateRead(timeoutMs);
+  const cursor = DIRECT.test(sql) ? undefined : CURSOR;
+  const text = cursor === undefined ? sql : `DECLARE ${cursor} NO SCROLL CURSOR FOR ${sql}`;
+  return { ...(await transaction.bounded({ sql: text, parameters, cursor, maxRows, deadline, signal })), ...place };
 }
 
 async function placeOf(transaction: Transaction): Promise<Pick<ReadAnswer, 'offset' | 'index' | 'offsets'>> {
@@ -96,31 +109,4 @@ async function placeOf(transaction: Transaction): Promise<Pick<ReadAnswer, 'offs
   );
   const offsets = places.map((place) => Number(place['log_offset']));
   return { offset: offsets[0] ?? -1, index: Number(places[0]?.['raft_index'] ?? 0), offsets };
-}
-
-async function refuseLongOnes(transaction: Transaction, sql: string, parameters: ReadRequest['parameters']) {
-  const { rows } = await transaction.table(`EXPLAIN (FORMAT JSON) ${sql}`, parameters);
-  const plans = JSON.parse(rows[0]?.[0] ?? '[]') as { Plan?: { 'Total Cost'?: number } }[];
-  const cost = plans[0]?.Plan?.['Total Cost'] ?? Infinity;
-  if (cost > MOST_COST) {
-    throw new ReadRefusedError(
-      'refused',
-      `The embedded Postgres cannot be interrupted, and this statement may take it too long (a cost of ${Math.round(cost)}, ` +
-        `${MOST_COST} at most). Ask for less, or give the node a Postgres of its own (--database-url).`,
-    );
-  }
-}
-
-function bounded({ columns, rows }: TableResult, maxRows: number): Omit<ReadAnswer, 'offset' | 'index' | 'offsets'> {
-  let characters = 0;
-  let kept = 0;
-  while (kept < Math.min(rows.length, maxRows)) {
-    for (const value of rows[kept] ?? []) characters += value?.length ?? 0;
-    if (characters > MAX_CHARACTERS) break;
-    kept++;
-  }
-  if (kept === 0 && rows.length > 0 && maxRows > 0) {
-    throw new ReadRefusedError('refused', `A row of the answer has more than ${MAX_CHARACTERS} characters.`);
-  }
-  return { columns, rows: rows.slice(0, kept), isCut: kept < rows.length };
 }

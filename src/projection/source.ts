@@ -36,3 +36,6 @@ export interface ProjectionStatus {
   /** Records written in the last second or so. */
   readonly rowsPerSecond: number;
 }
+
+/** Why a projection is paused while the rows advance all the same. */
+export const STANDING_BY = 'another node projects into this database';

@@ -72,6 +72,7 @@ export interface SqlRequest {
   statement: string;
   max_rows: number;
   token: string;
+  parameters: SqlValue[];
 }
 
 export interface SqlValue {

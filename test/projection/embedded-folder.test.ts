@@ -24,9 +24,9 @@ describe('the folder of the embedded Postgres', () => {
     const folder = await EmbeddedFolder.open(dir);
     fill();
     expect(await EmbeddedFolder.isClean(dir)).toBe(false);
-    await folder.closeCleanly();
+    folder.closeCleanly();
     expect(await EmbeddedFolder.isClean(dir)).toBe(true);
-    await (await EmbeddedFolder.open(dir)).closeCleanly();
+    (await EmbeddedFolder.open(dir)).closeCleanly();
     expect(readFileSync(kept(), 'utf8')).toBe('something');
   });
 
@@ -37,7 +37,7 @@ describe('the folder of the embedded Postgres', () => {
     const again = await EmbeddedFolder.open(dir);
     expect(existsSync(kept())).toBe(false);
     fill();
-    await again.closeCleanly();
+    again.closeCleanly();
     await (await EmbeddedFolder.open(dir)).leaveDirty();
     await (await EmbeddedFolder.open(dir)).leaveDirty();
     expect(existsSync(kept())).toBe(false);

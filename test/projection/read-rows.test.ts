@@ -60,7 +60,25 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
     await expect(read(`SELECT repeat('x', 1200000)`)).rejects.toMatchObject({ reason: 'refused' });
   });
 
+  test('reads no more of a huge result or error than an answer holds', async () => {
+    const huge = await read(`SELECT repeat(repeat('x', 1000), 500 + n) FROM generate_series(1, 10000) n`, {
+      maxRows: 10_000,
+    });
+    expect({ rows: huge.rows.length, isCut: huge.isCut }).toEqual({ rows: 2, isCut: true });
+    const nulls = await read(`SELECT ${'NULL, '.repeat(999)}NULL FROM generate_series(1, 600)`, { maxRows: 10_000 });
+    expect({ rows: nulls.rows.length, isCut: nulls.isCut }).toEqual({ rows: 500, isCut: true });
+    for (const sql of [`SELECT repeat(repeat('x', 1000), 9000)`, `SELECT repeat(repeat('x', 1000), 9000)::int`]) {
+      await expect(read(sql)).rejects.toMatchObject({
+        reason: 'refused',
+        message: expect.stringContaining('more than'),
+      });
+    }
+    await expect(read(`SELECT repeat('x', 100000)::int`)).rejects.toHaveProperty('message.length', 1_000);
+    expect((await read('SELECT 1')).rows).toEqual([['1']]);
+  });
+
   test.each([
+    ['SELECT $1::int', 'refused'],
     ['DELETE FROM ledger.transfers', 'refused'],
     ['WITH d AS (DELETE FROM ledger.transfers RETURNING 1) SELECT * FROM d', 'refused'],
     ['EXPLAIN ANALYZE DELETE FROM ledger.transfers', 'refused'],
@@ -93,9 +111,12 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
       expect((await read('SELECT 1')).rows).toEqual([['1']]);
     });
   } else {
-    test('refuses what cannot be interrupted and is expected to take too long', async () => {
-      const cross = 'SELECT count(*) FROM generate_series(1, 100000) a, generate_series(1, 100000) b';
-      await expect(read(cross)).rejects.toMatchObject({ reason: 'refused' });
+    test('refuses a statement that needs too much memory, and goes on', async () => {
+      await expect(read(`SELECT repeat('x', 600000000 + n) FROM generate_series(1, 2) n`)).rejects.toMatchObject({
+        reason: 'refused',
+        message: 'out of memory',
+      });
+      expect((await read('SELECT count(*) FROM accounts')).rows).toHaveLength(1);
     });
 
     test('says that the database is not open, while it is not', async () => {

@@ -1,5 +1,5 @@
 /** `cluster.v1.Cluster`: for operators. */
-import { type UntypedServiceImplementation } from '@grpc/grpc-js';
+import { type handleUnaryCall, type UntypedServiceImplementation } from '@grpc/grpc-js';
 import {
   type AccessKeyRequest,
   type ListAccessKeysResponse,
@@ -27,6 +27,7 @@ import { type Door, notBuilt } from './door';
 
 const SQL_ROWS = 1_000;
 const MOST_SQL_ROWS = 10_000;
+const MAX_SQL_PARAMETERS = 1_000;
 
 export function clusterService(door: Door): UntypedServiceImplementation {
   return {
@@ -64,7 +65,7 @@ export function clusterService(door: Door): UntypedServiceImplementation {
       await setPolicy(door, policy, context);
       return {};
     }),
-    Sql: door.unary('Sql', (request: SqlRequest, { budget }) => sql(door, request, budget)),
+    Sql: cancellableSql(door),
   };
 }
 
@@ -133,14 +134,33 @@ const CALL = /^\s*call\b/i;
 const NO_CALLS =
   'Nothing can be called here. To wait for an answer of the ledger, give its token beside the statement that reads (ledger sql --token).';
 
-async function sql(door: Door, request: SqlRequest, budget: Budget): Promise<SqlResponseOut> {
+function cancellableSql(door: Door): handleUnaryCall<SqlRequest, SqlResponseOut> {
+  return (call, callback) => {
+    const cancelled = new AbortController();
+    if (call.cancelled) cancelled.abort();
+    call.once('cancelled', () => cancelled.abort());
+    door.unary('Sql', (request: SqlRequest, { budget }) => sql(door, request, budget, cancelled.signal))(
+      call,
+      callback,
+    );
+  };
+}
+
+async function sql(door: Door, request: SqlRequest, budget: Budget, signal: AbortSignal): Promise<SqlResponseOut> {
   if (door.port.readRows === undefined) throw notBuilt('Sql');
   const { statement, token } = request;
   const maxRows = request.max_rows === 0 ? SQL_ROWS : request.max_rows;
   if (statement.trim() === '') throw invalid('statement', 'SQL_REFUSED', 'Say what is to be read.');
   if (CALL.test(statement)) throw invalid('statement', 'SQL_REFUSED', NO_CALLS);
   if (maxRows > MOST_SQL_ROWS) throw invalid('max_rows', 'SQL_REFUSED', `An answer has at most ${MOST_SQL_ROWS} rows.`);
-  const work = door.port.readRows({ sql: statement, maxRows }, token, budget.workMs);
+  if (request.parameters.length > MAX_SQL_PARAMETERS) {
+    throw invalid('parameters', 'SQL_REFUSED', `A statement has at most ${MAX_SQL_PARAMETERS} parameters.`);
+  }
+  // A NUL would end the statement early in Postgres' protocol, which is a protocol violation.
+  if (statement.includes('\0'))
+    throw invalid('statement', 'SQL_REFUSED', 'A statement cannot contain a NUL character.');
+  const parameters = request.parameters.map(({ is_null: isNull, text }) => (isNull ? null : text));
+  const work = door.port.readRows({ sql: statement, parameters, maxRows, signal }, token, budget.workMs);
   const { columns, isCut, offset, offsets, rows } = await within(work, budget.patienceMs, 'read');
   return {
     columns: [...columns],

@@ -3,7 +3,7 @@
  * recent enough.
  */
 import { type AnswerTo, type AsOf, type HistoryQuestion } from '../../ledger/history';
-import { type ProjectionStatus } from '../source';
+import { type ProjectionStatus, STANDING_BY } from '../source';
 import { balanceThen } from './balance-then';
 import { reachedBy } from './bearings';
 import { type HistoryDatabase, HistoryNotReadyError } from './history-database';
@@ -32,7 +32,7 @@ const MOST_WAITING = 256;
 /** Milliseconds between checks whether the rows have caught up, if the projector doesn't report it. */
 const POLL = 25;
 /**
- * Milliseconds to wait for a paused projection: another node may be writing the rows, or the next attempt may succeed.
+ * Milliseconds to wait for a paused projection: its next attempt may succeed.
  */
 const PAUSE_PATIENCE = 1_000;
 /** After this share of its time a list ends where it is, so that the caller gets what was found. */
@@ -57,7 +57,7 @@ export class HistoryDesk {
   onStatus({ state, why, checkpointIndex, checkpointOffset }: ProjectionStatus): void {
     this.why = why;
     if (state === 'running') this.known = { index: checkpointIndex, offset: checkpointOffset };
-    if (state === 'paused') this.pausedSince ??= this.monotonic();
+    if (state === 'paused' && why !== STANDING_BY) this.pausedSince ??= this.monotonic();
     else this.pausedSince = undefined;
     for (const wake of this.watchers) wake();
   }

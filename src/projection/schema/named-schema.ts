@@ -41,6 +41,7 @@ export class NamedSchema implements Database {
         table: (sql, parameters) => transaction.table(this.renamed(sql), parameters),
         script: (sql, patience) => transaction.script(this.renamed(sql), patience),
         copy: (table, columns, rows) => transaction.copy(this.renamed(table), columns, rows),
+        bounded: (statement) => transaction.bounded({ ...statement, sql: this.renamed(statement.sql) }),
       }),
     );
   }

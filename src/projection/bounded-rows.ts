@@ -1,0 +1,71 @@
+/** The limits of a statement that a user wrote, and the rows that are kept within them. */
+import { type BoundedTable } from './database';
+
+/** Maximum number of characters in the values of an answer. */
+const MAX_CHARACTERS = 1024 * 1024;
+/** An answer must fit into a gRPC message of 4 MiB, also if it consists of NULLs. */
+const MAX_ANSWER_BYTES = 4_000_000;
+const BYTES_PER_VALUE = 8;
+/**
+ * Maximum number of bytes that are read from Postgres for one statement. One row or one error message can have a
+ * gigabyte, so the bytes are counted before they are parsed.
+ */
+const MAX_RECEIVED_BYTES = 8 * 1024 * 1024;
+
+/** Collects the rows of a result as they arrive, until a limit is reached. */
+export class BoundedRows {
+  columns: readonly string[] = [];
+  /** The rest of the result is too large to be read, so the statement should be cancelled. */
+  isTooLarge = false;
+  private hasMoreRows = false;
+  private readonly rows: (readonly (string | null)[])[] = [];
+  private characters = 0;
+  private answerBytes = 0;
+  private receivedBytes = 0;
+
+  constructor(private readonly maxRows: number) {}
+
+  countReceived(bytes: number): void {
+    this.receivedBytes += bytes;
+    if (this.receivedBytes > MAX_RECEIVED_BYTES) this.isTooLarge = true;
+  }
+
+  add(row: readonly (string | null)[]): void {
+    if (this.isTooLarge) return;
+    if (this.rows.length >= this.maxRows) {
+      this.hasMoreRows = true;
+      return;
+    }
+    for (const value of row) {
+      this.characters += value?.length ?? 0;
+      this.answerBytes += BYTES_PER_VALUE + Buffer.byteLength(value ?? '');
+    }
+    if (this.characters > MAX_CHARACTERS || this.answerBytes > MAX_ANSWER_BYTES) this.isTooLarge = true;
+    else this.rows.push(row);
+  }
+
+  /** @throws StatementError if not even the first row fits */
+  table(): BoundedTable {
+    if (this.isTooLarge && this.rows.length === 0) {
+      const message = `A row of the answer, or an error message, has more than ${MAX_CHARACTERS} characters.`;
+      throw new StatementError(PROGRAM_LIMIT_EXCEEDED, message);
+    }
+    return { columns: this.columns, rows: this.rows, isCut: this.isTooLarge || this.hasMoreRows };
+  }
+}
+
+/** SQLSTATE codes. */
+export const QUERY_CANCELED = '57014';
+const PROGRAM_LIMIT_EXCEEDED = '54000';
+
+/** A statement was ended by one of our limits. Like the errors of Postgres, it has an SQLSTATE. */
+export class StatementError extends Error {
+  override readonly name = 'StatementError';
+
+  constructor(
+    readonly code: string,
+    message: string,
+  ) {
+    super(message);
+  }
+}

@@ -1,0 +1,57 @@
+import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+
+/** What the thread that watches the lifeline passes on: the number of a read to cancel, or that the node is gone. */
+export type LifelineMessage = number | 'closed';
+
+/**
+ * The reads that the node has cancelled. It writes their numbers to the lifeline, because the IPC channel is not read
+ * while the embedded Postgres runs a statement.
+ */
+export class Cancellations {
+  /** For the thread that reads the lifeline. */
+  readonly sender: MessagePort;
+  private readonly receiver: MessagePort;
+  private readonly running = new Map<number, AbortController>();
+  /** Reads whose cancellation has overtaken them. */
+  private readonly early = new Set<number>();
+  private newest = 0;
+
+  constructor() {
+    const { port1, port2 } = new MessageChannel();
+    this.sender = port1;
+    this.receiver = port2.on('message', (message: LifelineMessage) => this.receive(message));
+    this.receiver.unref();
+  }
+
+  /** The oldest unfinished read, which in the embedded Postgres is the one that is executing. */
+  get oldest(): number | undefined {
+    const [number] = this.running.keys();
+    return number;
+  }
+
+  /** Runs a read with a signal that its cancellation aborts. Reads must begin in the order of their numbers. */
+  async run<T>(number: number, read: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const controller = new AbortController();
+    this.newest = number;
+    this.running.set(number, controller);
+    if (this.early.delete(number)) controller.abort();
+    try {
+      return await read(controller.signal);
+    } finally {
+      this.running.delete(number);
+    }
+  }
+
+  /** Handles the waiting messages without the event loop. */
+  poll(): void {
+    for (let next = receiveMessageOnPort(this.receiver); next; next = receiveMessageOnPort(this.receiver)) {
+      this.receive(next.message as LifelineMessage);
+    }
+  }
+
+  private receive(message: LifelineMessage): void {
+    if (message === 'closed') for (const controller of this.running.values()) controller.abort();
+    else if (message > this.newest) this.early.add(message);
+    else this.running.get(message)?.abort();
+  }
+}

@@ -1,0 +1,91 @@
+/** Everything that depends on the internals of PGlite: the variables and the memory of its Postgres backend. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Extension, PGlite } from '@electric-sql/pglite' with { 'resolution-mode': 'import' };
+
+const WASM_PAGE_BYTES = 64 * 1024;
+/** The position of `state` in the file pg_control, and its value DB_SHUTDOWNED (catalog/pg_control.h). */
+const STATE_POSITION = 16;
+const STATE_SHUT_DOWN = 1;
+
+/** Global variables of Postgres (miscadmin.h). The module exports the address of each. */
+type Variable = 'InterruptPending' | 'QueryCancelPending' | 'InterruptHoldoffCount' | 'CritSectionCount' | 'MyLatch';
+
+interface GrowingMemory {
+  readonly buffer: ArrayBuffer;
+  grow(pages: number): number;
+}
+
+/** A limit on the memory of the backend. Beyond it `malloc` fails, and Postgres reports "out of memory". */
+export class MemoryLimit {
+  maxBytes = Infinity;
+
+  /** PGlite shows its memory only to extensions. */
+  readonly extension: Extension = {
+    name: 'memory limit',
+    setup: (_database, { wasmMemory }: { readonly wasmMemory: GrowingMemory }) => {
+      const grow = wasmMemory.grow.bind(wasmMemory);
+      wasmMemory.grow = (pages) => {
+        if (wasmMemory.buffer.byteLength + pages * WASM_PAGE_BYTES <= this.maxBytes) return grow(pages);
+        throw new RangeError(`The embedded Postgres may use at most ${this.maxBytes} bytes.`);
+      };
+      return Promise.resolve({});
+    },
+  };
+}
+
+/** Does to the backend what signals do to a Postgres process. It may be called while the backend is running. */
+export class EmbeddedBackend {
+  constructor(
+    private readonly pglite: PGlite,
+    private readonly dataDir: string,
+  ) {}
+
+  /** Like the handler of SIGINT: the statement fails at its next check for interrupts. */
+  requestCancel(): void {
+    this.write(this.addressOf('QueryCancelPending'), 1);
+    this.write(this.addressOf('InterruptPending'), 1);
+    // The first field of a latch says that it is set, which wakes pg_sleep().
+    this.write(this.read('MyLatch'), 1);
+  }
+
+  /** Withdraws a request that came too late, so that it cannot cancel the next statement. */
+  clearCancel(): void {
+    this.write(this.addressOf('QueryCancelPending'), 0);
+  }
+
+  /** Whether the backend holds no lock on shared memory and is not changing a page. */
+  get canShutDown(): boolean {
+    return this.read('InterruptHoldoffCount') === 0 && this.read('CritSectionCount') === 0;
+  }
+
+  /**
+   * Aborts the transaction and writes all changed pages. The process must end afterwards.
+   * @returns whether Postgres has recorded a clean shutdown
+   */
+  shutDown(): boolean {
+    this.clearCancel();
+    this.pglite.Module._pgl_setPGliteActive(0);
+    this.pglite.Module._pgl_run_atexit_funcs();
+    return readFileSync(join(this.dataDir, 'global', 'pg_control')).readInt32LE(STATE_POSITION) === STATE_SHUT_DOWN;
+  }
+
+  private addressOf(variable: Variable): number {
+    const address: unknown = Reflect.get(this.pglite.Module, `_${variable}`);
+    if (typeof address !== 'number') throw new Error(`This version of PGlite does not export ${variable}.`);
+    return address;
+  }
+
+  private read(variable: Variable): number {
+    return this.memory().getInt32(this.addressOf(variable), true);
+  }
+
+  private write(address: number, value: number): void {
+    this.memory().setInt32(address, value, true);
+  }
+
+  /** The buffer is replaced whenever the memory grows. */
+  private memory(): DataView {
+    return new DataView((Reflect.get(this.pglite.Module, 'HEAPU8') as Uint8Array).buffer);
+  }
+}

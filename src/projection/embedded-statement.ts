@@ -1,0 +1,147 @@
+/**
+ * Runs a user's statement in the embedded Postgres, which computes on the main thread. An {@link InterruptTimer}
+ * cancels the statement from within. The process is never simply killed, because the folder would then be rebuilt from
+ * a log that may no longer have its beginning.
+ */
+import type { PGlite, messages, protocol } from '@electric-sql/pglite' with { 'resolution-mode': 'import' };
+import { BoundedRows } from './bounded-rows';
+import { type BoundedStatement, type BoundedTable } from './database';
+import { type EmbeddedBackend, type MemoryLimit } from './embedded-backend';
+import { type EmbeddedFolder } from './embedded-folder';
+import { INTERRUPT_INTERVAL_MS, InterruptTimer } from './interrupt-timer';
+
+/** The memory of the whole database, of which it needs about 200 MiB without a statement. */
+const MAX_MEMORY_BYTES = 512 * 1024 * 1024;
+const SETTINGS = [
+  // The files are on the same disk as the log.
+  `SET LOCAL temp_file_limit = '512MB'`,
+  // An error message can quote a huge value, and the server log passes through JavaScript's heap.
+  `SET LOCAL log_min_messages = 'panic'`,
+].join(';');
+/** After so many interrupts, the status says that the statement keeps the projection waiting. */
+const REPORT_AFTER_INTERRUPTS = 1_000 / INTERRUPT_INTERVAL_MS;
+/** A few functions of Postgres never check for a cancel request. After so many requests, it is shut down. */
+const MAX_CANCEL_REQUESTS = 1_000 / INTERRUPT_INTERVAL_MS;
+
+/** What the process does for a statement that blocks its event loop. */
+export interface StatementSupervisor {
+  /** Resolves when all messages to the node are written, since none can be finished during the statement. */
+  flush(): Promise<void>;
+  /** Aborts the signals of the statements that the node has cancelled. */
+  pollCancellations(): void;
+  /** Called repeatedly with true while the statement blocks the projection, and with false at its end. */
+  reportBlocked(isBlocked: boolean): void;
+  /** Refuses the statement with this message, ends the process at once, and has the node start a new one. */
+  restart(message: string): void;
+}
+
+interface EmbeddedParts {
+  readonly pglite: PGlite;
+  readonly protocol: typeof protocol;
+  readonly backend: EmbeddedBackend;
+  readonly memory: MemoryLimit;
+  readonly folder: EmbeddedFolder;
+  /** Without one, statements have limits on memory and size but cannot be cancelled. */
+  readonly supervisor: StatementSupervisor | undefined;
+}
+
+let timer: Promise<InterruptTimer> | undefined;
+
+/** One run of a statement, inside a transaction that is rolled back afterwards. */
+export class EmbeddedStatement {
+  private readonly rows: BoundedRows;
+  private error: messages.DatabaseError | undefined;
+  private completions = 0;
+  private interrupts = 0;
+  private cancelRequests = 0;
+
+  constructor(
+    private readonly parts: EmbeddedParts,
+    private readonly statement: BoundedStatement,
+  ) {
+    this.rows = new BoundedRows(statement.maxRows);
+  }
+
+  async run(): Promise<BoundedTable> {
+    const { backend, memory, pglite, protocol, supervisor } = this.parts;
+    await pglite.execProtocolStream(protocol.serialize.query(SETTINGS));
+    const interrupts = supervisor && (await (timer ??= InterruptTimer.start()));
+    await supervisor?.flush();
+    const parser = new protocol.Parser();
+    const onRawData = (bytes: Uint8Array): void => {
+      this.rows.countReceived(bytes.length);
+      if (!this.rows.isTooLarge) parser.parse(bytes.slice(), (message) => this.receive(message));
+      if (this.rows.isTooLarge) backend.requestCancel();
+    };
+    // PGlite does all the work before it returns the promise.
+    const execute = (): Promise<void> => pglite.execProtocolRawStream(this.request(), { onRawData });
+    memory.maxBytes = MAX_MEMORY_BYTES;
+    try {
+      await (interrupts ? interrupts.during(execute, () => this.onInterrupt()) : execute());
+    } finally {
+      memory.maxBytes = Infinity;
+      backend.clearCancel();
+      supervisor?.reportBlocked(false);
+    }
+    return this.result();
+  }
+
+  private request(): Buffer {
+    const { serialize } = this.parts.protocol;
+    const { cursor, maxRows, parameters, sql } = this.statement;
+    return Buffer.concat([
+      serialize.parse({ text: sql }),
+      serialize.bind({ values: [...parameters] }),
+      ...(cursor === undefined ? [] : [serialize.execute()]),
+      serialize.describe({ type: 'P', name: cursor ?? '' }),
+      serialize.execute({ portal: cursor ?? '', rows: maxRows + 1 }),
+      serialize.sync(),
+    ]);
+  }
+
+  private receive(message: messages.BackendMessage): void {
+    if (message.name === 'rowDescription') {
+      this.rows.columns = (message as messages.RowDescriptionMessage).fields.map(({ name }) => name);
+    } else if (message.name === 'dataRow') {
+      this.rows.add((message as messages.DataRowMessage).fields);
+    } else if (message.name === 'error') {
+      this.error ??= message as messages.DatabaseError;
+    } else if (message.name === 'commandComplete' || message.name === 'portalSuspended') {
+      this.completions++;
+    }
+  }
+
+  private result(): BoundedTable {
+    if (this.rows.isTooLarge) return this.rows.table();
+    if (this.error?.severity === 'ERROR') throw this.error;
+    if (!this.error && this.completions === (this.statement.cursor === undefined ? 1 : 2)) return this.rows.table();
+    // PGlite swallows a failure of the WebAssembly machine, such as a stack overflow. The session cannot go on then.
+    const message =
+      this.error?.message ?? 'The statement or one of its values is nested too deeply for the embedded Postgres.';
+    if (this.parts.backend.canShutDown) this.restart(message);
+    throw new Error(message);
+  }
+
+  private onInterrupt(): void {
+    const { backend, supervisor } = this.parts;
+    const { deadline, signal } = this.statement;
+    supervisor?.pollCancellations();
+    if (++this.interrupts >= REPORT_AFTER_INTERRUPTS) supervisor?.reportBlocked(true);
+    if (!signal.aborted && performance.now() < deadline && !this.rows.isTooLarge) return;
+    backend.requestCancel();
+    if (++this.cancelRequests > MAX_CANCEL_REQUESTS && backend.canShutDown)
+      this.restart('The statement was cancelled.');
+  }
+
+  /** The statement has only read, so a shutdown in the middle of it keeps all rows. */
+  private restart(message: string): void {
+    const { backend, folder, memory, supervisor } = this.parts;
+    if (!supervisor) return;
+    memory.maxBytes = Infinity;
+    try {
+      if (backend.shutDown()) folder.closeCleanly();
+    } finally {
+      supervisor.restart(message);
+    }
+  }
+}

@@ -1,0 +1,29 @@
+/** The program of the thread that {@link InterruptTimer} starts. */
+import { Session } from 'node:inspector';
+import { parentPort, workerData } from 'node:worker_threads';
+import { type InterruptTimerData } from './interrupt-timer';
+
+const { expression, intervalMs } = workerData as InterruptTimerData;
+let session: Session | undefined;
+let timer: NodeJS.Timeout | undefined;
+
+function interrupt(): void {
+  if (!session) {
+    session = new Session();
+    session.connectToMainThread();
+  }
+  const current = session;
+  // The next interrupt is scheduled when this one was handled, so that they never pile up.
+  current.post('Runtime.evaluate', { expression }, () => {
+    if (session === current) timer = setTimeout(interrupt, intervalMs);
+  });
+}
+
+parentPort?.on('message', (isOn: boolean) => {
+  clearTimeout(timer);
+  const ended = session;
+  session = undefined;
+  ended?.disconnect();
+  if (isOn) timer = setTimeout(interrupt, intervalMs);
+});
+parentPort?.postMessage('ready');

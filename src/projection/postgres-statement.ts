@@ -1,0 +1,124 @@
+/** Runs a user's statement on a Postgres server, and cancels it there when its result is no longer wanted. */
+import { connect, type NetConnectOpts } from 'node:net';
+import { type Client, type Connection, DatabaseError, type Submittable } from 'pg';
+import { BoundedRows, QUERY_CANCELED, StatementError } from './bounded-rows';
+import { type BoundedStatement, type BoundedTable } from './database';
+import { sleep } from './pause';
+
+/** Postgres ignores a cancel request that arrives between two messages, so the request is repeated. */
+const CANCEL_ATTEMPTS = 5;
+const CANCEL_INTERVAL_MS = 200;
+const CANCEL_TIMEOUT_MS = 2_000;
+/** The first field of a CancelRequest (PostgreSQL manual, "Message Formats"). */
+const CANCEL_REQUEST_CODE = 80_877_102;
+const UNDEFINED_PARAMETER = '42P02';
+
+/** The driver sets these fields but does not declare them. */
+type KeyedClient = Client & { readonly processID: number; readonly secretKey: number };
+
+/**
+ * @param disconnect closes the connection. It is called after a cancel request, which could otherwise arrive late and
+ * cancel the next statement.
+ */
+export async function runOnServer(
+  client: Client,
+  statement: BoundedStatement,
+  disconnect: () => void,
+): Promise<BoundedTable> {
+  const { stream } = client.connection;
+  const rows = new BoundedRows(statement.maxRows);
+  const wake = new AbortController();
+  const stop = (): void => wake.abort();
+  const count = (bytes: Buffer): void => {
+    rows.countReceived(bytes.length);
+    if (!rows.isTooLarge) return;
+    stream.pause();
+    stop();
+  };
+  const query = new StreamedQuery(statement, rows, stop);
+  stream.on('data', count);
+  statement.signal.addEventListener('abort', stop);
+  client.query(query);
+  await sleep(statement.deadline - performance.now(), wake.signal);
+  statement.signal.removeEventListener('abort', stop);
+
+  const wasRunning = !query.ended.aborted;
+  for (let attempt = 0; attempt < CANCEL_ATTEMPTS && !query.ended.aborted; attempt++) {
+    await sendCancelRequest(client as KeyedClient);
+    // The paused connection cannot report the end of the statement.
+    if (rows.isTooLarge) break;
+    await sleep(CANCEL_INTERVAL_MS, query.ended);
+  }
+  stream.off('data', count);
+  if (wasRunning || rows.isTooLarge) disconnect();
+  if (rows.isTooLarge) return rows.table();
+  if (wasRunning) throw new StatementError(QUERY_CANCELED, 'The statement was cancelled.');
+  if (query.error) throw query.error;
+  return rows.table();
+}
+
+/** A query for the driver that reads a limited number of rows and keeps none of them itself. */
+class StreamedQuery implements Submittable {
+  error: Error | undefined;
+  private readonly ending = new AbortController();
+  readonly ended = this.ending.signal;
+
+  constructor(
+    private readonly statement: BoundedStatement,
+    private readonly rows: BoundedRows,
+    onEnd: () => void,
+  ) {
+    this.ended.addEventListener('abort', onEnd);
+  }
+
+  submit(connection: Connection): void {
+    const { cursor, maxRows, parameters, sql } = this.statement;
+    connection.stream.cork();
+    connection.parse({ name: '', text: sql, types: [] }, true);
+    connection.bind({ values: [...parameters] }, true);
+    if (cursor !== undefined) connection.execute({}, true);
+    connection.describe({ type: 'P', name: cursor ?? '' }, true);
+    connection.execute({ portal: cursor ?? '', rows: String(maxRows + 1) }, true);
+    connection.sync();
+    connection.stream.uncork();
+  }
+
+  handleRowDescription({ fields }: { readonly fields: readonly { readonly name: string }[] }): void {
+    this.rows.columns = fields.map(({ name }) => name);
+  }
+
+  handleDataRow({ fields }: { readonly fields: readonly (string | null)[] }): void {
+    this.rows.add(fields);
+  }
+
+  handleError(error: Error): void {
+    // Postgres calls a wrong number of parameters a protocol violation, but the connection stays usable.
+    const isAboutParameters = error instanceof DatabaseError && error.routine === 'exec_bind_message';
+    this.error = isAboutParameters ? new StatementError(UNDEFINED_PARAMETER, error.message) : error;
+    this.ending.abort();
+  }
+
+  handleReadyForQuery(): void {
+    this.ending.abort();
+  }
+
+  // The driver calls these too. ReadyForQuery follows each of them.
+  handleCommandComplete(): void {}
+  handlePortalSuspended(): void {}
+}
+
+/**
+ * Resolves when the server has closed the request's connection, which is its only answer. If the request cannot be
+ * delivered, `statement_timeout` still ends the statement.
+ */
+function sendCancelRequest({ host, port, processID, secretKey }: KeyedClient): Promise<void> {
+  const request = Buffer.alloc(16);
+  [request.length, CANCEL_REQUEST_CODE, processID, secretKey].forEach((field, i) => request.writeInt32BE(field, 4 * i));
+  const address: NetConnectOpts = host.startsWith('/') ? { path: `${host}/.s.PGSQL.${port}` } : { host, port };
+  return new Promise((resolve) => {
+    const socket = connect(address, () => socket.write(request));
+    socket.setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy());
+    socket.on('error', () => resolve());
+    socket.once('close', () => resolve()).resume();
+  });
+}
