@@ -6,7 +6,10 @@ import { MOST_ACCESS_KEYS, POLICY_MAX_BYTES } from '../ledger/rules/access-rules
 import { type AccessKey } from '../ledger/tables/access-table';
 import { KEEPS_ACCESS } from '../ledger/tables/tables';
 import { type NodePort } from '../group/node-port';
+import { type Admission } from '../security/admission';
 import { accessKeyHash, newAccessKey } from '../security/issued-keys';
+import { RESCUE_CALLER } from '../security/rescue-key';
+import { PolicyError } from '../security/rights/policy';
 import { type CallContext } from './call-context';
 import { type Budget, within } from './deadline';
 import { Fault, invalid, notFound } from './errors';
@@ -27,10 +30,31 @@ export async function createAccessKey(port: NodePort, text: string, context: Cal
   throw new Fault('ALREADY_EXISTS', 'ACCESS_KEY_EXISTS', message);
 }
 
-export async function revokeAccessKey(port: NodePort, text: string, context: CallContext): Promise<void> {
+/** Refuses to revoke the last key with which an admin can authenticate. */
+export async function revokeAccessKey(
+  port: NodePort,
+  admission: Pick<Admission, 'hasAdmin'>,
+  text: string,
+  context: CallContext,
+): Promise<void> {
   const name = keyName(text);
+  const key = (await accessKeys(port, context.budget)).find((one) => one.name === name);
+  const hasAdmin = (without?: string): boolean =>
+    context.caller === RESCUE_CALLER || admission.hasAdmin(keyNames(port).filter((other) => other !== without));
+  if (key && !hasAdmin(name)) throw lastAdminKey(name);
   const result = await change(port, { kind: 'revoke_access_key', name }, context);
   if (result !== ResultCode.OK) throw notFound('ACCESS_KEY_NOT_FOUND', `There is no access key "${name}".`);
+  if (!key || hasAdmin()) return;
+  // Another admin has changed the keys or the policy at the same moment.
+  await undo(port, { kind: 'create_access_key', name, hash: key.hash, createdBy: key.createdBy }, context);
+  throw lastAdminKey(name);
+}
+
+function lastAdminKey(name: string): Fault {
+  const message =
+    `"${name}" is the last access key with the admin permission, and without it the cluster could not be administered. ` +
+    'Create another key and give it that permission in the policy first.';
+  return new Fault('FAILED_PRECONDITION', 'LAST_ADMIN_KEY', message);
 }
 
 export async function accessKeys(port: NodePort, budget: Budget): Promise<readonly AccessKey[]> {
@@ -38,12 +62,37 @@ export async function accessKeys(port: NodePort, budget: Budget): Promise<readon
   return port.ledger.accessKeys();
 }
 
-/** @param policy is kept as it is: whoever sets it has to know that it can be read */
-export async function setAccessPolicy(port: NodePort, policy: string, context: CallContext): Promise<void> {
+/** Refuses a policy with a mistake, and one that no admin could change again. */
+export async function setAccessPolicy(
+  port: NodePort,
+  admission: Pick<Admission, 'checkPolicy' | 'hasAdmin'>,
+  policy: string,
+  context: CallContext,
+): Promise<void> {
   if (Buffer.byteLength(policy) > POLICY_MAX_BYTES) {
     throw invalid('policy', 'POLICY_TOO_LARGE', `A policy has at most ${POLICY_MAX_BYTES} bytes.`);
   }
+  const before = await accessPolicy(port, context.budget);
+  try {
+    admission.checkPolicy(policy, (name) => keyNames(port).includes(name));
+  } catch (error) {
+    if (error instanceof PolicyError) throw invalid('policy', 'POLICY_INVALID', error.message);
+    throw error;
+  }
   await change(port, { kind: 'set_access_policy', policy }, context);
+  if (admission.hasAdmin(keyNames(port))) return;
+  await undo(port, { kind: 'set_access_policy', policy: before }, context);
+  const message = 'The access key of its last admin was revoked at the same moment, so the old policy stays in force.';
+  throw invalid('policy', 'POLICY_INVALID', message);
+}
+
+function keyNames(port: NodePort): string[] {
+  return port.ledger.accessKeys().map(({ name }) => name);
+}
+
+/** The change that is taken back may have ended the caller's own permissions, so they are not checked again. */
+async function undo(port: NodePort, command: Command, { caller, budget }: CallContext): Promise<void> {
+  await changeSystem(port, command, { caller, budget });
 }
 
 /** Empty if there is none. */

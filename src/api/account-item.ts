@@ -40,10 +40,11 @@ export function updateAccountCommand(update: AccountUpdate, reader: LedgerReader
   if (account instanceof ItemFault) return account;
   const view = 'name' in account ? reader.account(account.name) : reader.accountByHandle(account.handle);
   const scale = view?.ledger.scale;
+  const refused = ({ info, field }: ItemFault): ItemFault => new ItemFault(info, field, [{ deed: 'open', account }]);
   const min = limitChange(update.min_change, update.min_balance, 'min', scale);
-  if (min instanceof ItemFault) return min;
+  if (min instanceof ItemFault) return refused(min);
   const max = limitChange(update.max_change, update.max_balance, 'max', scale);
-  if (max instanceof ItemFault) return max;
+  if (max instanceof ItemFault) return refused(max);
   const { closed } = update;
   if (min === undefined && max === undefined && closed === undefined) return itemFault('change_empty', 'closed');
   return { kind: 'update_account', account, min, max, closed };

@@ -39,15 +39,17 @@ export function checkProduced({ value, key, idempotencyKey, producer }: Produced
  * places.
  * @param to their partition
  */
-export function appendRecords(
+export async function appendRecords(
   node: NodePort,
   to: GroupPort,
   records: readonly ProducedRecord[],
-  { caller, budget, trace }: Pick<CallContext, 'caller' | 'budget' | 'trace'>,
+  { access, caller, budget, trace }: Pick<CallContext, 'access' | 'caller' | 'budget' | 'trace'>,
 ): Promise<readonly AppendedRecord[]> {
   if (records.some(isMoreThanValue)) demandRules(node, KEEPS_STREAMS, 'records with keys');
   const deadline = performance.now() + budget.workMs;
   const left = (): number => Math.max(1, deadline - performance.now());
+  const confirming = access.confirm(budget.workMs);
+  if (confirming) await confirming;
   const port: Pick<GroupPort, 'submit'> = trace
     ? { submit: (request, millis) => to.submit({ ...request, trace }, millis) }
     : to;

@@ -1,11 +1,13 @@
 /** Tries account openings and transfers against this node's state without doing them. */
+import { encodeCommand } from '../ledger/commands/command-codec';
 import { type Command } from '../ledger/commands/commands';
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { type ResultInfo } from '../ledger/commands/result-codes';
 import { type LedgerReader } from '../ledger/reader';
+import { encodeValues, RecordType } from '../log/chunk';
 import { innerHandle, partitionOfHandle } from '../partitions/ledger-places';
 import { type Access } from '../security/access';
-import { accountObject } from '../security/rights/objects';
+import { accountObject, EVERYTHING } from '../security/rights/objects';
 import { demandTried } from '../security/rights/write-rights';
 import { type CallContext } from './call-context';
 import {
@@ -22,11 +24,12 @@ import {
   type TriedOutcome,
 } from './dry-run-batch';
 import { Fault } from './errors';
+import { concealTried } from './foreign-results';
 import { ItemFault } from './item-fault';
 import { type Limits } from '../group/limits';
 import { type Consistency, type GroupPort, type NodePort } from '../group/node-port';
 import { readAt } from './reads';
-import { checkCount } from './submit-items';
+import { checkCount, writesIn } from './submit-items';
 
 /**
  * Tries up to one batch of items. That takes the event loop as long as applying a batch does, so it is safe on the main thread;
@@ -56,8 +59,7 @@ function decideNow(
 ): Omit<DryRunAnswer, 'position'> {
   const batch = dryRunBatch(items, reader, limits);
   const tried: readonly (Command | ItemFault)[] = [...batch.openings, ...batch.commands];
-  const commands = tried.filter((item): item is Command => !(item instanceof ItemFault));
-  demandTried(access, commands, reader);
+  const commands = demandTried(access, writesIn(tried), reader);
   const before = port.partitions ? partitionsBefore(port, port.partitions.count) : beforeIn(port);
   // All items are invalid, so there is nothing to apply.
   if (!batch.chunk) return { ...shownOutcomes(batch, outcomesOf(batch, NO_ROWS), before), balances: [] };
@@ -65,9 +67,14 @@ function decideNow(
     outcomes: decided,
     balances: balancesOf(new Set(handlesIn(decided)), reader, before),
   }));
-  // Their results alone would tell whether the payer has enough.
-  for (const { account } of balances) access.demand('read', accountObject('read', account.ledger.code, account.name));
-  return { ...shownOutcomes(batch, outcomes, before), balances };
+  // A repeat or a refusal can bring in accounts that the request does not name, so the refusal does not name them either.
+  const { grants } = access;
+  if (
+    !balances.every(({ account }) => grants.allows('read', accountObject('read', account.ledger.code, account.name)))
+  ) {
+    throw access.refusal('read', EVERYTHING, 'A dry run needs that permission for all accounts that it involves.');
+  }
+  return { ...shownOutcomes(batch, concealTried(reader, access, tried, outcomes), before), balances };
 }
 
 /** While `look` runs, the reader shows the state after the batch. */
@@ -89,7 +96,9 @@ function tryBatch<T>(
     });
   }
   if (!port.dryRun) throw new Fault('UNIMPLEMENTED', 'UNIMPLEMENTED', 'DryRun is not available on this node.');
-  return port.dryRun(batch.chunk as Buffer, (rows) => look(outcomesOf(batch, rows)));
+  return port.dryRun(encodeValues(RecordType.Ledger, commands.map(encodeCommand)), (rows) =>
+    look(outcomesOf(batch, rows)),
+  );
 }
 
 function beforeIn(port: Pick<GroupPort, 'ledger' | 'position'>): StateBefore {

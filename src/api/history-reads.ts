@@ -7,11 +7,14 @@ import {
   type TransfersQuestion,
 } from '../ledger/history';
 import { type LedgerReader } from '../ledger/reader';
+import { type CallContext } from './call-context';
 import { type Budget, within } from './deadline';
 import { Fault } from './errors';
 import { type Consistency, type GroupPort, type LedgerPartitions, type NodePort } from '../group/node-port';
 import { innerHandle, partitionOfHandle } from '../partitions/ledger-places';
 import { mergedTransfers } from './merged-transfers';
+import { mayReadTransfer } from './readable';
+import { readableTransfers, type TransferWindow } from './readable-transfers';
 import { type ReadPosition } from './reads';
 
 /** Accepts any state of the projection. */
@@ -29,21 +32,60 @@ export interface PastRead<Q extends HistoryQuestion> {
 export async function readPast<Q extends HistoryQuestion>(
   port: NodePort,
   consistency: Consistency,
-  budget: Budget,
+  { access, budget }: Pick<CallContext, 'access' | 'budget'>,
   make: (reader: LedgerReader) => Q,
 ): Promise<PastRead<Q>> {
   const from = performance.now();
   const left = (millis: number): number => Math.max(LEAST_WORK, millis - (performance.now() - from));
+  const rest = (): Budget => ({ workMs: left(budget.workMs), patienceMs: left(budget.patienceMs) });
   await within(port.barrier(consistency, budget.workMs), budget.patienceMs, 'read');
   const question = make(port.ledger);
-  if (port.partitions && question.kind === 'transfers' && question.account === undefined) {
-    // TypeScript does not see that Q is the kind of its question.
-    return (await readAll(port, port.partitions, question, left(budget.workMs))) as unknown as PastRead<Q>;
+  if (question.kind !== 'transfers' || question.account !== undefined) {
+    const source = port.partitions ? partitionSource(port, port.partitions, question) : wholeSource(port, question);
+    return readFrom(source, consistency, rest());
   }
-  const source = port.partitions ? partitionSource(port, port.partitions, question) : wholeSource(port, question);
+  const { offset, token } = port.position();
+  const read = (asked: TransfersQuestion): Promise<TransferWindow> =>
+    port.partitions
+      ? readAll(port, port.partitions, asked, rest().workMs)
+      : readWhole(port, asked, consistency, rest());
+  const answer = access.grants.allowsAll('read')
+    ? (await read(question)).answer
+    : await readableTransfers(question, {
+        read,
+        mayRead: (transfer) => mayReadTransfer(port.ledger, access, transfer),
+        isLate: () => rest().workMs < budget.workMs / 2,
+      });
+  // With several partitions, the position is that of all of them before the question was asked.
+  const positionAt = (index: number, at: number): ReadPosition =>
+    port.partitions ? { token, offset } : { token: port.tokenFor(index), offset: at };
+  // TypeScript does not see that Q is the kind of its question.
+  return { answer: answer as AnswerTo<Q>, positionAt };
+}
+
+async function readFrom<Q extends HistoryQuestion>(
+  source: HistorySource<Q>,
+  consistency: Consistency,
+  { workMs, patienceMs }: Budget,
+): Promise<PastRead<Q>> {
   const needs = needsOf(source.question, consistency, source.log);
-  const answer = await within(source.ask(needs, left(budget.workMs)), left(budget.patienceMs), 'read');
+  const answer = await within(source.ask(needs, workMs), patienceMs, 'read');
   return { answer, positionAt: (index, offset) => ({ token: source.log.tokenFor(index), offset }) };
+}
+
+/** Transfers of all accounts, in a ledger with one partition. */
+async function readWhole(
+  port: NodePort,
+  question: TransfersQuestion,
+  consistency: Consistency,
+  budget: Budget,
+): Promise<TransferWindow> {
+  const { answer } = await readFrom(wholeSource(port, question), consistency, budget);
+  const placeAfter: TransferWindow['placeAfter'] = (index) => {
+    const { effectiveTime, timestamp, offset } = answer.transfers[index] as PastTransfer;
+    return { asOf: answer.asOf, place: { time: question.by === 'posting' ? 0 : (effectiveTime ?? timestamp), offset } };
+  };
+  return { answer, placeAfter };
 }
 
 /** Who answers a question, and the log that its offsets are in. */
@@ -64,24 +106,22 @@ function wholeSource<Q extends HistoryQuestion>(port: NodePort, question: Q): Hi
   };
 }
 
-/** Transfers of all accounts, from all partitions. The position is that of all of them before the question was asked. */
-async function readAll(
+/** Transfers of all accounts, from all partitions. */
+function readAll(
   port: NodePort,
   partitions: LedgerPartitions,
   question: TransfersQuestion,
   deadlineMs: number,
-): Promise<PastRead<TransfersQuestion>> {
+): Promise<TransferWindow> {
   const until = performance.now() + deadlineMs;
-  const { offset, token } = port.position();
   const needs = Array.from({ length: partitions.count }, (_, partition): AsOf => {
     return question.after ? ANYTHING : { index: port.group(partition).position().appliedIndex, offset: -1 };
   });
-  const answer = await mergedTransfers(question, partitions.count, async (partition, asked) => {
+  return mergedTransfers(question, partitions.count, async (partition, asked) => {
     const time = Math.max(LEAST_WORK, until - performance.now());
     const found = await partitions.history(partition, asked, needs[partition] ?? ANYTHING, time);
     return { ...found, transfers: found.transfers.map((past) => outside(port.ledger, past)) };
   });
-  return { answer, positionAt: () => ({ token, offset }) };
 }
 
 /** The partition of the account has everything that has happened to it. */

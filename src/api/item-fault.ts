@@ -1,5 +1,6 @@
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { type ResultInfo, SHAPE_ERRORS, type ShapeError } from '../ledger/commands/result-codes';
+import { type AccountUse } from '../security/rights/write-rights';
 import { faultOfResult } from './errors';
 
 /** An invalid item of a batch, refused before it reaches the log. */
@@ -8,6 +9,8 @@ export class ItemFault {
     readonly info: ResultInfo,
     /** The item's field that is to blame. */
     readonly field: string,
+    /** The accounts that were looked up to find the error. The caller is told it only if it may use them. */
+    readonly lookedUp: readonly AccountUse[] = [],
   ) {}
 }
 
@@ -19,6 +22,6 @@ export function decisionOf([outcome]: readonly (OutcomeRow | ItemFault)[]): Outc
   return outcome;
 }
 
-export function itemFault(error: ShapeError, field: string): ItemFault {
-  return new ItemFault(SHAPE_ERRORS[error], field);
+export function itemFault(error: ShapeError, field: string, lookedUp?: readonly AccountUse[]): ItemFault {
+  return new ItemFault(SHAPE_ERRORS[error], field, lookedUp);
 }

@@ -5,6 +5,7 @@
  */
 import { type AsOf, type PastTransfer, type TransfersAnswer, type TransfersQuestion } from '../ledger/history';
 import { invalid } from './errors';
+import { type TransferWindow } from './readable-transfers';
 
 /** Asks one partition. Handles are those that it has. */
 type AskPartition = (partition: number, question: TransfersQuestion) => Promise<TransfersAnswer>;
@@ -23,7 +24,7 @@ export async function mergedTransfers(
   question: TransfersQuestion,
   count: number,
   ask: AskPartition,
-): Promise<TransfersAnswer> {
+): Promise<TransferWindow> {
   if (question.fromOffset !== undefined || question.toOffset !== undefined) {
     const message = 'Offsets count in each partition of the ledger: name times, or an account.';
     throw invalid('from_offset', 'FILTER_INVALID', message);
@@ -38,11 +39,16 @@ export async function mergedTransfers(
   const last = page.at(-1);
   const isEnd = found.length <= limit && lists.every((list) => list.isEnd);
   const next = last && !isEnd ? { time: last.time, offset: last.past.offset } : undefined;
-  return {
+  const answer = {
     asOf: { index: last?.partition ?? 0, offset: last?.past.offset ?? -1 },
     transfers: page.map(({ past }) => past),
     ...(next && { next }),
   };
+  const placeAfter: TransferWindow['placeAfter'] = (index) => {
+    const { partition, time, past } = page[index] as Found;
+    return { asOf: { index: partition, offset: past.offset }, place: { time, offset: past.offset } };
+  };
+  return { answer, placeAfter };
 }
 
 /** As many as a page can have, or all that are left. */

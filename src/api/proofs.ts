@@ -7,10 +7,10 @@ import { type TransferProof } from '../proof/transfer-proof';
 import { EVERYTHING } from '../security/rights/objects';
 import { type CallContext } from './call-context';
 import { type Budget, within } from './deadline';
-import { Fault, faultOfResult, invalid, notFound, refusalInfo } from './errors';
+import { Fault, faultOfResult, invalid, refusalInfo } from './errors';
 import { type Consistency, type NodePort, onlyOnePartition } from '../group/node-port';
 import { type Continuation } from '../proof/consistency-proof';
-import { demandTransfer } from './readable';
+import { readableTransfer } from './readable';
 import { readAt } from './reads';
 
 /** Rejects if there is no such transfer or if the part of the log that the proof needs was dropped. */
@@ -22,10 +22,9 @@ export async function proofOf(
 ): Promise<TransferProof> {
   const id = normaliseId(text);
   if (id === undefined) throw faultOfResult(refusalInfo('id_invalid'), 'id');
-  const { value } = await readAt(port, consistency, budget, (reader) => reader.transferById(id));
-  if (value === undefined)
-    throw notFound('TRANSFER_NOT_FOUND', 'No transfer with this id was done or refused for good.');
-  demandTransfer(port.ledger, access, value);
+  const { value } = await readAt(port, consistency, budget, (reader) =>
+    readableTransfer(reader, access, reader.transferById(id)),
+  );
   const log = port.partitions ? port.group(partitionOf(value, port.partitions.count)) : port;
   if (log.prove === undefined) throw unavailable();
   // A batch holds other callers' transfers and produced values, which only the permission to read the log covers.

@@ -1,8 +1,8 @@
 /** Which accounts and transfers of an answer the caller may read. Called in the turn in which they are looked up. */
 import { normaliseName } from '../ledger/commands/identifiers';
-import { type LedgerReader } from '../ledger/reader';
+import { type LedgerReader, type LedgerView } from '../ledger/reader';
 import { type Access } from '../security/access';
-import { accountObject, EVERYTHING } from '../security/rights/objects';
+import { accountObject, objectInAnyLedger } from '../security/rights/objects';
 import { faultOfResult, notFound, refusalInfo } from './errors';
 import { type AccountState, stateOf } from './reads';
 
@@ -16,21 +16,19 @@ export function readableAccount(reader: LedgerReader, access: Access, name: stri
 }
 
 /**
- * Undefined for an account that does not exist. Throws PERMISSION_DENIED, also for such a name if the caller could read it in no
- * ledger: that it does not exist is then none of the caller's business.
+ * An account that the caller may not read gets the same response as one that does not exist: undefined if the caller could
+ * read such a name in some ledger, and otherwise PERMISSION_DENIED.
  *
  * @param name normalised
  */
 export function readableIfThere(reader: LedgerReader, access: Access, name: string): AccountState | undefined {
   const account = reader.account(name);
-  if (account) {
-    access.demandAccount('read', account);
-    return stateOf(reader, account);
-  }
+  if (account && access.mayRead(account)) return stateOf(reader, account);
   const { grants } = access;
-  const objects = reader.ledgers().map(({ code }) => accountObject('read', code, name));
-  if (grants.allowsAll('read') || objects.some((object) => grants.allows('read', object))) return undefined;
-  throw access.refusal('read', objects[0] ?? EVERYTHING);
+  const ledgers = reader.ledgers();
+  const isReadable = ({ code }: LedgerView): boolean => grants.allows('read', accountObject('read', code, name));
+  if (grants.allowsAll('read') || ledgers.some(isReadable)) return undefined;
+  throw access.refusal('read', objectInAnyLedger('read', ledgers, name));
 }
 
 /** Handles of the two accounts; 0 for one that did not exist. */
@@ -52,17 +50,13 @@ export function mayReadTransfer(
   });
 }
 
-/** Asks for the rights even if there are no transfers: a list without any is an answer, too. */
-export function readableTransfers<T extends TwoParties>(
+/** Throws NOT_FOUND for an unknown transfer, and the same for one that the caller may not read. */
+export function readableTransfer<T extends TwoParties>(
   reader: LedgerReader,
   access: Access,
-  transfers: readonly T[],
-): readonly T[] {
-  if (access.grants.allowsAll('read')) return transfers;
-  return transfers.filter((transfer) => mayReadTransfer(reader, access, transfer));
-}
-
-/** Throws PERMISSION_DENIED without naming the accounts. */
-export function demandTransfer(reader: LedgerReader, access: Access, transfer: TwoParties): void {
-  if (!mayReadTransfer(reader, access, transfer)) throw access.refusal('read', EVERYTHING);
+  transfer: T | undefined,
+): T {
+  if (transfer !== undefined && mayReadTransfer(reader, access, transfer)) return transfer;
+  const scope = access.grants.allowsAll('read') ? '' : ' on the accounts that you may read';
+  throw notFound('TRANSFER_NOT_FOUND', `No transfer with this id was done or refused for good${scope}.`);
 }

@@ -4,11 +4,11 @@ import { type Command, encodeCommand } from '../ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { type CallContext } from './call-context';
 import { type Budget, within } from './deadline';
-import { invalid } from './errors';
+import { faultOfResult, invalid } from './errors';
 import { ItemFault } from './item-fault';
 import { type Limits } from '../group/limits';
 import { type Committed, type LedgerPartitions, type NodePort } from '../group/node-port';
-import { demandWrites, type KnownState } from '../security/rights/write-rights';
+import { demandWrites, type KnownState, type Writes } from '../security/rights/write-rights';
 
 /** The position of a write in the log, which a later read can wait for. */
 export interface WritePosition {
@@ -34,15 +34,17 @@ export async function submitItems(
   context: CallContext,
 ): Promise<SubmittedItems> {
   checkCount(items.length, limits, field);
-  const commands = items.filter((item): item is Command => !(item instanceof ItemFault));
-  await demandWrites(context.access, commands, knownState(port, context.budget));
+  const writes = writesIn(items);
+  const confirming = writes.commands.length > 0 ? context.access.confirm(context.budget.workMs) : undefined;
+  if (confirming) await confirming;
+  const commands = await demandWrites(context.access, writes, knownState(port, context.budget));
   const records = commands.map(encodeCommand);
   if (records.length === 0) {
     return { outcomes: items as readonly ItemFault[], committed: undefined, position: port.position() };
   }
   const chunk = encodeValues(RecordType.Ledger, records);
   checkBytes(chunk.length, limits, field);
-  if (port.partitions) return submitToPartitions(port.partitions, items, field, context);
+  if (port.partitions) return submitToPartitions(port.partitions, items, commands, field, context);
   const committed = await submitChunk(port, chunk, records.length, context);
   let row = 0;
   const outcomes = items.map((item) =>
@@ -54,10 +56,10 @@ export async function submitItems(
 async function submitToPartitions(
   partitions: LedgerPartitions,
   items: readonly (Command | ItemFault)[],
+  commands: readonly Command[],
   field: string,
   { caller, budget, trace }: CallContext,
 ): Promise<SubmittedItems> {
-  const commands = items.filter((item): item is Command => !(item instanceof ItemFault));
   const submitted = partitions.submit(commands, caller.subject, budget.workMs, trace);
   const { outcomes: answers, token, offset, baseOffset, time } = await within(submitted, budget.patienceMs, 'write');
   let next = 0;
@@ -68,6 +70,20 @@ async function submitToPartitions(
     return 'result' in answer ? answer : new ItemFault(answer, field);
   });
   return { outcomes, committed: { baseOffset, time }, position: { token, offset } };
+}
+
+/** Rejects with the error of an invalid item, or with PERMISSION_DENIED if that error would reveal a foreign account. */
+export async function refuseItem(port: NodePort, fault: ItemFault, { access, budget }: CallContext): Promise<never> {
+  await demandWrites(access, writesIn([fault]), knownState(port, budget));
+  throw faultOfResult(fault.info, fault.field);
+}
+
+/** What has to be authorized for these items. */
+export function writesIn(items: readonly (Command | ItemFault)[]): Writes {
+  const commands = items.filter((item): item is Command => !(item instanceof ItemFault));
+  const isAllValid = commands.length === items.length;
+  const lookedUp = isAllValid ? [] : items.flatMap((item) => (item instanceof ItemFault ? item.lookedUp : []));
+  return { commands, lookedUp };
 }
 
 /** Where the rights of a write find its accounts. */

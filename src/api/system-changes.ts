@@ -7,12 +7,13 @@ import { type CallContext } from './call-context';
 import { within } from './deadline';
 import { Fault } from './errors';
 
-/** Resolves when the change counts on this node, too. */
+/** Resolves when the change counts on this node, too. Changes that the node makes by itself have no `access`. */
 export async function changeSystem(
   port: NodePort,
   command: Command,
-  { caller, budget }: Pick<CallContext, 'caller' | 'budget'>,
+  { access, caller, budget }: Pick<CallContext, 'caller' | 'budget'> & Partial<Pick<CallContext, 'access'>>,
 ): Promise<OutcomeRow> {
+  await access?.confirm(budget.workMs);
   const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
   const request = { type: 1, kind: 'system', chunk, count: 1, subject: caller.subject } as const;
   const { index, outcomes } = await within(port.submit(request, budget.workMs), budget.patienceMs, 'write');

@@ -14,6 +14,7 @@ import { type LedgerReader, type LedgerView } from '../ledger/reader';
 import { TransferFlag } from '../ledger/commands/transfer-fields';
 import { MAX_TIMEOUT_MS } from '../ledger/rules/transfer-shape';
 import { type Transfer, TransferKind } from '../proto/ledger-v1';
+import { type AccountUse } from '../security/rights/write-rights';
 import { ItemFault, itemFault } from './item-fault';
 
 /** A command whose place in a linked group is not set yet; that takes the whole batch. */
@@ -43,7 +44,7 @@ export function transferCommand(item: Transfer, reader: LedgerReader): TransferI
   const ledger = knownLedger(item.ledger, debit, credit, reader);
   if (ledger !== undefined && amount !== undefined) {
     const minor = minorFromText(amount.text, ledger.scale, ledger.rounding);
-    if ('error' in minor) return itemFault(minor.error, 'amount');
+    if ('error' in minor) return itemFault(minor.error, 'amount', item.ledger === '' ? usesOf(debit, credit) : []);
   }
   return command;
 }
@@ -190,6 +191,11 @@ function restFault(item: Transfer, kind: number): ItemFault | undefined {
 
 function numberOf(text: string | undefined): number | undefined {
   return text === undefined || text === '0' ? undefined : Number(text);
+}
+
+function usesOf(debit: Party, credit: Party): AccountUse[] {
+  const uses: AccountUse[] = debit ? [{ deed: 'debit', account: debit }] : [];
+  return credit ? [...uses, { deed: 'credit', account: credit }] : uses;
 }
 
 /** The ledger whose scale the amount must fit; undefined if this node doesn't know it. */

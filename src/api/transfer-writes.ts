@@ -5,6 +5,7 @@ import { burnsId, ResultCode } from '../ledger/commands/result-codes';
 import { wordsOf } from '../ledger/commands/words';
 import { type CallContext } from './call-context';
 import { within } from './deadline';
+import { concealOutcomes, concealRows } from './foreign-results';
 import { type ItemFault } from './item-fault';
 import { type Limits } from '../group/limits';
 import { type NodePort, type PackedAnswer } from '../group/node-port';
@@ -25,17 +26,21 @@ export class TransferWrites {
     const submitted = await submitItems(this.port, this.limits, items, field, context);
     this.measure(context);
     this.quota.charge(context.quotaOwner, burnedIn(submitted.outcomes));
-    return submitted;
+    const concealing = concealOutcomes(this.port, items, submitted.outcomes, submitted.position.token, context);
+    return concealing ? { ...submitted, outcomes: await concealing } : submitted;
   }
 
   /** @param rows packed, and checked for their shape */
   async submitRows(rows: Buffer, count: number, context: CallContext): Promise<PackedAnswer> {
     this.quota.admit(context.quotaOwner);
+    const confirming = context.access.confirm(context.budget.workMs);
+    if (confirming) await confirming;
     await demandRows(context.access, rows, knownState(this.port, context.budget));
     const answer = await this.writeRows(rows, count, context);
     this.measure(context);
     this.quota.charge(context.quotaOwner, burnedRows(answer.outcomes));
-    return answer;
+    const concealing = concealRows(this.port, rows, answer.outcomes, answer.token, context);
+    return concealing ? { ...answer, outcomes: await concealing } : answer;
   }
 
   private async writeRows(rows: Buffer, count: number, context: CallContext): Promise<PackedAnswer> {

@@ -429,6 +429,10 @@ export interface NodePort extends GroupPort {
   /** Queries this node's projection, when it has reached the token. With an empty token, it does not wait. */
   readRows?(request: RowsRequest, token: string, deadlineMs: number): Promise<RowsAnswer>;
   readiness(): Readiness;
+  /** The term in which this node leads group 0, or 0 if it does not. */
+  leaderTerm?(): number;
+  /** Whether this node has caught up with group 0 since it started, and since a snapshot last replaced its state. */
+  hasCaughtUp?(): boolean;
   leaderName(): string | undefined;
   /** Prometheus text exposition format 0.0.4. */
   metricsText(): Promise<string>;

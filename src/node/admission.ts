@@ -2,21 +2,22 @@ import { systemClock, type EventLog } from '../platform/environment';
 import { upkeepTimers } from '../platform/upkeep-timers';
 import { StartupError } from '../platform/startup-error';
 import type { NodePort } from '../group/node-port';
+import { type AccessKeys } from '../security/access-keys';
 import { Admission } from '../security/admission';
 import { Authentication } from '../security/authentication';
 import { type IssuerOptions } from '../security/issuer-options';
 import { type IssuerTokens } from '../security/issuer-tokens';
 import { IssuedKeys } from '../security/issued-keys';
+import { type AccessState, PolicyFreshness } from '../security/policy-freshness';
+import { withRescueKey } from '../security/rescue-key';
 import { ClusterPolicy } from '../security/rights/cluster-policy';
 import { PolicyFiles } from '../security/rights/policy-files';
 import type { NodeCertificates } from './certificates';
 import type { NodeConfig } from './config/node-config';
+import { FIRST_GROUP } from './data/data-directory';
 
 /** How often the files are read again. */
 const LOOK_MILLIS = 2_000;
-
-/** How long the first write after a start may wait until the node has caught up, milliseconds. */
-const CATCH_UP_MILLIS = 4_000;
 
 export interface NodeAdmission {
   readonly admission: Admission;
@@ -32,18 +33,24 @@ export async function openNodeAdmission(
   events: EventLog,
 ): Promise<NodeAdmission> {
   const files = config.policyFiles && (await PolicyFiles.open(config.policyFiles, events));
-  const policy = files ?? clusterPolicy(port, events);
+  const policy = files ?? new ClusterPolicy(() => port.ledger.accessPolicy(), events);
   const tokens = config.issuer && (await openTokens(config.issuer));
   const knowsCallers = server?.material.ca !== undefined || tokens !== undefined;
+  const isRequired = (): boolean => knowsCallers || files !== undefined || port.ledger.accessPolicy() !== '';
+  const freshness = new PolicyFreshness(accessState(port, isRequired), () => systemClock.monotonicMillis());
   const authentication = new Authentication({
     tls: server !== undefined,
     tokens,
-    keys: new IssuedKeys(() => port.ledger),
-    isRequired: () => knowsCallers || policy.rights() !== undefined,
+    keys: await openKeys(config, port, events),
+    isRequired,
   });
   const admission = new Admission({
     authentication,
-    policy,
+    policy: {
+      rights: () => policy.rights(),
+      settle: () => freshness.settle(),
+      confirm: (timeoutMs) => freshness.confirm(timeoutMs),
+    },
     policyFile: config.policyFiles?.policy,
     knowsCallers,
     clock: systemClock,
@@ -52,12 +59,23 @@ export async function openNodeAdmission(
   return { admission, stop: files ? watch(files) : () => undefined };
 }
 
-function clusterPolicy(port: NodePort, events: EventLog): ClusterPolicy {
-  const state = {
-    policy: () => port.ledger.accessPolicy(),
-    catchUp: () => port.barrier({ level: 'LINEARIZABLE' }, CATCH_UP_MILLIS),
+/** The policy and the access keys are in the first group, so the other partitions need not have caught up. */
+function accessState(port: NodePort, needsCredentials: () => boolean): AccessState {
+  return {
+    identity: () => port.group(FIRST_GROUP).ledger,
+    hasCaughtUp: () => port.hasCaughtUp?.() ?? false,
+    isSecured: () => needsCredentials() || port.ledger.accessKeys().length > 0,
+    leaderTerm: () => port.leaderTerm?.() ?? 0,
+    catchUp: (timeoutMs) => port.group(FIRST_GROUP).barrier({ level: 'LINEARIZABLE' }, timeoutMs),
   };
-  return new ClusterPolicy(state, events);
+}
+
+async function openKeys({ rescueKeyFile: file }: NodeConfig, port: NodePort, events: EventLog): Promise<AccessKeys> {
+  const issued = new IssuedKeys(() => port.ledger);
+  if (file === undefined) return issued;
+  const keys = await withRescueKey(issued, file);
+  events.warn({ file }, 'the key in --rescue-key-file has the admin permission; remove the flag when you are done');
+  return keys;
 }
 
 function watch(policy: PolicyFiles): () => void {

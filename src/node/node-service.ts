@@ -95,6 +95,8 @@ export class NodeService implements NodePort {
   private open = false;
   private stopping = false;
   private commitAtStart: number | undefined;
+  /** The state that showed `commitAtStart`. The reference is weak, because a snapshot may replace the state. */
+  private caughtUpState: WeakRef<LedgerReader> | undefined;
   private readonly dryRuns: DryRunDesk;
 
   constructor(private readonly options: NodeServiceOptions) {
@@ -274,6 +276,15 @@ export class NodeService implements NodePort {
     return this.firstGroup.leaderId();
   }
 
+  hasCaughtUp(): boolean {
+    return this.caughtUpState?.deref() === this.firstGroup.ledger;
+  }
+
+  leaderTerm(): number {
+    const replica = this.served?.replica;
+    return replica?.isLeader === true ? replica.term : 0;
+  }
+
   servers(): readonly ServerView[] {
     return this.cluster?.servers() ?? [];
   }
@@ -434,6 +445,7 @@ export class NodeService implements NodePort {
       try {
         await this.running().replica.linearizable(LEARN_COMMIT_MILLIS);
         this.commitAtStart = this.running().replica.appliedIndex;
+        this.caughtUpState = new WeakRef(this.firstGroup.ledger);
       } catch {
         // There is no leader yet, and /readyz says so. The pause avoids a busy loop.
         await this.served?.leaderSignal.next(LEADER_POLL_MILLIS);

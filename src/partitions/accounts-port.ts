@@ -25,7 +25,11 @@ export class AccountsPort implements WatchPort {
 
   async barrier(consistency: Consistency, deadlineMs: number): Promise<void> {
     const { partitions, reached } = this.options;
-    await Promise.all(partitions.map((partition) => reached(partition, consistency, deadlineMs)));
+    // The policy that decides who may read these accounts is in partition 0.
+    const needsPolicy =
+      consistency.level === 'LINEARIZABLE' && partitions[0] !== 0 && this.ledger.accessPolicy() !== '';
+    const waited = needsPolicy ? [0, ...partitions] : partitions;
+    await Promise.all(waited.map((partition) => reached(partition, consistency, deadlineMs)));
   }
 
   /** The offset is that in the first of the partitions. */

@@ -1,76 +1,126 @@
-/** What the caller of one call may do. Whoever serves the call asks it about the objects that the request names. */
+/** What the caller of one call may do. The handler of the call asks it about the objects that the request names. */
+import { upkeepTimers } from '../platform/upkeep-timers';
 import { type Caller, NOBODY } from './caller';
 import { RefusedError } from './refused';
-import { accountObject, type Action, actionOf, type Deed, EVERYTHING } from './rights/objects';
+import { type Action, EVERYTHING } from './rights/objects';
 import { ALL_GRANTS, type Grants, type JudgedAccount } from './rights/rights';
 
+/** How often the permissions of a stream are checked while it sends nothing. */
+const IDLE_CHECK_MS = 500;
+/** A stream that names more objects than this is checked for the others only when it names them again. */
+const MAX_CONDITIONS = 1_000;
+
 export interface AccessOptions {
-  /** By the policy that stands now. */
+  /** The caller's permissions under the current policy. */
   readonly grants: () => Grants;
-  /** Throws a RefusedError once the call itself would be refused: rights and credentials end while a stream is open. */
+  /** Returns a value whose identity changes with the policy. */
+  readonly policy: () => unknown;
+  /** Throws a RefusedError if the call itself would now be refused. Permissions and credentials can end while a stream is open. */
   readonly renew: () => void;
-  /** Resolves once a policy is known that came in meanwhile; undefined if none did, and for writes. */
-  readonly settle: () => Promise<void> | undefined;
-  /** Whether the right depends on the objects that the request names. */
+  /** See PolicySource.confirm. */
+  readonly confirm: (timeoutMs: number) => Promise<void> | undefined;
+  /** Whether the permission depends on the objects that the request names. */
   readonly hasObjects: boolean;
-  /** Told of every refusal. */
+  /** Whether the call changes nothing. */
+  readonly isRead: boolean;
+  /** Called for every refusal. */
   readonly onRefused: (refusal: RefusedError) => void;
 }
 
 export class Access {
   private judged = false;
+  /** The policy under which the handler first asked for permissions. */
+  private judgedBy: unknown;
+  /** Checks that have passed and must pass again under a new policy, by what they are about. */
+  private conditions: Map<string, () => void> | undefined;
+  private conditionsMetBy: unknown;
 
   constructor(
     readonly caller: Caller,
     private readonly options: AccessOptions,
   ) {}
 
-  /** To be awaited before an answer is given away. Rejects with a RefusedError. */
+  /** Must be awaited before a response is sent. Rejects with a RefusedError. */
   async conclude(): Promise<void> {
-    // Whoever served the call may have forgotten to look at its objects.
-    if (this.options.hasObjects && !this.judged) {
-      throw new Error('Nobody looked at the rights to what this call is about.');
-    }
-    const changed = this.options.settle();
-    if (!changed) return;
-    await changed;
-    // What was read is newer than the policy that it was judged by.
+    const { hasObjects, isRead, policy, renew } = this.options;
+    if (hasObjects && !this.judged) throw new Error('The handler did not check the permissions for its objects.');
+    if (!isRead) return;
+    renew();
+    if (!this.judged || this.judgedBy === policy()) return;
+    // The data that was read may be newer than the policy that permitted it.
     throw new RefusedError('UNAVAILABLE', 'POLICY_CHANGED', 'The policy changed during the call. Ask again.');
   }
 
   /** For a request that names no object. */
   judgeNothing(): void {
+    if (this.judged) return;
     this.judged = true;
+    this.judgedBy = this.options.policy();
   }
 
   get grants(): Grants {
-    this.judged = true;
+    this.judgeNothing();
     return this.options.grants();
   }
 
-  /** For each step of a stream. Throws a RefusedError. */
+  /** Checks the credentials, and everything that was required so far, under the current policy. Throws a RefusedError. */
   renew(): void {
     this.options.renew();
+    const policy = this.conditions && this.options.policy();
+    if (!this.conditions || policy === this.conditionsMetBy) return;
+    for (const check of this.conditions.values()) check();
+    this.conditionsMetBy = policy;
+  }
+
+  /**
+   * Must be awaited before a write is authorized and submitted, because a follower may not have applied the newest policy
+   * or revocation. Returns undefined if there is nothing to wait for. Throws or rejects if the caller is refused now.
+   */
+  confirm(timeoutMs: number): Promise<void> | undefined {
+    const confirming = this.options.confirm(timeoutMs);
+    if (confirming) return confirming.then(() => this.renew());
+    this.renew();
+    return undefined;
+  }
+
+  /**
+   * Calls `onLost` once if the caller loses its permissions while a stream has nothing to send.
+   * @returns a function that ends the checks
+   */
+  watch(onLost: (error: unknown) => void): () => void {
+    const stop = upkeepTimers.every(IDLE_CHECK_MS, () => {
+      try {
+        this.renew();
+      } catch (error) {
+        stop();
+        onLost(error);
+      }
+    });
+    return stop;
   }
 
   mayRead(account: JudgedAccount): boolean {
     return this.grants.allowsAccount('read', account);
   }
 
-  /**
-   * Throws a RefusedError.
-   * @param shown what the caller is told instead of the account's name, where it did not name the account itself
-   */
-  demandAccount(deed: Deed, account: JudgedAccount, shown?: string): void {
-    if (this.grants.allowsAccount(deed, account)) return;
-    throw this.refusal(actionOf(deed), shown ?? accountObject(deed, account.ledger.code, account.name));
-  }
-
+  /** Throws a RefusedError without the permission, and so does `renew` once it is lost. */
   demand(action: Action, object = EVERYTHING): void {
-    if (!this.grants.allows(action, object)) throw this.refusal(action, object);
+    this.require(`${action} ${object}`, () => {
+      if (!this.grants.allows(action, object)) throw this.refusal(action, object);
+    });
   }
 
-  /** @param advice one sentence */
+  /**
+   * Runs a check now, and again in `renew` after each change of the policy.
+   * @param key says what the check is about, so that each is kept once
+   */
+  require(key: string, check: () => void): void {
+    check();
+    this.conditions ??= new Map();
+    if (this.conditions.size < MAX_CONDITIONS) this.conditions.set(key, check);
+  }
+
+  /** @param advice one or two sentences */
   refusal(action: Action, object: string, advice?: string): RefusedError {
     const refusal = notPermitted(this.caller, action, object, advice);
     this.options.onRefused(refusal);
@@ -87,12 +137,14 @@ export function notPermitted({ subject }: Caller, action: Action, object: string
   );
 }
 
-/** Of a call that needs no rights, and of every call where none are configured. */
+/** The access of a call that needs no permissions. */
 export function fullAccess(caller: Caller = NOBODY): Access {
   return new Access(caller, {
     grants: () => ALL_GRANTS,
+    policy: () => undefined,
     hasObjects: false,
-    settle: () => undefined,
+    isRead: false,
+    confirm: () => undefined,
     renew: () => undefined,
     onRefused: () => undefined,
   });

@@ -5,6 +5,7 @@ import { Access, fullAccess, notPermitted } from './access';
 import { type Authenticated, Authentication, type Credentials } from './authentication';
 import { type Caller } from './caller';
 import { RefusedError } from './refused';
+import { RESCUE_CALLER, RESCUE_GRANTS } from './rescue-key';
 import { CALL_RIGHTS, type CallRight } from './rights/call-rights';
 import { EVERYTHING } from './rights/objects';
 import { Policy, PolicyError } from './rights/policy';
@@ -41,18 +42,17 @@ export class Admission {
   }
 
   /**
-   * Checks a policy that is to be set for the cluster: somebody has to be able to change it again. Rejects with a PolicyError.
+   * Checks a policy that is to be set for the cluster: an admin has to be able to change it again. Throws a PolicyError.
    *
    * @param hasKey whether the cluster has an access key with this name
    */
-  async checkPolicy(text: string, hasKey: (name: string) => boolean): Promise<void> {
+  checkPolicy(text: string, hasKey: (name: string) => boolean): void {
     const { knowsCallers, policyFile } = this.options;
     if (policyFile !== undefined) {
       throw new PolicyError(`This node goes by its file ${policyFile} (--acl-policy-file); change that.`);
     }
     if (text === '') return;
-    const policy = await Policy.read(text);
-    const admins = [...policy.subjects()].filter((subject) => policy.grantsOf(subject).allows('admin', EVERYTHING));
+    const admins = Policy.parse(text).admins();
     if (admins.length === 0) {
       throw new PolicyError('Nobody could change it again: it gives no one "admin" on *, as "p, NAME, *, admin" does.');
     }
@@ -61,6 +61,13 @@ export class Admission {
       `Nobody could change it again: it gives "admin" to ${admins.join(', ')}, and none of them has an access key. ` +
         `Make one first: ledger token create ${admins[0]}.`,
     );
+  }
+
+  /** Whether an admin can still authenticate under the current policy if the cluster has only access keys with these names. */
+  hasAdmin(keyNames: readonly string[]): boolean {
+    const rights = this.options.policy.rights();
+    if (!rights || this.options.knowsCallers) return true;
+    return keyNames.some((name) => rights.of(name).allows('admin', EVERYTHING));
   }
 
   /** How many calls were refused, by reason. */
@@ -88,29 +95,42 @@ export class Admission {
     try {
       this.options.authentication.checkConnection(credentials.connection);
       if (right.needs === 'nothing') return fullAccess();
-      const authenticate = (): Access | Promise<Access> => {
-        const authenticated = this.options.authentication.authenticate(credentials);
-        return authenticated instanceof Promise
-          ? authenticated.then((result) => this.enter(call, right, result))
-          : this.enter(call, right, authenticated);
-      };
-      const settled = this.options.policy.settle(!isRead(right));
-      const access = settled ? settled.then(authenticate) : authenticate();
+      const access = this.admitWhenSettled(call, right, credentials);
       return access instanceof Promise ? access.catch(refuse) : access;
     } catch (error) {
       return refuse(error);
     }
   }
 
+  /** Until this node knows the cluster's policy and access keys, it cannot tell who may do what, and refuses. */
+  private admitWhenSettled(call: string, right: CallRight, credentials: Credentials): Access | Promise<Access> {
+    const { authentication, policy, policyFile } = this.options;
+    const authenticate = (): Access | Promise<Access> => {
+      const authenticated = authentication.authenticate(credentials);
+      return authenticated instanceof Promise
+        ? authenticated.then((result) => this.enter(call, right, result))
+        : this.enter(call, right, authenticated);
+    };
+    // No policy can forbid these calls, so an operator with a certificate can see why a node does not catch up.
+    const needsNoPolicy = right.needs === 'credentials' || policyFile !== undefined;
+    const isCertified = credentials.authorization === undefined && credentials.connection.by === 'certificate';
+    const settled = needsNoPolicy && isCertified ? undefined : policy.settle();
+    return settled ? settled.then(authenticate) : authenticate();
+  }
+
   private enter(call: string, right: CallRight, { caller, renew }: Authenticated): Access {
     const { policy } = this.options;
-    const grants = (): Grants => policy.rights()?.of(caller.subject) ?? ALL_GRANTS;
-    const check = (): void => checkCall(right, caller, grants());
+    // The rescue key also works while the policy cannot be used.
+    const isRescue = caller === RESCUE_CALLER;
+    const grants = (): Grants => (isRescue ? RESCUE_GRANTS : (policy.rights()?.of(caller.subject) ?? ALL_GRANTS));
+    const check = (): void => (right.needs === 'credentials' ? undefined : checkCall(right, caller, grants()));
     check();
     return new Access(caller, {
       grants,
+      policy: () => (isRescue ? undefined : policy.rights()?.policy),
       hasObjects: right.needs === 'objects',
-      settle: () => (isRead(right) ? policy.settle(false) : undefined),
+      isRead: isRead(right),
+      confirm: (timeoutMs) => policy.confirm?.(timeoutMs),
       renew: () => {
         try {
           renew();

@@ -1,5 +1,6 @@
 /** A caller with rights to some accounts: what each call lets it do with them, and what with others. */
 import { type Client, Metadata, type MethodDefinition } from '@grpc/grpc-js';
+import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { clientDefinition } from '../../src/proto/load';
 import { systemClock } from '../../src/platform/environment';
 import { Admission } from '../../src/security/admission';
@@ -152,12 +153,13 @@ describe('transfers', () => {
     await root(LEDGER.CreateTransfers, { transfers: [hold('mine', 'shop:1'), hold('theirs', 'alice')] });
     const settle = (id: string, pending: string) => ({ transfers: [{ id, kind: 2, pending_id: pending }] });
     expect((await shop(LEDGER.CreateTransfers, settle('p1', 'mine'))).results[0].result.result).toBe('ok');
-    expect(await refusal(LEDGER.CreateTransfers, settle('p2', 'theirs'))).toContain('transfer to debit/#4');
-    expect(await refusal(LEDGER.CreateTransfers, settle('p3', 'nothing'))).toContain('Name the accounts');
+    const unknown = await refusal(LEDGER.CreateTransfers, settle('p3', 'nothing'));
+    expect(unknown).toContain('Name the accounts');
+    expect(await refusal(LEDGER.CreateTransfers, settle('p2', 'theirs'))).toBe(unknown);
     // The money of t1 came from the bank to the shop, and may go back; that of t2 is Alice's.
     const reverse = (id: string, of: string) => ({ transfers: [{ id, reverses: of }] });
     expect((await shop(LEDGER.CreateTransfers, reverse('r1', 't1'))).results[0].result.result).toBe('ok');
-    expect(await refusal(LEDGER.CreateTransfers, reverse('r2', 't2'))).toContain('transfer to debit/#4');
+    expect(await refusal(LEDGER.CreateTransfers, reverse('r2', 't2'))).toBe(unknown);
     const atOnce = [hold('new', 'shop:2'), { id: 'p4', kind: 2, pending_id: 'new' }];
     expect((await shop(LEDGER.CreateTransfers, { transfers: atOnce })).results[1].result.result).toBe('ok');
   });
@@ -232,8 +234,11 @@ describe('reads', () => {
 
   test('of a transfer, by either party', async () => {
     expect((await shop(LEDGER.GetTransfer, { id: 't1' })).transfer.debit_account).toBe('bank');
-    expect(await refusal(LEDGER.GetTransfer, { id: 't2' })).toBe('shop not permitted to read to *');
-    expect((await get('/transfers/t2')).status).toBe(403);
+    for (const method of [LEDGER.GetTransfer, LEDGER.GetProof]) {
+      const [foreign, unknown] = await Promise.all(['t2', 'none'].map((id) => failureOf(shop(method, { id }))));
+      expect([foreign!.reason, foreign!.message]).toEqual(['TRANSFER_NOT_FOUND', unknown!.message]);
+    }
+    expect(await get('/transfers/t2')).toEqual(await get('/transfers/none'));
   });
 
   test('a dry run shows no balance that could not be read', async () => {
@@ -242,6 +247,151 @@ describe('reads', () => {
     expect(await refusal(LEDGER.DryRun, dryRun('shop:1', 'bank'))).toContain('read to account/USD/bank');
     expect(await refusal(LEDGER.DryRun, dryRun('bank', 'shop:1'))).toContain('transfer to debit/USD/bank');
   });
+});
+
+const resultsOf = ({ results, transfers }: any): string[] =>
+  (results ?? transfers).map(({ result }: any) => result.result);
+
+describe('an id that a foreign transfer has', () => {
+  beforeEach(() => root(LEDGER.CreateTransfers, { transfers: [pay('held', 'alice', 'bank', { kind: 1 })] }));
+
+  test.each([
+    ['reverses', 't2', { reverses: 't2' }, 'reversed_transfer_has_different_accounts'],
+    ['posts', 'held', { kind: 2, pending_id: 'held' }, 'pending_transfer_has_different_accounts'],
+    ['voids', 'held', { kind: 3, pending_id: 'held' }, 'pending_transfer_has_different_accounts'],
+  ])('lends no permission to a later item that %s it', async (_, id, refers, result) => {
+    const request = { transfers: [pay(id, 'shop:1', 'shop:2'), { id: 'later', ...refers }] };
+    const expected = ['exists_with_different_debit_account', result];
+    expect(resultsOf(await shop(LEDGER.DryRun, request))).toEqual(expected);
+    expect(resultsOf(await shop(LEDGER.CreateTransfers, request))).toEqual(expected);
+    const { balance } = await root(LEDGER.GetBalance, { account: 'alice' });
+    expect([balance.posted, balance.debits_pending]).toEqual(['1.00', '1.00']);
+  });
+
+  test('does not tell which kind of transfer has it, unless that is readable', async () => {
+    const named = { debit_account: 'shop:1', credit_account: 'shop:2' };
+    const transfers = [
+      pay('t2', 'shop:1', 'shop:2', { kind: 1 }),
+      { id: 'p', kind: 2, pending_id: 't2', ...named },
+      { id: 'r', reverses: 'held', ...named },
+      pay('t1', 'shop:1', 'shop:2', { kind: 1 }),
+    ];
+    expect(resultsOf(await shop(LEDGER.CreateTransfers, { transfers }))).toEqual([
+      'exists_with_different_debit_account',
+      'pending_transfer_has_different_accounts',
+      'reversed_transfer_has_different_accounts',
+      'exists_with_different_flags',
+    ]);
+    expect(resultsOf(await root(LEDGER.CreateTransfers, { transfers }))[0]).toBe('exists_with_different_flags');
+  });
+
+  test('does not tell it in a packed row either', async () => {
+    const id = '11111111-1111-1111-1111-111111111111';
+    await root(LEDGER.CreateTransfers, { transfers: [pay(id, 'alice', 'bank', { kind: 1 })] });
+    const stream = openStream(clients.shop!, LEDGER.SubmitBatches);
+    const row = {
+      id: Buffer.alloc(16, 0x11),
+      debitHandle: SHOP_1,
+      creditHandle: SHOP_2,
+      amount: 1n,
+      userData: 0n,
+      code: 0,
+      flags: 0,
+    };
+    stream.call.end({ rows: encodePackedRows([row]) });
+    const [{ refused }] = (await stream.first(1)) as any[];
+    expect(refused).toMatchObject([{ result: ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT }]);
+  });
+});
+
+test('a transaction that refers to its own transfer gets the same results when it is repeated', async () => {
+  const posting = (group: string, amount: string) => [
+    pay(`${group}-hold`, 'shop:1', 'alice', { kind: 1 }),
+    { id: `${group}-post`, kind: 2, pending_id: `${group}-hold`, group },
+    pay(`${group}-fee`, 'shop:1', amount === '1' ? 'bank' : 'missing', { group }),
+  ];
+  for (const [transfers, last] of [
+    [posting('done', '1'), 'ok'],
+    [posting('refused', '0'), 'credit_account_not_found'],
+  ]) {
+    const first = resultsOf(await shop(LEDGER.CreateTransfers, { transfers }));
+    expect(first[2]).toBe(last);
+    expect(resultsOf(await shop(LEDGER.CreateTransfers, { transfers }))).toEqual(first);
+  }
+});
+
+describe('a foreign account looks like a missing one', () => {
+  const patch = (name: string) =>
+    get(`/accounts/${name}`, 'shop', { method: 'PATCH', body: JSON.stringify({ max_balance: '0.001' }) });
+  const asks: Record<string, (name: string) => Promise<unknown>> = {
+    'a balance': (account) => refusal(LEDGER.GetBalance, { account }),
+    'a payment': (name) => refusal(LEDGER.CreateTransfers, { transfers: [pay('x', name, 'shop:1')] }),
+    'a payment in a ledger': (name) =>
+      refusal(LEDGER.CreateTransfers, { transfers: [pay('x', name, 'shop:1', { ledger: 'USD' })] }),
+    'an amount with too many digits': (name) =>
+      refusal(LEDGER.CreateTransfers, { transfers: [pay('x', name, 'shop:1', { amount: '0.001' })] }),
+    'a refund with too many digits': (name) =>
+      post('/transfers', {
+        request_id: 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11',
+        reverses: 't1',
+        from: name,
+        amount: '0.001',
+      }),
+    'a limit with too many digits': patch,
+    'a dry run': (name) => refusal(LEDGER.DryRun, { transfers: [pay('x', 'shop:1', name, { ledger: 'USD' })] }),
+  };
+
+  test.each(Object.keys(asks))('in the refusal of %s', async (what) => {
+    const missing = await asks[what]!('carol');
+    await root(LEDGER.CreateLedgers, { ledgers: [{ code: 'EUR', scale: 2 }] });
+    const missingInTwo = await asks[what]!('dora');
+    await root(LEDGER.OpenAccounts, { accounts: [{ name: 'dora', ledger: 'EUR' }] });
+    // The shop may pay any account in USD, so it learns that the name is taken in another ledger.
+    if (what !== 'a dry run') expect(await asks[what]!('dora')).toEqual(missingInTwo);
+    expect(JSON.stringify(missing)).toContain('not permitted');
+  });
+
+  test('when its name would be readable in another ledger', async () => {
+    await root(LEDGER.CreateLedgers, { ledgers: [{ code: 'EUR', scale: 2 }] });
+    const missing = await get('/accounts/shop:9');
+    await root(LEDGER.OpenAccounts, { accounts: [{ name: 'shop:9', ledger: 'EUR' }] });
+    expect(await get('/accounts/shop:9')).toEqual(missing);
+  });
+
+  test('when a dry run gives its handle', async () => {
+    for (const handle of [ALICE, 999]) {
+      const transfers = [{ id: 'x', amount: '1', debit_handle: SHOP_1, credit_handle: handle }];
+      expect(await refusal(LEDGER.DryRun, { transfers })).toMatch(
+        new RegExp(`^shop not permitted to \\w+ to \\w+/#${handle}$`),
+      );
+    }
+  });
+});
+
+test('changing an account shows its balance only with the permission to read it', async () => {
+  const close = () => get('/accounts/alice', 'shop', { method: 'PATCH', body: '{"closed": false}' });
+  rights.change(await Policy.read('p, shop, *, open'));
+  expect((await close()).body).toEqual(expect.not.objectContaining({ balance: expect.anything() }));
+  rights.change(await Policy.read('p, shop, *, open\np, shop, *, read'));
+  expect((await close()).body.balance.posted).toBe('1.00');
+});
+
+test('a payment opens a new account unless the policy gives its name to another caller', async () => {
+  await root(LEDGER.CreateLedgers, {
+    ledgers: [{ code: 'PTS', scale: 0, auto_open: true, default_no_min_balance: true }],
+  });
+  rights.change(
+    await Policy.read(
+      `${POLICY}p, shop, debit/PTS/shop:*, transfer\np, shop, credit/PTS/*, transfer\np, other, account/USD/other:*, open`,
+    ),
+  );
+  const points = (to: string) => ({ transfers: [pay(`to ${to}`, 'shop:points', to, { ledger: 'PTS', amount: '1' })] });
+  expect(resultsOf(await shop(LEDGER.CreateTransfers, points('customer:1')))).toEqual(['ok']);
+  expect(await refusal(LEDGER.CreateTransfers, points('other:1'))).toContain(
+    'open to account/PTS/other:1. The payment would open',
+  );
+  await root(LEDGER.OpenAccounts, { accounts: [{ name: 'other:1', ledger: 'PTS' }] });
+  expect(resultsOf(await shop(LEDGER.CreateTransfers, points('other:1')))).toEqual(['ok']);
 });
 
 describe('a changed policy', () => {

@@ -67,6 +67,7 @@ export async function* watchBalances(
   const port = node.partitions?.ofAccounts(names) ?? node;
   const seen = new Map<string, string>();
   let look = await readAt(port, consistency, budget, (reader) => changesSince(seen, names, reader, access));
+  access.require('balances', () => names.forEach((name) => readableIfThere(port.ledger, access, name)));
   yield { balances: look.value, position: look.position };
   let told = performance.now();
   for (;;) {

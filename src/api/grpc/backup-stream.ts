@@ -39,6 +39,7 @@ async function send(door: Door, call: Call, signal: AbortSignal): Promise<void> 
     for await (const piece of backup.bytes) {
       for (let at = 0; at < piece.length; at += CHUNK_BYTES) {
         if (signal.aborted) throw new StreamEnded();
+        door.accessOf(call).renew();
         const message = { data: piece.subarray(at, at + CHUNK_BYTES), expected_bytes: expected };
         expected = 0;
         if (!call.write(message)) await drained(call, signal);

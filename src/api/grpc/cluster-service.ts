@@ -18,7 +18,6 @@ import { accessKeys, accessPolicy, createAccessKey, revokeAccessKey, setAccessPo
 import { type CallContext } from '../call-context';
 import { boundedName, changeLeader, snapshotNow } from '../cluster-changes';
 import { type Access } from '../../security/access';
-import { PolicyError } from '../../security/rights/policy';
 import { type Budget, within } from '../deadline';
 import { invalid } from '../errors';
 import { type GroupStatusView, type MemberView } from '../../group/node-port';
@@ -39,9 +38,9 @@ export function clusterService(door: Door): UntypedServiceImplementation {
         leader: await changeLeader(door.port, request.node_name, budget),
       }),
     ),
-    AddMember: door.unary('AddMember', (request: NodeNameRequest, { budget }) => addMember(door, request, budget)),
-    RemoveMember: door.unary('RemoveMember', (request: NodeNameRequest, { budget }) =>
-      removeMember(door, request, budget),
+    AddMember: door.unary('AddMember', (request: NodeNameRequest, context) => addMember(door, request, context)),
+    RemoveMember: door.unary('RemoveMember', (request: NodeNameRequest, context) =>
+      removeMember(door, request, context),
     ),
     TakeSnapshot: door.unary(
       'TakeSnapshot',
@@ -55,14 +54,14 @@ export function clusterService(door: Door): UntypedServiceImplementation {
     })),
     ListAccessKeys: door.unary('ListAccessKeys', (_request: object, { budget }) => listAccessKeys(door, budget)),
     RevokeAccessKey: door.unary('RevokeAccessKey', async ({ name }: AccessKeyRequest, context) => {
-      await revokeAccessKey(door.port, name, context);
+      await revokeAccessKey(door.port, door.admission, name, context);
       return {};
     }),
     GetPolicy: door.unary('GetPolicy', async (_request: object, { budget }) => ({
       policy: await accessPolicy(door.port, budget),
     })),
     SetPolicy: door.unary('SetPolicy', async ({ policy }: PolicyMessage, context) => {
-      await setPolicy(door, policy, context);
+      await setAccessPolicy(door.port, door.admission, policy, context);
       return {};
     }),
     Sql: cancellableSql(door),
@@ -118,14 +117,16 @@ function memberOut(view: MemberView): MembersResponse['members'][number] {
   };
 }
 
-async function addMember(door: Door, request: NodeNameRequest, budget: Budget): Promise<object> {
+async function addMember(door: Door, request: NodeNameRequest, { access, budget }: CallContext): Promise<object> {
   if (door.port.addMember === undefined) throw notBuilt('AddMember');
+  await access.confirm(budget.workMs);
   await within(door.port.addMember(required(request.node_name), budget.workMs), budget.patienceMs, 'write');
   return {};
 }
 
-async function removeMember(door: Door, request: NodeNameRequest, budget: Budget): Promise<object> {
+async function removeMember(door: Door, request: NodeNameRequest, { access, budget }: CallContext): Promise<object> {
   if (door.port.removeMember === undefined) throw notBuilt('RemoveMember');
+  await access.confirm(budget.workMs);
   await within(door.port.removeMember(required(request.node_name), budget.workMs), budget.patienceMs, 'write');
   return {};
 }
@@ -176,17 +177,6 @@ async function listAccessKeys(door: Door, budget: Budget): Promise<ListAccessKey
   return {
     keys: keys.map(({ name, createdAt, createdBy }) => ({ name, created_at: createdAt, created_by: createdBy })),
   };
-}
-
-async function setPolicy(door: Door, policy: string, context: CallContext): Promise<void> {
-  const keys = new Set((await accessKeys(door.port, context.budget)).map(({ name }) => name));
-  try {
-    await door.admission.checkPolicy(policy, (name) => keys.has(name));
-  } catch (error) {
-    if (error instanceof PolicyError) throw invalid('policy', 'POLICY_INVALID', error.message);
-    throw error;
-  }
-  await setAccessPolicy(door.port, policy, context);
 }
 
 function required(name: string): string {

@@ -129,6 +129,7 @@ class DryRunSession {
   }
 
   private async write(answer: Buffer): Promise<void> {
+    this.door.accessOf(this.call).renew();
     if (!this.call.write(answer)) await this.inTime(drained(this.call, this.ending.signal));
   }
 

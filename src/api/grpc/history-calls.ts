@@ -21,7 +21,7 @@ import { notOpenThen } from '../history-balance';
 import { checkTransfers, momentOf, type TransfersAsked } from '../history-questions';
 import { readPast } from '../history-reads';
 import { transferViewOf } from '../history-views';
-import { readableAccount, readableTransfers } from '../readable';
+import { readableAccount } from '../readable';
 import { type AccountState } from '../reads';
 import { type Door } from './door';
 import { consistencyIn, transferOut } from './ledger-codec';
@@ -38,7 +38,7 @@ export async function getPastBalance(
   const { answer, positionAt } = await readPast(
     port,
     consistencyIn(request.consistency),
-    budget,
+    { access, budget },
     (reader): BalanceQuestion => {
       account = readableAccount(reader, access, request.account, 'account');
       return { kind: 'balance', account: account.account.handle, at: moment };
@@ -60,16 +60,15 @@ export async function listTransfers(
     ? consistencyIn(request.consistency)
     : ({ level: 'STALE', maxStalenessMs: 0 } as const);
   let account: AccountState | undefined;
-  const { answer, positionAt } = await readPast(port, consistency, budget, (reader) => {
+  const { answer, positionAt } = await readPast(port, consistency, { access, budget }, (reader) => {
     const made = checked.question(reader, access);
     account = made.account;
     return made.question;
   });
   const { asOf, transfers, next, opening, closing } = answer;
-  const shown = account ? transfers : readableTransfers(port.ledger, access, transfers);
   const ends = account && opening && closing && { account, opening, closing };
   return {
-    transfers: shown.map((past): ListedTransfer<Int64> => {
+    transfers: transfers.map((past): ListedTransfer<Int64> => {
       const transfer = transferOut(transferViewOf(past, port.ledger));
       return { transfer, entry: past.entry ? entryOut(past.entry) : null };
     }),

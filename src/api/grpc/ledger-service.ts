@@ -34,8 +34,8 @@ import { accountPage, checkPage } from '../account-pages';
 import { type CallContext } from '../call-context';
 import { type Budget } from '../deadline';
 import { dryRun } from '../dry-run';
-import { faultOfResult, invalid, notFound, refusalInfo } from '../errors';
-import { demandTransfer, readableAccount, readableIfThere } from '../readable';
+import { faultOfResult, invalid, refusalInfo } from '../errors';
+import { readableAccount, readableIfThere, readableTransfer } from '../readable';
 import { portOfAccount, readAt } from '../reads';
 import { sagasOf } from '../sagas';
 import { checkCount, submitItems } from '../submit-items';
@@ -196,11 +196,8 @@ async function getTransfer(
   const id = normaliseId(request.id);
   if (id === undefined) throw faultOfResult(refusalInfo('id_invalid'), 'id');
   const { value, position } = await readAt(door.port, consistencyIn(request.consistency), context.budget, (reader) =>
-    reader.transferById(id),
+    readableTransfer(reader, context.access, reader.transferById(id)),
   );
-  if (value === undefined)
-    throw notFound('TRANSFER_NOT_FOUND', 'No transfer with this id was done or refused for good.');
-  demandTransfer(door.port.ledger, context.access, value);
   return { transfer: transferOut(value), position };
 }
 

@@ -13,7 +13,7 @@ import { type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
 import { readableAccount } from '../readable';
 import { type AccountState, portOfAccount, readAt, stateOf } from '../reads';
-import { submitItems } from '../submit-items';
+import { refuseItem, submitItems } from '../submit-items';
 import { accountJson, balanceJson } from './account-json';
 import {
   base64Bytes,
@@ -67,7 +67,7 @@ async function openAccount(port: NodePort, limits: Limits, request: HttpRequest)
 
 async function updateAccount(port: NodePort, limits: Limits, request: HttpRequest): Promise<Reply> {
   const command = updateAccountCommand(updateIn(parseObject(request.body), request.params['name'] ?? ''), port.ledger);
-  if (command instanceof ItemFault) throw faultOfResult(command.info, command.field);
+  if (command instanceof ItemFault) return refuseItem(port, command, request);
   return writeAccount(port, limits, request, command, request.params['name'] ?? '');
 }
 
@@ -90,10 +90,12 @@ async function writeAccount(
     (reader) => stateNamed(reader, name),
   );
   const status = command.kind === 'open_account' ? 201 : 200;
-  return ok({ ...accountJson(value), ...at }, status, outcome.replayed ? { 'Idempotency-Replayed': 'true' } : {});
+  // Opening an account again or changing it must not show its balance to a caller without the permission to read it.
+  const showsBalance = (status === 201 && !outcome.replayed) || context.access.mayRead(value.account);
+  const json = showsBalance ? accountJson(value) : { ...accountJson(value), balance: undefined };
+  return ok({ ...json, ...at }, status, outcome.replayed ? { 'Idempotency-Replayed': 'true' } : {});
 }
 
-/** Whoever may open or change an account sees it in the answer. */
 function stateNamed(reader: LedgerReader, name: string): AccountState {
   const account = reader.account(normaliseName(name) ?? '');
   if (!account) throw notFound('ACCOUNT_NOT_FOUND', `There is no account ${JSON.stringify(name)}.`);

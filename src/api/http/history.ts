@@ -14,7 +14,7 @@ import { notOpenThen } from '../history-balance';
 import { checkTransfers } from '../history-questions';
 import { readPast } from '../history-reads';
 import { transferViewOf } from '../history-views';
-import { readableAccount, readableTransfers } from '../readable';
+import { readableAccount } from '../readable';
 import { type AccountState, type ReadPosition } from '../reads';
 import { askedIn, newestFirstIn, refuseTimesAsOffsets } from './history-query';
 import { consistencyOf } from './query';
@@ -28,7 +28,7 @@ export async function getPastBalance(port: NodePort, request: HttpRequest, at: M
   const { answer, positionAt } = await readPast(
     port,
     consistencyOf(request.query),
-    request.budget,
+    request,
     (reader): BalanceQuestion => {
       account = readableAccount(reader, request.access, name, 'name');
       return { kind: 'balance', account: account.account.handle, at };
@@ -47,20 +47,19 @@ interface Listed {
 }
 
 async function listed(port: NodePort, limits: Limits, request: HttpRequest, name?: string): Promise<Listed> {
-  const { access, query, budget } = request;
+  const { access, query } = request;
   const checked = checkTransfers(askedIn(query, name), limits);
   const consistency = checked.isFirstPage ? consistencyOf(query) : ({ level: 'STALE', maxStalenessMs: 0 } as const);
   let account: AccountState | undefined;
-  const { answer, positionAt } = await readPast(port, consistency, budget, (reader) => {
+  const { answer, positionAt } = await readPast(port, consistency, request, (reader) => {
     const made = checked.question(reader, access);
     account = made.account;
     return made.question;
   });
-  const { asOf, next, transfers } = answer;
+  const { asOf, next } = answer;
   refuseTimesAsOffsets(query, asOf.offset);
   const position = positionAt(asOf.index, asOf.offset);
-  const shown = account ? transfers : readableTransfers(port.ledger, access, transfers);
-  return { account, answer: { ...answer, transfers: shown }, nextPageToken: checked.nextToken(asOf, next), position };
+  return { account, answer, nextPageToken: checked.nextToken(asOf, next), position };
 }
 
 export async function listTransfers(port: NodePort, limits: Limits, request: HttpRequest): Promise<Reply> {

@@ -30,7 +30,10 @@ const ACCOUNT = {
   name: TEXT,
   ledger: TEXT,
   handle: { type: 'string', description: 'The 64-bit handle, as decimal text; for packed rows.' },
-  balance: ref('BalanceDetails'),
+  balance: {
+    ...ref('BalanceDetails'),
+    description: 'Left out if a caller without the permission to read the account changes it, or opens it again.',
+  },
   min_balance: DECIMAL_OR_NULL,
   max_balance: DECIMAL_OR_NULL,
   closed: { type: 'boolean' },

@@ -8,12 +8,13 @@ import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { type Transfer, TransferKind } from '../../proto/ledger-v1';
 import { type CallContext } from '../call-context';
 import { type Budget, within } from '../deadline';
-import { type Fault, faultOfResult, notFound, refusalInfo } from '../errors';
+import { type Fault, faultOfResult, refusalInfo } from '../errors';
 import { decisionOf, ItemFault } from '../item-fault';
 import { type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
-import { demandTransfer } from '../readable';
+import { readableTransfer } from '../readable';
 import { readAt } from '../reads';
+import { refuseItem } from '../submit-items';
 import { commandFromParts, transferCommand, type TransferItem } from '../transfer-item';
 import { type TransferWrites } from '../transfer-writes';
 import { optionalText, parseObject } from './body';
@@ -53,7 +54,7 @@ async function createTransfer(port: NodePort, transfers: TransferWrites, request
   // The id is checked first for all kinds of transfers.
   const id = normaliseId(item.id);
   if (id?.kind !== 'uuid') throw faultOfResult(refusalInfo('request_id_invalid'), 'request_id');
-  if (refersToAnother(item)) return submitOne(port, transfers, request, commandOf(port, item));
+  if (refersToAnother(item)) return submitOne(port, transfers, request, transferCommand(item, port.ledger));
   const ledger = optionalText(body, 'ledger') ?? DEFAULT_LEDGER;
   const command = await readPayment(port, id, { ...item, ledger }, request.budget);
   if (saysMore(body)) return submitOne(port, transfers, request, command);
@@ -86,21 +87,16 @@ async function follow(
   const pending = action === 'reverse' ? '' : to;
   const kind = { post: TransferKind.POST, void: TransferKind.VOID, reverse: TransferKind.PLAIN }[action];
   const item = { ...transferIn(body, FOLLOWING_FIELDS), kind, pending_id: pending, reverses };
-  return submitOne(port, transfers, request, commandOf(port, item));
-}
-
-function commandOf(port: NodePort, item: Transfer): TransferItem {
-  const command = transferCommand(item, port.ledger);
-  if (command instanceof ItemFault) throw faultOfResult(command.info, command.field);
-  return command;
+  return submitOne(port, transfers, request, transferCommand(item, port.ledger));
 }
 
 async function submitOne(
   port: NodePort,
   transfers: TransferWrites,
   context: CallContext,
-  command: TransferItem,
+  command: TransferItem | ItemFault,
 ): Promise<Reply> {
+  if (command instanceof ItemFault) return refuseItem(port, command, context);
   const { outcomes, position } = await transfers.submit([command], 'transfer', context);
   const outcome = decisionOf(outcomes);
   const replayed = outcome.replayed ? REPLAYED : {};
@@ -163,10 +159,7 @@ async function getTransfer(port: NodePort, request: HttpRequest): Promise<Reply>
   const id = normaliseId(request.params['request_id'] ?? '');
   if (id === undefined) throw faultOfResult(refusalInfo('id_invalid'), 'request_id');
   const { value, position } = await readAt(port, consistencyOf(request.query), request.budget, (reader) =>
-    reader.transferById(id),
+    readableTransfer(reader, request.access, reader.transferById(id)),
   );
-  if (value === undefined)
-    throw notFound('TRANSFER_NOT_FOUND', 'No transfer with this id was done or refused for good.');
-  demandTransfer(port.ledger, request.access, value);
   return ok({ ...viewJson(value), as_of: position });
 }

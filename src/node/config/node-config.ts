@@ -62,6 +62,7 @@ export interface NodeConfig {
   readonly peerTls: Required<TlsFiles> | undefined;
   /** Undefined: whoever is authenticated may do everything. */
   readonly policyFiles: PolicyFileNames | undefined;
+  readonly rescueKeyFile: string | undefined;
   readonly issuer: IssuerOptions | undefined;
   readonly webhookTargets: TargetRules;
   /** Without a slash at the end; undefined for no traces. */
@@ -210,6 +211,7 @@ const SCHEMA = z.strictObject({
   'peer-tls-ca-file': z.string().min(1).optional(),
   'acl-model-file': z.string().min(1).optional(),
   'acl-policy-file': z.string().min(1).optional(),
+  'rescue-key-file': z.string().min(1).optional(),
   'oidc-issuer': z.string().min(1).optional(),
   'oidc-audience': z.string().min(1).optional(),
   'oidc-keys': z.string().min(1).optional(),
@@ -262,6 +264,7 @@ export function nodeConfig(raw: RawOptions, terminal: boolean): NodeConfig {
     serverTls: serverTlsOf(options),
     peerTls: peerTlsOf(options),
     policyFiles: policyFilesOf(options),
+    rescueKeyFile: options['rescue-key-file'],
     issuer: issuerOf(options),
     webhookTargets: options['webhook-allow'] ?? NO_TARGETS,
     otlpEndpoint: options['otlp-endpoint'],

@@ -67,6 +67,11 @@ export const OPTIONS: readonly OptionSpec[] = [
   value('peer-tls-ca-file', 'FILE', 'authority of the nodes'),
   value('acl-policy-file', 'FILE', 'who may do what: a casbin policy; read again when it changes'),
   value('acl-model-file', 'FILE', 'casbin model of the policy (default: roles, and * at the end of an object)'),
+  value(
+    'rescue-key-file',
+    'FILE',
+    'a key that has the admin permission on this node, for when all admins are locked out',
+  ),
   value('oidc-issuer', 'URL', 'identity provider whose tokens (JWTs) callers may use: their claim "iss"'),
   value('oidc-audience', 'NAME', 'the claim "aud" of these tokens'),
   value('oidc-keys', 'FILE|URL', "the provider's keys: a JSON Web Key Set"),

@@ -245,6 +245,10 @@ export class Replica {
     return this.leader === this.id && !this.stopped;
   }
 
+  get term(): number {
+    return this.core.term;
+  }
+
   get appliedIndex(): number {
     return this.applier.appliedIndex;
   }

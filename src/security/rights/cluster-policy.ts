@@ -1,76 +1,43 @@
-/** The policy in the cluster's own state. */
+/** The policy in the cluster's replicated state, as this node has applied it. */
 import { type EventLog } from '../../platform/environment';
 import { RefusedError } from '../refused';
-import { Policy } from './policy';
-import { type PolicySource } from './policy-source';
+import { Policy, PolicyError } from './policy';
 import { Rights } from './rights';
 
-export interface PolicyState {
-  /** As this node has applied it; empty for none. */
-  policy(): string;
-  /** Resolves once the node shows everything that is committed. */
-  catchUp(): Promise<void>;
-}
-
-export class ClusterPolicy implements PolicySource {
+export class ClusterPolicy {
   private text = '';
   private current: Rights | undefined;
-  /** A node that has just started may not know yet that there is a policy. */
-  private isCaughtUp = false;
-  private catchingUp: Promise<void> | undefined;
-  private reading: Promise<void> | undefined;
+  private invalid: RefusedError | undefined;
 
+  /** @param applied returns the text of the policy, or an empty string if there is none */
   constructor(
-    private readonly state: PolicyState,
+    private readonly applied: () => string,
     private readonly events: Pick<EventLog, 'info' | 'warn'>,
   ) {}
 
+  /** Looks at the state on every call, so that a new policy counts from the moment that it is applied. */
   rights(): Rights | undefined {
+    const text = this.applied();
+    if (text !== this.text) this.load(text);
+    // A snapshot brings an equal string, and comparing with the old one would read all of it on every call.
+    this.text = text;
+    if (this.invalid) throw this.invalid;
     return this.current;
   }
 
-  settle(isWrite: boolean): Promise<void> | undefined {
-    if (isWrite && !this.isCaughtUp) return this.catchUp().then(() => this.settle(true));
-    return this.state.policy() === this.text ? undefined : this.read();
-  }
-
-  private catchUp(): Promise<void> {
-    this.catchingUp ??= this.state
-      .catchUp()
-      .then(() => {
-        this.isCaughtUp = true;
-      })
-      .finally(() => {
-        this.catchingUp = undefined;
-      });
-    return this.catchingUp;
-  }
-
-  private read(): Promise<void> {
-    this.reading ??= this.readNewest().finally(() => {
-      this.reading = undefined;
-    });
-    return this.reading;
-  }
-
-  private async readNewest(): Promise<void> {
-    for (let text = this.state.policy(); text !== this.text; text = this.state.policy()) {
-      const policy = text === '' ? undefined : await this.parse(text);
-      if (policy && this.current) this.current.change(policy);
-      else this.current = policy && new Rights(policy);
-      this.text = text;
-      this.events.info({}, policy ? 'took the new policy of the cluster' : 'the cluster has no policy any more');
-    }
-  }
-
-  /** It was checked before it was set, but perhaps by another version. */
-  private async parse(text: string): Promise<Policy> {
+  /** The policy was checked before it was set, but perhaps by another version of the program. */
+  private load(text: string): void {
     try {
-      return await Policy.read(text);
+      this.current = text === '' ? undefined : new Rights(Policy.parse(text));
+      this.invalid = undefined;
+      this.events.info({}, text === '' ? 'the cluster has no policy any more' : 'took the new policy of the cluster');
     } catch (error) {
-      const message = `The policy of the cluster cannot be used: ${(error as Error).message} Start a node with --acl-policy-file, and set a new one.`;
-      this.events.warn({}, message);
-      throw new RefusedError('UNAVAILABLE', 'POLICY_INVALID', message, { cause: error });
+      if (!(error instanceof PolicyError)) throw error;
+      const advice = 'Start a node with --rescue-key-file, and set a new one.';
+      this.events.warn({}, `The policy of the cluster cannot be used: ${error.message} ${advice}`);
+      // The reason quotes a line of the policy, which callers may not read.
+      const message = `The policy of the cluster cannot be used; the log of this node says why. ${advice}`;
+      this.invalid = new RefusedError('UNAVAILABLE', 'POLICY_INVALID', message, { cause: error });
     }
   }
 }

@@ -26,3 +26,9 @@ export function actionOf(deed: Deed): Action {
 export function accountObject(deed: Deed, ledger: string, name: string): string {
   return `${deed === 'debit' || deed === 'credit' ? deed : 'account'}/${ledger}/${name}`;
 }
+
+/** Names an account in a refusal without revealing whether it exists, or in which ledger. */
+export function objectInAnyLedger(deed: Deed, ledgers: readonly { readonly code: string }[], name: string): string {
+  const [only] = ledgers;
+  return accountObject(deed, only && ledgers.length === 1 ? only.code : EVERYTHING, name);
+}

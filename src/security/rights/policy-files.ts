@@ -3,7 +3,6 @@ import { readFile } from 'node:fs/promises';
 import { type EventLog } from '../../platform/environment';
 import { StartupError } from '../../platform/startup-error';
 import { Policy } from './policy';
-import { type PolicySource } from './policy-source';
 import { Rights } from './rights';
 
 export interface PolicyFileNames {
@@ -19,7 +18,7 @@ interface Texts {
 
 const BAD_USAGE = 2;
 
-export class PolicyFiles implements PolicySource {
+export class PolicyFiles {
   private told = '';
 
   private constructor(
@@ -41,10 +40,6 @@ export class PolicyFiles implements PolicySource {
 
   rights(): Rights {
     return this.current;
-  }
-
-  settle(): undefined {
-    return undefined;
   }
 
   /** Looks at the files, and takes what has changed. Never rejects. */

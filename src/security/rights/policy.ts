@@ -1,6 +1,7 @@
 /** A casbin model with its policy lines: who may do what to which object. */
-import { type Assertion, type Enforcer, Helper, type Model, newEnforcer, newModelFromString, Util } from 'casbin';
-import { type Action, ACTIONS, EVERYTHING } from './objects';
+import { type Assertion, Enforcer, Helper, type Model, newEnforcer, newModelFromString, Util } from 'casbin';
+import { accountObject, type Action, ACTIONS, EVERYTHING } from './objects';
+import { ReservedNames } from './reserved-names';
 
 /** Used where an operator gives lines and no model: roles, and `*` at the end of an object. */
 export const OWN_MODEL = `
@@ -46,6 +47,8 @@ export class Policy {
   /** The conditions of a matcher that is a plain `a && b && c`; undefined for any other. */
   private readonly conditions: ReadonlySet<string> | undefined;
 
+  private reserved: ReservedNames | undefined;
+
   private constructor(private readonly enforcer: Enforcer) {
     const model = enforcer.getModel();
     this.rules = definition(model, 'p');
@@ -55,10 +58,28 @@ export class Policy {
     this.matchesObject = this.understood && this.rules.tokens.length === 3 ? objectMatcher(this.conditions) : undefined;
   }
 
-  /** @throws PolicyError */
+  /**
+   * Reads lines for the built-in model without waiting, so that no call can come between a new policy and its effect.
+   * @throws PolicyError
+   */
+  static parse(lines: string): Policy {
+    const model = parseModel(OWN_MODEL);
+    readLines(lines, model, true);
+    const enforcer = new Enforcer();
+    enforcer.setModel(model);
+    enforcer.initRmMap();
+    const roles = definition(model, 'g');
+    roles.rm = enforcer.getRoleManager();
+    // casbin's default role manager adds the link before it returns its promise, which cannot reject for two names.
+    for (const [member = '', role = ''] of roles.policy) void roles.rm.addLink(member, role);
+    return new Policy(enforcer);
+  }
+
+  /** Rejects with a PolicyError. */
   static async read(lines: string, model?: string): Promise<Policy> {
-    const parsed = parseModel(model ?? OWN_MODEL);
-    readLines(lines, parsed, model === undefined);
+    if (model === undefined) return Policy.parse(lines);
+    const parsed = parseModel(model);
+    readLines(lines, parsed, false);
     try {
       const enforcer = await newEnforcer(parsed);
       await enforcer.buildRoleLinks();
@@ -100,6 +121,16 @@ export class Policy {
       if (conditions.has('g(r_sub,p_sub)') && roles?.syncedHasLink?.(subject, named) === false) return false;
       return !conditions.has('r_act==p_act') || line[2] === action;
     });
+  }
+
+  /** The subjects that may change the policy and the access keys. */
+  admins(): string[] {
+    return [...this.subjects()].filter((subject) => this.grantsOf(subject).allows('admin', EVERYTHING));
+  }
+
+  /** Undefined if the model compares objects in a way that is not understood here, so that it reserves no names. */
+  get reservedNames(): ReservedNames | undefined {
+    return this.matchesObject && (this.reserved ??= new ReservedNames(this.lines));
   }
 
   /** Whether no line means no right. */
@@ -154,6 +185,15 @@ export class SubjectPolicy {
   /** False where it may do this to no object. A policy with a matcher of an unknown form can only tell for each object. */
   allowsAny(action: Action): boolean {
     return !this.policy.understood || this.about(action).lines.length > 0;
+  }
+
+  /** Whether one of its payments may open this account in a ledger with `auto_open`. */
+  mayOpenByPaying(ledger: string, name: string): boolean {
+    const reserved = this.policy.reservedNames;
+    if (!reserved || this.allowsAll('transfer') || this.allows('open', accountObject('open', ledger, name)))
+      return true;
+    const mayDebit = this.allows('transfer', accountObject('debit', ledger, name));
+    return reserved.mayOpen(ledger, name, this.about('transfer').lines, mayDebit);
   }
 
   private about(action: Action): { readonly lines: readonly string[][]; readonly all: boolean } {

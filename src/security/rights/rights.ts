@@ -21,6 +21,8 @@ export interface Grants {
   /** False where it certainly may do this to no object. */
   allowsAny(action: Action): boolean;
   allowsAccount(deed: Deed, account: JudgedAccount): boolean;
+  /** Whether a payment may open this account in a ledger with `auto_open`. */
+  mayOpenByPaying(ledger: string, name: string): boolean;
   /** As `allowsAccount`, where it was decided before; else undefined. */
   remembered(deed: Deed, handle: number): boolean | undefined;
 }
@@ -30,6 +32,7 @@ export const ALL_GRANTS: Grants = {
   allowsAll: () => true,
   allowsAny: () => true,
   allowsAccount: () => true,
+  mayOpenByPaying: () => true,
   remembered: () => true,
 };
 
@@ -99,6 +102,10 @@ class SubjectGrants implements Grants {
     const isAllowed = this.policy.allows(actionOf(deed), accountObject(deed, account.ledger.code, account.name));
     this.accounts.set(account.handle, DEEDS.indexOf(deed), isAllowed);
     return isAllowed;
+  }
+
+  mayOpenByPaying(ledger: string, name: string): boolean {
+    return this.policy.mayOpenByPaying(ledger, name);
   }
 
   remembered(deed: Deed, handle: number): boolean | undefined {

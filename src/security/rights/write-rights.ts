@@ -1,11 +1,17 @@
-/** Finds the objects of writes: which accounts are opened, changed, debited and credited. */
-import { type AccountRef, type Command, type ReferringCommand } from '../../ledger/commands/commands';
+/** Authorizes writes by the accounts that they open, change, debit and credit. */
+import {
+  type AccountRef,
+  type Command,
+  type ReferringCommand,
+  type TransferCommand,
+} from '../../ledger/commands/commands';
 import { formatId } from '../../ledger/commands/identifiers';
 import { PACKED_ROW_WORDS } from '../../ledger/commands/packed-rows';
 import { joinWords, word, wordsOf } from '../../ledger/commands/words';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../access';
-import { accountObject, actionOf, type Deed, EVERYTHING, ledgerObject } from './objects';
+import { type RefusedError } from '../refused';
+import { accountObject, actionOf, type Deed, EVERYTHING, ledgerObject, objectInAnyLedger } from './objects';
 import { type Grants } from './rights';
 
 /** The state that tells which accounts there are. */
@@ -15,87 +21,98 @@ export interface KnownState {
   catchUp(): Promise<void>;
 }
 
+/** An account that a request names, and what the request does with it. */
+export interface AccountUse {
+  readonly deed: Deed;
+  readonly account: AccountRef;
+}
+
+export interface Writes {
+  readonly commands: readonly Command[];
+  /** Accounts of items that are refused for a reason that depends on the account, which would reveal that it exists. */
+  readonly lookedUp: readonly AccountUse[];
+}
+
 /** Word offsets in a packed row. */
 const DEBIT_AT = 4;
 const CREDIT_AT = 6;
 
-/** Rejects with a RefusedError if the caller may not do all of it. */
-export async function demandWrites(access: Access, commands: readonly Command[], state: KnownState): Promise<void> {
-  await demandAll(access, state, (judge) => judge.commands(commands));
+/**
+ * Rejects with a RefusedError unless the caller may do all of it.
+ * @returns the commands to submit in place of the given ones, see `WriteAuthorizer.refer`
+ */
+export function demandWrites(access: Access, writes: Writes, state: KnownState): Promise<readonly Command[]> {
+  return demandAll(access, state, (authorizer) => authorizer.writes(writes));
 }
 
 /** @param rows packed transfers, checked for their shape */
-export async function demandRows(access: Access, rows: Buffer, state: KnownState): Promise<void> {
-  await demandAll(access, state, (judge) => judge.rows(rows));
+export function demandRows(access: Access, rows: Buffer, state: KnownState): Promise<void> {
+  return demandAll(access, state, (authorizer) => authorizer.rows(rows));
 }
 
-/** Of writes that are only tried, on the state that the reader shows. */
-export function demandTried(access: Access, commands: readonly Command[], reader: LedgerReader): void {
-  new Judge(access, access.grants, reader, true).commands(commands);
+/** Like `demandWrites`, for a dry run on the state that the reader shows. It also needs `read` on every account. */
+export function demandTried(access: Access, writes: Writes, reader: LedgerReader): readonly Command[] {
+  return new WriteAuthorizer(access, reader, { isNewest: true, alsoReads: true }).writes(writes);
 }
 
-async function demandAll(access: Access, state: KnownState, ask: (judge: Judge) => void): Promise<void> {
+async function demandAll<T>(access: Access, state: KnownState, ask: (authorizer: WriteAuthorizer) => T): Promise<T> {
   try {
-    ask(new Judge(access, access.grants, state.reader, false));
+    return ask(new WriteAuthorizer(access, state.reader, { isNewest: false, alsoReads: false }));
   } catch (error) {
     if (!(error instanceof NotKnownYet)) throw error;
     // The account may exist although this node has not heard of it.
     await state.catchUp();
-    ask(new Judge(access, access.grants, state.reader, true));
+    access.renew();
+    return ask(new WriteAuthorizer(access, state.reader, { isNewest: true, alsoReads: false }));
   }
-}
-
-/** The same whether there is such an account or not: names are not to be found out by trying handles. */
-function handleObject(deed: Deed, handle: number): string {
-  return `${deed}/#${handle}`;
 }
 
 class NotKnownYet extends Error {}
 
 interface Parties {
-  readonly debit: AccountRef | undefined;
-  readonly credit: AccountRef | undefined;
+  readonly debit: AccountRef;
+  readonly credit: AccountRef;
+  /** The code of the ledger, or an empty string if the command names none. */
+  readonly ledger: string;
 }
 
-const NAME_THEM = 'This node does not know the transfer that it refers to. Name the accounts of that transfer.';
+interface AuthorizerOptions {
+  /** Whether an account that the reader does not show does not exist. */
+  readonly isNewest: boolean;
+  readonly alsoReads: boolean;
+}
 
-class Judge {
-  /** Accounts of the transfers so far, by id: later ones of the same batch may refer to them. */
-  private readonly before = new Map<string, Parties>();
+const UNUSABLE_REFERENCE =
+  'The transfer that it refers to is unknown to this node, or the permissions do not cover its accounts. ' +
+  'Name the accounts of that transfer if it was sent a moment ago.';
+const RESERVED_NAME = 'The payment would open this account, and the policy gives its name to another caller.';
+
+class WriteAuthorizer {
+  private readonly grants: Grants;
+  /** What the transfers so far say about their accounts, by id. Later ones of the same call may refer to them. */
+  private readonly earlier = new Map<string, Parties>();
 
   constructor(
     private readonly access: Access,
-    private readonly grants: Grants,
     private readonly reader: LedgerReader,
-    /** Whether an account that the reader does not show does not exist. */
-    private readonly isNewest: boolean,
-  ) {}
+    private readonly options: AuthorizerOptions,
+  ) {
+    this.grants = access.grants;
+  }
 
-  commands(commands: readonly Command[]): void {
-    const refers = commands.some((command) => command.kind === 'refer');
-    for (const command of commands) {
-      switch (command.kind) {
-        case 'create_ledger':
-          this.access.demand('open', ledgerObject(command.code));
-          break;
-        case 'open_account':
-          this.access.demand('open', accountObject('open', command.ledger, command.name));
-          break;
-        case 'update_account':
-          this.account('open', command.account, '');
-          break;
-        case 'transfer':
-        case 'refer':
-          if (this.grants.allowsAll('transfer')) break;
-          this.transfer(command.kind === 'refer' ? this.partiesOf(command) : command, command.ledger);
-          if (refers)
-            this.before.set(formatId(command.id), command.kind === 'refer' ? this.partiesOf(command) : command);
-          break;
-        default:
-          // Only the ledger itself writes these.
-          throw this.access.refusal('admin', EVERYTHING);
-      }
-    }
+  writes({ commands, lookedUp }: Writes): readonly Command[] {
+    for (const { deed, account } of lookedUp) this.account(deed, account, '');
+    const { grants, options } = this;
+    const mayTransferAll = grants.allowsAll('transfer') && (!options.alsoReads || grants.allowsAll('read'));
+    const refers = !mayTransferAll && commands.some((command) => command.kind === 'refer');
+    return commands.map((command) => {
+      if (command.kind !== 'transfer' && command.kind !== 'refer') return this.other(command);
+      if (mayTransferAll) return command;
+      if (command.kind === 'refer') return this.refer(command);
+      this.transfer(command);
+      if (refers) this.remember(command, command);
+      return command;
+    });
   }
 
   rows(rows: Buffer): void {
@@ -110,47 +127,117 @@ class Judge {
     }
   }
 
-  private transfer({ debit, credit }: Parties, ledger: string): void {
-    if (!debit || !credit) {
-      if (!this.isNewest) throw new NotKnownYet();
-      throw this.access.refusal('transfer', EVERYTHING, NAME_THEM);
+  private other(command: Command): Command {
+    if (command.kind === 'create_ledger') this.demand('open', ledgerObject(command.code));
+    else if (command.kind === 'update_account') this.account('open', command.account, '');
+    else if (command.kind === 'open_account') this.demand('open', accountObject('open', command.ledger, command.name));
+    // Only the node itself writes the other commands.
+    else throw this.access.refusal('admin', EVERYTHING);
+    return command;
+  }
+
+  private transfer({ debit, credit, ledger }: TransferCommand): void {
+    const debited = this.account('debit', debit, ledger);
+    const credited = this.account('credit', credit, ledger);
+    if (!debited) this.autoOpen(debit, ledger);
+    if (!credited) this.autoOpen(credit, ledger);
+  }
+
+  /**
+   * Authorizes a post, void or reversal. The state machine takes the accounts that such a command leaves out from the transfer
+   * that has the id when the command is applied. That need not be the earlier item of this call: the id may be taken already,
+   * also where this node cannot see it yet. So the command is returned with the accounts that were authorized, and the state
+   * machine refuses it if the transfer has other ones.
+   */
+  private refer(command: ReferringCommand): ReferringCommand {
+    const { action, to, debit, credit, ledger } = command;
+    if (debit) this.account('debit', debit, ledger);
+    if (credit) this.account('credit', credit, ledger);
+    const claimed = this.earlier.get(formatId(to));
+    const other = debit && credit ? { debit, credit, ledger } : (claimed ?? this.stored(command));
+    const [from, into] = action === 'reverse' ? [other.credit, other.debit] : [other.debit, other.credit];
+    const parties = { debit: debit ?? from, credit: credit ?? into, ledger: ledger === '' ? other.ledger : ledger };
+    if (claimed && !debit) this.account('debit', from, parties.ledger);
+    if (claimed && !credit) this.account('credit', into, parties.ledger);
+    this.remember(command, parties);
+    // A stored transfer never changes. Only a named account could select another one, in another partition.
+    return claimed || debit || credit ? { ...command, ...parties } : command;
+  }
+
+  /** Authorizes the accounts that the command leaves out. The refusal is the same for an unknown and a foreign transfer. */
+  private stored({ action, to, debit, credit }: ReferringCommand): Parties {
+    const view = this.reader.transferById(to);
+    const payer = view && this.reader.accountByHandle(view.debitHandle);
+    const payee = view && this.reader.accountByHandle(view.creditHandle);
+    if (!payer || !payee) {
+      if (!this.options.isNewest) throw new NotKnownYet();
+      throw this.access.refusal('transfer', EVERYTHING, UNUSABLE_REFERENCE);
     }
-    this.account('debit', debit, ledger);
-    this.account('credit', credit, ledger);
+    const [from, into] = action === 'reverse' ? [payee, payer] : [payer, payee];
+    if ((!debit && !this.allows('debit', from)) || (!credit && !this.allows('credit', into))) {
+      throw this.access.refusal('transfer', EVERYTHING, UNUSABLE_REFERENCE);
+    }
+    return { debit: { name: payer.name }, credit: { name: payee.name }, ledger: '' };
   }
 
-  private account(deed: Deed, ref: AccountRef, ledger: string): void {
+  /** The first transfer with an id is the one that counts. */
+  private remember({ id }: TransferCommand | ReferringCommand, { debit, credit, ledger }: Parties): void {
+    const key = formatId(id);
+    if (!this.earlier.has(key)) this.earlier.set(key, { debit, credit, ledger });
+  }
+
+  /** Returns the account, or undefined if this node does not know it. */
+  private account(deed: Deed, ref: AccountRef, ledger: string): AccountView | undefined {
     const account = 'name' in ref ? this.reader.account(ref.name) : this.reader.accountByHandle(ref.handle);
-    if (!account) this.missing(deed, ref, ledger);
-    else this.access.demandAccount(deed, account, 'handle' in ref ? handleObject(deed, ref.handle) : undefined);
+    this.use(deed, ref, ledger, account);
+    if (this.options.alsoReads) this.use('read', ref, ledger, account);
+    return account;
   }
 
-  /** An account that does not exist, or is opened before the write is applied: then in the ledger that the write names, if any. */
-  private missing(deed: Deed, ref: AccountRef, ledger: string): void {
+  private allows(deed: Deed, account: AccountView): boolean {
+    const { grants, options } = this;
+    return grants.allowsAccount(deed, account) && (!options.alsoReads || grants.allowsAccount('read', account));
+  }
+
+  private use(deed: Deed, ref: AccountRef, ledger: string, account: AccountView | undefined): void {
+    const isAllowed = account ? this.grants.allowsAccount(deed, account) : this.allowsMissing(deed, ref, ledger);
+    if (!isAllowed) throw this.refusal(deed, ref, ledger, account);
+  }
+
+  /** The account may be opened before the write is applied. The state machine then requires the ledger that the write names. */
+  private allowsMissing(deed: Deed, ref: AccountRef, ledger: string): boolean {
     const action = actionOf(deed);
-    if (this.grants.allowsAll(action)) return;
-    if ('name' in ref && ledger !== '') return this.access.demand(action, accountObject(deed, ledger, ref.name));
-    if (!this.isNewest) throw new NotKnownYet();
-    if ('handle' in ref) throw this.access.refusal(action, handleObject(deed, ref.handle));
-    for (const { code } of this.reader.ledgers()) this.access.demand(action, accountObject(deed, code, ref.name));
+    if (this.grants.allowsAll(action)) return true;
+    const allowsIn = (code: string): boolean =>
+      'name' in ref && this.grants.allows(action, accountObject(deed, code, ref.name));
+    if ('name' in ref && ledger !== '') return allowsIn(ledger);
+    if (!this.options.isNewest) throw new NotKnownYet();
+    return 'name' in ref && this.reader.ledgers().every(({ code }) => allowsIn(code));
   }
 
-  /** Accounts that the command leaves out are those of the transfer it refers to. */
-  private partiesOf({ action, to, debit, credit }: ReferringCommand): Parties {
-    if (debit && credit) return { debit, credit };
-    const other = this.before.get(formatId(to)) ?? this.storedParties(to);
-    const from = action === 'reverse' ? other?.credit : other?.debit;
-    const into = action === 'reverse' ? other?.debit : other?.credit;
-    return { debit: debit ?? from, credit: credit ?? into };
+  /** Unless the caller may read the account, the refusal only repeats the request, whether the account exists or not. */
+  private refusal(deed: Deed, ref: AccountRef, ledger: string, account: AccountView | undefined): RefusedError {
+    const { access, grants, reader } = this;
+    const action = actionOf(deed);
+    if ('handle' in ref) return access.refusal(action, `${deed}/#${ref.handle}`);
+    if (account && access.mayRead(account)) {
+      return access.refusal(action, accountObject(deed, account.ledger.code, account.name));
+    }
+    const named = accountObject(deed, ledger, ref.name);
+    const isNamedRefused = ledger !== '' && !grants.allows(action, named);
+    return access.refusal(action, isNamedRefused ? named : objectInAnyLedger(deed, reader.ledgers(), ref.name));
   }
 
-  private storedParties(id: ReferringCommand['to']): Parties | undefined {
-    const view = this.reader.transferById(id);
-    return view && { debit: this.stored(view.debitHandle), credit: this.stored(view.creditHandle) };
+  /** A transfer opens an account that it gives by name, if the ledger that it names has `auto_open`. */
+  private autoOpen(ref: AccountRef, ledger: string): void {
+    if (!('name' in ref) || ledger === '' || this.reader.ledger(ledger)?.autoOpen === false) return;
+    if (this.grants.mayOpenByPaying(ledger, ref.name)) return;
+    if (!this.options.isNewest) throw new NotKnownYet();
+    throw this.access.refusal('open', accountObject('open', ledger, ref.name), RESERVED_NAME);
   }
 
-  private stored(handle: number): AccountRef | undefined {
-    const account: AccountView | undefined = this.reader.accountByHandle(handle);
-    return account && { handle: account.handle };
+  /** Unlike `Access.demand`, this keeps nothing, because the next batch of a stream is about other objects. */
+  private demand(action: 'open', object: string): void {
+    if (!this.grants.allows(action, object)) throw this.access.refusal(action, object);
   }
 }

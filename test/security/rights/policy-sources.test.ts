@@ -13,45 +13,24 @@ beforeEach(() => {
 });
 
 describe('the policy of the cluster', () => {
-  test('is waited for by the first write after a start', async () => {
-    let text = '';
-    let caughtUp = (): void => undefined;
-    const catchUp = () => new Promise<void>((resolve) => (caughtUp = resolve));
-    const policy = new ClusterPolicy({ policy: () => text, catchUp }, events);
-    expect(policy.settle(false)).toBeUndefined();
-    const write = policy.settle(true);
-    // The log says that there is one.
-    text = 'p, root, *, transfer';
-    caughtUp();
-    await write;
-    expect(policy.rights()?.of('root').allowsAll('transfer')).toBe(true);
-    expect(policy.rights()?.of('shop').allowsAny('transfer')).toBe(false);
-    expect(policy.settle(true)).toBeUndefined();
-  });
-
-  test('keeps writes out while it cannot be known', async () => {
-    const catchUp = () => Promise.reject(new Error('no leader'));
-    const policy = new ClusterPolicy({ policy: () => '', catchUp }, events);
-    await expect(policy.settle(true)).rejects.toThrow('no leader');
-    await expect(policy.settle(true)).rejects.toThrow('no leader');
-  });
-
-  test('changes, and ends', async () => {
+  test('counts as soon as it is applied, with its roles, and ends', () => {
     let text = 'p, root, *, read';
-    const policy = new ClusterPolicy({ policy: () => text, catchUp: () => Promise.resolve() }, events);
-    await policy.settle(false);
-    const rights = policy.rights();
-    text = 'p, shop, *, read';
-    await policy.settle(false);
-    expect(rights?.of('shop').allowsAll('read')).toBe(true);
+    const policy = new ClusterPolicy(() => text, events);
+    const mayRead = (subject: string) => policy.rights()?.of(subject).allowsAll('read');
+    expect([mayRead('root'), mayRead('shop')]).toEqual([true, false]);
+    text = 'p, auditors, *, read\ng, clerks, auditors\ng, shop, clerks';
+    expect([mayRead('root'), mayRead('shop')]).toEqual([false, true]);
     text = '';
-    await policy.settle(false);
     expect(policy.rights()).toBeUndefined();
   });
 
-  test('lets nobody in if it cannot be used', async () => {
-    const state = { policy: () => 'p, root', catchUp: () => Promise.resolve() };
-    await expect(new ClusterPolicy(state, events).settle(false)).rejects.toMatchObject({ reason: 'POLICY_INVALID' });
+  test('lets no caller in while it cannot be used, and quotes it only in the log', () => {
+    let text = 'p, secret-name';
+    const policy = new ClusterPolicy(() => text, events);
+    for (const _ of [1, 2]) expect(() => policy.rights()).toThrow(/^The policy of the cluster cannot be used; the log/);
+    expect(told).toEqual([expect.stringContaining('secret-name')]);
+    text = 'p, root, *, read';
+    expect(policy.rights()?.of('root').allowsAll('read')).toBe(true);
   });
 });
 

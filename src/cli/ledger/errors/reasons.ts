@@ -421,6 +421,11 @@ const ACCESS_KEYS: Reasons = {
     'A cluster has at most 1,000 access keys.',
     'Revoke those that nobody uses.',
   ],
+  LAST_ADMIN_KEY: [
+    'FAILED_PRECONDITION',
+    'This is the last access key with the admin permission. It was not revoked.',
+    'Create another key and give it that permission in the policy first.',
+  ],
   POLICY_INVALID: [
     'INVALID_ARGUMENT',
     'The policy has a mistake, or nobody could change it again. The old one stays in force.',

@@ -1,0 +1,81 @@
+/** Makes sure that a node does not authorize calls with a policy or access keys that the cluster has replaced. */
+
+/** The Raft group that holds the policy and the access keys, as seen from this node. */
+export interface AccessState {
+  /** Returns a value whose identity changes when a snapshot replaces the applied state. */
+  identity(): object;
+  /** Whether the state has caught up already without being asked to, as it does after the start. */
+  hasCaughtUp(): boolean;
+  /** Whether the applied state has a policy or an access key, or callers can authenticate without either. */
+  isSecured(): boolean;
+  /** The term in which this node leads the group, or 0 if it does not. */
+  leaderTerm(): number;
+  /** Resolves once this node has applied everything that was committed before the call. Throws or rejects if it cannot. */
+  catchUp(timeoutMs: number): Promise<void>;
+}
+
+/** How long a call waits for a node that has just started or joined. */
+const CATCH_UP_TIMEOUT_MS = 4_000;
+/** A follower of a cluster without any access control asks its leader this often while it takes writes. */
+const UNSECURED_LEASE_MS = 1_000;
+
+export class PolicyFreshness {
+  /** The identities of the states that have caught up at least once. */
+  private readonly caughtUp = new WeakSet<object>();
+  private settling: Promise<void> | undefined;
+  private confirmedTerm = 0;
+  private confirmedAt = -Infinity;
+  /** The confirmation that the newest write is waiting for. */
+  private last: Promise<void> | undefined;
+
+  /** @param now milliseconds on a clock that only goes forward */
+  constructor(
+    private readonly state: AccessState,
+    private readonly now: () => number,
+  ) {}
+
+  /** See PolicySource.settle. */
+  settle(): Promise<void> | undefined {
+    const identity = this.state.identity();
+    if (this.caughtUp.has(identity)) return undefined;
+    if (this.state.hasCaughtUp()) {
+      this.caughtUp.add(identity);
+      return undefined;
+    }
+    this.settling ??= this.catchUp(CATCH_UP_TIMEOUT_MS).finally(() => {
+      this.settling = undefined;
+    });
+    return this.settling;
+  }
+
+  /** See PolicySource.confirm. Confirmations resolve in the order of the calls, so that a stream's batches keep their order. */
+  confirm(timeoutMs: number): Promise<void> | undefined {
+    const { last } = this;
+    const own = this.isCurrent() ? undefined : this.catchUp(timeoutMs);
+    if (!own && !last) return undefined;
+    // The failure of an earlier confirmation is reported to the write that waits for that one.
+    const confirmed = Promise.allSettled([last, own]).then(() => {
+      if (this.last === confirmed) this.last = undefined;
+      return own;
+    });
+    this.last = confirmed;
+    return confirmed;
+  }
+
+  /** A leader applies a change before it acknowledges it, so it only has to catch up once in each term. */
+  private isCurrent(): boolean {
+    const { state } = this;
+    const term = state.leaderTerm();
+    if (term !== 0) return term === this.confirmedTerm;
+    return this.now() - this.confirmedAt < UNSECURED_LEASE_MS && !state.isSecured();
+  }
+
+  private async catchUp(timeoutMs: number): Promise<void> {
+    const { state } = this;
+    const [term, startedAt] = [state.leaderTerm(), this.now()];
+    await state.catchUp(timeoutMs);
+    this.caughtUp.add(state.identity());
+    this.confirmedTerm = Math.max(this.confirmedTerm, term);
+    this.confirmedAt = Math.max(this.confirmedAt, startedAt);
+  }
+}

@@ -1,0 +1,38 @@
+/** The key in `--rescue-key-file`, with which an operator who is locked out can administer the cluster through one node. */
+import { timingSafeEqual } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { StartupError } from '../platform/startup-error';
+import { type AccessKeys } from './access-keys';
+import { type Caller } from './caller';
+import { accessKeyHash } from './issued-keys';
+import { type Grants } from './rights/rights';
+
+/** This object is compared by identity, so an access key or a certificate with the same name gains nothing. */
+export const RESCUE_CALLER: Caller = { subject: 'rescue', by: 'key' };
+
+/** The rescue key has `admin` and no other permission. */
+export const RESCUE_GRANTS: Grants = {
+  allows: (action) => action === 'admin',
+  allowsAll: (action) => action === 'admin',
+  allowsAny: (action) => action === 'admin',
+  allowsAccount: () => false,
+  mayOpenByPaying: () => false,
+  remembered: () => false,
+};
+
+/** The characters that a bearer token may have. */
+const KEY = /^[\w.~+/-]{32,256}=*$/;
+const BAD_USAGE = 2;
+
+/** Returns the cluster's keys together with the one in the file. Rejects with a StartupError if the file cannot be used. */
+export async function withRescueKey(keys: AccessKeys, file: string): Promise<AccessKeys> {
+  const refuse = (why: string): never => {
+    throw new StartupError(`--rescue-key-file ${file}: ${why}. Make a key with: ledger-node keygen > FILE`, BAD_USAGE);
+  };
+  const bytes = await readFile(file).catch((error: Error) => refuse(error.message));
+  // Windows PowerShell redirects output as UTF-16.
+  const key = bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8').trim();
+  if (!KEY.test(key)) refuse('the file must hold one key of 32 to 256 letters and digits');
+  const hash = accessKeyHash(key);
+  return { find: (given) => (timingSafeEqual(accessKeyHash(given), hash) ? RESCUE_CALLER : keys.find(given)) };
+}

@@ -1,0 +1,61 @@
+/**
+ * Decides whether a payment may open an account for a caller without the `open` permission. Account names are unique across
+ * ledgers, so such a payment would otherwise take a name that the policy gives to another tenant (docs/security.md).
+ */
+
+/** A policy line about accounts: `KIND/LEDGER/NAME`, where the name may end in `*`. */
+interface NameLine {
+  readonly kind: string;
+  readonly ledger: string;
+  /** The name without its `*`. */
+  readonly start: string;
+  readonly isPrefix: boolean;
+  readonly action: string;
+}
+
+const ACCOUNT_OBJECT = /^(account|debit|credit)\/([^*/]+)\/([^*]+)(\*?)$/;
+
+export class ReservedNames {
+  /** The lines that let a subject open, read or debit accounts, by the start of their names. */
+  private readonly owned = new Map<string, NameLine[]>();
+
+  /** @param lines subject, object and action */
+  constructor(lines: readonly (readonly string[])[]) {
+    const seen = new Set<string>();
+    for (const fields of lines) {
+      const line = nameLine(fields);
+      const key = fields.slice(1).join(' ');
+      if (!line || line.kind === 'credit' || seen.has(key)) continue;
+      seen.add(key);
+      this.owned.set(line.start, [...(this.owned.get(line.start) ?? []), line]);
+    }
+  }
+
+  /**
+   * @param own the caller's lines with the action `transfer`
+   * @param mayDebit whether the caller may debit the new account
+   */
+  mayOpen(ledger: string, name: string, own: readonly (readonly string[])[], mayDebit: boolean): boolean {
+    // Lines that name the account no more precisely than one of the caller's own do not make it another tenant's.
+    const lengths = own
+      .map(nameLine)
+      .map((line) => (line?.ledger === ledger && matches(line, name) ? line.start.length : 0));
+    const claims: NameLine[] = [];
+    for (let length = Math.max(0, ...lengths) + 1; length <= name.length; length++) {
+      claims.push(...(this.owned.get(name.slice(0, length)) ?? []).filter((line) => matches(line, name)));
+    }
+    if (claims.length === 0) return true;
+    // The owner could never use the name if it were opened in a ledger in which the owner has no permissions.
+    if (!claims.some((line) => line.ledger === ledger)) return false;
+    return mayDebit || !claims.some((line) => line.action === 'open');
+  }
+}
+
+function nameLine([, object = '', action = '']: readonly string[]): NameLine | undefined {
+  const [, kind, ledger = '', start = '', star] = ACCOUNT_OBJECT.exec(object) ?? [];
+  return kind === undefined ? undefined : { kind, ledger, start, isPrefix: star === '*', action };
+}
+
+function matches({ start, isPrefix }: NameLine, name: string): boolean {
+  return isPrefix ? name.startsWith(start) : name === start;
+}

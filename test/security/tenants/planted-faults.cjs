@@ -1,0 +1,25 @@
+'use strict';
+
+/** Loaded into a node with `--require`. It puts the fault that PLANTED_FAULT names into the node's code as that is loaded. */
+const Module = require('node:module');
+
+/** @type {Record<string, [RegExp, string]>} */
+const FAULTS = {
+  'reused-id': [/return claimed \|\| debit \|\| credit \?/, 'return false ?'],
+  'joining-node': [/needsNoPolicy && isCertified \?/, 'true ?'],
+  'open-stream': [
+    /const grants = \(\) => (isRescue \? [^;]+);/,
+    'const atFirst = $1; const grants = () => (/Submit|Watch/.test(call) ? atFirst : $1);',
+  ],
+  'whole-batch': [/\? "batch" : "excerpt"/, '? "batch" : "batch"'],
+  'lagging-follower': [/policy\.confirm\?\.\(timeoutMs\)/, 'undefined'],
+};
+
+const name = process.env['PLANTED_FAULT'] ?? '';
+const compile = Reflect.get(Module.prototype, '_compile');
+Reflect.set(Module.prototype, '_compile', function (code, path, ...rest) {
+  if (!/[\\/]node[\\/]run\.js$/.test(path)) return compile.call(this, code, path, ...rest);
+  const [pattern, replacement] = FAULTS[name];
+  if (!pattern.test(code)) throw new Error(`The fault "${name}" no longer fits the code. Update ${__filename}.`);
+  return compile.call(this, code.replace(pattern, replacement), path, ...rest);
+});

@@ -1,0 +1,101 @@
+/** Real nodes with two tenants: one voter, and members that do not vote, so that pausing one stops no writes. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { freePorts } from '../../../src/bench/free-ports';
+import { NodeProcess } from '../../../src/bench/node-process';
+import { ACTIONS } from '../../../src/security/rights/objects';
+import { Caller } from './caller';
+
+export type Tenant = 'a' | 'b';
+export const TENANTS: readonly Tenant[] = ['a', 'b'];
+export const START_TIMEOUT_MS = 180_000;
+
+/** Root may do everything. A tenant may pay every account, and debit and read those whose names begin with its own. */
+export const TENANT_POLICY = [
+  ...ACTIONS.map((action) => `p, root, *, ${action}`),
+  ...TENANTS.flatMap((tenant) => [`p, ${tenant}, credit/*, transfer`, ...linesFor(tenant, `${tenant}:*`)]),
+];
+
+export function linesFor(tenant: Tenant, accounts: string): string[] {
+  return [`p, ${tenant}, debit/USD/${accounts}, transfer`, `p, ${tenant}, account/USD/${accounts}, read`];
+}
+
+export interface TenantClusterOptions {
+  readonly partitions: number;
+  readonly databaseUrl?: string;
+  /** The name of a fault in planted-faults.cjs, which every node gets. */
+  readonly fault?: string;
+}
+
+export class TenantCluster {
+  readonly folder = mkdtempSync(join(tmpdir(), 'ledger-tenants-'));
+  readonly name = basename(this.folder).toLowerCase();
+  readonly keys: Record<string, string> = { anonymous: '' };
+  private readonly nodes: NodeProcess[] = [];
+  private readonly callers = new Map<string, Caller>();
+
+  constructor(private readonly options: TenantClusterOptions) {}
+
+  get leader(): NodeProcess {
+    return this.nodes[0]!;
+  }
+
+  get root(): Caller {
+    return this.as('root');
+  }
+
+  /** Starts the voter, and gives the cluster its keys and its policy. */
+  async start(): Promise<void> {
+    await (await this.launch()).untilReady(START_TIMEOUT_MS);
+    for (const name of ['root', ...TENANTS]) {
+      this.keys[name] = (await this.as('anonymous').must('CreateAccessKey', { name })).key;
+    }
+    await this.setPolicy();
+  }
+
+  /** Starts another node without waiting for it. */
+  async launch(): Promise<NodeProcess> {
+    const { partitions, databaseUrl = 'off', fault } = this.options;
+    const [rpc, gossip, http] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`) as [string, string, string];
+    const isFirst = this.nodes.length === 0;
+    const first = isFirst ? ['--bootstrap'] : ['--start-join-addrs', this.leader.addresses.gossip];
+    const flags = ['--cluster-name', this.name];
+    if (isFirst) flags.push('--partitions', String(partitions), '--database-url', databaseUrl);
+    else flags.push('--non-voter', '--database-url', 'off');
+    const joining = { first, again: isFirst ? [] : first };
+    const node = new NodeProcess(`node-${this.nodes.length + 1}`, { rpc, gossip, http }, this.folder, flags, joining);
+    this.nodes.push(node);
+    withFault(fault, () => node.start());
+    return node;
+  }
+
+  as(name: string, node = this.leader): Caller {
+    const key = `${this.keys[name]} ${node.name}`;
+    if (!this.callers.has(key)) this.callers.set(key, new Caller(node, this.keys[name]!));
+    return this.callers.get(key)!;
+  }
+
+  async setPolicy(moreLines: readonly string[] = []): Promise<void> {
+    await this.root.must('SetPolicy', { policy: [...TENANT_POLICY, ...moreLines].join('\n') });
+  }
+
+  async close(): Promise<void> {
+    for (const caller of this.callers.values()) caller.close();
+    await Promise.all(this.nodes.map((node) => node.kill9()));
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+}
+
+function withFault(fault: string | undefined, start: () => void): void {
+  if (fault === undefined) return start();
+  const before = process.env['NODE_OPTIONS'] ?? '';
+  process.env['NODE_OPTIONS'] = `${before} --require ${JSON.stringify(join(__dirname, 'planted-faults.cjs'))}`;
+  process.env['PLANTED_FAULT'] = fault;
+  try {
+    start();
+  } finally {
+    process.env['NODE_OPTIONS'] = before;
+    delete process.env['PLANTED_FAULT'];
+  }
+}

@@ -1,0 +1,72 @@
+/** A tenant's list of transfers, and its page tokens, do not depend on what foreign transfers contain. */
+import { start, type TestPostgres } from '../../support/postgres';
+import { TenantCluster } from './tenant-cluster';
+
+const PENDING = 1;
+
+describe.each([1, 4])('with %i partitions', (partitions) => {
+  let postgres: TestPostgres;
+  let cluster: TenantCluster;
+
+  beforeAll(async () => {
+    postgres = await start();
+    cluster = new TenantCluster({ partitions, databaseUrl: postgres.url });
+    await cluster.start();
+    const names = ['a:1', 'a:2', 'a:3', 'b:1', 'b:2'];
+    await cluster.root.must('OpenAccounts', {
+      accounts: names.map((name) => ({ name, ledger: 'USD', min_balance: '-9999' })),
+    });
+    for (let i = 0; i < 6; i++) {
+      const own = { debit_account: `a:${1 + (i % 3)}`, credit_account: `a:${1 + ((i + 1) % 3)}`, code: i % 2 };
+      const amount = i === 5 ? '99999' : `${i + 1}.50`;
+      const effective_time = i % 2 === 0 ? 1_600_000_000_000_000 - i : 0;
+      const foreign = Array.from({ length: i === 2 ? 1_100 : 2 }, (_, n) => ({
+        id: `b-${i}-${n}`,
+        debit_account: 'b:1',
+        credit_account: 'b:2',
+        amount: i === 0 ? '77' : '0.01',
+      }));
+      const transfers = [...foreign, { ...own, id: `a-${i}`, amount, effective_time, kind: i === 3 ? PENDING : 0 }];
+      await cluster.root.must('CreateTransfers', { transfers });
+    }
+    const isListed = async () => (await cluster.root.call('ListTransfers', { ids: ['a-4'] })).transfers?.length === 1;
+    await cluster.leader.until('the projection', 180_000, isListed);
+  });
+
+  afterAll(async () => {
+    await cluster?.close();
+    await postgres?.stop();
+  });
+
+  async function pages(who: string, request: object): Promise<string[][]> {
+    const found: string[][] = [];
+    let page_token = '';
+    do {
+      const page = await cluster.as(who).must('ListTransfers', { ...request, page_token });
+      found.push(page.transfers.map(({ transfer }: any) => transfer.id));
+      page_token = page.next_page_token;
+    } while (page_token !== '');
+    return found;
+  }
+
+  test.each([
+    {},
+    { newest_first: true },
+    { by: 1, results: ['any'] },
+    { min_amount: '2.5', max_amount: '4.5', codes: [1] },
+    { kinds: ['pending'], ledger: 'USD' },
+    { results: ['insufficient_funds'] },
+  ])('a tenant gets its part of the list %j', async (filters) => {
+    const ids = [0, 1, 2, 3, 4, 5].map((i) => `a-${i}`);
+    const expected = (await pages('root', { ...filters, ids })).flat();
+    expect(expected.length).toBeGreaterThan(0);
+    expect((await pages('a', { ...filters, page_size: 2 })).flat()).toEqual(expected);
+  });
+
+  test('there is no further page for foreign transfers that match', async () => {
+    for (const min_amount of ['76', '78']) {
+      expect(await pages('a', { ids: ['b-0-0', 'b-0-1'], min_amount, page_size: 1 })).toEqual([[]]);
+    }
+    expect(await pages('a', { ids: ['a-0', 'b-1-0', 'b-1-1'], page_size: 1 })).toEqual([['a-0']]);
+  });
+});
