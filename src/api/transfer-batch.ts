@@ -4,6 +4,7 @@ import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { type LedgerReader } from '../ledger/reader';
 import { ResultCode, resultInfo } from '../ledger/commands/result-codes';
 import { type Transfer } from '../proto/ledger-v1';
+import { shortened } from './echoed-text';
 import { ItemFault, itemFault } from './item-fault';
 import { transferCommand, transferId, type TransferItem } from './transfer-item';
 
@@ -52,7 +53,7 @@ function groupRuns(items: readonly Transfer[]): GroupRun[] {
 function groupOf(item: Transfer | undefined): string {
   const text = item?.group ?? '';
   const id = text === '' ? undefined : normaliseId(text);
-  return id === undefined ? text : formatId(id);
+  return id === undefined ? shortened(text) : formatId(id);
 }
 
 function link(commands: (TransferItem | ItemFault)[], group: GroupRun, id: ReturnType<typeof transferId>): void {

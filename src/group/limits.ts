@@ -14,8 +14,6 @@ export interface Limits {
   readonly pageItems: number;
   /** Default deadline of a call in milliseconds. */
   readonly deadlineMs: number;
-  /** Open streams that follow the log or balances, for each API. */
-  readonly followers: number;
   /** Batches of one SubmitBatches stream that are in progress at the same time. */
   readonly batchesInFlight: number;
   /** A stream of dry runs ends if its caller sends no request, or reads no answer, for this many milliseconds. */
@@ -32,7 +30,6 @@ export const DEFAULT_LIMITS: Limits = {
   bodyBytes: 1024 * 1024,
   pageItems: 1000,
   deadlineMs: 5000,
-  followers: 1000,
   batchesInFlight: 8,
   dryRunIdleMs: 60_000,
   dryRunLifeMs: 600_000,

@@ -1,6 +1,7 @@
 import type { CallTracer } from '../api/call-trace';
 import { createGrpcServer, type GrpcServer } from '../api/grpc/server';
 import { createHttpServer, type HttpServer } from '../api/http/server';
+import { Limiter } from '../api/limits/limiter';
 import type { NodePort } from '../group/node-port';
 import { RefusalQuota } from '../api/refusal-quota';
 import type { EventLog } from '../platform/environment';
@@ -9,9 +10,10 @@ import { openNodeAdmission } from './admission';
 import type { NodeCertificates } from './certificates';
 import type { NodeConfig } from './config/node-config';
 
-/** Creates the gRPC and HTTP servers of a node. They share each caller's quota of refusals. */
+/** Creates the gRPC and HTTP servers of a node. They share each caller's quotas. */
 export class Doors {
   private readonly quota: RefusalQuota;
+  private readonly limiter: Limiter;
   private admission: Admission | undefined;
 
   constructor(
@@ -21,6 +23,7 @@ export class Doors {
     private readonly tracer: CallTracer | undefined,
   ) {
     this.quota = new RefusalQuota(config.refusalQuota);
+    this.limiter = new Limiter({ quotas: config.quotas, log: events });
   }
 
   /**
@@ -35,13 +38,14 @@ export class Doors {
 
   /** Refused calls by reason. */
   refused(): ReadonlyMap<string, number> {
-    return this.admission?.refused() ?? new Map();
+    return new Map([...(this.admission?.refused() ?? []), ...this.limiter.refused()]);
   }
 
   grpc(): GrpcServer {
     return createGrpcServer(this.port, {
       admission: this.opened(),
       refusalQuota: this.quota,
+      limiter: this.limiter,
       tracer: this.tracer,
       onUnforeseen: this.unforeseen,
     });
@@ -54,6 +58,7 @@ export class Doors {
       allowedHosts: [...advertisedHosts(this.config), ...this.config.httpAllowedHosts],
       admission: this.opened(),
       refusalQuota: this.quota,
+      limiter: this.limiter,
       tracer: this.tracer,
       ...(server && { tls: server }),
       onUnforeseen: this.unforeseen,

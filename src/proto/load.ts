@@ -10,7 +10,8 @@ import { type ClusterDefinition } from './cluster-v1';
 import { type LedgerDefinition } from './ledger-v1';
 import { type LogDefinition } from './log-v1';
 import { Malformed } from './malformed';
-import { checkWire, compileShape, type MessageType } from './wire-check';
+import { Oversized } from './oversized';
+import { checkWire, compileShape, type MessageType, withoutLists } from './wire-check';
 
 const FILES = ['log/v1/log.proto', 'ledger/v1/ledger.proto', 'cluster/v1/cluster.proto'];
 
@@ -75,13 +76,20 @@ function strictDecoder(method: LoadedMethod, definitions: PackageDefinition): (b
     const found = definitions[name];
     return found === undefined ? undefined : (found as MessageTypeDefinition<object, object>).type;
   });
-  return (bytes) => {
+  const decodeRest = (bytes: Buffer, field: string): object | undefined => {
+    const kept = withoutLists(bytes, shape, field);
+    const rest = kept && decode(kept);
+    return rest instanceof Malformed ? undefined : rest;
+  };
+  const decode = (bytes: Buffer): object => {
     const fault = checkWire(bytes, shape);
-    if (fault !== undefined) return new Malformed(fault);
+    if (typeof fault === 'string') return new Malformed(fault);
+    if (fault !== undefined) return new Oversized(fault, () => decodeRest(bytes, fault.field));
     try {
       return method.requestDeserialize(bytes);
     } catch (error) {
       return new Malformed(error instanceof Error ? error.message : String(error));
     }
   };
+  return decode;
 }

@@ -2,10 +2,12 @@
  * A strict look at the bytes of a request, before it is decoded. The decoder in use forgives what proto3 does not
  * (text that is not UTF-8 becomes U+FFFD, a field of the wrong wire type is read as if it were right), and two different
  * requests must never come out as the same one: an id or a name is compared byte for byte later.
+ * It also counts items and measures texts, since two bytes on the wire can decode into an object of hundreds.
  *
  * Source: protocol buffers' encoding guide (wire types, field numbers) and the proto3 language guide (UTF-8 in strings).
  */
 import { isUtf8 } from 'node:buffer';
+import { MAX_LIST_ITEMS, MAX_WIRE_FIELDS, maxBytesOf } from './field-limits';
 
 /** The parts of google.protobuf.DescriptorProto that are looked at. */
 export interface MessageType {
@@ -40,6 +42,9 @@ interface FieldShape {
   /** A list of numbers, which may come one by one or packed into one run of bytes. */
   readonly packable: boolean;
   readonly message: WireShape | undefined;
+  readonly repeated: boolean;
+  /** Of a field of type string or bytes. */
+  readonly maxBytes: number;
 }
 
 /** What the wire format of one message type must look like, by field number. */
@@ -76,29 +81,105 @@ export function compileShape(
       if (found === undefined) throw new Error(`The message type ${field.typeName} of ${field.name} is not defined.`);
       message = compileShape(found as MessageType, scope, lookUp, depth + 1, `${name}.`);
     }
-    const packable = field.label === 'LABEL_REPEATED' && wire !== LENGTH_DELIMITED;
-    fields.set(field.number, { name, path: `${name}.`, wire, text: field.type === 'TYPE_STRING', packable, message });
+    const repeated = field.label === 'LABEL_REPEATED';
+    const packable = repeated && wire !== LENGTH_DELIMITED;
+    const text = field.type === 'TYPE_STRING';
+    const maxBytes = message ? Infinity : maxBytesOf(type.name, field.name);
+    fields.set(field.number, { name, path: `${name}.`, wire, text, packable, message, repeated, maxBytes });
   }
   return fields;
 }
 
+/** A field that is too large. */
+export interface Excess {
+  /** Its path, such as `filter.accounts`. */
+  readonly field: string;
+  readonly unit: 'items' | 'bytes';
+  readonly limit: number;
+  /** The number of its items or bytes; undefined if it is only known to exceed the limit. */
+  readonly size: number | undefined;
+  readonly holdsMessages: boolean;
+}
+
 /** Says what is wrong with `bytes` as a message of this shape; undefined where nothing is. */
-export function checkWire(bytes: Buffer, shape: WireShape): string | undefined {
+export function checkWire(bytes: Buffer, shape: WireShape): string | Excess | undefined {
   try {
     new Walker(bytes).message(shape, bytes.length, '');
     return undefined;
   } catch (error) {
     if (error instanceof WireFault) return error.message;
-    throw error;
+    if (!(error instanceof TooLarge)) throw error;
+    const { name, maxBytes, message } = error.field;
+    const holdsMessages = message !== undefined;
+    if (error.bytes !== undefined)
+      return { field: name, unit: 'bytes', limit: maxBytes, size: error.bytes, holdsMessages };
+    return {
+      field: name,
+      unit: 'items',
+      limit: MAX_LIST_ITEMS,
+      size: countOf(bytes, shape, error.field),
+      holdsMessages,
+    };
   }
+}
+
+/** The message without its lists and without the field that `path` begins with; undefined if it is malformed. */
+export function withoutLists(bytes: Buffer, shape: WireShape, path: string): Buffer | undefined {
+  const kept = new Map<FieldShape, [number, number]>();
+  const isWhole = new Walker(bytes).outline(shape, (field, start, end) => {
+    if (!field.repeated && !`${path}.`.startsWith(field.path)) kept.set(field, [start, end]);
+  });
+  return isWhole ? Buffer.concat([...kept.values()].map(([start, end]) => bytes.subarray(start, end))) : undefined;
+}
+
+/** The items of a list at the top of the message. Others are not worth counting for an error message. */
+function countOf(bytes: Buffer, shape: WireShape, list: FieldShape): number | undefined {
+  let count = 0;
+  const isWhole = new Walker(bytes).outline(shape, (field) => {
+    if (field === list) count++;
+  });
+  return isWhole && count > MAX_LIST_ITEMS && !list.packable ? count : undefined;
 }
 
 class WireFault extends Error {}
 
+class TooLarge extends Error {
+  /** @param bytes undefined if the field has too many items */
+  constructor(
+    readonly field: FieldShape,
+    readonly bytes?: number,
+  ) {
+    super(`${field.name} is too large`);
+  }
+}
+
 class Walker {
   private at = 0;
+  private fields = 0;
+  /** How often each list or message occurred. One field is counted apart, so that a plain batch needs no map. */
+  private counted: FieldShape | undefined;
+  private count = 0;
+  private otherCounts: Map<FieldShape, number> | undefined;
 
   constructor(private readonly bytes: Buffer) {}
+
+  /** Visits the known fields at the top of the message without looking into them. @returns false if it is malformed */
+  outline(shape: WireShape, visit: (field: FieldShape, start: number, end: number) => void): boolean {
+    const end = this.bytes.length;
+    try {
+      while (this.at < end) {
+        const start = this.at;
+        const tag = this.varint(end, '');
+        this.value(tag % 8, undefined, end, '');
+        const field = shape.get(Math.floor(tag / 8));
+        if (field) visit(field, start, this.at);
+      }
+      return true;
+    } catch (error) {
+      if (error instanceof WireFault) return false;
+      throw error;
+    }
+  }
 
   message(shape: WireShape, end: number, path: string): void {
     while (this.at < end) {
@@ -106,6 +187,7 @@ class Walker {
       const number = Math.floor(tag / 8);
       const wire = tag % 8;
       if (number === 0 || tag > 0xffffffff) throw new WireFault(`${where(path)} has a field number out of range`);
+      if (++this.fields > MAX_WIRE_FIELDS) throw new WireFault(`the message has more than ${MAX_WIRE_FIELDS} fields`);
       const field = shape.get(number);
       const name = field === undefined ? `${path}field ${number}` : field.name;
       if (field?.packable === true && wire === LENGTH_DELIMITED) {
@@ -115,8 +197,21 @@ class Walker {
       if (field !== undefined && field.wire !== wire) {
         throw new WireFault(`${name} has wire type ${wire}, expected ${field.wire}`);
       }
+      if (field !== undefined && (field.repeated || field.message !== undefined)) this.countItem(field);
       this.value(wire, field, end, name);
     }
+  }
+
+  private countItem(field: FieldShape): void {
+    this.counted ??= field;
+    let count: number;
+    if (field === this.counted) count = ++this.count;
+    else {
+      this.otherCounts ??= new Map();
+      count = (this.otherCounts.get(field) ?? 0) + 1;
+      this.otherCounts.set(field, count);
+    }
+    if (count > MAX_LIST_ITEMS) throw new TooLarge(field);
   }
 
   private value(wire: number, field: FieldShape | undefined, end: number, name: string): void {
@@ -131,6 +226,7 @@ class Walker {
       } else {
         this.skip(length, end, name);
       }
+      if (field !== undefined && length > field.maxBytes) throw new TooLarge(field, length);
       if (field?.text === true) this.text(start, this.at, name);
     } else throw new WireFault(`${name} has wire type ${wire}, which proto3 does not use`);
   }
@@ -138,7 +234,10 @@ class Walker {
   private packed(field: FieldShape, end: number, name: string): void {
     const length = this.varint(end, name);
     if (length > end - this.at) this.skip(length, end, name);
-    for (const last = this.at + length; this.at < last;) this.value(field.wire, undefined, last, name);
+    for (const last = this.at + length; this.at < last;) {
+      this.countItem(field);
+      this.value(field.wire, undefined, last, name);
+    }
   }
 
   private text(start: number, end: number, name: string): void {

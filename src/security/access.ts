@@ -63,6 +63,17 @@ export class Access {
     return this.options.grants();
   }
 
+  /** Whether the caller has `admin` on everything. Asking does not count as authorizing the call, and never refuses it. */
+  isAdmin(): boolean {
+    try {
+      return this.options.grants().allows('admin', EVERYTHING);
+    } catch (error) {
+      // A policy that cannot be used makes no caller an admin. The call's own check reports it.
+      if (error instanceof RefusedError) return false;
+      throw error;
+    }
+  }
+
   /** Checks the credentials, and everything that was required so far, under the current policy. Throws a RefusedError. */
   renew(): void {
     this.options.renew();

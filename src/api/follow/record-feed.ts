@@ -3,6 +3,8 @@
  * messages in between.
  */
 import { type Budget, within } from '../deadline';
+import { type Lease } from '../limits/lease';
+import { PageBuffer } from '../limits/page-buffer';
 import { outsideLog } from '../log-range';
 import { type GroupPort, type LogRecordView, type RecordPage } from '../../group/node-port';
 import { arrivalWithin, type FeedTime, systemTime } from './arrival';
@@ -27,16 +29,19 @@ export interface FeedOptions {
   /** Aborted when the reader leaves or the door closes; then the feed throws. */
   readonly signal: AbortSignal;
   readonly time?: FeedTime;
+  /** Of the call whose buffer holds the pages. */
+  readonly lease?: Lease | undefined;
 }
 
 /** Runs until it throws: OUT_OF_RANGE below the retained log, or whatever the node throws. */
 export async function* recordFeed(from: number, options: FeedOptions): AsyncGenerator<FeedItem, never, undefined> {
   const { port, filter, signal, time = systemTime } = options;
   const progress = new Progress(from, time);
+  const buffer = options.lease && new PageBuffer(options.lease, signal);
   let next = from;
   for (;;) {
     signal.throwIfAborted();
-    const page = await readPage(options, next);
+    const page = await (buffer?.next(PAGE_BYTES, (bytes) => readPage(options, next, bytes)) ?? readPage(options, next));
     if (page.records.length === 0) {
       if (next < page.firstOffset) throw outsideLog(next, page);
       if (progress.isDue(next)) yield progress.reach(next);
@@ -91,7 +96,7 @@ async function untilApplied(port: GroupPort, records: readonly LogRecordView[], 
   if (port.position().offset < last) await port.waitForOffset(last, signal);
 }
 
-function readPage({ port, budget }: FeedOptions, from: number): Promise<RecordPage> {
+function readPage({ port, budget }: FeedOptions, from: number, maxBytes = PAGE_BYTES): Promise<RecordPage> {
   const { workMs, patienceMs } = budget();
-  return within(port.readRecords(from, PAGE_BYTES, workMs), patienceMs, 'read');
+  return within(port.readRecords(from, maxBytes, workMs), patienceMs, 'read');
 }

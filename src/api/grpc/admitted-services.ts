@@ -1,60 +1,71 @@
-/** Asks with every call who is calling and whether they may, before its method sees it. */
+/** Registers services so that every call passes AdmittedCall before its method sees it. */
 import {
   type Metadata,
+  type MethodDefinition,
   type sendUnaryData,
-  type Server,
+  Server,
   type ServerDuplexStream,
+  type ServerOptions,
   type ServerUnaryCall,
   type ServerWritableStream,
   type ServiceDefinition,
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
-import { type Access } from '../../security/access';
-import { type CallFailure, type Door, failStream } from './door';
+import { AdmittedCall, type CallEnvironment } from './admitted-call';
+import { failStream } from './door';
+import { type ServedMethod, servedMethod } from './served-method';
 
 type AnyCall = (ServerUnaryCall<unknown, unknown> | ServerDuplexStream<unknown, unknown>) & { metadata: Metadata };
-type AnyHandler = (call: AnyCall, callback: sendUnaryData<unknown>) => void;
+type AnyHandler = (call: AnyCall, callback?: sendUnaryData<unknown>) => void;
 
-/** The only way to add a service. */
-export function addServices(
-  server: Server,
-  door: Door,
-  definition: ServiceDefinition,
-  handlers: UntypedServiceImplementation,
-): void {
-  const admitted = Object.entries(definition).map(([name, { path }]) => {
-    const handler = (handlers[name] ?? handlers[path.slice(path.lastIndexOf('/') + 1)]) as AnyHandler | undefined;
-    if (!handler) throw new Error(`The service has no handler for ${path}.`);
-    return [name, admit(door, path.slice(1), handler)];
-  });
-  server.addService(definition, Object.fromEntries(admitted) as UntypedServiceImplementation);
-}
+export class AdmittedServices {
+  readonly server: Server;
+  private readonly methods = new Map<string, ServedMethod>();
 
-/** @param name of the call: `log.v1.Log/Produce` */
-function admit(door: Door, name: string, handler: AnyHandler): AnyHandler {
-  return (call, callback) => {
-    const enter = (access: Access): void => {
-      door.accesses.set(call, access);
-      handler(call, callback);
-    };
-    const refuse = (error: unknown): void => fail(call, callback, door.failure(error, name));
-    try {
-      const authorization = call.metadata.get('authorization')[0]?.toString();
-      const access = door.admission.admit(name, { connection: door.callers.of(call.getPeer()), authorization });
-      if (access instanceof Promise) access.then(enter).catch(refuse);
-      else enter(access);
-    } catch (error) {
-      refuse(error);
-    }
-  };
-}
-
-function fail(call: AnyCall, callback: sendUnaryData<unknown> | undefined, failure: CallFailure): void {
-  if (callback) {
-    callback(failure);
-    return;
+  constructor(
+    options: ServerOptions,
+    private readonly environment: CallEnvironment,
+  ) {
+    this.server = new Server({
+      ...options,
+      interceptors: [({ path }, call) => new AdmittedCall(call, this.methodAt(path), environment)],
+    });
   }
-  failStream(call as ServerWritableStream<unknown, unknown>, failure);
-  // Drain what the caller still sends, or it would never see the status.
-  if ('resume' in call) call.resume();
+
+  /** The only way to add a service. */
+  add(definition: ServiceDefinition, handlers: UntypedServiceImplementation): void {
+    const asBytes: Record<string, MethodDefinition<unknown, Buffer>> = {};
+    const admitted: Record<string, AnyHandler> = {};
+    for (const [name, described] of Object.entries(definition)) {
+      const { path } = described;
+      const handler = (handlers[name] ?? handlers[path.slice(path.lastIndexOf('/') + 1)]) as AnyHandler | undefined;
+      if (!handler) throw new Error(`The service has no handler for ${path}.`);
+      const method = servedMethod(described, this.environment.door.limits);
+      this.methods.set(path, method);
+      // AdmittedCall encodes the responses, since it counts their bytes.
+      asBytes[name] = { ...described, responseSerialize: (bytes: Buffer) => bytes };
+      admitted[name] = method.requestStream ? handler : this.renewingFirst(method, handler);
+    }
+    this.server.addService(asBytes, admitted);
+  }
+
+  private methodAt(path: string): ServedMethod {
+    const method = this.methods.get(path);
+    if (!method) throw new Error(`${path} was added to the server without admission.`);
+    return method;
+  }
+
+  /** A caller may hold its request back until its credentials or permissions are gone. */
+  private renewingFirst({ name }: ServedMethod, handler: AnyHandler): AnyHandler {
+    const { door } = this.environment;
+    return (call, callback) => {
+      try {
+        door.accessOf(call).renew();
+        handler(call, callback);
+      } catch (error) {
+        if (callback) callback(door.failure(error, name));
+        else failStream(call as ServerWritableStream<unknown, unknown>, door.failure(error, name));
+      }
+    };
+  }
 }

@@ -16,8 +16,8 @@ export function consumeStream(door: Door): (call: FollowerCall<ConsumeRequest, C
     const budget = () => door.stepBudget(call);
     const port = await door.partitions.find(stream, partition, budget());
     call.sendMetadata(door.leaderMetadata());
-    const { time } = door;
-    for await (const item of recordFeed(offsetOf(request.offset), { port, filter, budget, signal, time })) {
+    const options = { port, filter, budget, signal, time: door.time, lease: door.leaseOf(call) };
+    for await (const item of recordFeed(offsetOf(request.offset), options)) {
       access.renew();
       access.demand('consume', streamObject(stream));
       // Without a filter, the records themselves show the progress. Older clients don't expect messages without a record.

@@ -18,14 +18,14 @@ import { type CallTrace, type CallTracer, traced } from '../call-trace';
 import { type Budget, budgetOf, stepBudget } from '../deadline';
 import { Fault, faultOf, type OnUnforeseen, shuttingDown } from '../errors';
 import { type FeedTime, systemTime } from '../follow/arrival';
-import { FollowerSlots } from '../follow/follower-slots';
+import { type Lease } from '../limits/lease';
 import { type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
 import { Partitions } from '../partitions';
 import { quotaOwner, RefusalQuota } from '../refusal-quota';
 import { TransferWrites } from '../transfer-writes';
 import { CallsUnderWay } from './calls-under-way';
-import { ConnectionCallers } from './connection-callers';
+import { faultOfUndecoded } from './undecoded-request';
 
 /** `domain` of every google.rpc.ErrorInfo. */
 export const ERROR_DOMAIN = 'ledger-node';
@@ -46,13 +46,11 @@ export interface CallFailure {
 
 export class Door {
   readonly calls = new CallsUnderWay();
-  readonly callers = new ConnectionCallers();
-  readonly followers: FollowerSlots;
   readonly transfers: TransferWrites;
   readonly partitions: Partitions;
   readonly time: FeedTime = systemTime;
-  /** What the caller of each call under way may do. */
-  readonly accesses = new WeakMap<object, Access>();
+  /** The permissions and the lease of each admitted call, by its metadata, which the interceptor and the handler share. */
+  readonly admitted = new WeakMap<Metadata, { readonly access: Access; readonly lease: Lease }>();
 
   constructor(
     readonly port: NodePort,
@@ -63,7 +61,6 @@ export class Door {
     /** Undefined if the node sends no traces. */
     readonly tracer?: CallTracer,
   ) {
-    this.followers = new FollowerSlots(limits.followers);
     this.transfers = new TransferWrites(port, limits, quota);
     this.partitions = new Partitions(port);
   }
@@ -109,7 +106,11 @@ export class Door {
     return budgetOf(remainingMs(call), this.limits.deadlineMs);
   }
 
-  contextOf(call: Pick<ServerUnaryCall<unknown, unknown>, 'getPeer'>, budget: Budget, trace?: CallTrace): CallContext {
+  contextOf(
+    call: Pick<ServerUnaryCall<unknown, unknown>, 'getPeer' | 'metadata'>,
+    budget: Budget,
+    trace?: CallTrace,
+  ): CallContext {
     const access = this.accessOf(call);
     const { caller } = access;
     // Without its port: all connections of a caller count as one.
@@ -117,10 +118,15 @@ export class Door {
     return { caller, access, quotaOwner: owner, budget, receivedAt: performance.now(), trace };
   }
 
-  accessOf(call: object): Access {
-    const access = this.accesses.get(call);
-    if (!access) throw new Error('A call has come past the admission.');
+  accessOf({ metadata }: { readonly metadata: Metadata }): Access {
+    const access = this.admitted.get(metadata)?.access;
+    if (!access) throw new Error('A handler was called without authorization.');
     return access;
+  }
+
+  /** Undefined where handlers run without a server, as in the simulator. */
+  leaseOf({ metadata }: { readonly metadata: Metadata }): Lease | undefined {
+    return this.admitted.get(metadata)?.lease;
   }
 
   /** For one step of a stream that lives on. */
@@ -159,9 +165,7 @@ export class Door {
 
 /** Returns the request, or throws if it could not be decoded. */
 export function decoded<T>(request: T): T {
-  if (request instanceof Malformed) {
-    throw new Fault('INVALID_ARGUMENT', 'MALFORMED_REQUEST', `The request is not a valid message: ${request.why}.`);
-  }
+  if (request instanceof Malformed) throw faultOfUndecoded(request);
   return request;
 }
 

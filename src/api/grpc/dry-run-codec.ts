@@ -3,6 +3,7 @@ import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
 import { serverDefinition } from '../../proto/load';
 import { type DryRunRequest, type DryRunResponse, type ReadPosition } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
+import { Oversized } from '../../proto/oversized';
 import { type DryRunAnswer } from '../dry-run-batch';
 import { type Fault } from '../errors';
 import { balanceOut, groupResult, openAccountResult, transferResult } from './ledger-codec';
@@ -32,6 +33,13 @@ type DryRunMethod = MethodDefinition<DryRunRequest, DryRunResponse<Int64>>;
 /** Throws a Fault if the bytes are not a DryRunRequest. */
 export function decodeDryRun(bytes: Buffer): DryRunRequest {
   return decoded(method().requestDeserialize(bytes));
+}
+
+/** Also of a request with too many items, which is refused alone while its stream goes on. Throws like `decodeDryRun`. */
+export function consistencyOfDryRun(bytes: Buffer): DryRunRequest['consistency'] {
+  const request = method().requestDeserialize(bytes);
+  const rest = request instanceof Oversized && request.excess.unit === 'items' ? request.rest() : undefined;
+  return decoded((rest as DryRunRequest | undefined) ?? request).consistency;
 }
 
 export function encodeDryRun(response: DryRunResponse<Int64>): Buffer {

@@ -7,7 +7,7 @@ import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { Fault, shuttingDown } from '../errors';
 import { type DryRun, onlyOnePartition } from '../../group/node-port';
 import { type Door, failStream } from './door';
-import { decodeDryRun } from './dry-run-codec';
+import { consistencyOfDryRun } from './dry-run-codec';
 import { consistencyIn } from './ledger-codec';
 import { drained, lifetimeOf, StreamEnded } from './stream-writer';
 
@@ -87,7 +87,7 @@ class DryRunSession {
     if (!port.beginDryRun) {
       throw new Fault('UNIMPLEMENTED', 'UNIMPLEMENTED', 'DryRunStream is not available on this node.');
     }
-    const consistency = consistencyIn(decodeDryRun(first).consistency);
+    const consistency = consistencyIn(consistencyOfDryRun(first));
     const { signal } = ending;
     const deadlineMs = door.stepBudget(call).workMs;
     const life = setTimeout(() => ending.abort(tooLong(limits.dryRunLifeMs)), limits.dryRunLifeMs);

@@ -3,9 +3,11 @@
  * the first error, or when the server closes.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
+import { Oversized } from '../../proto/oversized';
 import { shuttingDown } from '../errors';
 import { decoded, type Door, failStream } from './door';
 import { drained, lifetimeOf, StreamEnded } from './stream-writer';
+import { faultOfUndecoded } from './undecoded-request';
 
 export abstract class DuplexSession<Request, Response> {
   /** Why nothing more is taken from the caller: it half-closed, something was at fault, or the door closes. */
@@ -31,6 +33,10 @@ export abstract class DuplexSession<Request, Response> {
   protected abstract isFull(): boolean;
   /** Answers the next of what was taken. @returns false when nothing waits */
   protected abstract answerNext(): Promise<boolean>;
+  /** Handles a request that was too large to decode. Unless a session can refuse it alone, it ends the stream. */
+  protected takeOversized(request: Oversized): void {
+    throw faultOfUndecoded(request);
+  }
   /** What the caller is told when the stream fails. */
   protected failure(error: unknown): Error {
     return this.door.fault(error, this.name);
@@ -95,7 +101,8 @@ export abstract class DuplexSession<Request, Response> {
     if (this.ending !== undefined) return;
     try {
       this.door.accessOf(this.call).renew();
-      this.take(decoded(request));
+      if (request instanceof Oversized) this.takeOversized(request);
+      else this.take(decoded(request));
     } catch (error) {
       this.endWith(this.door.fault(error, this.name));
       return;

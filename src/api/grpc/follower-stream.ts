@@ -1,4 +1,4 @@
-/** What all open-ended streams share: a slot, a way to end, and back-pressure. */
+/** What all open-ended streams share: a way to end, and back-pressure. */
 import { type ServerWritableStream } from '@grpc/grpc-js';
 import { shuttingDown } from '../errors';
 import { decoded, type Door, failStream } from './door';
@@ -15,9 +15,7 @@ export function followerStream<Request, Response>(
   return (call) => {
     const leave = door.calls.enter();
     const lifetime = lifetimeOf(call, door.calls.stopSignal);
-    let release: (() => void) | undefined;
     const work = async (): Promise<void> => {
-      release = door.followers.take();
       await follow(decoded(call.request), call, lifetime.signal);
     };
     work()
@@ -27,7 +25,6 @@ export function followerStream<Request, Response>(
       })
       .finally(() => {
         lifetime.release();
-        release?.();
         leave();
       });
   };
@@ -41,4 +38,21 @@ export async function writeTo<Response>(
 ): Promise<void> {
   if (signal.aborted) throw new StreamEnded();
   if (!call.write(answer)) await drained(call, signal);
+}
+
+/** Resolves when the response has left this process. For large responses, of which `writeTo` would queue sixteen. */
+export function writeAndFlush<Response>(
+  call: FollowerCall<unknown, Response>,
+  response: Response,
+  signal: AbortSignal,
+): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const onAbort = (): void => reject(new StreamEnded());
+    if (signal.aborted) return onAbort();
+    signal.addEventListener('abort', onAbort, { once: true });
+    call.write(response, () => {
+      signal.removeEventListener('abort', onAbort);
+      resolve();
+    });
+  });
 }

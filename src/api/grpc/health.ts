@@ -1,7 +1,7 @@
 /** `grpc.health.v1.Health`: whether this node serves the log and the ledger. */
-import { type sendUnaryData, type Server, type ServerUnaryCall, type ServerWritableStream } from '@grpc/grpc-js';
+import { type sendUnaryData, type ServerUnaryCall, type ServerWritableStream } from '@grpc/grpc-js';
 import { Fault, shuttingDown } from '../errors';
-import { addServices } from './admitted-services';
+import { type AdmittedServices } from './admitted-services';
 import { type Door, failStream } from './door';
 import { healthDefinition } from './standard-protos';
 
@@ -25,8 +25,8 @@ export class Health {
 
   constructor(private readonly door: Door) {}
 
-  addTo(server: Server): void {
-    addServices(server, this.door, healthDefinition(), {
+  addTo(services: AdmittedServices): void {
+    services.add(healthDefinition(), {
       Check: (call: ServerUnaryCall<HealthRequest, HealthResponse>, answer: sendUnaryData<HealthResponse>) =>
         this.check(call.request.service, answer),
       Watch: (call: Watch) => this.watch(call),

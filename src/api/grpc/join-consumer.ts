@@ -26,9 +26,7 @@ export function joinConsumer(door: Door): (call: Call) => void {
   return (call) => {
     const leave = door.calls.enter();
     const lifetime = lifetimeOf(call, door.calls.stopSignal);
-    let release: (() => void) | undefined;
     const work = async (): Promise<void> => {
-      release = door.followers.take();
       await new ConsumerCall(door, call, lifetime.signal).serve();
       call.end(door.leaderMetadata());
     };
@@ -41,7 +39,6 @@ export function joinConsumer(door: Door): (call: Call) => void {
       })
       .finally(() => {
         lifetime.release();
-        release?.();
         leave();
       });
   };
@@ -198,7 +195,7 @@ class ConsumerCall {
     const access = door.accessOf(call);
     const budget = () => door.stepBudget(call);
     const port = await door.partitions.find(stream, partition, budget());
-    const options = { port, filter: undefined, budget, signal, time: door.time };
+    const options = { port, filter: undefined, budget, signal, time: door.time, lease: door.leaseOf(call) };
     for await (const { record } of recordFeed(feed.nextOffset, options)) {
       access.renew();
       access.demand('consume', streamObject(stream));

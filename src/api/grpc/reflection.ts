@@ -1,15 +1,10 @@
 /** Server reflection, v1 and v1alpha: any gRPC tool can list and call the services with no file at hand. */
-import {
-  type handleBidiStreamingCall,
-  type Server,
-  type ServiceDefinition,
-  type UntypedServiceImplementation,
-} from '@grpc/grpc-js';
+import { type handleBidiStreamingCall, type ServiceDefinition, type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { type PackageDefinition } from '@grpc/proto-loader';
 import { ReflectionService } from '@grpc/reflection';
 import { publishedPackage } from '../../proto/load';
 import { shuttingDown } from '../errors';
-import { addServices } from './admitted-services';
+import { type AdmittedServices } from './admitted-services';
 import { type Door, failStream } from './door';
 import { standardPackage } from './standard-protos';
 
@@ -22,7 +17,7 @@ interface Service {
 
 let described: readonly Service[] | undefined;
 
-export function addReflection(server: Server, door: Door): void {
+export function addReflection(services: AdmittedServices, door: Door): void {
   // To describe everything takes as long as many other steps of a start together. So that waits for the first call.
   for (const [at, { definition, handlers }] of servicesOf({}).entries()) {
     const tended = Object.keys(handlers).map((name) => {
@@ -32,7 +27,7 @@ export function addReflection(server: Server, door: Door): void {
       };
       return [name, tend(handler, door)];
     });
-    addServices(server, door, definition, Object.fromEntries(tended) as UntypedServiceImplementation);
+    services.add(definition, Object.fromEntries(tended) as UntypedServiceImplementation);
   }
 }
 

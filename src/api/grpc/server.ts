@@ -3,16 +3,18 @@
  * owner hands over the sockets.
  */
 import { type Socket } from 'node:net';
-import { logVerbosity, Server, ServerCredentials, type ServerOptions, setLogVerbosity } from '@grpc/grpc-js';
+import { logVerbosity, type Server, ServerCredentials, type ServerOptions, setLogVerbosity } from '@grpc/grpc-js';
 import { serverDefinition } from '../../proto/load';
 import { type Admission } from '../../security/admission';
 import { type CallTracer } from '../call-trace';
 import { type OnUnforeseen } from '../errors';
 import { DEFAULT_LIMITS, type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
+import { Limiter } from '../limits/limiter';
 import { type RefusalQuota } from '../refusal-quota';
-import { addServices } from './admitted-services';
+import { AdmittedServices } from './admitted-services';
 import { clusterService } from './cluster-service';
+import { ConnectionCallers } from './connection-callers';
 import { Door } from './door';
 import { withDryRunsAsBytes } from './dry-run-codec';
 import { Health } from './health';
@@ -20,8 +22,6 @@ import { ledgerService } from './ledger-service';
 import { logService } from './log-service';
 import { addReflection } from './reflection';
 
-/** A stream of 1 MiB messages runs at memory speed only if more than a few of them fit the window. */
-const WINDOW_BYTES = 16 * 1024 * 1024;
 /** Concurrent calls per connection; the client queues the rest. */
 const MAX_CONCURRENT_STREAMS = 1024;
 /**
@@ -38,6 +38,8 @@ export interface GrpcServerOptions {
   readonly admission: Admission;
   /** Of refusals that cost memory; the HTTP door of the same node has the same one. */
   readonly refusalQuota?: RefusalQuota;
+  /** Applies the quotas of callers; the HTTP server of the same node has the same one. */
+  readonly limiter?: Limiter;
   /** Undefined if the node sends no traces. */
   readonly tracer?: CallTracer | undefined;
   /** Told of every exception that nobody foresaw; the caller has been answered INTERNAL. */
@@ -58,15 +60,18 @@ export function createGrpcServer(port: NodePort, options: GrpcServerOptions): Gr
   const limits = { ...DEFAULT_LIMITS, ...options.limits };
   // grpc-js logs a line to stderr for every odd header a client sends. GRPC_VERBOSITY turns that back on.
   if (process.env['GRPC_VERBOSITY'] === undefined) setLogVerbosity(logVerbosity.NONE);
-  const { onUnforeseen, admission, refusalQuota, tracer } = options;
+  const { onUnforeseen, admission, refusalQuota, tracer, limiter = new Limiter() } = options;
   const door = new Door(port, limits, onUnforeseen, admission, refusalQuota, tracer);
-  const server = new Server(serverOptions(limits, options.keepaliveMs ?? KEEPALIVE_MS));
+  const connections = new ConnectionCallers();
+  const environment = { door, limiter, connections };
+  const services = new AdmittedServices(serverOptions(options.keepaliveMs ?? KEEPALIVE_MS), environment);
+  const { server } = services;
   const health = new Health(door);
-  addServices(server, door, serverDefinition('log.v1.Log'), logService(door));
-  addServices(server, door, withDryRunsAsBytes(serverDefinition('ledger.v1.Ledger')), ledgerService(door));
-  addServices(server, door, serverDefinition('cluster.v1.Cluster'), clusterService(door));
-  health.addTo(server);
-  addReflection(server, door);
+  services.add(serverDefinition('log.v1.Log'), logService(door));
+  services.add(withDryRunsAsBytes(serverDefinition('ledger.v1.Ledger')), ledgerService(door));
+  services.add(serverDefinition('cluster.v1.Cluster'), clusterService(door));
+  health.addTo(services);
+  addReflection(services, door);
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
   const sockets = new Set<Socket>();
   return {
@@ -78,7 +83,7 @@ export function createGrpcServer(port: NodePort, options: GrpcServerOptions): Gr
       }
       sockets.add(socket);
       socket.once('close', () => sockets.delete(socket));
-      door.callers.add(socket);
+      connections.add(limiter.connect(socket));
       injector.injectConnection(socket);
     },
     setServing: (serving) => health.setServing(serving && !door.calls.stopping),
@@ -95,13 +100,11 @@ export function createGrpcServer(port: NodePort, options: GrpcServerOptions): Gr
   };
 }
 
-function serverOptions(limits: Limits, keepaliveMs: number): ServerOptions {
+function serverOptions(keepaliveMs: number): ServerOptions {
   return {
-    'grpc.max_receive_message_length': limits.messageBytes,
     'grpc.max_concurrent_streams': MAX_CONCURRENT_STREAMS,
     'grpc.keepalive_time_ms': keepaliveMs,
     'grpc.keepalive_timeout_ms': Math.ceil(keepaliveMs / 3),
-    'grpc-node.flow_control_window': WINDOW_BYTES,
     'grpc.enable_channelz': 0,
   };
 }

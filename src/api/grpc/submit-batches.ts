@@ -14,6 +14,7 @@ import {
   type SubmitBatchResponse,
 } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
+import { type Oversized } from '../../proto/oversized';
 import { type CallContext } from '../call-context';
 import { type CallTrace, type CallTracer, traced } from '../call-trace';
 import { type Fault, faultOfResult, invalid, refusalInfo } from '../errors';
@@ -22,6 +23,7 @@ import { transferBatch } from '../transfer-batch';
 import { type Door } from './door';
 import { DuplexSession } from './duplex-session';
 import { transferResult } from './ledger-codec';
+import { faultOfUndecoded } from './undecoded-request';
 
 /** Byte offset of the flags in a packed row. */
 const FLAGS_AT = 60;
@@ -44,6 +46,14 @@ class BatchSession extends DuplexSession<SubmitBatchRequest, Response> {
       ? traced(trace, () => submitBatch(this.door, request, context))
       : submitBatch(this.door, request, context);
     this.answers.push(submitted.catch((error: unknown) => failed(request, this.door.fault(error, 'SubmitBatches'))));
+  }
+
+  protected override takeOversized(request: Oversized): void {
+    const rest = request.rest() as SubmitBatchRequest | undefined;
+    const fault = faultOfUndecoded(request);
+    if (rest === undefined) throw fault;
+    const count = request.excess.field === 'transfers' ? request.excess.size : undefined;
+    this.answers.push(Promise.resolve({ ...failed(rest, fault), ...(count !== undefined && { count }) }));
   }
 
   /** Callers of a batch may belong to several traces. */

@@ -3,7 +3,7 @@ import { type WatchBalancesRequest, type WatchBalancesResponse } from '../../pro
 import { type Int64 } from '../../proto/log-v1';
 import { type BalanceChanges, watchBalances, watchedNames } from '../follow/balance-watch';
 import { type Door } from './door';
-import { type FollowerCall, followerStream, writeTo } from './follower-stream';
+import { type FollowerCall, followerStream, writeAndFlush } from './follower-stream';
 import { balanceOut, consistencyIn, noBalance } from './ledger-codec';
 
 type Answer = WatchBalancesResponse<Int64>;
@@ -15,7 +15,7 @@ export function watchBalancesStream(door: Door): (call: FollowerCall<WatchBalanc
     call.sendMetadata(door.leaderMetadata());
     const { access, budget } = door.contextOf(call, door.stepBudget(call));
     const options = { port: door.port, access, consistency, budget, signal };
-    for await (const changes of watchBalances(names, options)) await writeTo(call, answerOf(changes), signal);
+    for await (const changes of watchBalances(names, options)) await writeAndFlush(call, answerOf(changes), signal);
   });
 }
 

@@ -1,30 +1,56 @@
 /** Reading a request's body within its limit, and JSON out of it. */
 import { type IncomingMessage } from 'node:http';
+import { MAX_TEXT_BYTES } from '../../proto/field-limits';
 import { Fault, invalid } from '../errors';
 import { JsonTextError, parseJson } from '../json-text';
-import { quoted } from './query';
+import { fieldTooLarge, quoted } from './query';
 
 /** Oversized bodies are read up to this size, so that the caller sees our answer and not a broken connection. */
 const DISCARD_BYTES = 16 * 1024 * 1024;
 
+/** The size that the headers announce; undefined for a body in chunks. */
+export function announcedBytes({ headers }: IncomingMessage): number | undefined {
+  return headers['transfer-encoding'] === undefined ? Number(headers['content-length'] ?? 0) : undefined;
+}
+
 /** Rejects with 413 beyond `limit` bytes, and if the caller disconnects. */
-export function readBody(request: IncomingMessage, limit: number): Promise<Buffer> {
+export async function readBody(request: IncomingMessage, limit: number): Promise<Buffer> {
+  const announced = announcedBytes(request);
+  // Parts are copied as they arrive: a list of very small ones would take far more memory than their bytes.
+  let body = Buffer.allocUnsafe(Math.min(announced ?? 0, limit));
+  let bytes = 0;
+  await receive(request, limit, (part) => {
+    if (bytes + part.length > body.length) body = Buffer.concat([body], Math.min(limit, 2 * (bytes + part.length)));
+    bytes += part.copy(body, bytes);
+  });
+  return body.subarray(0, bytes);
+}
+
+/** Like `readBody`, but keeps nothing. */
+export function discardBody(request: IncomingMessage, limit: number): Promise<void> {
+  return receive(request, limit, () => undefined);
+}
+
+/** @param take gets the parts that are within the limit */
+function receive(request: IncomingMessage, limit: number, take: (part: Buffer) => void): Promise<void> {
   return new Promise((resolve, reject) => {
-    let parts: Buffer[] = [];
     let bytes = 0;
     request.on('data', (part: Buffer) => {
       bytes += part.length;
-      if (bytes <= limit) parts.push(part);
-      else parts = [];
-      if (bytes > limit + DISCARD_BYTES) reject(bodyTooLarge(limit));
+      if (bytes <= limit) take(part);
+      else if (bytes > limit + DISCARD_BYTES) reject(bodyTooLarge(limit));
     });
     request.on('end', () => {
       if (bytes > limit) reject(bodyTooLarge(limit));
-      else resolve(Buffer.concat(parts, bytes));
+      else resolve();
     });
-    const cutOff = (): void => reject(new Fault('INVALID_ARGUMENT', 'BODY_INCOMPLETE', 'The body was cut off.'));
+    const cutOff = (): void => {
+      if (!request.readableEnded) reject(new Fault('INVALID_ARGUMENT', 'BODY_INCOMPLETE', 'The body was cut off.'));
+    };
     request.on('error', cutOff);
     request.on('close', cutOff);
+    // The caller may have left while its request was being admitted.
+    if (request.destroyed) cutOff();
   });
 }
 
@@ -81,11 +107,21 @@ export function isNull(object: JsonObject, field: string): boolean {
 
 const EXAMPLES: Readonly<Record<string, string>> = { amount: '"0.50"', user_data: '"42"', metadata: '"dmlw"' };
 
+/**
+ * Fields whose validators check the size first and have an error code of their own for it, and the values of records. All other
+ * fields have at most MAX_TEXT_BYTES.
+ */
+const OWN_SIZE_LIMIT = new Set([
+  ...['id', 'request_id', 'pending_id', 'reverses', 'name', 'from', 'to', 'amount', 'ledger', 'metadata'],
+  ...['value', 'value_base64', 'key', 'key_base64'],
+]);
+
 /** A text field; null is the same as absent. */
 export function optionalText(object: JsonObject, field: string): string | undefined {
   const value = Object.hasOwn(object, field) ? object[field] : undefined;
   if (value === undefined || value === null) return undefined;
   if (typeof value !== 'string') throw notTheJson(`${field} must be text, such as ${EXAMPLES[field] ?? '"text"'}`);
+  if (value.length > MAX_TEXT_BYTES && !OWN_SIZE_LIMIT.has(field)) throw fieldTooLarge(field, MAX_TEXT_BYTES);
   return value;
 }
 
@@ -118,7 +154,7 @@ export function uint64Text(object: JsonObject, field: string): string {
 /** Base64 of RFC 4648 with its padding; empty where it is absent. */
 export function base64Bytes(object: JsonObject, field: string): Buffer {
   const text = optionalText(object, field) ?? '';
-  if (!/^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/.test(text)) {
+  if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text)) {
     throw notTheJson(`${field} must be base64, such as "dmlw"`);
   }
   return Buffer.from(text, 'base64');

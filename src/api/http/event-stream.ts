@@ -4,6 +4,7 @@
  */
 import { type ServerResponse } from 'node:http';
 import { type Fault, shuttingDown } from '../errors';
+import { type Lease } from '../limits/lease';
 
 /** Milliseconds without an event before a keep-alive comment is sent. */
 const HEARTBEAT_MS = 15_000;
@@ -15,8 +16,6 @@ const RETRY_MS = 1_000;
 /** The reply of a route that streams events; `follow` runs until it throws. */
 export interface EventReply {
   readonly follow: (stream: EventStream) => Promise<void>;
-  /** Gives back what the route holds, where `follow` will not be called. */
-  readonly abandon?: () => void;
 }
 
 export interface ServerSentEvent {
@@ -40,6 +39,7 @@ export class EventStream {
   /** @param stop aborted when the door closes */
   constructor(
     private readonly response: ServerResponse,
+    private readonly lease: Lease,
     private readonly stop: AbortSignal,
     private readonly times: EventStreamTimes = {},
   ) {
@@ -81,10 +81,12 @@ export class EventStream {
 
   private drained(): Promise<void> {
     this.stalled = true;
+    this.lease.beginSending(this.response.writableLength);
     return new Promise((resolve, reject) => {
       const done = (): void => {
         clearTimeout(cut);
         this.stalled = false;
+        this.lease.endSending();
         this.response.off('drain', done);
         this.signal.removeEventListener('abort', done);
         if (this.signal.aborted) reject(new Error('The stream of events ended while it was being written.'));

@@ -1,7 +1,6 @@
 /** Balances and records as server-sent events, which a browser's EventSource resumes by itself. */
 import { invalid } from '../errors';
 import { watchBalances, watchedNames, type BalanceChanges } from '../follow/balance-watch';
-import { type FollowerSlots } from '../follow/follower-slots';
 import { recordFeed } from '../follow/record-feed';
 import { RecordFilter } from '../follow/record-filter';
 import { streamObject } from '../../security/rights/objects';
@@ -22,31 +21,17 @@ const RECORD_PARAMETERS: QueryNames = {
   lists: ['type', 'command', 'ledger', 'account', 'handle', 'result'],
 };
 
-export function eventRoutes(
-  port: NodePort,
-  limits: Limits,
-  slots: FollowerSlots,
-  partitions: Partitions,
-): Record<string, Methods> {
+export function eventRoutes(port: NodePort, limits: Limits, partitions: Partitions): Record<string, Methods> {
   const held = (parameters: QueryNames, handler: (request: HttpRequest) => Promise<EventReply>): Methods => ({
-    GET: endpoint(parameters, (request) => inSlot(slots, () => handler(request))),
+    GET: endpoint(parameters, (request) => {
+      request.lease.becomeStream();
+      return handler(request);
+    }),
   });
   return {
     '/api/v1/accounts/{name}/events': held(CONSISTENCY_ONLY, (request) => balanceEvents(port, limits, request)),
     '/api/v1/records/events': held(RECORD_PARAMETERS, (request) => recordEvents(partitions, limits, request)),
   };
-}
-
-/** Holds a slot from before the first read until the stream ends. */
-async function inSlot(slots: FollowerSlots, open: () => Promise<EventReply>): Promise<EventReply> {
-  const release = slots.take();
-  try {
-    const { follow } = await open();
-    return { follow: (stream) => follow(stream).finally(release), abandon: release };
-  } catch (error) {
-    release();
-    throw error;
-  }
 }
 
 async function balanceEvents(port: NodePort, limits: Limits, request: HttpRequest): Promise<EventReply> {
@@ -97,7 +82,7 @@ async function recordEvents(partitions: Partitions, limits: Limits, request: Htt
   const page = await port.readRecords(from, 1, budget.workMs);
   if (from < page.firstOffset) throw outsideLog(from, page);
   const follow = async (stream: EventStream): Promise<void> => {
-    const options = { port, filter, budget: () => budget, signal: stream.signal };
+    const options = { port, filter, budget: () => budget, signal: stream.signal, lease: request.lease };
     for await (const { record, nextOffset } of recordFeed(from, options)) {
       access.renew();
       access.demand('consume', streamObject(name));

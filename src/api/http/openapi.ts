@@ -15,6 +15,7 @@ import {
   unavailable,
 } from './openapi-parts';
 import { clusterPaths } from './openapi-cluster';
+import { withCommonErrors } from './openapi-errors';
 import { eventPaths } from './openapi-events';
 import { ledgerPaths } from './openapi-ledgers';
 import { getStatement, pastBalanceParameters } from './openapi-history';
@@ -64,7 +65,7 @@ function document(version: string): object {
       description: 'Accounts and transfers of a replicated ledger. Amounts are decimal text, never floating point.',
     },
     servers: [{ url: '/' }],
-    paths: {
+    paths: withCommonErrors({
       ...transferPaths(),
       ...ledgerPaths(),
       '/api/v1/accounts': { get: listAccounts(), post: openAccount() },
@@ -79,7 +80,7 @@ function document(version: string): object {
       ...clusterPaths(),
       ...webhookPaths(),
       ...operations(),
-    },
+    }),
     components: {
       schemas: SCHEMAS,
       responses: { Error: json('Error', 'Refused.', error('no_leader', 'Why, for people.')) },

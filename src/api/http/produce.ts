@@ -24,10 +24,15 @@ import { endpoint, type HttpRequest, type Methods } from './router';
 import { REPLAYED } from './transfers';
 
 const FIELDS = ['value', 'value_base64', 'key', 'key_base64', 'partition', 'idempotency_key'];
+/** More than fit a body of 1 MiB, unless they are empty. */
+const MAX_RECORDS = 80_000;
 
 export function produceRoutes(port: NodePort, limits: Limits, partitions: Partitions): Record<string, Methods> {
   const methods: Methods = {
-    POST: endpoint(NO_PARAMETERS, (request) => produce(port, limits, partitions, request)),
+    POST: {
+      ...endpoint(NO_PARAMETERS, (request) => produce(port, limits, partitions, request)),
+      maxItems: MAX_RECORDS,
+    },
   };
   return { '/api/v1/records': methods, '/api/v1/streams/{name}/records': methods };
 }

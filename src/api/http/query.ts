@@ -1,5 +1,6 @@
 /** Parses the query parameters that reads have in common. */
-import { invalid } from '../errors';
+import { type Fault, invalid } from '../errors';
+import { MAX_TEXT_BYTES } from '../../proto/field-limits';
 import { type Consistency } from '../../group/node-port';
 import { atLeast } from '../reads';
 
@@ -29,6 +30,21 @@ export function refuseUnknownParameters(query: URLSearchParams, { once, lists = 
     }
     if (query.getAll(name).length > 1) throw invalid(name, 'QUERY_INVALID', `${name} is given more than once.`);
   }
+}
+
+/** Characters of a parameter that is not a token. */
+const MAX_PARAMETER_LENGTH = 1024;
+
+/** Refuses path and query parameters that are longer than any valid one, before a handler looks at them. */
+export function refuseLongParameters(parameters: Iterable<readonly [string, string]>): void {
+  for (const [name, value] of parameters) {
+    const limit = name.endsWith('token') ? MAX_TEXT_BYTES : MAX_PARAMETER_LENGTH;
+    if (value.length > limit) throw fieldTooLarge(name, limit);
+  }
+}
+
+export function fieldTooLarge(name: string, limit: number): Fault {
+  return invalid(name, 'FIELD_TOO_LARGE', `${name} has more than ${limit} characters.`);
 }
 
 /** How much of a caller's own text an error message quotes. */

@@ -1,6 +1,7 @@
 /** Matches paths to routes and checks their parameters. */
 import { type CallContext } from '../call-context';
 import { Fault } from '../errors';
+import { type Lease } from '../limits/lease';
 import { type EventReply } from './event-stream';
 import { type ANY_PARAMETERS, type QueryNames } from './query';
 import { type Reply } from './reply';
@@ -15,6 +16,8 @@ export interface HttpRequest extends CallContext {
   readonly idempotencyKey?: string | undefined;
   /** Empty for a method without one. */
   readonly body: Buffer;
+  /** What the request holds of its caller's quotas. */
+  readonly lease: Lease;
 }
 
 export type Handler = (request: HttpRequest) => Promise<Reply | EventReply> | Reply;
@@ -23,6 +26,8 @@ export type Handler = (request: HttpRequest) => Promise<Reply | EventReply> | Re
 export interface Endpoint {
   readonly parameters: QueryNames | typeof ANY_PARAMETERS;
   readonly handler: Handler;
+  /** Items of a list in the body, if more are allowed than a batch has. */
+  readonly maxItems?: number;
 }
 
 export function endpoint(parameters: Endpoint['parameters'], handler: Handler): Endpoint {

@@ -2,13 +2,17 @@
 import { setMaxListeners } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { type AddressInfo, type Socket } from 'node:net';
+import { type Access } from '../../security/access';
 import { type Admission } from '../../security/admission';
+import { type CallContext } from '../call-context';
 import { type CallTracer, traced } from '../call-trace';
-import { callerOfCertificate } from '../../security/connection-caller';
+import { type ConnectionCaller } from '../../security/connection-caller';
 import type { LiveCertificates } from '../../security/live-certificates';
 import { budgetOf } from '../deadline';
+import { shortened } from '../echoed-text';
 import { type Fault, faultOf, type OnUnforeseen, shuttingDown } from '../errors';
-import { FollowerSlots } from '../follow/follower-slots';
+import { type Lease } from '../limits/lease';
+import { Limiter } from '../limits/limiter';
 import { DEFAULT_LIMITS, type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
 import { Partitions } from '../partitions';
@@ -16,7 +20,8 @@ import { quotaOwner, RefusalQuota } from '../refusal-quota';
 import { TransferWrites } from '../transfer-writes';
 import { accountRoutes } from './accounts';
 import { balanceRoutes } from './balances';
-import { bodyTooLarge, readBody } from './body';
+import { announcedBytes, bodyTooLarge } from './body';
+import { ClientSockets } from './client-sockets';
 import { clusterRoutes } from './cluster';
 import { consoleRoutes } from './console-page';
 import { EVENT_HEADERS, type EventReply, EventStream, type EventStreamTimes } from './event-stream';
@@ -24,15 +29,16 @@ import { eventRoutes } from './events';
 import { RequestGuard } from './guard';
 import { idempotencyKeyOf } from './idempotency-key';
 import { ledgerRoutes } from './ledgers';
+import { LimitedRequest } from './limited-request';
 import { MemberPages } from './member-pages';
 import { openApiRoutes } from './openapi';
 import { operationRoutes } from './operations';
 import { produceRoutes } from './produce';
 import { proofRoutes } from './proofs';
 import { sagaRoutes } from './sagas';
-import { ANY_PARAMETERS, refuseUnknownParameters } from './query';
+import { ANY_PARAMETERS, refuseLongParameters, refuseUnknownParameters } from './query';
 import { type Reply, replyOfFault, send } from './reply';
-import { MethodNotAllowed, Router } from './router';
+import { type Match, MethodNotAllowed, Router } from './router';
 import { streamRoutes } from './streams';
 import { transactionRoutes } from './transactions';
 import { addTls } from './tls';
@@ -45,7 +51,6 @@ const REQUEST_TIMEOUT_MS = 30_000;
 /** Load balancers reuse a connection for a minute; one that is closed here first costs them a request. */
 const KEEP_ALIVE_MS = 75_000;
 const CHECK_INTERVAL_MS = 1_000;
-const MAX_CONNECTIONS = 4096;
 /** Safe methods, which a stopping node still answers. */
 const READING = new Set(['GET', 'HEAD']);
 /** Asked by probes and collectors under whatever name or address they have for this server; they tell nothing of anybody's money. */
@@ -69,6 +74,8 @@ export interface HttpServerOptions {
   readonly admission: Admission;
   /** Of refusals that cost memory; the gRPC door of the same node has the same one. */
   readonly refusalQuota?: RefusalQuota;
+  /** Applies the quotas of callers; the gRPC server of the same node has the same one. */
+  readonly limiter?: Limiter;
   /** Undefined if the node sends no traces. */
   readonly tracer?: CallTracer | undefined;
   /** Given for HTTPS. */
@@ -96,7 +103,8 @@ export function createHttpServer(port: NodePort, options: HttpServerOptions): Ht
     },
     (request, response) => door.serve(request, response),
   );
-  server.maxConnections = MAX_CONNECTIONS;
+  // This comes before TLS is added, which then passes on the connections whose handshake is done.
+  server.on('connection', (socket) => door.sockets.add(socket));
   server.on('checkContinue', (request, response) => door.serveAfterContinue(request, response));
   server.on('clientError', refuseConnection);
   const stopHandshakes = options.tls && addTls(server, options.tls);
@@ -110,7 +118,12 @@ export function createHttpServer(port: NodePort, options: HttpServerOptions): Ht
   };
 }
 
+/** An EventReply with the lease that counts its buffers. */
+type LeasedEvents = EventReply & { readonly lease: Lease };
+
 class HttpDoor {
+  readonly sockets: ClientSockets;
+  private readonly limiter: Limiter;
   private readonly stop = new AbortController();
   private readonly guard: RequestGuard;
   private readonly pages: MemberPages;
@@ -123,6 +136,8 @@ class HttpDoor {
   ) {
     // Every open event stream adds a listener.
     setMaxListeners(0, this.stop.signal);
+    this.limiter = options.limiter ?? new Limiter();
+    this.sockets = new ClientSockets(this.limiter);
     this.pages = new MemberPages(port);
     this.guard = new RequestGuard(this.pages, options.host, options.allowedHosts ?? []);
     const partitions = new Partitions(port);
@@ -135,7 +150,7 @@ class HttpDoor {
       ...ledgerRoutes(port, limits),
       ...balanceRoutes(port, limits),
       ...accountRoutes(port, limits),
-      ...eventRoutes(port, limits, new FollowerSlots(limits.followers), partitions),
+      ...eventRoutes(port, limits, partitions),
       ...streamRoutes(port, partitions),
       ...produceRoutes(port, limits, partitions),
       ...clusterRoutes(port),
@@ -155,83 +170,123 @@ class HttpDoor {
     this.stop.abort();
   }
 
-  serve(request: IncomingMessage, response: ServerResponse): void {
+  /** @param awaitsContinue whether the caller sends its body only after `100 Continue` */
+  serve(request: IncomingMessage, response: ServerResponse, awaitsContinue = false): void {
     // Also for faults: a page has to see that a token is needed.
     for (const [name, value] of Object.entries(this.pages.headersFor(request))) response.setHeader(name, value);
-    this.answer(request)
+    const { connection, caller } = this.sockets.of(response);
+    const limited = new LimitedRequest(request, response, connection, this.limiter);
+    this.answer(limited, caller, awaitsContinue)
       .catch((error: unknown) => {
-        const fault = faultOf(error, `${request.method} ${request.url}`, this.options.onUnforeseen);
+        const fault = faultOf(error, placeOf(request), this.options.onUnforeseen);
+        if (fault.reason === 'TOO_MANY_CONNECTIONS') response.setHeader('Connection', 'close');
         return replyOfFault(fault, faultHeaders(fault));
       })
-      .then((reply) => {
-        if ('follow' in reply) return this.stream(reply, request, response);
-        if (this.stopping || !request.complete) response.setHeader('Connection', 'close');
-        return send(response, reply);
-      })
+      .then((reply) => ('follow' in reply ? this.stream(reply, request, response) : this.respond(reply, limited)))
       // Only a reply that can't be written ends here: the connection is useless.
       .catch((error: unknown) => {
-        this.options.onUnforeseen(error, `${request.method} ${request.url}`);
+        this.options.onUnforeseen(error, placeOf(request));
         response.destroy();
-      });
+      })
+      .finally(() => limited.onResponded());
   }
 
   /** Says no to a body that is announced too large before it is sent (RFC 9110, 10.1.1). */
   serveAfterContinue(request: IncomingMessage, response: ServerResponse): void {
-    if (Number(request.headers['content-length'] ?? 0) > this.limits.bodyBytes) {
+    if ((announcedBytes(request) ?? 0) > this.limits.bodyBytes) {
       response.setHeader('Connection', 'close');
       send(response, replyOfFault(bodyTooLarge(this.limits.bodyBytes)));
       return;
     }
-    response.writeContinue();
-    this.serve(request, response);
+    this.serve(request, response, true);
+  }
+
+  private respond(reply: Reply, limited: LimitedRequest): void {
+    const { request, response } = limited;
+    if (this.stopping || (limited.isBodyTaken && !request.complete)) response.setHeader('Connection', 'close');
+    if (!limited.isBodyTaken) {
+      // Closing the connection while the body is still arriving could destroy the refusal before the caller reads it.
+      limited.discardBody(this.limits.bodyBytes).catch(() => {
+        if (!request.complete) request.socket.destroy();
+      });
+    }
+    send(response, reply);
   }
 
   /** Resolves when the stream is over: the reader has left, the door closes, or the node can give no more. */
-  private async stream(reply: EventReply, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  private async stream(reply: LeasedEvents, request: IncomingMessage, response: ServerResponse): Promise<void> {
     if (request.method === 'HEAD') {
-      reply.abandon?.();
       response.writeHead(200, EVENT_HEADERS).end();
       return;
     }
-    const stream = new EventStream(response, this.stop.signal, this.options.events);
+    const stream = new EventStream(response, reply.lease, this.stop.signal, this.options.events);
     try {
       await reply.follow(stream);
     } catch (error) {
       // A stream that ends because the reader left or the server closes didn't fail.
       const cause = stream.signal.aborted ? shuttingDown() : error;
-      stream.end(faultOf(cause, `${request.method} ${request.url}`, this.options.onUnforeseen));
+      stream.end(faultOf(cause, placeOf(request), this.options.onUnforeseen));
     }
   }
 
-  private async answer(request: IncomingMessage): Promise<Reply | EventReply> {
-    const body = await readBody(request, this.limits.bodyBytes);
-    const receivedAt = performance.now();
+  /** Finds the endpoint, or the reply to a browser's preflight request. */
+  private route(request: IncomingMessage): Match | Reply {
     if (!FOR_ANY_HOST.test(request.url ?? '')) this.guard.check(request);
-    const preflight = this.pages.answerToPreflight(request);
-    if (preflight) return preflight;
-    const { call, endpoint, params, query } = this.router.match(request.method ?? '', request.url ?? '');
-    const credentials = {
-      connection: callerOfCertificate(request.socket),
-      authorization: request.headers.authorization,
-    };
-    const access = await this.options.admission.admit(call, credentials);
-    if (endpoint.parameters !== ANY_PARAMETERS) refuseUnknownParameters(query, endpoint.parameters);
+    return this.pages.answerToPreflight(request) ?? this.router.match(request.method ?? '', request.url ?? '');
+  }
+
+  private async answer(
+    limited: LimitedRequest,
+    connection: ConnectionCaller,
+    awaitsContinue: boolean,
+  ): Promise<Reply | LeasedEvents> {
+    const { request, response } = limited;
+    let match: Match | Reply;
+    try {
+      match = this.route(request);
+    } catch (error) {
+      // Clients rely on the order of errors, in which a body that is too large comes before a wrong host or path.
+      if (!awaitsContinue) await limited.discardBody(this.limits.bodyBytes);
+      throw error;
+    }
+    if (!('call' in match)) return match;
+    const credentials = { connection, authorization: request.headers.authorization };
+    const { access, lease } = await limited.admit(match.call, this.options.admission.admit(match.call, credentials));
+    if (awaitsContinue) response.writeContinue();
+    const body = await limited.readBody(lease, this.limits.bodyBytes);
+    const { endpoint, params, query } = match;
+    if (endpoint.parameters !== ANY_PARAMETERS) {
+      refuseUnknownParameters(query, endpoint.parameters);
+      refuseLongParameters([...Object.entries(params), ...query]);
+    }
+    await limited.reserveItems(lease, body, endpoint.maxItems);
+    // A caller may hold its body back until its credentials or permissions are gone.
+    access.renew();
     if (this.stopping && !READING.has(request.method ?? '')) throw shuttingDown();
-    const idempotencyKey = idempotencyKeyOf(request, call);
+    const idempotencyKey = idempotencyKeyOf(request, match.call);
     const lastEventId = request.headers['last-event-id']?.toString();
+    const context = this.contextOf(request, match.call, access);
+    const reply = await traced(context.trace, () =>
+      endpoint.handler({ params, query, lastEventId, idempotencyKey, body, lease, ...context }),
+    );
+    await access.conclude();
+    return 'follow' in reply ? { ...reply, lease } : limited.encode(reply);
+  }
+
+  private contextOf(request: IncomingMessage, call: string, access: Access): CallContext {
     const budget = budgetOf(Infinity, this.limits.deadlineMs);
     const { caller } = access;
     const owner = quotaOwner(caller, request.socket.remoteAddress);
     const { tracer } = this.options;
     const parent = tracer && request.headers['traceparent']?.toString();
     const trace = parent === undefined ? undefined : tracer?.begin(call, [parent]);
-    const context = { caller, access, quotaOwner: owner, budget, receivedAt, trace };
-    const reply = await traced(trace, () =>
-      endpoint.handler({ params, query, lastEventId, idempotencyKey, body, ...context }),
-    );
-    await access.conclude();
-    return reply;
+    return { caller, access, quotaOwner: owner, budget, receivedAt: performance.now(), trace };
   }
+}
+
+/** Names a request in the log. */
+function placeOf({ method, url = '' }: IncomingMessage): string {
+  return `${method} ${shortened(url)}`;
 }
 
 function faultHeaders(fault: Fault): Record<string, string> {

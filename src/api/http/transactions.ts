@@ -2,6 +2,7 @@
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type ResultInfo } from '../../ledger/commands/result-codes';
 import { type Transfer } from '../../proto/ledger-v1';
+import { shortened } from '../echoed-text';
 import { Fault, faultOfResult, refusalInfo } from '../errors';
 import { ItemFault } from '../item-fault';
 import { type Limits } from '../../group/limits';
@@ -96,7 +97,7 @@ function refusal(
 ): Reply {
   const reply = replyOfFault(faultOfResult(info), replayed);
   const results = outcomes.map((outcome, i) => ({
-    request_id: items[i]?.id ?? '',
+    request_id: shortened(items[i]?.id ?? ''),
     result: infoOf(outcome).name,
     message: infoOf(outcome).message,
   }));

@@ -25,9 +25,11 @@ const SIGNED = /^(-?)(\d+(?:\.\d+)?)$/;
  * The REST endpoint also accepts a sign, a point at either end and an exponent, but no hexadecimal numbers or
  * "Infinity".
  */
-const WITH_EXPONENT = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
+const WITH_EXPONENT = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 /** Longer text is refused without looking at it, to limit the work. */
 const MAX_TEXT = 128;
+/** The same for the REST endpoint, which rounds: it has room for the exact digits of any floating-point number. */
+const MAX_REST_TEXT = 2048;
 
 /**
  * Normalises a plain decimal, `digits[.digits]`: the log contains no leading zeros and no trailing zeros after the
@@ -37,14 +39,20 @@ const MAX_TEXT = 128;
  */
 export function normaliseAmount(text: string): { text: string } | { error: AmountError } {
   if (text.length <= MAX_DIGITS && NORMAL.test(text)) return { text };
-  const parts = text.length <= MAX_TEXT ? PLAIN.exec(text) : null;
-  if (parts === null) return { error: PLAIN.test(text) ? 'amount_too_large' : 'amount_invalid' };
+  if (text.length > MAX_TEXT) return { error: errorOfLongText(text) };
+  const parts = PLAIN.exec(text);
+  if (parts === null) return { error: 'amount_invalid' };
   const whole = (parts[1] ?? '').replace(/^0+/, '');
   const fraction = (parts[2] ?? '').replace(/0+$/, '');
   if (whole === '' && fraction === '') return { error: 'amount_must_not_be_zero' };
   if (whole.length > MAX_DIGITS) return { error: 'amount_too_large' };
   if (whole.length + fraction.length > MAX_DIGITS) return { error: 'amount_precision' };
   return { text: (whole === '' ? '0' : whole) + (fraction === '' ? '' : `.${fraction}`) };
+}
+
+/** Judges a text that is too long to be an amount by its beginning. */
+function errorOfLongText(text: string): AmountError {
+  return /^\d+(?:\.\d*)?$/.test(text.slice(0, MAX_TEXT + 1)) ? 'amount_too_large' : 'amount_invalid';
 }
 
 /**
@@ -78,6 +86,7 @@ export function minorFromRest(
   rounding: Rounding,
 ): { minor: bigint; text: string } | { error: AmountError } {
   assertScale(scale);
+  if (text.length > MAX_REST_TEXT) return { error: errorOfLongText(text) };
   const trimmed = text.trim();
   if (!WITH_EXPONENT.test(trimmed)) return { error: 'amount_invalid' };
   const value = new Exact(trimmed);

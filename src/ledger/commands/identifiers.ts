@@ -4,6 +4,13 @@
 export const TEXT_ID_MAX_BYTES = 64;
 /** Longest account name, in bytes of UTF-8. */
 export const NAME_MAX_BYTES = 128;
+/** Longest name with the white space around it, in UTF-16 units. */
+const PADDED_NAME_MAX_LENGTH = 4096;
+/**
+ * NFC composes at most three UTF-16 units into two bytes, so no longer text becomes a valid name. Normalising it anyway would take
+ * time quadratic in the number of combining marks.
+ */
+const DECOMPOSED_NAME_MAX_LENGTH = 2 * NAME_MAX_BYTES;
 
 /** A transfer's id: the 16 bytes of a UUID in the order of its text, or a text that is not a UUID. */
 export type TransferId =
@@ -71,8 +78,10 @@ export function formatId(id: TransferId): string {
  */
 export function normaliseName(text: string): string | undefined {
   if (text.length <= NAME_MAX_BYTES && VISIBLE_ASCII.test(text)) return text;
-  if (LONE_SURROGATE.test(text)) return undefined;
-  const name = text.normalize('NFC').trim();
+  if (text.length > PADDED_NAME_MAX_LENGTH) return undefined;
+  const trimmed = text.trim();
+  if (trimmed.length > DECOMPOSED_NAME_MAX_LENGTH || LONE_SURROGATE.test(trimmed)) return undefined;
+  const name = trimmed.normalize('NFC').trim();
   return isStorableText(name, NAME_MAX_BYTES) ? name : undefined;
 }
 

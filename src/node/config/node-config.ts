@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { z } from 'zod';
+import type { QuotaOverrides } from '../../api/limits/quotas';
 import { parsePostgresUrl, PostgresUrlError } from '../../projection/postgres-url';
 import { MOST_POSITIONS } from '../../group/token';
 import { CLUSTER_NAME_RULE, isClusterName } from '../../platform/cluster-identity';
@@ -10,6 +11,7 @@ import type { PolicyFileNames } from '../../security/rights/policy-files';
 import type { TlsFiles } from '../../security/tls-material';
 import { NO_TARGETS, type TargetRules } from '../../security/allowed-targets';
 import { issuerOf, policyFilesOf } from './access-options';
+import { LIMIT_SCHEMA, quotaOverridesOf } from './limit-options';
 import { checkReach, peerTlsOf, serverTlsOf } from './tls-options';
 import { parseTargets } from './webhook-options';
 import {
@@ -54,6 +56,8 @@ export interface NodeConfig {
   readonly dedupAge: number | undefined;
   /** Maximum number of remembered refusals per caller and hour; Infinity for no limit. */
   readonly refusalQuota: number;
+  /** What one caller, and all together, may use. */
+  readonly quotas: QuotaOverrides;
   readonly electionTimeout: readonly [number, number];
   readonly heartbeatInterval: number;
   readonly encryptKeyFile: string | undefined;
@@ -200,6 +204,7 @@ const SCHEMA = z.strictObject({
   'catch-up-bytes': bounded(parseSize, 1 << 20, Number.MAX_SAFE_INTEGER, 'bytes'),
   'dedup-age': bounded(parseDuration, 1_000, MAX_DEDUP_AGE_MS, 'milliseconds').optional(),
   'refusal-quota': parsed(quota),
+  ...LIMIT_SCHEMA,
   'election-timeout': parsed(parseDurationRange),
   'heartbeat-interval': bounded(parseDuration, 5, 60_000, 'milliseconds'),
   'encrypt-key-file': z.string().min(1).optional(),
@@ -258,6 +263,7 @@ export function nodeConfig(raw: RawOptions, terminal: boolean): NodeConfig {
     catchUpBytes: options['catch-up-bytes'],
     dedupAge: options['dedup-age'],
     refusalQuota: options['refusal-quota'],
+    quotas: quotaOverridesOf(options),
     electionTimeout: options['election-timeout'],
     heartbeatInterval: options['heartbeat-interval'],
     encryptKeyFile: options['encrypt-key-file'],

@@ -1,4 +1,5 @@
 /** All options of `ledger-node`. Flags, environment variables, keys of the configuration file and the help text come from here. */
+import { LIMIT_OPTIONS } from './limit-options';
 
 export interface OptionSpec {
   /** The flag without dashes, which is also the key in the configuration file. */
@@ -53,6 +54,7 @@ export const OPTIONS: readonly OptionSpec[] = [
   value('catch-up-bytes', 'SIZE', 'what a member that is behind is sent each second', { default: '32MiB' }),
   value('dedup-age', 'DURATION', 'how long ids are remembered, fixed at bootstrap (default: for ever)'),
   value('refusal-quota', 'N|off', 'refusals that cost an id, an hour and caller', { default: '1000000' }),
+  ...LIMIT_OPTIONS,
   value('election-timeout', 'MIN-MAX', 'randomised election timeout', { default: '300ms-600ms' }),
   value('heartbeat-interval', 'DURATION', 'heartbeat of the leader', { default: '75ms' }),
   value('remove-failed-after', 'DURATION', 'remove a failed member after this long (default: never)', {

@@ -1,5 +1,6 @@
 /** WatchBalances, and ConsumeStream with a filter. */
 import { status, type Client } from '@grpc/grpc-js';
+import { Limiter } from '../../../src/api/limits/limiter';
 import { clientDefinition } from '../../../src/proto/load';
 import { ConsistencyLevel, type WatchBalancesResponse } from '../../../src/proto/ledger-v1';
 import { type ConsumeResponse, type RecordFilter } from '../../../src/proto/log-v1';
@@ -24,7 +25,7 @@ let log: Client;
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true, noMinimum: true });
-  door = await new GrpcDoor(port, { limits: { followers: 3 } }).listen();
+  door = await new GrpcDoor(port, { limiter: new Limiter({ quotas: { node: { streams: 3 } } }) }).listen();
   ledger = door.client('ledger.v1.Ledger');
   log = door.client('log.v1.Log');
 });

@@ -1,5 +1,6 @@
 import { get, type IncomingMessage } from 'node:http';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
+import { Limiter } from '../../../src/api/limits/limiter';
 import { HttpDoorUnderTest } from '../../support/doors';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually } from '../grpc/streams';
@@ -9,10 +10,12 @@ let port: SingleNodePort;
 let door: HttpDoorUnderTest;
 const readers: EventReader[] = [];
 
+const withStreams = (streams: number): Limiter => new Limiter({ quotas: { node: { streams } } });
+
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true, noMinimum: true });
-  door = await new HttpDoorUnderTest(port, { limits: { followers: 2 }, events: { heartbeatMs: 20 } }).listen();
+  door = await new HttpDoorUnderTest(port, { limiter: withStreams(2), events: { heartbeatMs: 20 } }).listen();
 });
 
 afterEach(async () => {
@@ -167,7 +170,7 @@ describe('GET /api/v1/accounts/{name}/events', () => {
 
   test('a reader that takes nothing for too long is cut', async () => {
     await door.close();
-    door = await new HttpDoorUnderTest(port, { limits: { followers: 1 }, events: { stallMs: 50 } }).listen();
+    door = await new HttpDoorUnderTest(port, { limiter: withStreams(1), events: { stallMs: 50 } }).listen();
     for (let i = 0; i < 64; i++) await produce(Buffer.alloc(512 * 1024, 'a'));
     const reader = await EventReader.open('/api/v1/records/events?from=0');
     reader.answer.pause();

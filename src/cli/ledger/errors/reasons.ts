@@ -52,6 +52,26 @@ const NODE: Reasons = {
     "The leader's disk is full, and no voter with free space could take over. Nothing was done; reads still work.",
     'Free some disk space (`ledger status` shows where). Writes then resume by themselves.',
   ],
+  TOO_MANY_CONNECTIONS: [
+    'RESOURCE_EXHAUSTED',
+    'The caller or the node has reached its limit of open connections. Nothing was done.',
+    'Close some, or reuse them. Operators can change --max-connections and --max-connections-per-caller.',
+  ],
+  TOO_MANY_CALLS: [
+    'RESOURCE_EXHAUSTED',
+    'The caller or the node has reached its limit of calls in flight. Nothing was done.',
+    'Wait for responses first. Operators can change --max-calls and --max-calls-per-caller.',
+  ],
+  RATE_LIMITED: [
+    'RESOURCE_EXHAUSTED',
+    'The caller or the node has reached its limit of requests per second. Nothing was done.',
+    'Wait as long as the answer says, or send batches. Operators can change --max-request-rate and --max-request-rate-per-caller.',
+  ],
+  BUFFER_FULL: [
+    'RESOURCE_EXHAUSTED',
+    'Requests and unread responses fill the memory that the caller or the node may use. Nothing was done.',
+    'Send less at once, and read the responses. Operators can change --max-buffer-bytes and --max-buffer-bytes-per-caller.',
+  ],
   REFUSAL_QUOTA: [
     'RESOURCE_EXHAUSTED',
     'This caller has had too many transfers refused within an hour. Nothing was done.',
@@ -115,6 +135,8 @@ const OPERATORS: Reasons = {
 
 const REQUESTS: Reasons = {
   MALFORMED_REQUEST: ['INVALID_ARGUMENT', 'The request cannot be decoded.', CORRECT],
+  FIELD_TOO_LARGE: ['INVALID_ARGUMENT', 'A field or parameter is larger than any valid one.', 'See docs/limits.md.'],
+  HEADERS_TOO_LARGE: ['INVALID_ARGUMENT', 'The metadata of a gRPC call exceeds 16 KiB.', 'Send less metadata.'],
   BATCH_EMPTY: ['INVALID_ARGUMENT', 'A batch needs at least one item.', CORRECT],
   BATCH_TOO_LARGE: ['INVALID_ARGUMENT', 'A batch has at most 8,190 items and 1 MiB.', 'Split it.'],
   BATCH_AMBIGUOUS: ['INVALID_ARGUMENT', 'A batch has either packed rows or messages, not both.', CORRECT],
@@ -203,7 +225,11 @@ const LOG: Reasons = {
     'The log no longer has this offset.',
     'Start at the first offset, which the error names.',
   ],
-  TOO_MANY_STREAMS: ['RESOURCE_EXHAUSTED', 'The node serves no more streams.', 'Ask another node, or close some.'],
+  TOO_MANY_STREAMS: [
+    'RESOURCE_EXHAUSTED',
+    'The caller or the node has reached its limit of open streams.',
+    'Close some, or ask another node. Operators can change --max-streams and --max-streams-per-caller.',
+  ],
   FILTER_INVALID: ['INVALID_ARGUMENT', 'The filter asks for something that cannot exist.', CORRECT],
   FILTER_TOO_LARGE: ['INVALID_ARGUMENT', 'A filter has at most 1,000 items.', 'Use fewer.'],
   FILTER_NOT_TAKEN: [

@@ -1,0 +1,58 @@
+/** Splits the data of an HTTP/2 stream into messages (gRPC over HTTP/2, Length-Prefixed-Message). */
+
+/** One byte says whether the message is compressed, and four give its length. */
+const PREFIX_BYTES = 5;
+const EMPTY = Buffer.alloc(0);
+
+export class MessageFramer {
+  /** Whether the message whose length was read last is compressed. */
+  isCompressed = false;
+  private chunk: Buffer = EMPTY;
+  private at = 0;
+  private prefixBytes = 0;
+  private length = 0;
+  private body: Buffer | undefined;
+  private filled = 0;
+
+  /** Whether data has arrived that no call of `nextLength` or `nextBody` has consumed. */
+  get hasUnread(): boolean {
+    return this.at < this.chunk.length;
+  }
+
+  push(chunk: Buffer): void {
+    this.chunk = this.hasUnread ? Buffer.concat([this.chunk.subarray(this.at), chunk]) : chunk;
+    this.at = 0;
+  }
+
+  /** The announced length of the next message; undefined until its prefix has arrived. Nothing is allocated for it yet. */
+  nextLength(): number | undefined {
+    for (; this.prefixBytes < PREFIX_BYTES; this.prefixBytes++) {
+      if (!this.hasUnread) return undefined;
+      const byte = this.chunk[this.at++]!;
+      if (this.prefixBytes === 0) this.isCompressed = byte === 1;
+      else this.length = this.length * 256 + byte;
+    }
+    return this.length;
+  }
+
+  /** The message that `nextLength` announced; undefined until all of it has arrived. */
+  nextBody(): Buffer | undefined {
+    // A copy does not keep the much larger read buffer of the socket alive.
+    const body = (this.body ??= Buffer.allocUnsafe(this.length));
+    const count = Math.min(this.length - this.filled, this.chunk.length - this.at);
+    if (count > 0) this.chunk.copy(body, this.filled, this.at, this.at + count);
+    this.at += count;
+    this.filled += count;
+    if (!this.hasUnread) this.push(EMPTY);
+    if (this.filled < this.length) return undefined;
+    this.body = undefined;
+    this.prefixBytes = this.length = this.filled = 0;
+    return body;
+  }
+
+  /** Frees what has arrived. */
+  clear(): void {
+    this.chunk = EMPTY;
+    this.body = undefined;
+  }
+}

@@ -1,0 +1,45 @@
+/** What the server has to know about a method in order to admit its calls and count their memory. */
+import { type MethodDefinition } from '@grpc/grpc-js';
+import { type Limits } from '../../group/limits';
+import { SMALL_MESSAGE_BYTES } from '../limits/lease';
+import { type CallClass, classOfCall } from '../limits/limiter';
+
+/** Streams that keep each request until they have sent its response. Others use a request at once. */
+const ANSWERS_EACH_REQUEST = /\/(SubmitBatches|ProduceStream|DryRunStream|ServerReflectionInfo)$/;
+const READS = /\/(Get\w+|List\w+|Describe\w+|Consume|DryRun|Sql)$/;
+
+export interface ServedMethod {
+  /** As CALL_RIGHTS has it: `log.v1.Log/Produce`. */
+  readonly name: string;
+  readonly callClass: CallClass;
+  readonly requestStream: boolean;
+  readonly responseStream: boolean;
+  /** Whether one request opens a stream of responses. */
+  readonly isSubscription: boolean;
+  readonly answersEachRequest: boolean;
+  /** Whether it is a unary call that changes nothing, so that its response may still be replaced by a refusal. */
+  readonly isUnaryRead: boolean;
+  readonly maxRequestBytes: number;
+  readonly decode: (bytes: Buffer) => unknown;
+  readonly encode: (response: unknown) => Buffer;
+}
+
+export function servedMethod(definition: MethodDefinition<unknown, unknown>, limits: Limits): ServedMethod {
+  const { path, requestStream, responseStream } = definition;
+  const name = path.slice(1);
+  const callClass = classOfCall(name);
+  const needsNoCredentials = callClass === 'health' || callClass === 'public';
+  return {
+    name,
+    callClass,
+    requestStream,
+    responseStream,
+    isSubscription: responseStream && !requestStream,
+    answersEachRequest: ANSWERS_EACH_REQUEST.test(path),
+    isUnaryRead: !responseStream && READS.test(path),
+    // Health and reflection requests hold one name.
+    maxRequestBytes: needsNoCredentials ? SMALL_MESSAGE_BYTES : limits.messageBytes,
+    decode: definition.requestDeserialize,
+    encode: definition.responseSerialize,
+  };
+}

@@ -1,0 +1,27 @@
+/** The errors of requests that were refused before they were decoded. */
+import { DEFAULT_LIMITS } from '../../group/limits';
+import { type Malformed } from '../../proto/malformed';
+import { Oversized } from '../../proto/oversized';
+import { Fault, invalid } from '../errors';
+
+export function faultOfUndecoded(request: Malformed): Fault {
+  if (!(request instanceof Oversized)) {
+    return new Fault('INVALID_ARGUMENT', 'MALFORMED_REQUEST', `The request is not a valid message: ${request.why}.`);
+  }
+  const { field, unit, size, limit, holdsMessages } = request.excess;
+  if (unit === 'bytes') {
+    return invalid(field, field === 'policy' ? 'POLICY_TOO_LARGE' : 'FIELD_TOO_LARGE', `The field ${request.why}.`);
+  }
+  // These are the reasons that the handlers give for a list that is a little too long.
+  const { pageItems } = DEFAULT_LIMITS;
+  if (field.startsWith('filter.')) {
+    return invalid('filter', 'FILTER_TOO_LARGE', `A filter has at most ${pageItems} items.`);
+  }
+  if (holdsMessages && size !== undefined) {
+    return invalid(field, 'BATCH_TOO_LARGE', `The batch has ${size} items; at most ${limit} are taken.`);
+  }
+  if (field === 'accounts' || field === 'ids') {
+    return invalid(field, 'PAGE_TOO_LARGE', `At most ${pageItems} ${field} can be asked for at once.`);
+  }
+  return invalid(field, 'FIELD_TOO_LARGE', `The field ${request.why}.`);
+}

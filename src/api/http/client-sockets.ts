@@ -1,0 +1,42 @@
+/** What the HTTP server keeps for each connection. */
+import { type ServerResponse } from 'node:http';
+import { type Socket } from 'node:net';
+import { callerOfCertificate, type ConnectionCaller } from '../../security/connection-caller';
+import { type Connection } from '../limits/connections';
+import { type Limiter } from '../limits/limiter';
+
+export interface ClientSocket {
+  readonly connection: Connection;
+  readonly caller: ConnectionCaller;
+  /** Responses of pipelined requests that wait for an earlier response. */
+  readonly queued: Set<ServerResponse>;
+}
+
+export class ClientSockets {
+  private readonly clients = new WeakMap<Socket, ClientSocket>();
+
+  constructor(private readonly limiter: Limiter) {}
+
+  /** Call it once the TLS handshake is done. */
+  add(socket: Socket): ClientSocket {
+    const queued = new Set<ServerResponse>();
+    const client = { connection: this.limiter.connect(socket), caller: callerOfCertificate(socket), queued };
+    this.clients.set(socket, client);
+    socket.once('close', () => {
+      // Node.js closes only the response that has the socket. The others would hold their quotas for ever.
+      for (const response of queued) response.destroy().emit('close');
+    });
+    return client;
+  }
+
+  /** The connection of a new request, which also makes sure that its response reports `close`. */
+  of(response: ServerResponse): ClientSocket {
+    const { socket } = response.req;
+    const client = this.clients.get(socket) ?? this.add(socket);
+    if (response.socket === null) {
+      client.queued.add(response);
+      response.once('socket', () => client.queued.delete(response));
+    }
+    return client;
+  }
+}

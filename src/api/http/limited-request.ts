@@ -1,0 +1,117 @@
+/** Applies the caller's quotas to one HTTP request, and counts its body and its response until they are out of memory. */
+import { type IncomingMessage, type ServerResponse } from 'node:http';
+import { type Access } from '../../security/access';
+import { type Connection } from '../limits/connections';
+import { BufferShare, type Lease, type LeaseHolder, SMALL_MESSAGE_BYTES } from '../limits/lease';
+import { type CallClass, classOfCall, type Limiter, mayUseReserve } from '../limits/limiter';
+import { announcedBytes, discardBody, readBody } from './body';
+import { checkJsonSize } from './json-size';
+import { type Reply } from './reply';
+
+const NO_BODY = Buffer.alloc(0);
+
+export class LimitedRequest implements LeaseHolder {
+  /** Whether the body has been read or discarded, or that has begun. */
+  isBodyTaken = false;
+  private lease: Lease | undefined;
+  private access: Access | undefined;
+  private hasReserve: boolean | undefined;
+  private callClass: CallClass = 'public';
+  /** The lease lasts until the handler has finished and the response is closed, in either order. */
+  private pending = 2;
+
+  constructor(
+    readonly request: IncomingMessage,
+    readonly response: ServerResponse,
+    private readonly connection: Connection,
+    private readonly limiter: Limiter,
+  ) {
+    response.once('close', () => this.finish());
+  }
+
+  /** Rejects with the refusal of the admission, or with RESOURCE_EXHAUSTED. */
+  async admit(call: string, admission: Access | Promise<Access>): Promise<{ access: Access; lease: Lease }> {
+    const { connection, limiter, request } = this;
+    const headerBytes = request.rawHeaders.reduce((sum, text) => sum + text.length, request.url?.length ?? 0);
+    const access =
+      admission instanceof Promise
+        ? await limiter.whileAdmitting(admission, { connection, headerBytes, holder: this })
+        : admission;
+    const callClass = classOfCall(call);
+    this.access = access;
+    this.callClass = callClass;
+    const { caller } = access;
+    this.lease = limiter.open({ callClass, kind: 'calls', caller, connection, headerBytes, holder: this });
+    return { access, lease: this.lease };
+  }
+
+  /** Reads the body of an admitted request once there is space for it. Rejects like `readBody`, or with RESOURCE_EXHAUSTED. */
+  async readBody(lease: Lease, maxBytes: number): Promise<Buffer> {
+    const bytes = announcedBytes(this.request) ?? maxBytes;
+    if (this.isRead || bytes > maxBytes) {
+      await this.discardBody(maxBytes);
+      return NO_BODY;
+    }
+    if (bytes > SMALL_MESSAGE_BYTES) await claim(lease, BufferShare.RECEIVE, bytes);
+    this.isBodyTaken = true;
+    lease.beginReceiving();
+    this.request.on('data', (part: Buffer) => lease.onReceived(part.length));
+    const body = await readBody(this.request, maxBytes);
+    lease.endReceiving();
+    if (bytes > SMALL_MESSAGE_BYTES) lease.release(bytes - body.length);
+    return body;
+  }
+
+  /** Rejects like `readBody`, but keeps nothing. */
+  discardBody(maxBytes: number): Promise<void> {
+    this.isBodyTaken = true;
+    return discardBody(this.request, maxBytes);
+  }
+
+  /** Counts the items of a body before they are built, and waits for space to build them. */
+  async reserveItems(lease: Lease, body: Buffer, maxItems: number | undefined): Promise<void> {
+    if (body.length > SMALL_MESSAGE_BYTES) await claim(lease, BufferShare.WORK, checkJsonSize(body, maxItems));
+  }
+
+  /** Serializes the reply. Throws RESOURCE_EXHAUSTED for the large response of a read while the buffer is full. */
+  encode(reply: Reply): Reply {
+    const body = typeof reply.body === 'string' ? reply.body : JSON.stringify(reply.body);
+    if (this.isRead && body.length > SMALL_MESSAGE_BYTES) this.lease?.requireSpace();
+    return { ...reply, body };
+  }
+
+  /** The whole response has been handed to the connection. */
+  onResponded(): void {
+    this.lease?.endReceiving();
+    const unsent = this.response.writableLength;
+    if (unsent > 0) this.lease?.beginSending(unsent);
+    this.finish();
+  }
+
+  isOperator(): boolean {
+    return this.access !== undefined && (this.hasReserve ??= mayUseReserve(this.access, this.callClass));
+  }
+
+  abort(): void {
+    this.connection.socket.destroy();
+  }
+
+  private get isRead(): boolean {
+    return this.request.method === 'GET' || this.request.method === 'HEAD';
+  }
+
+  private finish(): void {
+    if (--this.pending === 0) this.lease?.close();
+  }
+}
+
+function claim(lease: Lease, share: number, bytes: number): Promise<void> {
+  return new Promise((resolve, refuse) => {
+    const proceed = (): void => {
+      lease.claim(bytes);
+      resolve();
+    };
+    if (lease.hasSpace(share)) proceed();
+    else lease.waitForSpace({ share, proceed, refuse });
+  });
+}

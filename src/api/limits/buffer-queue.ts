@@ -1,0 +1,131 @@
+/**
+ * Calls that wait for buffer space, in the order of their arrival. A short wait absorbs bursts. While a buffer is short of space,
+ * calls whose caller has stopped sending or reading are aborted to free it.
+ */
+import { type Fault } from '../errors';
+import { BufferShare, type Lease, SMALL_MESSAGE_BYTES, type SpaceRequest } from './lease';
+import { type Usage } from './usage';
+
+export interface BufferTimes {
+  /** A call that can be refused waits at most this long while its queue stands still, and ten times as long in all. */
+  readonly maxWaitMs: number;
+  /** A call counts as stalled once its caller has made no progress for this long. */
+  readonly stallMs: number;
+}
+
+export const DEFAULT_BUFFER_TIMES: BufferTimes = { maxWaitMs: 3000, stallMs: 2000 };
+
+const SWEEP_INTERVAL_MS = 100;
+/** The transport holds up to 64 KiB for each waiting call, so their number is limited too. */
+const MAX_WAITING = { caller: 1024, public: 1024, node: 4096 } as const;
+
+export interface BufferQueueOptions {
+  readonly times: BufferTimes;
+  readonly now: () => number;
+  /** All open leases. */
+  readonly leases: ReadonlySet<Lease>;
+  readonly refuse: (fault: Fault, owner: string) => Fault;
+  readonly abort: (lease: Lease) => void;
+}
+
+interface Waiter extends SpaceRequest {
+  readonly lease: Lease;
+  readonly since: number;
+}
+
+export class BufferQueue {
+  private readonly waiters = new Set<Waiter>();
+  /** When a call last left the queue of each buffer with space. */
+  private readonly movedAt = new WeakMap<Usage, number>();
+  private isWakeScheduled = false;
+  private isSweepScheduled = false;
+
+  constructor(private readonly options: BufferQueueOptions) {}
+
+  get isEmpty(): boolean {
+    return this.waiters.size === 0;
+  }
+
+  add(lease: Lease, request: SpaceRequest): void {
+    const full = lease.fullBuffer(request.share);
+    if (request.refuse && full && full.waiting >= MAX_WAITING[full.scope]) {
+      request.refuse(this.options.refuse(full.refusal('bufferBytes'), lease.owner));
+      return;
+    }
+    this.waiters.add({ ...request, lease, since: this.options.now() });
+    for (const usage of lease.usages) usage.waiting++;
+    this.scheduleWake();
+    this.scheduleSweep();
+  }
+
+  scheduleWake(): void {
+    if (this.isWakeScheduled || this.isEmpty) return;
+    this.isWakeScheduled = true;
+    setImmediate(() => {
+      this.isWakeScheduled = false;
+      this.wake();
+    });
+  }
+
+  scheduleSweep(): void {
+    if (this.isSweepScheduled) return;
+    this.isSweepScheduled = true;
+    setTimeout(() => {
+      this.isSweepScheduled = false;
+      this.sweep();
+    }, SWEEP_INTERVAL_MS).unref();
+  }
+
+  private wake(): void {
+    // A call that proceeds may queue again. It has to wait for the next round then.
+    for (const waiter of [...this.waiters]) {
+      if (!waiter.lease.isClosed && waiter.lease.fullBuffer(waiter.share)) continue;
+      this.remove(waiter);
+      for (const usage of waiter.lease.usages) this.movedAt.set(usage, this.options.now());
+      waiter.proceed();
+    }
+  }
+
+  private remove(waiter: Waiter): void {
+    this.waiters.delete(waiter);
+    for (const usage of waiter.lease.usages) usage.waiting--;
+  }
+
+  private sweep(): void {
+    const now = this.options.now();
+    const isOverdrawn = this.abortStalled(now);
+    this.wake();
+    for (const waiter of [...this.waiters]) {
+      const { lease, share, since, refuse } = waiter;
+      const full = lease.fullBuffer(share);
+      if (!refuse || !full) continue;
+      const { maxWaitMs } = this.options.times;
+      const isMoving = now - Math.max(since, this.movedAt.get(full) ?? since) < maxWaitMs;
+      if (isMoving && now - since < 10 * maxWaitMs) continue;
+      this.remove(waiter);
+      refuse(this.options.refuse(full.refusal('bufferBytes'), lease.owner));
+    }
+    if (isOverdrawn || !this.isEmpty) this.scheduleSweep();
+  }
+
+  /**
+   * Aborts the largest stalled calls first, and only as many as it takes.
+   * @returns whether a buffer is still over its limit
+   */
+  private abortStalled(now: number): boolean {
+    const { leases, times, abort } = this.options;
+    const wanted = new Map<Usage, number>();
+    for (const { lease, share } of this.waiters) {
+      const full = lease.fullBuffer(share);
+      if (full) wanted.set(full, Math.min(share, wanted.get(full) ?? share));
+    }
+    const isShort = (usage: Usage): boolean =>
+      usage.bufferBytes >= usage.quota.bufferBytes * (wanted.get(usage) ?? BufferShare.WORK);
+    const holders = [...leases].filter((lease) => lease.bytes > SMALL_MESSAGE_BYTES && lease.usages.some(isShort));
+    const stalled = holders.filter((lease) => now - lease.stalledSince >= times.stallMs);
+    for (const lease of stalled.sort((a, b) => b.bytes - a.bytes)) {
+      if (lease.usages.some(isShort)) abort(lease);
+    }
+    return holders.some((lease) => lease.usages.some(isShort));
+  }
+}

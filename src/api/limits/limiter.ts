@@ -1,0 +1,230 @@
+/** Applies the quotas of callers and of the node. The gRPC and the HTTP server of a node share one limiter. */
+import { type Socket } from 'node:net';
+import { type EventLog } from '../../platform/environment';
+import { LogAllowance } from '../../platform/log-allowance';
+import { type Access } from '../../security/access';
+import { type Caller } from '../../security/caller';
+import { CALL_RIGHTS } from '../../security/rights/call-rights';
+import { type Fault } from '../errors';
+import { BufferQueue, type BufferTimes, DEFAULT_BUFFER_TIMES } from './buffer-queue';
+import { type Connection, Connections } from './connections';
+import { type CallKind, Lease, type LeaseHolder, type LeaseHost, SMALL_MESSAGE_BYTES } from './lease';
+import { type QuotaOverrides, type Quotas, quotasOf } from './quotas';
+import { Usage } from './usage';
+
+/**
+ * Which quotas a call counts against:
+ * - `health`: none, so that probes succeed on a busy node
+ * - `public`: those of calls that need no credentials
+ * - `operations`: like `ordinary`, but apart from the other calls of an anonymous caller at the same address
+ */
+export type CallClass = 'health' | 'public' | 'operations' | 'ordinary';
+
+const HEALTH_CHECKS = new Set(['grpc.health.v1.Health/Check', 'GET /healthz', 'GET /readyz']);
+const OPERATIONS = /^(cluster\.v1\.Cluster\/|GET \/metrics$|\w+ \/api\/v1\/cluster(\/|$))/;
+/** Health checks in flight. They take no time unless their caller stalls, so the oldest is aborted beyond this number. */
+const MAX_HEALTH_CHECKS = 1024;
+/** Idle callers are forgotten once there are this many, or twice as many as remained the last time. */
+const MIN_CALLERS_TO_PRUNE = 1024;
+
+/** @param call as CALL_RIGHTS names it */
+export function classOfCall(call: string): CallClass {
+  if (HEALTH_CHECKS.has(call)) return 'health';
+  if (CALL_RIGHTS[call]?.needs === 'nothing') return 'public';
+  return OPERATIONS.test(call) ? 'operations' : 'ordinary';
+}
+
+/** On a node that requires no credentials every caller may do everything, so only calls about the cluster get the reserve there. */
+export function mayUseReserve(access: Access, callClass: CallClass): boolean {
+  const isEligible = callClass === 'operations' || (callClass === 'ordinary' && access.caller.subject !== '');
+  return isEligible && access.isAdmin();
+}
+
+export interface LimiterOptions {
+  readonly quotas?: QuotaOverrides;
+  readonly times?: Partial<BufferTimes>;
+  readonly log?: Pick<EventLog, 'warn'>;
+  /** Milliseconds on a clock that only goes forward. */
+  readonly now?: () => number;
+}
+
+export interface NewCall {
+  readonly callClass: CallClass;
+  readonly kind: CallKind;
+  readonly caller: Caller;
+  readonly connection: Connection;
+  /** The size of its headers, which stay in memory as long as the call. */
+  readonly headerBytes: number;
+  readonly holder: LeaseHolder;
+}
+
+export class Limiter {
+  readonly quotas: Quotas;
+  /** What all callers together use. */
+  readonly node: Usage;
+  private readonly publicCalls: Usage;
+  /** The usages that a caller's calls count against, its own first. */
+  private readonly subjects = new Map<string, readonly Usage[]>();
+  private readonly addresses = new Map<string, readonly Usage[]>();
+  private pruneAt = MIN_CALLERS_TO_PRUNE;
+  private readonly leases = new Set<Lease>();
+  private readonly healthChecks = new Set<Lease>();
+  private readonly connections: Connections;
+  private readonly refusals = new Map<string, number>();
+  private readonly warnings: LogAllowance | undefined;
+  private readonly host: LeaseHost;
+
+  constructor({ quotas, times, log, now = () => performance.now() }: LimiterOptions = {}) {
+    this.quotas = quotasOf(quotas);
+    this.node = new Usage('node', this.quotas.node, now());
+    this.publicCalls = new Usage('public', this.quotas.caller, now());
+    this.warnings = log && new LogAllowance({ monotonicMillis: now }, log);
+    this.connections = new Connections(this.quotas, ({ address }) =>
+      this.note('CONNECTION_DROPPED', address, 'closed a connection without an authenticated call for a newer one'),
+    );
+    const refuse = (fault: Fault, owner: string): Fault => {
+      this.note(fault.reason, owner, `a call was refused: ${fault.message}`);
+      return fault;
+    };
+    const abort = (lease: Lease): void => this.abort(lease);
+    const { leases } = this;
+    const queue = new BufferQueue({ times: { ...DEFAULT_BUFFER_TIMES, ...times }, now, leases, refuse, abort });
+    this.host = {
+      now,
+      refuse,
+      hasQueue: () => !queue.isEmpty,
+      enqueue: (lease, request) => queue.add(lease, request),
+      onSpaceFreed: () => queue.scheduleWake(),
+      onOverdrawn: () => queue.scheduleSweep(),
+      onClosed: (lease) => leases.delete(lease) || this.healthChecks.delete(lease),
+    };
+  }
+
+  /** How many calls were refused or aborted, and connections dropped, by reason. */
+  refused(): ReadonlyMap<string, number> {
+    return this.refusals;
+  }
+
+  /** Counts a client's connection until it closes. */
+  connect(socket: Socket): Connection {
+    return this.connections.add(socket);
+  }
+
+  /** Admits a call. Throws RESOURCE_EXHAUSTED if its caller or the node is at a limit. */
+  open(call: NewCall): Lease {
+    const { callClass, kind, connection, holder } = call;
+    if (callClass === 'health') return this.openHealthCheck(call);
+    const owner = call.caller.subject || connection.address;
+    const now = this.host.now();
+    const usages = this.usagesOf(call, now);
+    const claimsConnection = connection.owners === undefined && callClass !== 'public';
+    for (const usage of usages) {
+      const fault = refusalBy(usage, call, claimsConnection, now);
+      if (fault) throw this.host.refuse(fault, owner);
+    }
+    for (const usage of usages) usage.countRequest();
+    if (claimsConnection) this.connections.claim(connection, usages);
+    const lease = new Lease(this.host, owner, usages, holder, kind);
+    this.leases.add(lease);
+    lease.claim(call.headerBytes);
+    return lease;
+  }
+
+  /**
+   * Waits for an admission that is not decided at once, such as one that needs the keys of an identity provider. Meanwhile the call
+   * counts against its address. Rejects with RESOURCE_EXHAUSTED if too many are waiting.
+   */
+  async whileAdmitting<T>(
+    admission: Promise<T>,
+    call: Pick<NewCall, 'connection' | 'headerBytes' | 'holder'>,
+  ): Promise<T> {
+    const usages = this.usagesAt(`admitting ${call.connection.address}`, this.host.now(), [this.node]);
+    const full = usages.find(
+      (usage) => !usage.isBelow('calls', ANY_OPERATOR) || lacksHeaderSpace(usage, call.headerBytes, ANY_OPERATOR),
+    );
+    if (full) {
+      // The admission counts and logs its own refusal, and this call gets another one.
+      admission.catch(() => undefined);
+      const resource = full.isBelow('calls', ANY_OPERATOR) ? 'bufferBytes' : 'calls';
+      throw this.host.refuse(full.refusal(resource), call.connection.address);
+    }
+    const lease = new Lease(this.host, call.connection.address, usages, call.holder, 'calls');
+    lease.claim(call.headerBytes);
+    try {
+      return await admission;
+    } finally {
+      lease.close();
+    }
+  }
+
+  private openHealthCheck({ connection, holder }: NewCall): Lease {
+    const [oldest] = this.healthChecks;
+    if (oldest && this.healthChecks.size >= MAX_HEALTH_CHECKS) this.abort(oldest);
+    this.connections.touch(connection);
+    const lease = new Lease(this.host, connection.address, [], holder, 'calls');
+    this.healthChecks.add(lease);
+    return lease;
+  }
+
+  private usagesOf(
+    { callClass, caller: { subject }, connection: { address } }: NewCall,
+    now: number,
+  ): readonly Usage[] {
+    if (callClass === 'public') return this.usagesAt(`public ${address}`, now, [this.publicCalls, this.node]);
+    if (subject !== '') return this.subjects.get(subject) ?? this.addCaller(this.subjects, subject, now, [this.node]);
+    return this.usagesAt(callClass === 'operations' ? `operations ${address}` : address, now, [this.node]);
+  }
+
+  private usagesAt(key: string, now: number, shared: readonly Usage[]): readonly Usage[] {
+    return this.addresses.get(key) ?? this.addCaller(this.addresses, key, now, shared);
+  }
+
+  private addCaller(
+    callers: Map<string, readonly Usage[]>,
+    key: string,
+    now: number,
+    shared: readonly Usage[],
+  ): readonly Usage[] {
+    if (this.subjects.size + this.addresses.size >= this.pruneAt) this.prune(now);
+    const { caller } = this.quotas;
+    // One address must not take all that calls without credentials share.
+    const half = { ...caller, calls: Math.ceil(caller.calls / 2), streams: Math.ceil(caller.streams / 2) };
+    const usages = [new Usage('caller', shared.includes(this.publicCalls) ? half : caller, now), ...shared];
+    callers.set(key, usages);
+    return usages;
+  }
+
+  private prune(now: number): void {
+    for (const callers of [this.subjects, this.addresses]) {
+      for (const [key, [own]] of callers) if (own?.isIdle(now)) callers.delete(key);
+    }
+    this.pruneAt = Math.max(MIN_CALLERS_TO_PRUNE, 2 * (this.subjects.size + this.addresses.size));
+  }
+
+  private abort(lease: Lease): void {
+    this.note('CALL_STALLED', lease.owner, `aborted a stalled call that held ${lease.bytes} bytes`);
+    lease.close();
+    lease.holder.abort();
+  }
+
+  private note(reason: string, caller: string, message: string): void {
+    this.refusals.set(reason, (this.refusals.get(reason) ?? 0) + 1);
+    this.warnings?.warn({ caller, reason }, message);
+  }
+}
+
+/** A caller who is not identified yet may turn out to be an operator. */
+const ANY_OPERATOR = { isOperator: (): boolean => true };
+
+function refusalBy(usage: Usage, call: NewCall, claimsConnection: boolean, now: number): Fault | undefined {
+  const { kind, holder } = call;
+  if (claimsConnection && !usage.isBelow('connections', holder)) return usage.refusal('connections');
+  if (!usage.isBelow(kind, holder)) return usage.refusal(kind);
+  if (lacksHeaderSpace(usage, call.headerBytes, holder)) return usage.refusal('bufferBytes');
+  const delay = usage.rateDelayMs(now, holder);
+  return delay > 0 ? usage.refusal('requestRate', delay) : undefined;
+}
+
+function lacksHeaderSpace(usage: Usage, headerBytes: number, claimant: Pick<LeaseHolder, 'isOperator'>): boolean {
+  return headerBytes > SMALL_MESSAGE_BYTES && !usage.isBelow('bufferBytes', claimant);
+}

@@ -1,0 +1,67 @@
+/** Counts the page of records that a stream has read ahead against its caller's buffer, and reads less when that fills up. */
+import { type RecordPage } from '../../group/node-port';
+import { BufferShare, type Lease } from './lease';
+
+/** Small pages let many slow readers share a buffer, at the price of more reads. */
+const SMALL_PAGE_BYTES = 32 * 1024;
+/** Claimed while a page is being read: even a small page needs a whole batch of the log and its outcomes. */
+const READ_BYTES = 2 * 1024 * 1024;
+/** The heap that a record takes in addition to its value and key. */
+const RECORD_BYTES = 256;
+
+export class PageBuffer {
+  private held = 0;
+
+  /** @param signal aborted when the reader needs no more pages */
+  constructor(
+    private readonly lease: Lease,
+    private readonly signal: AbortSignal,
+  ) {
+    signal.addEventListener('abort', () => this.hold(0), { once: true });
+  }
+
+  /** Replaces the previous page, once that has been sent. Rejects when the signal is aborted. */
+  async next(fullPageBytes: number, read: (maxBytes: number) => Promise<RecordPage>): Promise<RecordPage> {
+    const { lease } = this;
+    while (lease.isSending) await this.until((done) => lease.onceFlushed(done));
+    this.hold(0);
+    let maxBytes = fullPageBytes;
+    const begin = (): void => {
+      if (lease.fullBuffer(BufferShare.FULL_PAGE)) maxBytes = SMALL_PAGE_BYTES;
+      this.hold(READ_BYTES);
+    };
+    if (lease.hasSpace(BufferShare.RECEIVE)) begin();
+    else {
+      await this.until((done) => {
+        const proceed = (): void => {
+          begin();
+          done();
+        };
+        lease.waitForSpace({ share: BufferShare.RECEIVE, proceed });
+      });
+    }
+    const page = await read(maxBytes);
+    this.hold(page.records.reduce((sum, { value, key }) => sum + value.length + (key?.length ?? 0) + RECORD_BYTES, 0));
+    return page;
+  }
+
+  private hold(bytes: number): void {
+    this.lease.release(this.held);
+    this.held = this.signal.aborted ? 0 : bytes;
+    this.lease.claim(this.held);
+  }
+
+  private async until(subscribe: (done: () => void) => void): Promise<void> {
+    const { signal } = this;
+    signal.throwIfAborted();
+    await new Promise<void>((resolve) => {
+      const done = (): void => {
+        signal.removeEventListener('abort', done);
+        resolve();
+      };
+      signal.addEventListener('abort', done, { once: true });
+      subscribe(done);
+    });
+    signal.throwIfAborted();
+  }
+}

@@ -1,0 +1,89 @@
+/** What one caller, or a whole node, uses at the moment, and the errors for using more than its quota. */
+import { Fault } from '../errors';
+import { OPERATOR_RESERVE, type Quota } from './quotas';
+
+export type Counted = 'connections' | 'calls' | 'streams';
+
+/** Whose usage it is. `public` is that of all calls that need no credentials. */
+export type Scope = 'caller' | 'public' | 'node';
+
+/** The permissions of a caller are consulted only when the node is at a limit. */
+export interface Claimant {
+  isOperator(): boolean;
+}
+
+const REFUSALS = {
+  connections: { reason: 'TOO_MANY_CONNECTIONS', what: 'open connections', advice: 'Close some, or reuse them.' },
+  calls: { reason: 'TOO_MANY_CALLS', what: 'calls in flight', advice: 'Wait for responses first.' },
+  streams: { reason: 'TOO_MANY_STREAMS', what: 'open streams', advice: 'Close some, or ask another node.' },
+  requestRate: { reason: 'RATE_LIMITED', what: 'requests per second', advice: 'Slow down, or send batches.' },
+  bufferBytes: { reason: 'BUFFER_FULL', what: 'buffered bytes', advice: 'Send less at once, and read the responses.' },
+} as const;
+
+const OWNERS: Readonly<Record<Scope, string>> = {
+  caller: 'This caller has reached its limit',
+  public: 'Calls without credentials have reached their limit',
+  node: 'This node has reached its limit',
+};
+
+export class Usage {
+  connections = 0;
+  calls = 0;
+  streams = 0;
+  bufferBytes = 0;
+  /** Calls that wait for buffer space. */
+  waiting = 0;
+  /** The token bucket of the request rate. It is negative while operators draw on their reserve. */
+  private tokens: number;
+
+  /** @param refilledAt the current time in milliseconds */
+  constructor(
+    readonly scope: Scope,
+    readonly quota: Quota,
+    private refilledAt: number,
+  ) {
+    this.tokens = quota.requestRate;
+  }
+
+  /** Whether less than `share` of the limit is in use. */
+  isBelow(resource: Counted | 'bufferBytes', claimant: Claimant, share = 1): boolean {
+    const used = this[resource];
+    const limit = this.quota[resource];
+    return used < limit * share || used < limit * (share + this.reserveOf(claimant));
+  }
+
+  /** Milliseconds until the rate allows another request; 0 if it does now. */
+  rateDelayMs(now: number, claimant: Claimant): number {
+    const rate = this.quota.requestRate;
+    if (rate === Infinity) return 0;
+    this.tokens = Math.min(rate, this.tokens + ((now - this.refilledAt) * rate) / 1000);
+    this.refilledAt = now;
+    if (this.tokens >= 1) return 0;
+    const missing = 1 - this.tokens - Math.ceil(rate * this.reserveOf(claimant));
+    return missing <= 0 ? 0 : Math.ceil((missing * 1000) / rate);
+  }
+
+  countRequest(): void {
+    this.tokens--;
+  }
+
+  /** Whether a new Usage would be the same as this one. */
+  isIdle(now: number): boolean {
+    const isRefilled = now - this.refilledAt >= 1000;
+    return isRefilled && this.connections + this.calls + this.streams + this.bufferBytes + this.waiting === 0;
+  }
+
+  refusal(resource: keyof Quota, retryAfterMs?: number): Fault {
+    const { reason, what, advice } = REFUSALS[resource];
+    const limit = this.quota[resource];
+    const message = `${OWNERS[this.scope]} of ${limit} ${what}; nothing was done. ${advice}`;
+    return new Fault('RESOURCE_EXHAUSTED', reason, message, {
+      details: { scope: this.scope, limit: String(limit) },
+      ...(retryAfterMs !== undefined && { retryAfterMs }),
+    });
+  }
+
+  private reserveOf(claimant: Claimant): number {
+    return this.scope === 'node' && claimant.isOperator() ? OPERATOR_RESERVE : 0;
+  }
+}

@@ -1,0 +1,60 @@
+/** The options that limit what callers may use. Each limit has a flag for one caller and one for the whole node. */
+import { z } from 'zod';
+import { DEFAULT_COUNTS, MIN_BUFFER_BYTES, type Quota, type QuotaOverrides } from '../../api/limits/quotas';
+import { OptionError, parseSize } from './units';
+
+const LIMITS = [
+  { flag: 'max-connections', key: 'connections', what: 'open gRPC and HTTP connections' },
+  { flag: 'max-calls', key: 'calls', what: 'calls in flight' },
+  { flag: 'max-streams', key: 'streams', what: 'open gRPC streams and event streams' },
+  { flag: 'max-request-rate', key: 'requestRate', what: 'requests a second' },
+  { flag: 'max-buffer-bytes', key: 'bufferBytes', what: 'memory for requests and responses' },
+] as const;
+
+type LimitFlag = `${(typeof LIMITS)[number]['flag']}${'' | '-per-caller'}`;
+
+const FLAGS = LIMITS.flatMap(({ flag, key, what }) => [
+  { name: flag as LimitFlag, scope: 'node' as const, key, help: `${what} of all callers` },
+  { name: `${flag}-per-caller` as LimitFlag, scope: 'caller' as const, key, help: `${what} of one caller` },
+]);
+
+const BUFFER_DEFAULTS = { node: 'half of the heap, at most 1GiB', caller: 'a quarter of --max-buffer-bytes' };
+
+/** Rows of the table of options. */
+export const LIMIT_OPTIONS = FLAGS.map(({ name, scope, key, help }) =>
+  key === 'bufferBytes'
+    ? { name, kind: 'value' as const, placeholder: 'SIZE|off', help: `${help} (default: ${BUFFER_DEFAULTS[scope]})` }
+    : { name, kind: 'value' as const, placeholder: 'N|off', help, default: String(DEFAULT_COUNTS[scope][key]) },
+);
+
+/** The part of the configuration's schema that holds these options, as they were written. */
+export const LIMIT_SCHEMA = Object.fromEntries(FLAGS.map(({ name }) => [name, z.string().optional()])) as Record<
+  LimitFlag,
+  z.ZodOptional<z.ZodString>
+>;
+
+/** Throws an OptionError that names the flag. */
+export function quotaOverridesOf(flags: Readonly<Partial<Record<LimitFlag, string | undefined>>>): QuotaOverrides {
+  const overrides: Record<'caller' | 'node', Partial<Record<keyof Quota, number>>> = { caller: {}, node: {} };
+  for (const { name, scope, key } of FLAGS) {
+    const text = flags[name]?.trim();
+    if (text === undefined) continue;
+    try {
+      overrides[scope][key] = text === 'off' ? Infinity : key === 'bufferBytes' ? bufferSize(text) : count(text);
+    } catch (error) {
+      throw error instanceof OptionError ? new OptionError(`--${name}: ${error.message}`) : error;
+    }
+  }
+  return overrides;
+}
+
+function count(text: string): number {
+  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
+  throw new OptionError(`"${text}" is not a limit: write a whole number above zero, or off`);
+}
+
+function bufferSize(text: string): number {
+  const bytes = parseSize(text);
+  if (bytes >= MIN_BUFFER_BYTES) return bytes;
+  throw new OptionError(`"${text}" is too small for the largest request: write at least 32MiB, or off`);
+}
