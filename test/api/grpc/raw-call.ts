@@ -1,0 +1,73 @@
+/** A gRPC call made of raw bytes, whose sender and reader can stall at any point. */
+import { type ClientHttp2Session, type ClientHttp2Stream, type IncomingHttpHeaders } from 'node:http2';
+import { Metadata } from '@grpc/grpc-js';
+import { STATUS_DETAILS_KEY } from '../../../src/proto/rpc-status';
+import { describeFailure } from '../../support/doors';
+
+/** The status of a call; its code is -1 if the stream was reset without one. */
+export type RawStatus = ReturnType<typeof describeFailure>;
+
+/** The five bytes that announce a message. */
+export function prefix(length: number, isCompressed = false): Buffer {
+  const bytes = Buffer.from([isCompressed ? 1 : 0, 0, 0, 0, 0]);
+  bytes.writeUInt32BE(length, 1);
+  return bytes;
+}
+
+export function framed(message: Buffer, isCompressed = false): Buffer {
+  return Buffer.concat([prefix(message.length, isCompressed), message]);
+}
+
+export class RawCall {
+  readonly stream: ClientHttp2Stream;
+  /** Resolves when the status has arrived or the stream is closed. */
+  readonly status: Promise<RawStatus>;
+  private readonly parts: Buffer[] = [];
+
+  /** Nothing of the response is read before `read` or `finish`. */
+  constructor(session: ClientHttp2Session, path: string, headers: Readonly<Record<string, string>> = {}) {
+    const standard = { ':method': 'POST', ':path': path, te: 'trailers', 'content-type': 'application/grpc' };
+    this.stream = session.request({ ...standard, ...headers });
+    this.status = new Promise((resolve) => {
+      const settle = (received: IncomingHttpHeaders): void => {
+        if (received['grpc-status'] !== undefined) resolve(statusIn(received));
+      };
+      this.stream.on('response', settle).on('trailers', settle);
+      const reset = (): void => resolve(statusIn({ 'grpc-status': '-1' }));
+      this.stream.on('error', reset).on('close', reset);
+    });
+  }
+
+  /** The complete messages that have been read. */
+  get messages(): Buffer[] {
+    const bytes = Buffer.concat(this.parts);
+    const messages: Buffer[] = [];
+    for (let at = 0; at + 5 <= bytes.length;) {
+      const end = at + 5 + bytes.readUInt32BE(at + 1);
+      if (end <= bytes.length) messages.push(bytes.subarray(at + 5, end));
+      at = end;
+    }
+    return messages;
+  }
+
+  read(): this {
+    this.stream.on('data', (part: Buffer) => this.parts.push(part));
+    return this;
+  }
+
+  /** Sends the last bytes and reads the whole response. */
+  async finish(bytes: Buffer): Promise<RawStatus> {
+    const closed = new Promise((resolve) => this.stream.once('close', resolve));
+    this.read().stream.end(bytes);
+    await closed;
+    return this.status;
+  }
+}
+
+function statusIn(headers: IncomingHttpHeaders): RawStatus {
+  const metadata = new Metadata();
+  const details = headers[STATUS_DETAILS_KEY];
+  if (typeof details === 'string') metadata.set(STATUS_DETAILS_KEY, Buffer.from(details, 'base64'));
+  const message = decodeURI(String(headers['grpc-message'] ?? ''));
+  return describeFailure({ code: Number(headers['grpc-status']), details: message, metadata });
+}

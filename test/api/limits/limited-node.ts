@@ -1,0 +1,124 @@
+/** A gRPC and an HTTP server that share a limiter, with callers whose token is their name. Only `root` is an operator. */
+import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
+import { connect, type Socket } from 'node:net';
+import { type MethodDefinition } from '@grpc/grpc-js';
+import { Limiter, type LimiterOptions } from '../../../src/api/limits/limiter';
+import { systemClock } from '../../../src/platform/environment';
+import { Admission } from '../../../src/security/admission';
+import { Authentication } from '../../../src/security/authentication';
+import { ACTIONS } from '../../../src/security/rights/objects';
+import { Policy } from '../../../src/security/rights/policy';
+import { NO_POLICY } from '../../../src/security/rights/policy-source';
+import { Rights } from '../../../src/security/rights/rights';
+import { GrpcDoor, HttpDoorUnderTest, withoutRights } from '../../support/doors';
+import { SingleNodePort } from '../../support/single-node-port';
+import { framed, RawCall, type RawStatus } from '../grpc/raw-call';
+import { eventually } from '../grpc/streams';
+
+type Method<Request> = Pick<MethodDefinition<Request, unknown>, 'path' | 'requestSerialize'>;
+
+export class LimitedNode {
+  readonly port = new SingleNodePort();
+  readonly limiter: Limiter;
+  /** Names whose token is valid. */
+  readonly callers = new Set(['a', 'b', 'c', 'root']);
+  private grpc!: GrpcDoor;
+  private http!: HttpDoorUnderTest;
+  private readonly sessions = new Map<string, ClientHttp2Session>();
+  private readonly sockets: Socket[] = [];
+
+  constructor(options: LimiterOptions) {
+    this.limiter = new Limiter(options);
+    this.port.createUsd({ autoOpen: true, noMinimum: true });
+  }
+
+  async listen(credentials: 'required' | 'none' = 'required'): Promise<this> {
+    const admission = credentials === 'none' ? withoutRights() : await this.admission();
+    const { port, limiter } = this;
+    this.grpc = await new GrpcDoor(port, { admission, limiter, limits: { deadlineMs: 60_000 } }).listen();
+    this.http = await new HttpDoorUnderTest(port, { admission, limiter }).listen();
+    return this;
+  }
+
+  private async admission(): Promise<Admission> {
+    const lines = [...this.callers].flatMap((name) =>
+      ACTIONS.filter((action) => action !== 'admin' || name === 'root').map((action) => `p, ${name}, *, ${action}`),
+    );
+    const rights = new Rights(await Policy.read(lines.join('\n')));
+    const find = (subject: string) => (this.callers.has(subject) ? ({ subject, by: 'key' } as const) : undefined);
+    return new Admission({
+      authentication: new Authentication({ tls: false, isRequired: () => true, keys: { find } }),
+      policy: { ...NO_POLICY, rights: () => rights },
+      knowsCallers: true,
+      clock: systemClock,
+      log: { warn: () => undefined },
+    });
+  }
+
+  /** Begins a call. @param who the caller, and optionally a name for its connection: `a`, `a/2`; `-` has no token */
+  begin(who: string, path: string, headers: Readonly<Record<string, string>> = {}): RawCall {
+    let session = this.sessions.get(who);
+    if (!session) this.sessions.set(who, (session = connectHttp2(`http://${this.grpc.address}`)));
+    return new RawCall(session, path, { ...tokenOf(who), ...headers });
+  }
+
+  /** Sends one request, and leaves the response unread. */
+  send<Request>(who: string, method: Method<Request>, request: Request): RawCall {
+    const call = this.begin(who, method.path);
+    call.stream.end(framed(method.requestSerialize(request)));
+    return call;
+  }
+
+  ask<Request>(who: string, method: Method<Request>, request: Request): Promise<RawStatus> {
+    return this.send(who, method, request).read().status;
+  }
+
+  disconnect(who: string): void {
+    this.sessions.get(who)?.destroy();
+    this.sessions.delete(who);
+  }
+
+  /** A connection that has sent `text`. It reads only once `received` has been called. */
+  socket(
+    text: string,
+    server: 'grpc' | 'http' = 'http',
+  ): { socket: Socket; received: (part: RegExp) => Promise<string> } {
+    const socket = connect(this[server].port, '127.0.0.1').on('error', () => undefined);
+    socket.write(text);
+    this.sockets.push(socket);
+    let read: string | undefined;
+    const received = async (part: RegExp): Promise<string> => {
+      if (read === undefined) socket.on('data', (data: Buffer) => (read += data.toString()));
+      read ??= '';
+      await eventually(`a response like ${part}`, () => part.test(read ?? ''));
+      return read;
+    };
+    return { socket, received };
+  }
+
+  /** Resolves to the head of the response, and leaves the connection open. */
+  get(who: string, path: string): Promise<string> {
+    return this.socket(head(who, `GET ${path}`)).received(/\r\n\r\n/);
+  }
+
+  /** Checks that nothing stays counted once the callers have left. */
+  async close(): Promise<void> {
+    for (const one of [...this.sessions.values(), ...this.sockets]) one.destroy();
+    const { node } = this.limiter;
+    await eventually('all quotas to be returned', () =>
+      [node.connections, node.calls, node.streams, node.bufferBytes, node.waiting].every((used) => used === 0),
+    );
+    await Promise.all([this.grpc.close(), this.http.close()]);
+    expect([...this.grpc.unforeseen.errors, ...this.http.unforeseen.errors]).toEqual([]);
+  }
+}
+
+function tokenOf(who: string): Record<string, string> {
+  return who.startsWith('-') ? {} : { authorization: `Bearer ${who.split('/')[0]}` };
+}
+
+/** The head of an HTTP request. */
+export function head(who: string, line: string, headers: Readonly<Record<string, string | number>> = {}): string {
+  const lines = Object.entries({ host: 'localhost', ...tokenOf(who), ...headers }).map((pair) => pair.join(': '));
+  return `${line} HTTP/1.1\r\n${lines.join('\r\n')}\r\n\r\n`;
+}

@@ -1,0 +1,186 @@
+/**
+ * Sends oversized input to every field of every call of a node with a heap of 512 MB. Each request is refused, and another caller
+ * is served at the same time. The tables come from the .proto files and the OpenAPI document, so they cover new fields too.
+ */
+import { randomUUID } from 'node:crypto';
+import { Agent, request as httpRequest } from 'node:http';
+import { type ClientHttp2Session, connect } from 'node:http2';
+import { gzipSync } from 'node:zlib';
+import { status } from '@grpc/grpc-js';
+import { ACTIONS } from '../../src/security/rights/objects';
+import { framed, prefix, RawCall } from '../api/grpc/raw-call';
+import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { delimited, type GrpcRow, grpcRowsOf, type Method, METHODS, VALID_ITEMS } from './oversized-input/grpc-table';
+import { type HttpRow, httpRowsOf, type OpenApi } from './oversized-input/http-table';
+
+/** No refusal repeats the input. */
+const MAX_RESPONSE_BYTES = 4096;
+const PUBLIC_CALLS = [
+  '/grpc.health.v1.Health/Check',
+  '/grpc.health.v1.Health/Watch',
+  '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo',
+  '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo',
+];
+
+type Caller = 'root' | 'bystander' | 'anonymous';
+
+let cluster: ClusterProcess;
+let sessions: Record<Caller, ClientHttp2Session>;
+const credentials: Record<Caller, Record<string, string>> = { root: {}, bystander: {}, anonymous: {} };
+const agent = new Agent({ keepAlive: true });
+
+beforeAll(async () => {
+  const before = process.env['NODE_OPTIONS'];
+  process.env['NODE_OPTIONS'] = `${before ?? ''} --max-old-space-size=512`;
+  try {
+    cluster = await ClusterProcess.start({ nodes: 1, flags: [...STEADY, '--webhook-allow', 'public'] });
+  } finally {
+    process.env['NODE_OPTIONS'] = before ?? '';
+  }
+  const url = `http://${cluster.node(0).addresses.rpc}`;
+  sessions = { root: connect(url), bystander: connect(url), anonymous: connect(url) };
+  await ask('root', 'CreateLedgers', { ledgers: [{ code: 'USD', scale: 2 }] });
+  const accounts = ['bank', 'shop', 'Alice', 'Bob'].map((name) => ({ name, ledger: 'USD', no_min_balance: true }));
+  await ask('root', 'OpenAccounts', { accounts });
+  for (const name of ['root', 'bystander'] as const) {
+    const { key } = (await ask('anonymous', 'CreateAccessKey', { name })) as { key: string };
+    credentials[name] = { authorization: `Bearer ${key}` };
+  }
+  const policy = [...ACTIONS.map((action) => `p, root, *, ${action}`), 'p, bystander, *, transfer'].join('\n');
+  await ask('root', 'SetPolicy', { policy });
+});
+
+afterAll(async () => {
+  agent.destroy();
+  for (const session of Object.values(sessions)) session.destroy();
+  await cluster.close();
+});
+
+async function ask(caller: Caller, name: string, request: object): Promise<object> {
+  const method = METHODS.find(({ path }) => path.endsWith(`/${name}`))!;
+  const call = new RawCall(sessions[caller], method.path, { ...credentials[caller], 'grpc-timeout': '60S' });
+  expect(await call.finish(framed(method.requestSerialize(request)))).toMatchObject({ code: status.OK });
+  return method.responseDeserialize(call.messages[0]!);
+}
+
+/** Another caller makes payments for as long as `work` takes, at least one of them. */
+async function whileOthersPay<T>(work: () => Promise<T>): Promise<T> {
+  const progress = { isDone: false };
+  const pay = async (): Promise<void> => {
+    do {
+      const transfers = [{ ...VALID_ITEMS['Transfer'], id: randomUUID() }];
+      expect(resultsIn(await ask('bystander', 'CreateTransfers', { transfers }))).toEqual(['ok']);
+    } while (!progress.isDone);
+  };
+  const [result] = await Promise.all([work().finally(() => (progress.isDone = true)), pay()]);
+  return result;
+}
+
+/** The results of the items in a response, and the reason of a batch that failed. */
+function resultsIn(response: unknown): string[] {
+  if (typeof response !== 'object' || response === null) return [];
+  return Object.entries(response).flatMap(([name, value]) => {
+    if (name === 'groups') return [];
+    return typeof value === 'string' && (name === 'result' || name === 'reason') ? [value] : resultsIn(value);
+  });
+}
+
+/** Undefined if the request was refused as the row says. */
+async function grpcMistake(method: Method, row: GrpcRow): Promise<string | undefined> {
+  const call = new RawCall(sessions.root, method.path, { ...credentials.root, 'grpc-timeout': '60S' });
+  const ending = await call.finish(framed(row.request()));
+  const results = call.messages.flatMap((bytes) => resultsIn(method.responseDeserialize(bytes)));
+  const outcome = ending.code === Number(status.OK) ? results.join() : `${ending.reason}`;
+  const expected = {
+    item: /^\w+_(invalid|too_large)$/,
+    call: /^\w+_TOO_(LARGE|LONG)$/,
+    malformed: /^MALFORMED_REQUEST$/,
+  };
+  if (!expected[row.refused].test(outcome)) return `${row.title}: ${outcome} ${ending.message}`;
+  const bytes = Buffer.concat(call.messages).length + ending.message.length;
+  return bytes > MAX_RESPONSE_BYTES ? `${row.title}: a response of ${bytes} bytes` : undefined;
+}
+
+function sendHttp(row: Omit<HttpRow, 'title' | 'status'>): Promise<{ status: number; text: string }> {
+  const body = Buffer.from(row.body());
+  const headers = { ...credentials.root, ...row.headers, 'Content-Length': body.length };
+  return new Promise((resolve, reject) => {
+    const url = `http://${cluster.node(0).addresses.http}${row.url}`;
+    const request = httpRequest(url, { method: row.method, headers, agent }, (response) => {
+      let text = '';
+      // A stream of events that was not refused would never end.
+      if (response.headers['content-type']?.includes('event-stream')) response.destroy();
+      response.on('data', (part: Buffer) => (text += part.toString()));
+      response.on('close', () => resolve({ status: response.statusCode ?? 0, text }));
+    });
+    request.on('error', reject).end(body);
+  });
+}
+
+async function httpMistake(row: HttpRow): Promise<string | undefined> {
+  const { status: got, text } = await sendHttp(row);
+  const isRight = got === row.status && (row.code === undefined || text.includes(`"code":"${row.code}"`));
+  return isRight && text.length <= MAX_RESPONSE_BYTES ? undefined : `${row.title}: ${got} ${text.slice(0, 200)}`;
+}
+
+async function mistakesOf<Row>(
+  rows: readonly Row[],
+  check: (row: Row) => Promise<string | undefined>,
+): Promise<string[]> {
+  const mistakes: (string | undefined)[] = [];
+  await whileOthersPay(async () => {
+    for (const row of rows) mistakes.push(await check(row));
+  });
+  return mistakes.filter((mistake) => mistake !== undefined);
+}
+
+describe('gRPC', () => {
+  test('the items that the table starts from are valid', async () => {
+    const calls = [
+      ['CreateTransfers', { transfers: [VALID_ITEMS['Transfer']] }],
+      ['OpenAccounts', { accounts: [VALID_ITEMS['AccountSpec']] }],
+      ['UpdateAccounts', { accounts: [VALID_ITEMS['AccountUpdate']] }],
+      ['CreateLedgers', { ledgers: [VALID_ITEMS['LedgerSpec']] }],
+    ] as const;
+    for (const [name, request] of calls) expect(resultsIn(await ask('root', name, request))).toEqual(['ok']);
+    expect(METHODS.flatMap(grpcRowsOf).length).toBeGreaterThan(300);
+  });
+
+  test.each(METHODS.map((method) => [method.path, method] as const))('%s', async (path, method) => {
+    expect(await mistakesOf(grpcRowsOf(method), (row) => grpcMistake(method, row))).toEqual([]);
+    const metadata = new RawCall(sessions.root, path, { ...credentials.root, 'x-large': 'x'.repeat(20_000) });
+    expect(await metadata.finish(prefix(0))).toMatchObject({ reason: 'HEADERS_TOO_LARGE' });
+    // These two are refused although their messages are only announced.
+    const anonymous = new RawCall(sessions.anonymous, path);
+    anonymous.stream.write(prefix(4_000_000));
+    expect(await anonymous.status).toMatchObject({ code: status.UNAUTHENTICATED });
+    const tooLarge = new RawCall(sessions.root, path, credentials.root).read();
+    tooLarge.stream.write(prefix(5_000_000));
+    expect(await tooLarge.status).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
+  });
+
+  test.each(PUBLIC_CALLS)('%s takes only small requests, compressed or not', async (path) => {
+    const message = delimited({ number: 1 }, Buffer.alloc(1_000_000, 'x'));
+    const headers = { 'grpc-encoding': 'gzip' };
+    const endings = await whileOthersPay(() =>
+      Promise.all(
+        [framed(message), framed(gzipSync(message), true)].map((bytes) =>
+          new RawCall(sessions.anonymous, path, headers).finish(bytes),
+        ),
+      ),
+    );
+    expect(endings.map(({ code }) => code)).toEqual([status.RESOURCE_EXHAUSTED, status.RESOURCE_EXHAUSTED]);
+  });
+});
+
+test('HTTP: every parameter and field of every operation', async () => {
+  const { text } = await sendHttp({ method: 'GET', url: '/openapi.json', body: () => '' });
+  const rows = httpRowsOf(JSON.parse(text) as OpenApi);
+  expect(rows.length).toBeGreaterThan(300);
+  expect(await mistakesOf(rows, httpMistake)).toEqual([]);
+});
+
+test('the node has had no unexpected error, and its log repeats none of the input', () => {
+  expect(cluster.node(0).isRunning).toBe(true);
+  expect(cluster.logs()).not.toMatch(/unexpected error|9{2000}|(\u0301\u0316){1000}/);
+});

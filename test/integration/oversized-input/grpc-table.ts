@@ -1,0 +1,89 @@
+/** One oversized request for every field of every gRPC method, derived from the descriptors. */
+import { type MethodDefinition } from '@grpc/grpc-js';
+import { type MessageTypeDefinition } from '@grpc/proto-loader';
+import { publishedPackage } from '../../../src/proto/load';
+import { type MessageType } from '../../../src/proto/wire-check';
+import { LONG_TEXTS } from './long-texts';
+
+type Field = MessageType['field'][number];
+type Definition = MessageTypeDefinition<object, object>;
+export type Method = MethodDefinition<object, object> & { readonly requestType: Definition };
+
+export interface GrpcRow {
+  /** The field's path, and what is sent in it. */
+  readonly title: string;
+  readonly request: () => Buffer;
+  /** `item`: only the item of the batch is refused. `call`: the request is refused for its size. */
+  readonly refused: 'item' | 'call' | 'malformed';
+}
+
+/** Just above the largest limit of any text or bytes field. */
+const FIELD_BYTES = 1024 * 1024 + 64;
+/** Just below the limit of a message. */
+const LIST_BYTES = 4_000_000;
+const TEXTS = Object.entries(LONG_TEXTS).map(([name, make]) => [name, Buffer.from(make(FIELD_BYTES))] as const);
+
+/** Valid items of batches, so that the oversized field is the only reason to refuse one. */
+export const VALID_ITEMS: Readonly<Record<string, object>> = {
+  Transfer: { id: 'valid', debit_account: 'bank', credit_account: 'shop', amount: '1' },
+  AccountSpec: { name: 'valid', ledger: 'USD' },
+  AccountUpdate: { account: 'shop', closed: false },
+  LedgerSpec: { code: 'VALID', scale: 2 },
+};
+
+export const METHODS: readonly Method[] = Object.values(publishedPackage())
+  .filter((definition) => !('format' in definition))
+  .flatMap((service) => Object.values(service as Record<string, Method>));
+
+export function grpcRowsOf(method: Method): GrpcRow[] {
+  const scope = method.path.slice(1, method.path.lastIndexOf('.'));
+  return rowsOf(method.requestType, scope, '', (bytes) => bytes);
+}
+
+/** @param wrap puts the fields of this message into the whole request */
+function rowsOf(definition: Definition, scope: string, path: string, wrap: (fields: Buffer) => Buffer): GrpcRow[] {
+  const type = definition.type as MessageType;
+  const valid = VALID_ITEMS[type.name];
+  // Of a field that occurs twice, the last value counts.
+  const request = (fields: Buffer): Buffer =>
+    wrap(valid ? Buffer.concat([definition.serialize(valid), fields]) : fields);
+  return type.field.flatMap((field) => {
+    const rows: GrpcRow[] = [];
+    const add = (what: string, refused: GrpcRow['refused'], fields: () => Buffer): void => {
+      rows.push({ title: `${path}${field.name}: ${what}`, refused, request: () => request(fields()) });
+    };
+    if (field.label === 'LABEL_REPEATED') add('a long list', 'call', () => longList(field));
+    if (field.type === 'TYPE_MESSAGE') {
+      const inner = (publishedPackage()[`${scope}.${field.typeName}`] ??
+        publishedPackage()[field.typeName]) as Definition;
+      rows.push(...rowsOf(inner, scope, `${path}${field.name}.`, (fields) => request(delimited(field, fields))));
+    } else if (isDelimited(field)) {
+      const texts = field.type === 'TYPE_STRING' ? TEXTS : TEXTS.slice(0, 1);
+      for (const [name, text] of texts) add(name, valid ? 'item' : 'call', () => delimited(field, text));
+    } else {
+      add('a long number', 'malformed', () => Buffer.concat([varint(field.number * 8), Buffer.alloc(1000, 0xff)]));
+    }
+    return rows;
+  });
+}
+
+function isDelimited({ type }: Field): boolean {
+  return ['TYPE_STRING', 'TYPE_BYTES', 'TYPE_MESSAGE'].includes(type);
+}
+
+/** As many empty items, or packed numbers, as fit a message. */
+function longList(field: Field): Buffer {
+  if (!isDelimited(field)) return delimited(field, Buffer.alloc(LIST_BYTES, 1));
+  const item = delimited(field, Buffer.alloc(0));
+  return Buffer.alloc(LIST_BYTES - (LIST_BYTES % item.length), item);
+}
+
+export function delimited({ number }: Pick<Field, 'number'>, bytes: Buffer): Buffer {
+  return Buffer.concat([varint(number * 8 + 2), varint(bytes.length), bytes]);
+}
+
+function varint(value: number): Buffer {
+  const bytes: number[] = [];
+  for (; value >= 0x80; value >>>= 7) bytes.push((value & 0x7f) | 0x80);
+  return Buffer.from([...bytes, value]);
+}
