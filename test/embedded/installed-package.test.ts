@@ -7,8 +7,8 @@ import { ROOT } from '../docs/documents';
 const folder = mkdtempSync(join(tmpdir(), 'ledger-package-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const run = (command, args, cwd) =>
-  execFileSync(command, args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
+const run = (command, args, cwd, env = process.env) =>
+  execFileSync(command, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 
 test('the example runs with the package as it is published', () => {
   const [{ filename }] = JSON.parse(
@@ -19,7 +19,10 @@ test('the example runs with the package as it is published', () => {
   const manifest = JSON.parse(readFileSync(join(example, 'package.json'), 'utf8'));
   manifest.dependencies['ledger-node'] = `file:${join(folder, filename)}`;
   writeFileSync(join(example, 'package.json'), JSON.stringify(manifest));
-  run('npm', ['install', '--omit=dev', '--prefer-offline', '--no-audit', '--no-fund', '--no-package-lock'], example);
+  run('npm', ['install', '--omit=dev', '--prefer-offline', '--no-audit', '--no-fund', '--no-package-lock'], example, {
+    ...process.env,
+    NODE_EXTRA_CA_CERTS: process.env['LEDGER_TEST_EXTRA_CA_CERTS'],
+  });
   const jest = join(ROOT, 'node_modules', 'jest', 'bin', 'jest.js');
   const results = JSON.parse(run(process.execPath, [jest, '--json', '--rootDir', example], example));
   expect(results).toMatchObject({ success: true, numPassedTests: 2 });

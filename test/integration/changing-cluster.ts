@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../../src/bench/free-ports';
 import { LedgerClient, type MemberView } from '../../src/client';
 import { NodeProcess, type NodeAddresses } from '../../src/bench/node-process';
@@ -8,6 +9,8 @@ import { NodeCommand } from '../cli/node-command';
 import { STEADY } from '../support/cluster-process';
 
 const PATIENCE = 120_000;
+/** Each question opens a connection, which takes processor time from the nodes. */
+const POLL_MS = 100;
 
 export interface MemberOptions {
   readonly flags?: readonly string[];
@@ -85,7 +88,9 @@ export class ChangingCluster {
     let members = new Map<string, MemberView>();
     await this.node(asked).until(what, PATIENCE, async () => {
       members = await this.members(asked);
-      return condition(members);
+      if (condition(members)) return true;
+      await pause(POLL_MS);
+      return false;
     });
     return members;
   }

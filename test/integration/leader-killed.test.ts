@@ -2,9 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { Client as Postgres } from 'pg';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
+import { testSize } from '../support/test-size';
 import { LedgerClient, decodeLedgerRecord, type RecordView } from '../../src/client';
 
-const TRANSFERS = 10_000;
+const TRANSFERS = testSize(3_000, 10_000);
 const KILLS = 3;
 const IN_FLIGHT = 64;
 
@@ -21,7 +22,7 @@ async function databases(postgres: TestPostgres, names: readonly string[]): Prom
   });
 }
 
-describe('10,000 transfers while the leader is killed three times', () => {
+describe(`${TRANSFERS} transfers while the leader is killed three times`, () => {
   let postgres: TestPostgres;
   let cluster: ClusterProcess;
   let client: LedgerClient;
@@ -96,7 +97,7 @@ describe('10,000 transfers while the leader is killed three times', () => {
       const total = accounts.reduce((sum, { balance }) => sum + cents(balance.posted), 0);
       expect(total).toBe(0);
       const funding = accounts.find(({ account }) => account.name === 'funding');
-      expect(funding?.balance.posted).toBe('-100.00');
+      expect(funding?.balance.posted).toBe((-TRANSFERS / 100).toFixed(2));
       await one.close();
     }
   }

@@ -1,6 +1,6 @@
 import { type Database } from '../../src/projection/database';
 import { createLedger, openAccount, transfer } from '../ledger/ledger-under-test';
-import { KINDS, makePlace, type TestPlace } from './databases';
+import { KINDS, makeWarmPlace, type TestPlace } from './databases';
 import { History } from './history';
 import { RunningProjector } from './running-projector';
 
@@ -22,7 +22,7 @@ describe.each(KINDS)('who wrote what, in %s', (kind) => {
       ['till', [pay('t1')]],
     );
     history.appendSigned(['', [pay('n2')]], ['shop', [pay('s4')]]);
-    place = await makePlace(kind);
+    place = await makeWarmPlace(kind);
     const projector = new RunningProjector(place, history);
     await projector.reaches(history.lastIndex);
     await projector.stop();

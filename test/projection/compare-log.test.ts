@@ -9,17 +9,18 @@ import { type Database, type Transaction } from '../../src/projection/database';
 import { Differences } from '../../src/projection/compare/differences';
 import { decodeRulesVersion } from '../../src/ledger/rules-versions';
 import { type LedgerState } from '../../src/ledger/state';
-import { KINDS, makePlace, type TestPlace } from './databases';
+import { KINDS, makeWarmPlace, type TestPlace } from './databases';
 import { eventsOf } from './expected-transfers';
 import { DatedHistory } from './history/dated-history';
 import { account, uuid } from './random-history';
 import { RunningProjector } from './running-projector';
 import { testSeed } from '../support/test-seed';
+import { isNightly, testSize } from '../support/test-size';
 
 const MINUTES = 600_000;
 const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/compare-log.test.ts`;
-const BATCHES = 40;
+const BATCHES = testSize(20, 40);
 
 interface Table {
   readonly name: string;
@@ -78,7 +79,7 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
   const history = new DatedHistory(SEED);
 
   beforeAll(async () => {
-    place = await makePlace(kind);
+    place = await makeWarmPlace(kind);
     do history.grow(BATCHES);
     while (!hasAllKinds(history));
     openAndChange(history);
@@ -136,7 +137,10 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
     MINUTES,
   );
 
-  test.each(TABLES)(
+  // Each column takes a whole comparison, whose code is the same for both databases. So only the nightly run repeats all
+  // columns on the slower one.
+  const FEW = TABLES.filter(({ name }) => name === 'balances' || name === 'batches');
+  test.each(kind === 'postgres' || isNightly() ? TABLES : FEW)(
     'every column of $name is compared: a value that was changed is named, and one where there was none',
     async (table) => {
       const { at, key, leftOut, loose = '', name } = table;

@@ -5,6 +5,7 @@ import { type Database, type ProjectionTarget } from '../../src/projection/datab
 import { EmbeddedDatabase } from '../../src/projection/embedded-database';
 import { PostgresDatabase } from '../../src/projection/postgres-database';
 import { start, type TestPostgres } from '../support/postgres';
+import { isNightly } from '../support/test-size';
 
 /** Both kinds of database that the projection writes to, for suites that each must pass. */
 export const KINDS: readonly ProjectionTarget['kind'][] = ['postgres', 'embedded'];
@@ -17,11 +18,39 @@ export interface TestPlace {
   open(): Promise<Database>;
   /** Everything in it is gone. */
   empty(): Promise<void>;
+  /** Closes a database that the place keeps open. Call it before other code opens `target`. */
+  release(): Promise<void>;
   remove(): Promise<void>;
 }
 
 export async function makePlace(kind: ProjectionTarget['kind']): Promise<TestPlace> {
   return kind === 'postgres' ? postgresPlace() : embeddedPlace();
+}
+
+/**
+ * Like {@link makePlace}, but an embedded database stays open between its users, because each start takes a second or more.
+ * The nightly run closes it each time.
+ */
+export async function makeWarmPlace(kind: ProjectionTarget['kind']): Promise<TestPlace> {
+  const place = await makePlace(kind);
+  if (kind === 'postgres' || isNightly()) return place;
+  let kept: Database | undefined;
+  const open = async (): Promise<Database> => {
+    const database = (kept ??= await place.open());
+    const close = () => database.script('DISCARD ALL');
+    return new Proxy(database, { get: (target, key) => (key === 'close' ? close : Reflect.get(target, key)) });
+  };
+  const release = async (): Promise<void> => {
+    await kept?.close();
+    kept = undefined;
+  };
+  return {
+    ...place,
+    open,
+    release,
+    empty: async () => (await open()).script('DROP SCHEMA IF EXISTS ledger CASCADE'),
+    remove: () => release().finally(() => place.remove()),
+  };
 }
 
 async function postgresPlace(): Promise<TestPlace> {
@@ -36,6 +65,7 @@ async function postgresPlace(): Promise<TestPlace> {
       await database.script('DROP SCHEMA IF EXISTS ledger CASCADE');
       await database.close();
     },
+    release: async () => undefined,
     remove: () => server.stop(),
   };
 }
@@ -52,6 +82,7 @@ function embeddedPlace(): TestPlace {
       await database.script('DROP SCHEMA IF EXISTS ledger CASCADE');
       await database.close();
     },
+    release: async () => undefined,
     remove: async () => rmSync(root, { recursive: true, force: true }),
   };
 }

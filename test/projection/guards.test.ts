@@ -2,7 +2,7 @@ import { FencedError } from '../../src/projection/checkpoint';
 import { type Database } from '../../src/projection/database';
 import { ProjectionSession } from '../../src/projection/session';
 import { type ProjectionSource } from '../../src/projection/source';
-import { KINDS, makePlace, type TestPlace } from './databases';
+import { KINDS, makeWarmPlace, type TestPlace } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { RandomHistory } from './random-history';
 import { CLUSTER, RunningProjector } from './running-projector';
@@ -32,7 +32,7 @@ describe.each(KINDS)('what a projector into %s refuses', (kind) => {
   }
 
   beforeAll(async () => {
-    place = await makePlace(kind);
+    place = await makeWarmPlace(kind);
   }, MINUTES);
 
   beforeEach(async () => {

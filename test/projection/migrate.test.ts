@@ -1,6 +1,6 @@
 import { type Database } from '../../src/projection/database';
 import { BASE, schemaSteps } from '../../src/projection/schema/schema';
-import { KINDS, makePlace, type TestPlace } from './databases';
+import { KINDS, makeWarmPlace, type TestPlace } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { RandomHistory } from './random-history';
 import { RunningProjector } from './running-projector';
@@ -29,7 +29,7 @@ describe.each(KINDS)('a database of an earlier schema (%s)', (kind) => {
   let place: TestPlace;
 
   beforeAll(async () => {
-    place = await makePlace(kind);
+    place = await makeWarmPlace(kind);
   }, MINUTES);
 
   afterAll(() => place.remove(), MINUTES);

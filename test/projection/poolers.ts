@@ -18,8 +18,11 @@ export interface Pooler {
 /** Sessions of the server that all clients share. */
 export const POOLED_SESSIONS = 4;
 
-/** `own` is there on every machine; PgBouncer where it is installed. */
-export const POOLERS = ['own', ...(pgBouncer() === undefined ? [] : ['PgBouncer'])] as const;
+/** Each kind of pooler, and why this machine cannot run it. */
+export const POOLERS = [
+  { kind: 'own', missing: undefined },
+  { kind: 'PgBouncer', missing: pgBouncer() === undefined ? 'there is no program "pgbouncer" on PATH' : undefined },
+];
 
 export function startPooler(kind: string, url: string): Promise<Pooler> {
   return kind === 'own' ? TransactionPooler.start(url) : startPgBouncer(url);

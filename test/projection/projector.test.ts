@@ -1,5 +1,5 @@
 import { formatMinor } from '../../src/ledger/commands/amounts';
-import { KINDS, makePlace, type TestPlace } from './databases';
+import { KINDS, makeWarmPlace, type TestPlace } from './databases';
 import { expectEffectiveBalances } from './expected-balances';
 import { expectRowsToEqualState } from './expected-rows';
 import { History } from './history';
@@ -43,7 +43,7 @@ describe.each(KINDS)('the projection into %s', (kind) => {
   const expectState = (history: History) => withDatabase((database) => expectRowsToEqualState(database, history));
 
   beforeAll(async () => {
-    place = await makePlace(kind);
+    place = await makeWarmPlace(kind);
   }, MINUTES);
 
   afterEach(async () => {

@@ -1,7 +1,7 @@
 import { EmbeddedDesk, type ReadingDesk, ServerDesk } from '../../src/projection/reading-desk';
 import { type ReadRequest } from '../../src/projection/read-rows';
 import { type Database } from '../../src/projection/database';
-import { KINDS, makePlace, type TestPlace } from './databases';
+import { KINDS, makeWarmPlace, type TestPlace } from './databases';
 import { RandomHistory } from './random-history';
 import { RunningProjector } from './running-projector';
 
@@ -18,7 +18,7 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
     desk.read({ sql, parameters: [], maxRows: 10, timeoutMs: 60_000, ...options });
 
   beforeAll(async () => {
-    place = await makePlace(kind);
+    place = await makeWarmPlace(kind);
     history = new RandomHistory(SEED);
     history.grow(20);
     const projector = new RunningProjector(place, history);

@@ -2,7 +2,7 @@ import { compareRows } from '../../src/projection/compare/rows';
 import { type Database, PATIENCE_WITH_ROWS } from '../../src/projection/database';
 import { PostgresDatabase } from '../../src/projection/postgres-database';
 import { rebuild, type Rebuilt } from '../../src/projection/rebuild';
-import { KINDS, makePlace, type TestPlace } from './databases';
+import { KINDS, makeWarmPlace, type TestPlace } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { RandomHistory } from './random-history';
 import { CLUSTER, RunningProjector } from './running-projector';
@@ -31,20 +31,22 @@ describe.each(KINDS)('a projection into %s', (kind) => {
     await projector.stop();
   }
 
-  const rebuildIt = (clusterId = CLUSTER, partOffsets?: number): Promise<Rebuilt> =>
-    rebuild({
+  const rebuildIt = async (clusterId = CLUSTER, partOffsets?: number): Promise<Rebuilt> => {
+    await place.release();
+    return rebuild({
       partOffsets,
       identity: { clusterId, group: 0, projector: 'rebuilder' },
       target: place.target,
       source: history,
       onProgress: () => undefined,
     });
+  };
 
   const differences = () =>
     withDatabase(async (rows) => [...(await compareRows(rows, history.state.reader)).differences]);
 
   beforeAll(async () => {
-    place = await makePlace(kind);
+    place = await makeWarmPlace(kind);
   }, MINUTES);
 
   beforeEach(async () => {

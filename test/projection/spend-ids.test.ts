@@ -1,7 +1,7 @@
 import { ProjectionSession } from '../../src/projection/session';
 import { spendIds } from '../../src/projection/rows/write-fold';
 import { TransferPart } from '../../src/projection/rows/transfer-parts';
-import { KINDS, makePlace, type TestPlace } from './databases';
+import { KINDS, makeWarmPlace, type TestPlace } from './databases';
 import { CLUSTER } from './running-projector';
 
 const MINUTES = 600_000;
@@ -15,7 +15,7 @@ describe.each(KINDS)('refusals that spend their id (%s)', (kind) => {
   let place: TestPlace;
 
   beforeAll(async () => {
-    place = await makePlace(kind);
+    place = await makeWarmPlace(kind);
   }, MINUTES);
   afterAll(() => place.remove(), MINUTES);
 

@@ -1,7 +1,7 @@
 import { type Database } from '../../src/projection/database';
 import { ProjectionSession } from '../../src/projection/session';
 import { TransferParts } from '../../src/projection/rows/transfer-parts';
-import { KINDS, makePlace, type TestPlace } from './databases';
+import { KINDS, makeWarmPlace, type TestPlace } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { PartFeed } from './part-feed';
 import { RandomHistory } from './random-history';
@@ -20,7 +20,7 @@ describe.each(KINDS)('transfers in parts (%s)', (kind) => {
   let history: RandomHistory;
 
   beforeAll(async () => {
-    place = await makePlace(kind);
+    place = await makeWarmPlace(kind);
   }, MINUTES);
 
   beforeEach(() => {

@@ -2,6 +2,17 @@
 
 const { constants, createContext, runInContext } = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
+const { delayWasmOptimization } = require('./short-lived-wasm.cjs');
+
+delayWasmOptimization();
+const preload = `--require ${JSON.stringify(require.resolve('./short-lived-wasm.cjs'))}`;
+process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${preload}`.trim();
+
+// With this variable, Node.js parses all its certificates at every start. Only tests that install packages need it.
+if (process.env.NODE_EXTRA_CA_CERTS !== undefined) {
+  process.env.LEDGER_TEST_EXTRA_CA_CERTS = process.env.NODE_EXTRA_CA_CERTS;
+  delete process.env.NODE_EXTRA_CA_CERTS;
+}
 
 /**
  * Jest's Node.js environment with an ordinary global object. Jest's own is a proxy behind interceptors, so V8 cannot optimize

@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process';
 import {
   chownSync,
   cpSync,
@@ -15,6 +14,7 @@ import { dirname, join } from 'node:path';
 import { freePorts } from '../../src/bench/free-ports';
 import { findPostgres, tryToRun, type PostgresBinaries, type PostgresSource, type RunAs } from './postgres-binaries';
 import { PostgresProcess } from './postgres-process';
+import { createDataFolder } from './postgres-template';
 
 /** A real Postgres of one test's own, on loopback and in a temporary folder. */
 export interface TestPostgres {
@@ -47,7 +47,7 @@ export async function start(options: StartOptions = {}): Promise<TestPostgres> {
   const home = makeHome(runAs);
   try {
     const { bin, source } = chooseBinaries(sourcesToTry(options.source), home, runAs);
-    initialise(bin, home, runAs);
+    createDataFolder(bin, home, runAs);
     const { server, port } = await startServer(new PostgresProcess(bin, home, runAs, options.settings), options.port);
     return {
       url: `postgres://postgres@127.0.0.1:${port}/postgres`,
@@ -136,14 +136,6 @@ function copyWithin(home: string, { relocatable }: PostgresBinaries, runAs: RunA
     lchownSync(join(copy, path), runAs.uid, runAs.gid);
   }
   return join(copy, 'bin');
-}
-
-function initialise(bin: string, home: string, runAs: RunAs | undefined): void {
-  const args = ['-D', join(home, 'data'), '-U', 'postgres', '-A', 'trust', '-E', 'UTF8', '--no-locale', '--no-sync'];
-  const run = spawnSync(join(bin, 'initdb'), args, { ...runAs, cwd: home, encoding: 'utf8' });
-  if (run.status !== 0) {
-    throw new Error(`initdb ended with ${run.status ?? run.error?.message ?? run.signal}: ${run.stderr}${run.stdout}`);
-  }
 }
 
 /** Between finding a free port and Postgres taking it somebody else may be faster, so this is tried a few times. */

@@ -12,13 +12,14 @@ import { RunningProjector } from '../running-projector';
 import { DatedHistory } from './dated-history';
 import { inOrder, SlowPast } from './slow-history';
 import { testSeed } from '../../support/test-seed';
+import { testSize } from '../../support/test-size';
 
 const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/history/balance-by-effect.test.ts`;
 const MINUTES = 600_000;
 const BATCHES = 60;
 /** Places that each account is asked about. */
-const ASKED = 150;
+const ASKED = testSize(50, 150);
 /** From it on a question is about all there is; a record that says it is malformed. */
 const NO_TIME_AFTER = 2 ** 53;
 /** The last time that a transfer can say. */

@@ -15,14 +15,15 @@ import { type Event, eventsOf, isTransferRow } from '../expected-transfers';
 import { DatedHistory } from './dated-history';
 import { inOrder, type SlowEntry, SlowPast } from './slow-history';
 import { testSeed } from '../../support/test-seed';
+import { testSize } from '../../support/test-size';
 
 const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/history/history.test.ts`;
 const MINUTES = 240_000;
 const PATIENCE = 60_000;
-const BATCHES = 60;
+const BATCHES = testSize(25, 60);
 /** Points in time that every account is asked about. */
-const ASKED = 12;
+const ASKED = testSize(3, 12);
 
 describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
   let place: TestPlace;
@@ -57,7 +58,7 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
     // Chance lets no hold expire in some histories, and expiries are to be looked for.
     const isExpiry = (event: Event) => event.kind === 'expire_hold' && isTransferRow(event);
     do history.grow(BATCHES);
-    while (!eventsOf(history, history.lastIndex).some(isExpiry) && history.lastIndex < 20 * BATCHES);
+    while (!eventsOf(history, history.lastIndex).some(isExpiry) && history.lastIndex < 1200);
     past = new SlowPast(history);
     accounts = history.state.reader.accountsFrom(1, Number.MAX_SAFE_INTEGER);
     const embedded = new EmbeddedHistory();
