@@ -1,5 +1,7 @@
 'use strict';
 
+const { availableParallelism } = require('node:os');
+
 /** Unit tests load the sources through SWC; integration tests start what `npm run build` put into dist/. */
 module.exports = {
   testEnvironment: '<rootDir>/test/support/jest-environment.cjs',
@@ -19,8 +21,9 @@ module.exports = {
   moduleNameMapper: { '^(\\.{1,2}/.*)\\.js$': ['$1', '$1.js'] },
   // For what hangs. A machine with much else to do takes many times as long as one that has not.
   testTimeout: 600_000,
-  // As many as there are processors, not one less: integration tests mostly wait for the processes that they have started.
-  maxWorkers: '100%',
+  // More than there are processors, because many tests wait for timeouts and elections.
+  maxWorkers: availableParallelism() + 2,
+  testSequencer: '<rootDir>/test/support/slowest-first.cjs',
   // A worker keeps what its tests leave behind, and collects garbage among it all the time; the next one begins with none of it.
   workerIdleMemoryLimit: '640MB',
 };

@@ -1,48 +1,81 @@
 /**
- * node scripts/report-tests.mjs [--jest-status N] REPORT [FAILED_STEP…]
+ * node scripts/report-tests.mjs [--fail-on-skip] FOLDER
  *
- * Prints the closing line of ./scripts/test, `N passed, N failed, N skipped`, and exits 1 when anything failed. Failed
- * are: failed tests, test files that could not be run, each failed step named on the command line, and the run itself
- * where jest left no report or failed for a reason that its report does not show.
+ * Prints the summary of ./scripts/test, which ends with `N passed, N failed, N skipped`, and exits with 1 if anything failed.
+ * FOLDER has `failed-steps`, with one name per line, and two files for each run of jest: NAME.status, with its exit status and
+ * its title, and NAME.json, its report.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 
-/**
- * @typedef {{ numPassedTests: number, numFailedTests: number, numPendingTests: number, numTodoTests: number,
- *   numRuntimeErrorTestSuites: number }} JestReport
- */
+const SLOWEST_SHOWN = 10;
 
 /**
- * @param {string} path
- * @returns {JestReport | undefined} nothing when jest did not get as far as writing one
+ * @typedef {{ name: string, status: string, startTime: number, endTime: number,
+ *   assertionResults: { status: string, fullName: string }[] }} FileResult
+ * @typedef {{ title: string, status: number, files: FileResult[] }} Run
  */
-function readReport(path) {
-  const text = readFileSync(path, 'utf8');
-  return text === '' ? undefined : JSON.parse(text);
+
+/** @param {string} path */
+const readOrEmpty = (path) => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+
+/**
+ * @param {string} folder
+ * @returns {Run[]} a run has no files if jest ended before it wrote its report
+ */
+function readRuns(folder) {
+  const names = readdirSync(folder).filter((name) => name.endsWith('.status'));
+  return names.sort().map((name) => {
+    const [status, ...title] = readFileSync(join(folder, name), 'utf8').trim().split(' ');
+    const report = readOrEmpty(join(folder, name.replace(/status$/, 'json')));
+    return { title: title.join(' '), status: Number(status), files: report ? JSON.parse(report).testResults : [] };
+  });
 }
 
-/**
- * @param {JestReport | undefined} report
- * @param {number} failedSteps
- * @param {number} jestStatus the exit status of jest
- */
-function count(report, failedSteps, jestStatus) {
-  const passed = report?.numPassedTests ?? 0;
-  const skipped = (report?.numPendingTests ?? 0) + (report?.numTodoTests ?? 0);
-  const failedTests = (report?.numFailedTests ?? 0) + (report?.numRuntimeErrorTestSuites ?? 0);
-  const unexplained = failedTests === 0 && jestStatus !== 0 ? 1 : 0;
-  return { passed, failed: failedTests + unexplained + failedSteps, skipped };
+/** @param {Run} run */
+function outcomesOf({ title, status, files }) {
+  /** @type {{ passed: string[], failed: string[], skipped: string[] }} */
+  const outcomes = { passed: [], failed: [], skipped: [] };
+  for (const file of files) {
+    const where = `${relative('.', file.name)} (${title})`;
+    for (const test of file.assertionResults) {
+      const kind = test.status === 'passed' || test.status === 'failed' ? test.status : 'skipped';
+      outcomes[kind].push(`${where}: ${test.fullName}`);
+    }
+    // The file could not be loaded, or failed outside of its tests.
+    if (file.status === 'failed' && !file.assertionResults.some((test) => test.status === 'failed')) {
+      outcomes.failed.push(where);
+    }
+  }
+  if (status !== 0 && outcomes.failed.length === 0) outcomes.failed.push(`${title}: jest ended with status ${status}`);
+  return outcomes;
 }
 
-const { values, positionals } = parseArgs({
-  options: { 'jest-status': { type: 'string', default: '0' } },
-  allowPositionals: true,
-});
-const [path, ...failedSteps] = positionals;
-if (path === undefined) throw new Error('report-tests: the path of a jest JSON report is missing.');
+/** @param {FileResult[]} files */
+function printSlowest(files) {
+  if (files.length <= SLOWEST_SHOWN) return;
+  const timed = files.map(({ name, startTime, endTime }) => ({ name, seconds: (endTime - startTime) / 1000 }));
+  console.log('Slowest files:');
+  for (const { name, seconds } of timed.sort((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_SHOWN)) {
+    console.log(`${seconds.toFixed(0).padStart(5)} s  ${relative('.', name)}`);
+  }
+}
 
-const { passed, failed, skipped } = count(readReport(path), failedSteps.length, Number(values['jest-status']));
-for (const step of failedSteps) console.log(`failed step: ${step}`);
-console.log(`${passed} passed, ${failed} failed, ${skipped} skipped`);
-process.exitCode = failed === 0 ? 0 : 1;
+const { values, positionals } = parseArgs({ options: { 'fail-on-skip': { type: 'boolean' } }, allowPositionals: true });
+const [folder] = positionals;
+if (folder === undefined) throw new Error('report-tests: the folder with the results is missing.');
+
+const runs = readRuns(folder);
+const outcomes = runs.map(outcomesOf);
+const steps = readOrEmpty(join(folder, 'failed-steps')).split('\n').filter(Boolean);
+const passed = outcomes.flatMap((run) => run.passed);
+const skipped = outcomes.flatMap((run) => run.skipped);
+const failed = [...outcomes.flatMap((run) => run.failed), ...steps.map((step) => `the step "${step}"`)];
+if (values['fail-on-skip'] && skipped.length > 0) failed.push('--fail-on-skip allows no skipped test');
+
+printSlowest(runs[0]?.files ?? []);
+for (const test of skipped) console.log(`skipped: ${test}`);
+for (const test of failed) console.log(`failed: ${test}`);
+console.log(`${passed.length} passed, ${failed.length} failed, ${skipped.length} skipped`);
+process.exitCode = failed.length === 0 ? 0 : 1;

@@ -28,4 +28,17 @@ describe('links', () => {
       .filter((path) => !index.includes(`](${path.slice('docs/'.length)})`));
     expect(missing).toEqual([]);
   });
+
+  test('lead from each of the pitfalls to tests that exist', () => {
+    const rows = [...read('docs/internals/pitfalls.md').matchAll(/^\| (\d+) \|.*/gm)];
+    expect(rows.map(([, number]) => Number(number))).toEqual(Array.from({ length: 42 }, (_, at) => at + 1));
+    const dead = rows.flatMap(([row, number]) => {
+      const named = [...row.matchAll(/`(test\/[^`]+)` "([^"]+)"/g)];
+      if (named.length === 0) return [`pitfall ${number} names no test`];
+      return named
+        .filter(([, file, words]) => !existsSync(join(ROOT, file!)) || !read(file!).includes(words!))
+        .map(([all]) => all);
+    });
+    expect(dead).toEqual([]);
+  });
 });

@@ -1,0 +1,51 @@
+'use strict';
+
+/** Decides which test files the quick tier runs. A new file needs no entry here, unless it is a slow unit test. */
+const { existsSync, readFileSync } = require('node:fs');
+const { dirname, join, relative, resolve, sep } = require('node:path');
+
+const TESTS = join(__dirname, '..');
+
+/** The quick tier runs these in addition to the unit tests. They need no program besides Node.js. */
+const END_TO_END = ['integration/history', 'simulator/seeds'];
+
+/** Files that start first. The quick tier leaves them out, even if they are unit tests. */
+const SLOW_FILES = [
+  'integration/one-cluster',
+  'integration/membership',
+  'integration/first-nodes',
+  'integration/full-disk',
+  'projection/rebuild',
+];
+
+/** A unit test starts no process and no database, and is never skipped. So it imports none of these. */
+const NOT_IN_UNIT_TESTS =
+  /child_process$|^playwright|\/(cluster-process|node-process|embedded-database|projection\/process|optional-tests)$/;
+
+/** Whether a file has such an import, itself or through other files in test/. */
+function importsMore(path, seen = new Set()) {
+  if (seen.has(path) || !path.startsWith(TESTS + sep) || !existsSync(path)) return false;
+  seen.add(path);
+  const imports = readFileSync(path, 'utf8').matchAll(/^(?:import|export) (?!type )(?:[^;']*? from )?'([^']+)';/gm);
+  return [...imports].some(
+    ([, name]) =>
+      NOT_IN_UNIT_TESTS.test(name) || (name.startsWith('.') && importsMore(resolve(dirname(path), `${name}.ts`), seen)),
+  );
+}
+
+/** Returns `log/batch` for test/log/batch.test.ts. */
+function nameOf(path) {
+  return relative(TESTS, path)
+    .replaceAll(sep, '/')
+    .replace(/\.test\.ts$/, '');
+}
+
+function isUnitTest(path) {
+  return !/^(integration|simulator)\//.test(nameOf(path)) && !importsMore(path);
+}
+
+function isQuick(path) {
+  return END_TO_END.includes(nameOf(path)) || (isUnitTest(path) && !SLOW_FILES.includes(nameOf(path)));
+}
+
+module.exports = { END_TO_END, isQuick, isUnitTest, nameOf, SLOW_FILES };
