@@ -4,6 +4,7 @@ import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { type ChannelCredentials, credentials, InterceptingCall, type Interceptor } from '@grpc/grpc-js';
 import { redactSecrets } from '../platform/redact';
 import { openKeyMode } from '../security/key-rights';
+import { withTrustAnchors } from '../security/trust-anchors';
 import { invalidArgument } from './errors';
 import { type CredentialOptions } from './types';
 
@@ -110,7 +111,7 @@ function checkedParts(parts: TlsParts, file: string): TlsParts {
   }
   try {
     createSecureContext({ ...parts, ca: parts.ca ?? undefined });
-    return parts;
+    return { ...parts, ca: parts.ca && withTrustAnchors(parts.ca) };
   } catch (error) {
     throw invalidArgument(
       `${file} cannot be used: ${(error as Error).message}. Certificate and key must belong together.`,

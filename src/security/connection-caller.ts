@@ -1,6 +1,8 @@
 import type { Duplex } from 'node:stream';
-import { TLSSocket, type PeerCertificate } from 'node:tls';
+import { TLSSocket } from 'node:tls';
+import { SUBJECT_MAX_BYTES } from '../log/chunk';
 import { NOBODY, type Caller } from './caller';
+import { commonNameOf, uriOf } from './certificate-names';
 import { describeTlsError } from './tls-errors';
 
 /** What a connection says about whoever opened it. */
@@ -20,16 +22,13 @@ export function callerOfCertificate(socket: Duplex): ConnectionCaller {
     const fault = describeTlsError(socket.authorizationError);
     return { ...NOBODY, encrypted: true, fault };
   }
-  const subject = commonNameOf(certificate);
+  const subject = commonNameOf(certificate) ?? uriOf(certificate);
   if (subject === undefined) {
-    return { ...NOBODY, encrypted: true, fault: 'its subject does not have exactly one common name' };
+    const fault = 'it has neither exactly one common name nor exactly one URI as subject alternative name';
+    return { ...NOBODY, encrypted: true, fault };
+  }
+  if (Buffer.byteLength(subject) > SUBJECT_MAX_BYTES) {
+    return { ...NOBODY, encrypted: true, fault: `its name is longer than ${SUBJECT_MAX_BYTES} bytes` };
   }
   return { subject, by: 'certificate', encrypted: true };
-}
-
-/** Undefined if the subject has no common name, or several. */
-export function commonNameOf(certificate: PeerCertificate): string | undefined {
-  // With several common names, Node.js returns a list; without a subject, nothing.
-  const name: unknown = (certificate as Partial<PeerCertificate>).subject?.CN;
-  return typeof name === 'string' && name !== '' ? name : undefined;
 }

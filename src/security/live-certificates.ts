@@ -1,13 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { EventLog } from '../platform/environment';
-import {
-  certificatesIn,
-  checkTlsMaterial,
-  readTlsFiles,
-  type TlsFiles,
-  type TlsMaterial,
-  type TlsUse,
-} from './tls-material';
+import { checkTlsMaterial, readTlsFiles, type TlsFiles, type TlsMaterial, type TlsUse } from './tls-material';
+import { certificatesIn } from './trust-anchors';
 
 const DAY_MS = 86_400_000;
 const WARN_DAYS = 30;
@@ -35,11 +29,14 @@ export class LiveCertificates {
   private suspected = '';
   private told = '';
   private warnedOn = -1;
+  private nextAuthorityExpiry = Infinity;
 
   private constructor(
     private readonly options: LiveCertificatesOptions,
     private current: TlsMaterial,
-  ) {}
+  ) {
+    this.noteAuthorityExpiry();
+  }
 
   /** Rejects with a TlsFileError if the node cannot start with these files. */
   static async open(options: LiveCertificatesOptions): Promise<LiveCertificates> {
@@ -67,17 +64,19 @@ export class LiveCertificates {
   async refresh(): Promise<void> {
     const { events, files, now, use } = this.options;
     this.warnOfEnds();
+    // An intermediate authority stays trusted until the TLS options are made again.
+    if (now() >= this.nextAuthorityExpiry) this.use({ ...this.current });
+    let material: TlsMaterial;
     try {
-      const material = await readTlsFiles(use, files);
+      material = await readTlsFiles(use, files);
       if (isSame(material, this.current)) return this.settle();
       checkTlsMaterial(material, { ...this.options, now: now() });
-      this.current = material;
     } catch (error) {
       this.complain((error as Error).message);
       return;
     }
     this.settle();
-    for (const follower of this.followers) follower(this.current);
+    this.use(material);
     const ends = new X509Certificate(this.current.cert).validTo;
     events.info({ file: files.cert, ends }, `took new ${use} certificates; connections that are open go on`);
     this.warnedOn = -1;
@@ -92,6 +91,18 @@ export class LiveCertificates {
       endsAt: Math.min(...certificatesIn(pem).map((one) => Date.parse(one.validTo))),
     });
     return [endOf(files.cert, cert), ...(ca && files.ca !== undefined ? [endOf(files.ca, ca)] : [])];
+  }
+
+  private use(material: TlsMaterial): void {
+    this.current = material;
+    this.noteAuthorityExpiry();
+    for (const follower of this.followers) follower(material);
+  }
+
+  private noteAuthorityExpiry(): void {
+    const now = this.options.now();
+    const times = certificatesIn(this.current.ca ?? NONE).map((one) => Date.parse(one.validTo));
+    this.nextAuthorityExpiry = Math.min(...times.filter((time) => time > now));
   }
 
   private settle(): void {

@@ -1,8 +1,8 @@
-import { connect, TLSSocket } from 'node:tls';
+import { connect, type PeerCertificate, TLSSocket } from 'node:tls';
 import type { Duplex } from 'node:stream';
 import type { Admission } from '../raft/transport';
 import { describeTlsError, isCertificateError } from './tls-errors';
-import { peerMisfit, type TlsMaterial } from './tls-material';
+import { tlsOptionsOf, whyNotPeer, type TlsMaterial } from './tls-material';
 
 /**
  * The dialer's side of TLS between nodes. Resolves after the handshake, when the other end has shown a certificate of the peers'
@@ -11,7 +11,7 @@ import { peerMisfit, type TlsMaterial } from './tls-material';
 export function securePeer(socket: Duplex, material: TlsMaterial): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     const secured = connect({
-      ...material,
+      ...tlsOptionsOf(material),
       socket,
       minVersion: 'TLSv1.3',
       // The certificate names a node, and the address is only where gossip saw it last.
@@ -39,7 +39,7 @@ export function admitPeer(nodeName: string, connection: Duplex): Admission {
   const certificate = connection.getPeerCertificate();
   if (Object.keys(certificate).length === 0) return refused(`"${nodeName}" has shown no certificate`);
   const why = connection.authorized
-    ? peerMisfit(certificate, nodeName)
+    ? whyNotPeer(certificate, nodeName, connection.getCertificate() as PeerCertificate)
     : describeTlsError(connection.authorizationError);
   return why === undefined ? { ok: true } : refused(`the certificate of "${nodeName}" is refused: ${why}`);
 }

@@ -4,6 +4,7 @@ import { systemClock } from '../platform/environment';
 import { LogAllowance } from '../platform/log-allowance';
 import type { LiveCertificates } from './live-certificates';
 import { describeTlsError } from './tls-errors';
+import { tlsOptionsOf } from './tls-material';
 
 /** First byte of a TLS handshake record. */
 const TLS_RECORD = 0x16;
@@ -38,13 +39,15 @@ export class TlsAcceptor {
     const { material } = certificates;
     this.complaints = new LogAllowance(systemClock, certificates.events);
     this.server = createServer({
-      ...material,
+      ...tlsOptionsOf(material),
       minVersion: 'TLSv1.2',
       requestCert: material.ca !== undefined,
       rejectUnauthorized: false,
       ...(protocols && { ALPNProtocols: protocols }),
     });
-    certificates.follow((replaced) => this.server.setSecureContext({ ...replaced, minVersion: 'TLSv1.2' }));
+    certificates.follow((replaced) =>
+      this.server.setSecureContext({ ...tlsOptionsOf(replaced), minVersion: 'TLSv1.2' }),
+    );
     this.server.on('secureConnection', (socket) => {
       this.pending.get(remoteOf(socket))?.settle();
       options.onConnection(socket);

@@ -1,4 +1,6 @@
-/** What OpenSSL's codes mean for whoever has to mend it. */
+const UNKNOWN_ISSUER = 'another authority signed it, or its intermediate certificate was not sent';
+
+/** What OpenSSL's codes mean for an operator. */
 const MEANINGS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'it has expired',
   CERT_NOT_YET_VALID: 'it is not valid yet',
@@ -6,8 +8,8 @@ const MEANINGS: Readonly<Record<string, string>> = {
   DEPTH_ZERO_SELF_SIGNED_CERT: 'it is self-signed, and this authority is not trusted here',
   SELF_SIGNED_CERT_IN_CHAIN: 'another authority signed it',
   UNABLE_TO_GET_ISSUER_CERT: 'another authority signed it',
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: 'another authority signed it',
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: 'another authority signed it',
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN_ISSUER,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_ISSUER,
   CERT_SIGNATURE_FAILURE: 'another authority signed it',
   INVALID_PURPOSE: 'it was made for another use (extended key usage)',
 };

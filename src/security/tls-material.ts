@@ -1,8 +1,9 @@
-import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext, type PeerCertificate } from 'node:tls';
 import { StartupError } from '../platform/startup-error';
-import { commonNameOf } from './connection-caller';
+import { commonNameOf, namesNode, uriOf } from './certificate-names';
+import { certificatesIn, CLIENT_AUTH, isIssuedBy, SERVER_AUTH, withTrustAnchors } from './trust-anchors';
 
 /** What a triple of files is for. It is also the beginning of the flags: `--server-tls-cert-file`. */
 export type TlsUse = 'server' | 'peer';
@@ -20,11 +21,9 @@ export interface TlsMaterial {
   readonly ca?: Buffer;
 }
 
-/** Extended key usages. */
-const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
-const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 const MAX_FILE_BYTES = 1 << 20;
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+/** Every connection to a peer needs them. */
+const TLS_OPTIONS = new WeakMap<TlsMaterial, TlsMaterial>();
 
 /** Certificates or a key that cannot be used. The message names the file and says what to do. */
 export class TlsFileError extends StartupError {
@@ -52,9 +51,12 @@ export async function readTlsFiles(use: TlsUse, files: TlsFiles): Promise<TlsMat
   return ca === undefined ? { cert, key } : { cert, key, ca };
 }
 
-/** The certificates in a PEM file, in their order. Throws if one of them is damaged. */
-export function certificatesIn(pem: Buffer): X509Certificate[] {
-  return [...pem.toString('latin1').matchAll(CERTIFICATE)].map(([one]) => new X509Certificate(one));
+/** The options for a TLS server or client. The material must have passed `checkTlsMaterial`. */
+export function tlsOptionsOf(material: TlsMaterial): TlsMaterial {
+  if (material.ca === undefined) return material;
+  const options = TLS_OPTIONS.get(material) ?? { ...material, ca: withTrustAnchors(material.ca) };
+  TLS_OPTIONS.set(material, options);
+  return options;
 }
 
 export interface TlsExpectations {
@@ -89,11 +91,20 @@ export function checkTlsMaterial(material: TlsMaterial, expected: TlsExpectation
   if (authorities.every((one) => Date.parse(one.validTo) <= now)) {
     fail('ca', `every authority in it has expired, the last one on ${authorities.at(-1)!.validTo}`);
   }
+  if (!authorities.some((one) => one.ca || one.subject === one.issuer)) {
+    fail('ca', 'it contains no authority (CA:TRUE). Give the certificate of the issuer, not one that it has issued');
+  }
   if (use !== 'peer') return;
-  const misfit = peerMisfit(leaf.toLegacyObject(), nodeName);
-  if (misfit !== undefined) fail('cert', `${misfit}. ${renew}`);
+  const own = leaf.toLegacyObject();
+  const problem = whyNotPeer(own, nodeName, own);
+  if (problem !== undefined) fail('cert', `${problem}. ${renew}`);
   if (!isSignedBy(leaf, chain.slice(1), authorities)) {
-    fail('cert', `no authority in ${files.ca} has signed it, so the other nodes would refuse it`);
+    const advice = 'If an intermediate authority has, append its certificate to this file';
+    fail('cert', `no authority in ${files.ca} has signed it, so the other nodes would refuse it. ${advice}`);
+  }
+  const isCurrent = (one: X509Certificate): boolean => Date.parse(one.validTo) > now;
+  if (!isSignedBy(leaf, chain.slice(1).filter(isCurrent), authorities.filter(isCurrent))) {
+    fail('cert', 'an authority in its chain has expired, so the other nodes would refuse it');
   }
 }
 
@@ -119,13 +130,18 @@ function checkKey(leaf: X509Certificate, pem: Buffer, fail: (why: string) => nev
 }
 
 /**
- * Why a certificate does not make its holder the node of this name; undefined if it does. The common name must be the node's name,
- * and the holder may act as server and as client. A certificate for clients has only the second use, so it never opens the peers'
- * door, even if one authority signs both.
+ * Why a certificate does not make its holder the node of this name; undefined if it does. It must name the node, and allow the
+ * holder to act as server and as client. A certificate for clients has only the second usage, so it is never accepted from a peer,
+ * even if one authority signs both.
+ * @param own the certificate of the node that asks
  */
-export function peerMisfit(certificate: PeerCertificate, nodeName: string): string | undefined {
-  const name = commonNameOf(certificate);
-  if (name !== nodeName) return `it names "${name ?? ''}", not the node "${nodeName}"`;
+export function whyNotPeer(certificate: PeerCertificate, nodeName: string, own: PeerCertificate): string | undefined {
+  if (!namesNode(certificate, nodeName, own)) {
+    const name = commonNameOf(certificate);
+    const uri = name === undefined ? uriOf(certificate) : undefined;
+    const rule = uri === undefined ? '' : ' (the URIs of nodes differ only in their last segment, which is the name)';
+    return `it names "${name ?? uri ?? ''}", not the node "${nodeName}"${rule}`;
+  }
   // Node.js leaves this out if the certificate has none.
   const usages = certificate.ext_key_usage;
   if (usages?.includes(SERVER_AUTH) === true && usages.includes(CLIENT_AUTH)) return undefined;
@@ -137,12 +153,10 @@ function isSignedBy(
   intermediates: readonly X509Certificate[],
   authorities: readonly X509Certificate[],
 ): boolean {
-  const issued = (child: X509Certificate, issuer: X509Certificate): boolean =>
-    child.checkIssued(issuer) && child.verify(issuer.publicKey);
   let at = leaf;
   for (let depth = 0; depth <= intermediates.length; depth += 1) {
-    if (authorities.some((one) => issued(at, one))) return true;
-    const next = intermediates.find((one) => issued(at, one));
+    if (authorities.some((one) => isIssuedBy(at, one))) return true;
+    const next = intermediates.find((one) => isIssuedBy(at, one));
     if (next === undefined) return false;
     at = next;
   }

@@ -1,6 +1,7 @@
 /** relay: sends the records of a stream to Kafka or NATS. */
 import { readFileSync } from 'node:fs';
 import { type Command } from 'commander';
+import { withTrustAnchors } from '../../../security/trust-anchors';
 import { type Broker, type BrokerSettings, parseBrokerAddress } from '../relay/broker';
 import { relay } from '../relay/relay';
 import { oneOf, type Session } from '../session';
@@ -95,7 +96,7 @@ function destinationOf(flags: RelayFlags, to: string | undefined): () => Promise
   const settings: BrokerSettings = {
     ...address,
     sasl: flags.toSasl,
-    ...(toCa !== undefined && { ca: toCa === 'system' ? toCa : contentOf('--to-ca', toCa) }),
+    ...(toCa !== undefined && { ca: toCa === 'system' ? toCa : authoritiesIn(toCa) }),
     ...(toCert !== undefined && { cert: contentOf('--to-cert', toCert) }),
     ...(toKey !== undefined && { key: contentOf('--to-key', toKey) }),
     ...(toCredentials !== undefined && { credentials: contentOf('--to-credentials', toCredentials) }),
@@ -103,6 +104,10 @@ function destinationOf(flags: RelayFlags, to: string | undefined): () => Promise
   // The clients are loaded on demand, so that other commands start without them.
   if (address.kind === 'kafka') return async () => (await import('../relay/kafka.js')).openKafka(settings, target);
   return async () => (await import('../relay/nats.js')).openNats(settings, { subject: target, group: flags.group });
+}
+
+function authoritiesIn(file: string): string {
+  return withTrustAnchors(Buffer.from(contentOf('--to-ca', file))).toString();
 }
 
 function contentOf(option: string, file: string): string {

@@ -1,0 +1,31 @@
+import type { PeerCertificate } from 'node:tls';
+
+/** A name of a key or a common name, such as `shop:till`, must not pass for a URI. */
+const URI = /^(?:[a-z][a-z0-9+.-]*:\/\/|urn:)[!-~]+$/i;
+
+/** Undefined if the subject has no common name, or several. */
+export function commonNameOf(certificate: PeerCertificate): string | undefined {
+  // With several common names, Node.js returns a list; without a subject, nothing.
+  const name: unknown = (certificate as Partial<PeerCertificate>).subject?.CN;
+  return typeof name === 'string' && name !== '' ? name : undefined;
+}
+
+/** The URI among the subject alternative names, such as a SPIFFE ID. Undefined if there is none, or several. */
+export function uriOf({ subjectaltname = '' }: PeerCertificate): string | undefined {
+  // Node.js writes a name with a comma or a quote as a JSON string, in which it also escapes the comma.
+  const [name, ...others] = subjectaltname.split(', ').filter((entry) => entry.startsWith('URI:'));
+  if (name === undefined || others.length > 0) return undefined;
+  const text = name.slice('URI:'.length);
+  const uri = text.startsWith('"') ? (JSON.parse(text) as string) : text;
+  return URI.test(uri) ? uri : undefined;
+}
+
+/**
+ * Whether the certificate names this node, by its common name or by a URI that ends in `/NODE`. An authority for URIs usually
+ * signs for many services, so the rest of the URI must be the same as in the certificate of the node that asks.
+ */
+export function namesNode(certificate: PeerCertificate, nodeName: string, own: PeerCertificate): boolean {
+  if (commonNameOf(certificate) === nodeName) return true;
+  const prefix = uriOf(own)?.match(/^[^/]+\/\/[^/]+\/(?:.*\/)?/)?.[0];
+  return prefix !== undefined && uriOf(certificate) === `${prefix}${nodeName}`;
+}

@@ -1,0 +1,58 @@
+/**
+ * OpenSSL accepts a chain only if it ends at a self-signed certificate, or at one with explicit trust settings. Vault and
+ * cert-manager hand out an intermediate certificate as the authority, so such a certificate gets these settings here. The option
+ * `allowPartialTrustChain` of Node.js would do the same, but neither `tls.Server` nor gRPC passes it on.
+ */
+import { X509Certificate } from 'node:crypto';
+
+/** Extended key usages. */
+export const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
+export const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
+const DER_OF_USAGE: ReadonlyMap<string, Buffer> = new Map([
+  [SERVER_AUTH, Buffer.from('06082b06010505070301', 'hex')],
+  [CLIENT_AUTH, Buffer.from('06082b06010505070302', 'hex')],
+]);
+const DER_SEQUENCE = 0x30;
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+
+/** The certificates in a PEM file, in their order. Throws if one of them is damaged. */
+export function certificatesIn(pem: Buffer): X509Certificate[] {
+  return [...pem.toString('latin1').matchAll(CERTIFICATE)].map(([one]) => new X509Certificate(one));
+}
+
+export function isIssuedBy(child: X509Certificate, issuer: X509Certificate): boolean {
+  return child.checkIssued(issuer) && child.verify(issuer.publicKey);
+}
+
+/**
+ * A file of authorities for the TLS option `ca`, in which an intermediate authority is trusted without its root. Other
+ * authorities below that root are not. Throws if a certificate is damaged.
+ */
+export function withTrustAnchors(pem: Buffer): Buffer {
+  const all = certificatesIn(pem);
+  let next = 0;
+  const text = pem.toString('latin1').replace(CERTIFICATE, (original) => {
+    const certificate = all[next++]!;
+    // OpenSSL does not check the dates of a trusted certificate that is not self-signed.
+    const isCurrent = Date.parse(certificate.validTo) > Date.now();
+    const lacksIssuer = certificate.ca && !all.some((issuer) => isIssuedBy(certificate, issuer));
+    return (isCurrent && lacksIssuer ? asTrustedCertificate(certificate) : undefined) ?? original;
+  });
+  return Buffer.from(text, 'latin1');
+}
+
+/** The format of `openssl x509 -addtrust`: the certificate, followed by the usages for which it is trusted. */
+function asTrustedCertificate(certificate: X509Certificate): string | undefined {
+  // Trust settings override the extended key usage of the authority, so they must not exceed it.
+  const allowed = (certificate.keyUsage as readonly string[] | undefined) ?? [SERVER_AUTH, CLIENT_AUTH];
+  const usages = [...DER_OF_USAGE].filter(([usage]) => allowed.includes(usage)).map(([, der]) => der);
+  if (usages.length === 0) return undefined;
+  const der = Buffer.concat([certificate.raw, shortSequence(shortSequence(Buffer.concat(usages)))]);
+  const lines = der.toString('base64').match(/.{1,64}/g)!;
+  return ['-----BEGIN TRUSTED CERTIFICATE-----', ...lines, '-----END TRUSTED CERTIFICATE-----'].join('\n');
+}
+
+/** For less than 128 bytes. */
+function shortSequence(content: Buffer): Buffer {
+  return Buffer.concat([Buffer.of(DER_SEQUENCE, content.length), content]);
+}
