@@ -1,19 +1,28 @@
 /**
- * `npm run build`: compiles src/ to dist/ and bundles the console in src/console, removes from dist/ what no longer has a source, and makes the commands
- * executable. dist/ is never emptied first: a cluster started from it keeps running while it is built again.
+ * `npm run build`: compiles src/ to dist/, bundles the node and the console, removes from dist/ what no longer has a source,
+ * and makes the commands executable. It does nothing if dist/ is current. dist/ is never emptied first, so a cluster that
+ * was started from it keeps running during a build. Messages go to stderr, because `npm pack --json` runs this too.
+ *
+ * `--no-types` leaves out the type check and the declarations, which take most of the time. The programs are the same.
  */
-import { spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { bundleNode } from './bundle-node.mjs';
+import { parseArgs } from 'node:util';
+import { BuildStamp } from './build-stamp.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = join(root, 'dist');
 const COMPILED = /(\.d\.ts|\.js)(\.map)?$/;
+const TSC = 'node_modules/typescript/bin/tsc';
+const TYPES_CACHE = 'dist/.tsbuildinfo';
+const PROGRAMS_CACHE = 'dist/.programs.tsbuildinfo';
+/** With `isolatedModules`, each file compiles to the same JavaScript without the files that it imports. */
+const WITHOUT_TYPES = ['--noCheck', '--noResolve', '--declaration', 'false', '--tsBuildInfoFile', PROGRAMS_CACHE];
 
 function removeOrphans() {
-  if (!existsSync(dist)) return;
   for (const entry of readdirSync(dist, { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath, entry.name);
     const base = relative(dist, path).replace(COMPILED, '');
@@ -30,19 +39,53 @@ function markExecutable() {
   }
 }
 
-function run(program, ...args) {
-  const path = join(root, 'node_modules', ...program.split('/'));
-  const { status } = spawnSync(process.execPath, [path, ...args], { stdio: 'inherit' });
+async function run(program, ...args) {
+  // The compiler makes many short-lived objects, and a larger young generation saves it most collections.
+  const command = ['--max-semi-space-size=64', join(root, program), ...args];
+  const [status] = await once(spawn(process.execPath, command, { cwd: root, stdio: ['ignore', 2, 2] }), 'exit');
   return status === 0;
 }
 
-removeOrphans();
-const isCompiled = run('typescript/bin/tsc', '-p', join(root, 'tsconfig.json'));
-if (isCompiled) await bundleNode(root);
-markExecutable();
-const hasPostgres = isCompiled && run('../scripts/empty-postgres.mjs');
-const console = join(root, 'src', 'console');
-const isBundled =
-  run('typescript/bin/tsc', '-p', join(console, 'tsconfig.json')) &&
-  run('vite/bin/vite.js', 'build', '--config', join(console, 'vite.config.mjs'));
-process.exit(isCompiled && hasPostgres && isBundled ? 0 : 1);
+async function buildPrograms() {
+  if (!(await run(TSC, '-p', 'tsconfig.json', ...WITHOUT_TYPES))) return false;
+  const { bundleNode } = await import('./bundle-node.mjs');
+  await bundleNode(root);
+  markExecutable();
+  return true;
+}
+
+async function buildAssets() {
+  return (
+    (await run('scripts/empty-postgres.mjs')) &&
+    (await run('node_modules/vite/bin/vite.js', 'build', '--config', 'src/console/vite.config.mjs'))
+  );
+}
+
+async function buildTypes() {
+  return (
+    (await run(TSC, '-p', 'tsconfig.json', '--emitDeclarationOnly', '--tsBuildInfoFile', TYPES_CACHE)) &&
+    (await run(TSC, '-p', 'src/console/tsconfig.json'))
+  );
+}
+
+const { values } = parseArgs({ options: { 'no-types': { type: 'boolean', default: false } } });
+// `npm ci` prepares a checkout for running. Packing and installing from git use other commands, and need the types.
+const wantsTypes = !values['no-types'] && process.env.npm_command !== 'ci';
+const stamp = new BuildStamp(root);
+const needsPrograms = !stamp.has('programs');
+const needsTypes = wantsTypes && !stamp.has('types');
+if (needsPrograms || needsTypes) {
+  console.error(needsPrograms ? 'Building ledger-node ...' : 'Checking the types of ledger-node ...');
+  mkdirSync(join(dist, 'projection'), { recursive: true });
+  stamp.remove();
+  // The compiler trusts its caches, and would not write a missing file again.
+  if (!stamp.isIntact) for (const cache of [TYPES_CACHE, PROGRAMS_CACHE]) rmSync(join(root, cache), { force: true });
+  removeOrphans();
+  const [hasPrograms, hasAssets, hasTypes] = await Promise.all([
+    !needsPrograms || buildPrograms(),
+    !needsPrograms || buildAssets(),
+    needsTypes ? buildTypes() : stamp.has('types'),
+  ]);
+  stamp.write({ programs: hasPrograms && hasAssets, types: hasTypes });
+  process.exitCode = hasPrograms && hasAssets && (hasTypes || !wantsTypes) ? 0 : 1;
+}

@@ -2,7 +2,7 @@
  * Puts all that a running node executes into one file, dist/node/run.js. Calls between modules cost less there than through
  * the objects of their exports, and a start reads one file instead of hundreds.
  */
-import { dirname, join, relative } from 'node:path';
+import { dirname, join, relative, sep } from 'node:path';
 import { rolldown } from 'rolldown';
 
 /** Errors that somebody outside of this file tells from others by their classes, which have to be the same there. */
@@ -16,7 +16,7 @@ export async function bundleNode(root) {
   const apart = new Set([...SHARED, ...ON_DEMAND].map((name) => join(source, `${name}.ts`)));
   const compiled = (path) => join(root, 'dist', relative(source, path)).replace(/\.ts$/, '.js');
   const withinDist = (from, to) => {
-    const path = relative(from, to);
+    const path = relative(from, to).replaceAll(sep, '/');
     return path.startsWith('.') ? path : `./${path}`;
   };
   const bundle = await rolldown({

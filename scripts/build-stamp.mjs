@@ -1,0 +1,67 @@
+/** Tells which parts of dist/ were built from the current sources, so that a build can skip them. */
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+
+/** Everything besides src/ that decides what a build makes. The lock file stands for the tools. */
+const SETTINGS = [
+  'package.json',
+  'package-lock.json',
+  'tsconfig.json',
+  'scripts/build.mjs',
+  'scripts/bundle-node.mjs',
+  'scripts/empty-postgres.mjs',
+];
+
+export class BuildStamp {
+  /** Reads the sources now, so that a file which is edited during the build causes another one. */
+  constructor(root) {
+    this.root = root;
+    this.path = join(root, 'dist', '.build-stamp');
+    // npm leaves the lock file out of some copies of a project.
+    const sources = [...SETTINGS.filter((name) => existsSync(join(root, name))), ...this.filesIn('src')];
+    // Contents count and times do not, because git changes the times of files whose contents stay the same.
+    this.sources = this.hash(sources, (path) => createHash('sha256').update(readFileSync(path)).digest('hex'));
+    const [sourcesThen, outputsThen, ...parts] = existsSync(this.path)
+      ? readFileSync(this.path, 'utf8').split(' ')
+      : [];
+    /** Whether no file in dist/ was added, removed or resized since the last build. */
+    this.isIntact = outputsThen === this.outputs();
+    this.currentParts = this.isIntact && sourcesThen === this.sources ? parts : [];
+  }
+
+  /** @param {'programs' | 'types'} part */
+  has(part) {
+    return this.currentParts.includes(part);
+  }
+
+  /** A build that is interrupted must not count as complete. */
+  remove() {
+    rmSync(this.path, { force: true });
+  }
+
+  /** @param {{ programs: boolean, types: boolean }} built which parts of dist/ match the sources now */
+  write(built) {
+    const parts = Object.keys(built).filter((part) => built[part]);
+    writeFileSync(this.path, [this.sources, this.outputs(), ...parts].join(' '));
+  }
+
+  outputs() {
+    return this.hash(this.filesIn('dist'), (path) => statSync(path).size);
+  }
+
+  hash(names, describe) {
+    const hash = createHash('sha256');
+    for (const name of names) hash.update(`${name}\0${describe(join(this.root, name))}\0`);
+    return hash.digest('hex');
+  }
+
+  /** Leaves out hidden files, such as this stamp and the compiler's cache. */
+  filesIn(folder) {
+    if (!existsSync(join(this.root, folder))) return [];
+    return readdirSync(join(this.root, folder), { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile() && !entry.name.startsWith('.'))
+      .map((entry) => relative(this.root, join(entry.parentPath, entry.name)))
+      .sort();
+  }
+}
