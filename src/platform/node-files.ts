@@ -52,6 +52,8 @@ export class NodeFiles implements FileSystem {
   }
 
   async syncDirectory(directory: string): Promise<void> {
+    // Windows refuses to sync a folder (EPERM), and leaves the durability of names to the journal of its file system.
+    if (process.platform === 'win32') return;
     const fd = await run<number>('open folder', directory, (done) => fs.open(directory, 'r', done));
     try {
       await run<void>('sync folder', directory, (done) => fs.fsync(fd, done));
@@ -250,7 +252,8 @@ class NodeFile implements RandomAccessFile {
     }
     this.lookedAt = now;
     const found = fs.statSync(this.path, { throwIfNoEntry: false });
-    return found?.ino === this.identity.ino && found.dev === this.identity.dev;
+    // On Windows, some versions of Node.js report different devices for a path and for its descriptor.
+    return found?.ino === this.identity.ino && (found.dev === this.identity.dev || process.platform === 'win32');
   }
 
   private kernelName(): string | undefined {

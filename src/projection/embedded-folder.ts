@@ -169,7 +169,10 @@ function statesBelow(dir: string, states = new Map<string, string>()): Map<strin
 }
 
 function syncPath(path: string): void {
-  const descriptor = openSync(path, 'r');
+  // Windows syncs only files that are open for writing, and no folders.
+  const isWindows = process.platform === 'win32';
+  if (isWindows && statSync(path).isDirectory()) return;
+  const descriptor = openSync(path, isWindows ? 'r+' : 'r');
   try {
     fsyncSync(descriptor);
   } finally {

@@ -7,6 +7,7 @@ import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject 
 import { open, readFile, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { rawPublicKey } from '../../proof/signed-head';
+import { NodeFiles } from '../../platform/node-files';
 import { StartupError } from '../../platform/startup-error';
 
 export const KEY_FILE = 'node.key';
@@ -39,7 +40,8 @@ async function privateKeyOf(dataDir: string): Promise<KeyObject> {
   const path = join(dataDir, KEY_FILE);
   const pem = await contents(path);
   if (pem === undefined) return makeKey(dataDir, path);
-  if (((await stat(path)).mode & OTHERS) !== 0) {
+  // Windows has access lists instead of these bits, and reports every file as readable by all.
+  if (process.platform !== 'win32' && ((await stat(path)).mode & OTHERS) !== 0) {
     throw new StartupError(
       `${path} can be read by others than its owner, who could sign in this node's name: chmod 600 it`,
       1,
@@ -92,11 +94,6 @@ async function makeKey(dataDir: string, path: string): Promise<KeyObject> {
     await file.close();
   }
   await rename(`${path}.new`, path);
-  const folder = await open(dataDir, 'r');
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
-  }
+  await new NodeFiles().syncDirectory(dataDir);
   return privateKey;
 }
