@@ -16,9 +16,11 @@ try {
 
   // Each answer of the watch leads to the next payment, so that none of them is passed over.
   let id = '';
+  let payments = 0;
   for await (const { balances } of client.watchBalances(['follow:till'])) {
     console.log(`follow:till has ${balances[0]?.posted}`);
-    if ((balances[0]?.version ?? 0) >= 3) break;
+    if (payments === 3) break;
+    payments += 1;
     const payment = { debitAccount: 'follow:source', creditAccount: 'follow:till', amount: '2.50' };
     ({ id } = await client.transfer(payment));
     await client.produce('something else'); // records that are not about the till

@@ -5,7 +5,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { LedgerClient, LedgerError } from '../dist/client/index.js';
 
-const [address = 'localhost:8300', order = 'order-1'] = process.argv.slice(2);
+const [address = 'localhost:8300', order = 'books-1'] = process.argv.slice(2);
 const client = await LedgerClient.connect({ addresses: [address] });
 
 /**

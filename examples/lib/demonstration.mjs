@@ -6,20 +6,29 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { onInterrupt } from './program.mjs';
 
 const NODE = join(dirname(fileURLToPath(import.meta.url)), '..', '..', 'dist', 'cli', 'ledger-node.js');
-const PATIENCE = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** What `run` of an example needs: a node, a temporary folder, and programs that end with it. */
 export class Demonstration {
   /** @param {string} name of the example's folder */
-  static async begin(name) {
+  static async begin(name, { timeoutMs = TIMEOUT_MS } = {}) {
     const [rpc, gossip] = await Promise.all([freePort(), freePort()]);
     const demonstration = new Demonstration(name, `localhost:${rpc}`);
     const addresses = ['--rpc-addr', `127.0.0.1:${rpc}`, '--bind-addr', `127.0.0.1:${gossip}`, '--http-addr', 'off'];
     const flags = ['--dev', '--database-url', 'off', '--log-level', 'error'];
-    demonstration.spawn(process.execPath, [NODE, ...flags, ...addresses], ['ignore', 'inherit', 'inherit']);
-    await until(`the node to listen on port ${rpc}`, () => isListening(rpc));
+    const node = demonstration.spawn(
+      process.execPath,
+      [NODE, ...flags, ...addresses],
+      ['ignore', 'inherit', 'inherit'],
+    );
+    const hasStarted = () => {
+      if (!demonstration.running.has(node)) throw new Error('The node ended while it started.');
+      return isListening(rpc);
+    };
+    await until(`the node to listen on port ${rpc}`, hasStarted, { timeoutMs });
     return demonstration;
   }
 
@@ -28,6 +37,8 @@ export class Demonstration {
     this.folder = mkdtempSync(join(tmpdir(), `${name}-`));
     this.address = address;
     this.running = new Set();
+    this.hasEnded = false;
+    onInterrupt(() => this.end());
   }
 
   /** Starts a program of the example, which runs until the end. */
@@ -45,22 +56,29 @@ export class Demonstration {
   }
 
   spawn(command, args, stdio) {
-    const child = spawn(command, args, { env: { ...process.env, LEDGER_ADDR: this.address }, stdio });
+    if (this.hasEnded) throw new Error('The demonstration has ended.');
+    // The node keeps its data in TMPDIR, and so `end` removes that too.
+    const child = spawn(command, args, {
+      env: { ...process.env, LEDGER_ADDR: this.address, TMPDIR: this.folder },
+      stdio,
+    });
     this.running.add(child);
     child.once('exit', () => this.running.delete(child));
     return child;
   }
 
+  /** Uses SIGKILL, because a program that hangs would ignore anything else, and nothing here has to be kept. */
   async end() {
-    await Promise.all([...this.running].map((child) => (child.kill(), once(child, 'exit'))));
+    this.hasEnded = true;
+    await Promise.all([...this.running].map((child) => (child.kill('SIGKILL'), once(child, 'exit'))));
     rmSync(this.folder, { recursive: true, force: true });
   }
 }
 
 /** @param {() => Promise<boolean>} condition */
-export async function until(what, condition, { patienceMs = PATIENCE, everyMs = 50 } = {}) {
-  for (const end = performance.now() + patienceMs; !(await condition()); await pause(everyMs))
-    if (performance.now() > end) throw new Error(`Waited ${patienceMs} ms for ${what}.`);
+export async function until(what, condition, { timeoutMs = TIMEOUT_MS, everyMs = 50 } = {}) {
+  for (const end = performance.now() + timeoutMs; !(await condition()); await pause(everyMs))
+    if (performance.now() > end) throw new Error(`Waited ${timeoutMs} ms for ${what}.`);
 }
 
 /** Whether something listens on a port of this machine. */

@@ -1,4 +1,5 @@
 import { createRequire } from 'node:module';
+import { onInterrupt } from './program.mjs';
 
 const require = createRequire(import.meta.url);
 
@@ -6,7 +7,9 @@ const require = createRequire(import.meta.url);
  * Starts a Postgres in a temporary folder: this machine's, or the one that the checkout's packages bring.
  * @param {{ port?: number, settings?: Record<string, string | number> }} [options]
  */
-export function startPostgres(options) {
+export async function startPostgres(options) {
   require('../../scripts/load-typescript.cjs');
-  return require('../../test/support/postgres.ts').start(options);
+  const postgres = await require('../../test/support/postgres.ts').start(options);
+  onInterrupt(() => postgres.stop());
+  return postgres;
 }

@@ -1,3 +1,4 @@
+import { constants } from 'node:os';
 import { LedgerClient } from '../../dist/client/index.js';
 
 /** For values that have ids of their own, so that a call whose outcome is unknown can be repeated. */
@@ -8,13 +9,25 @@ export function connectTo(addresses = 'localhost:8300') {
   return LedgerClient.connect({ addresses: addresses.split(',') });
 }
 
-/** Runs a program until it ends or fails. */
+/** @type {(() => Promise<unknown>)[]} */
+const cleanups = [];
+
+/** Registers how to stop something that this program has started, in case a signal or an error ends the program. */
+export function onInterrupt(cleanup) {
+  cleanups.push(cleanup);
+}
+
+/** Runs a program until it ends, fails or gets a signal. */
 export async function main(program, work) {
-  try {
-    await work();
-    process.exit(0);
-  } catch (error) {
+  const signalled = new Promise((resolve) => {
+    for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => resolve(128 + constants.signals[signal]));
+  });
+  const status = await Promise.race([work().then(() => 0), signalled]).catch((error) => {
     process.stderr.write(`${program}: ${error.message}\n`);
-    process.exit(1);
+    return 1;
+  });
+  for (const stopped of status === 0 ? [] : await Promise.allSettled(cleanups.map((cleanup) => cleanup()))) {
+    if (stopped.status === 'rejected') process.stderr.write(`${program}: ${stopped.reason.message}\n`);
   }
+  process.exit(status);
 }

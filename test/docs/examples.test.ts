@@ -57,30 +57,36 @@ function run(script: string): Promise<{ status: number | null; stdout: string; s
   });
 }
 
-describe.each(['README.md', 'docs/getting-started.md', 'examples/README.md', 'examples/distributed-payment/README.md'])(
-  'the examples of %s',
-  (path) => {
-    let node: DevNode;
+let node: DevNode;
 
-    beforeAll(async () => {
-      node = await DevNode.start();
-    }, START_DEADLINE);
+// All pages share one node, as they do for a reader, so ids and accounts that collide show up here.
+beforeAll(async () => {
+  node = await DevNode.start();
+}, START_DEADLINE);
 
-    afterAll(async () => {
-      expect(await node.stop()).toBe(0);
-    }, START_DEADLINE);
+afterAll(async () => {
+  expect(await node.stop()).toBe(0);
+}, START_DEADLINE);
 
-    // The blocks of a document build upon each other, so they are run in its order.
-    test.each(examples(path).map((example) => [example.block.line, example] as const))(
-      'line %d runs as written',
-      async (_line, { block, output }) => {
-        const { rpc, http } = node;
-        const script = block.text.replaceAll('localhost:8300', rpc).replaceAll('localhost:8000', http);
-        const { status, stdout, stderr } = await run(`${preparation(rpc)}\n${script}`);
-        expect({ status, stderr: status === 0 ? '' : stderr }).toEqual({ status: 0, stderr: '' });
-        if (output !== undefined) expect(`${stdout.replaceAll('\r', '').trimEnd()}\n`).toMatch(pattern(output));
-      },
-      RUN_DEADLINE,
-    );
-  },
-);
+/** The blocks of a page build upon each other and run in its order, except the independent programs of examples/. */
+const PAGES: readonly (readonly [string, Example[]])[] = [
+  ...['README.md', 'docs/getting-started.md', 'examples/README.md', 'examples/distributed-payment/README.md'].map(
+    (path) => [path, examples(path)] as const,
+  ),
+  ['examples/README.md again, in reverse order', examples('examples/README.md').reverse()],
+  ['docs/getting-started.md again', examples('docs/getting-started.md').filter(({ output }) => output !== undefined)],
+];
+
+describe.each(PAGES)('the examples of %s', (_title, blocks) => {
+  test.each(blocks.map((example) => [example.block.line, example] as const))(
+    'line %d runs as written',
+    async (_line, { block, output }) => {
+      const { rpc, http } = node;
+      const script = block.text.replaceAll('localhost:8300', rpc).replaceAll('localhost:8000', http);
+      const { status, stdout, stderr } = await run(`${preparation(rpc)}\n${script}`);
+      expect({ status, stderr: status === 0 ? '' : stderr }).toEqual({ status: 0, stderr: '' });
+      if (output !== undefined) expect(`${stdout.replaceAll('\r', '').trimEnd()}\n`).toMatch(pattern(output));
+    },
+    RUN_DEADLINE,
+  );
+});

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -16,6 +16,7 @@ const SECONDS = Number(process.env['PAYMENT_SECONDS'] ?? 8);
 const SEED = testSeed('PAYMENT_SEED');
 const REPEAT = `PAYMENT_SEED=${SEED} PAYMENT_SECONDS=${SECONDS} npm test -- test/examples/distributed-payment`;
 const PARTITIONS = [0, 1];
+const ORIGINAL = { request_id: 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', from: 'Alice', amount: '0.50', to: 'Bob' };
 /** The server and a majority of the cluster may have been killed when a request begins, and on a slow machine again and again. */
 const PATIENCE = 300_000;
 
@@ -73,8 +74,14 @@ describe('the distributed payment', () => {
     ],
   ])('answers %j with %d', async (body, status, text) => {
     const response = await send(body);
-    expect([response.status, await response.text()]).toEqual([status, text]);
+    expect([response.status, await response.text()]).toEqual([status, `${text}\n`]);
     await programs.kill9('server');
+  });
+
+  test("answers with the original's 96 bytes, of which the last is a newline", async () => {
+    const response = await send(ORIGINAL);
+    expect([response.status, response.headers.get('content-length')]).toEqual([201, '96']);
+    expect(await response.text()).toBe(`${JSON.stringify(ORIGINAL)}\n`);
   });
 
   test('makes and loses no money while any of its processes, or of the cluster, is killed', async () => {
@@ -98,7 +105,7 @@ describe('the distributed payment', () => {
         for (const at of PARTITIONS)
           await programs.finish(join(EXAMPLE, program), [`-partition=${at}`, '-until-end', `-data=${folder}`]);
       expect(accepted.length).toBeGreaterThan(0);
-      expect(await balances()).toEqual(expected(accepted));
+      expect(await balances()).toEqual(expected([ORIGINAL, ...accepted]));
     } catch (error) {
       throw new Error(`${error.message}\nTo repeat: ${REPEAT}`, { cause: error });
     }
@@ -123,8 +130,11 @@ describe('the distributed payment', () => {
 
   async function balances() {
     const found = {};
+    const [clusterId] = readdirSync(join(folder, 'accountantd'));
     for (const at of PARTITIONS) {
-      const state = new Level(join(folder, 'accountantd', `wallet.payment-${at}`), { valueEncoding: 'json' });
+      const state = new Level(join(folder, 'accountantd', clusterId, `wallet.payment-${at}`), {
+        valueEncoding: 'json',
+      });
       for await (const [key, value] of state.iterator({ gt: 'balance/', lt: 'balance0' }))
         found[key.slice('balance/'.length)] = String(value);
       await state.close();

@@ -1,10 +1,12 @@
 // 7. The whole: A and C are in two partitions, each a Raft group with a log of its own. The steps are read from these logs.
 import { execFileSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 import clusterProcess from '../../../dist/bench/cluster-process.js';
 import { LedgerClient, partitionOfKey } from '../../../dist/client/index.js';
+import { onInterrupt } from '../../lib/program.mjs';
 
 const PARTITIONS = 3;
-const PROGRAM = new URL('../../../dist/cli/ledger-node.js', import.meta.url).pathname;
+const PROGRAM = fileURLToPath(new URL('../../../dist/cli/ledger-node.js', import.meta.url));
 const MEANINGS = {
   start_crossing: 'holds 1.00 of A',
   reserve_crossing: 'gives the 1.00 to C unless C refuses it. From here on, nothing stops the transfer',
@@ -13,6 +15,7 @@ const MEANINGS = {
 
 export async function partitions({ say }) {
   const cluster = await clusterProcess.ClusterProcess.start({ nodes: 3, flags: ['--partitions', `${PARTITIONS}`] });
+  onInterrupt(() => cluster.close());
   try {
     const client = await LedgerClient.connect({ addresses: cluster.addresses });
     const accounts = ['bank', 'A', 'C'].map((name) => ({ name, ledger: 'USD' }));

@@ -2,7 +2,7 @@
 import clusterProcess from '../../../dist/bench/cluster-process.js';
 import { LedgerClient } from '../../../dist/client/index.js';
 import { startPostgres } from '../../lib/postgres.mjs';
-import { main } from '../../lib/program.mjs';
+import { main, onInterrupt } from '../../lib/program.mjs';
 import { createAccounts, openAll } from './databases.mjs';
 import { eventSourcing } from './event-sourcing.mjs';
 import { maps } from './maps.mjs';
@@ -52,6 +52,7 @@ async function withDatabases() {
 
 async function withLedger() {
   const cluster = await clusterProcess.ClusterProcess.start({ nodes: 3 });
+  onInterrupt(() => cluster.close());
   try {
     const client = await LedgerClient.connect({ addresses: cluster.addresses });
     const accounts = ['bank', 'A', 'C'].map((name) => ({

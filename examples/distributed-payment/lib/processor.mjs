@@ -15,7 +15,8 @@ export class Processor {
    *   oldest record, -1 the end; without it, the processor goes on where it was
    */
   static async open(client, { stream, partition, folder, offset }) {
-    const state = new Level(join(folder, `${stream}-${partition}`), { valueEncoding: 'json' });
+    // Positions and balances mean nothing in the log of another cluster, so each cluster has its own.
+    const state = new Level(join(folder, client.clusterId, `${stream}-${partition}`), { valueEncoding: 'json' });
     await state.open();
     const log = client.stream(stream);
     const { firstOffset, nextOffset } = await log.range(partition);

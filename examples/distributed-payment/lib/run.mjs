@@ -16,10 +16,10 @@ await main('run', async () => {
         .catch(() => false),
     );
     await transfer(http);
-    await process(demonstration, data);
+    await runProcessors(demonstration, data);
     console.log('\n# The same request again changes nothing:');
     await transfer(http);
-    await process(demonstration, data);
+    await runProcessors(demonstration, data);
   } finally {
     await demonstration.end();
   }
@@ -28,10 +28,10 @@ await main('run', async () => {
 async function transfer(http) {
   const body = JSON.stringify(REQUEST);
   console.log(`$ curl -X POST -d '${body}' http://localhost:8000/api/v1/transfers`);
-  console.log(await (await fetch(`${http}/api/v1/transfers`, { method: 'POST', body })).text());
+  process.stdout.write(await (await fetch(`${http}/api/v1/transfers`, { method: 'POST', body })).text());
 }
 
-async function process(demonstration, data) {
+async function runProcessors(demonstration, data) {
   for (const program of ['paymentd', 'accountantd']) {
     for (const partition of [0, 1]) {
       const shown = [`-partition=${partition}`];

@@ -46,7 +46,7 @@ await main('transfer-server', async () => {
     const { isRepeated } = await accept(request);
     return {
       status: 201,
-      text: JSON.stringify(request),
+      text: jsonLine(request),
       headers: isRepeated ? { 'Idempotency-Replayed': 'true' } : {},
     };
   }
@@ -61,7 +61,7 @@ await main('transfer-server', async () => {
       response.end(text);
     };
     answer(incoming).then(send, ({ status = 503, message, code }) =>
-      send({ status, text: JSON.stringify({ message, code }) }),
+      send({ status, text: jsonLine({ message, code }) }),
     );
   });
   server.listen(port, 'localhost');
@@ -74,6 +74,11 @@ await main('transfer-server', async () => {
   );
   await Promise.race([failed, ...reading]);
 });
+
+/** The original's encoder ends each document with a newline, which counts in Content-Length. */
+function jsonLine(value) {
+  return `${JSON.stringify(value)}\n`;
+}
 
 async function bodyOf(incoming) {
   const parts = [];

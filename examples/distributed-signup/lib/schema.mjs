@@ -16,10 +16,12 @@ const TABLES = `
     request_id text PRIMARY KEY,
     success boolean NOT NULL
   );
-  -- How far the requests of a partition are served.
-  CREATE TABLE IF NOT EXISTS positions (
-    partition integer PRIMARY KEY,
-    next_offset bigint NOT NULL
+  -- How far the requests of a partition are served. A position means nothing in the log of another cluster.
+  CREATE TABLE IF NOT EXISTS cluster_positions (
+    cluster_id text,
+    partition integer,
+    next_offset bigint NOT NULL,
+    PRIMARY KEY (cluster_id, partition)
   );`;
 
 await main('schema', async () => {

@@ -11,17 +11,19 @@ const flags = readFlags('signup-server', {
   debug: { isSwitch: true, help: 'say what is read' },
 });
 const { partition } = flags;
+const POSITION = 'cluster_id = $1 AND partition = $2';
 
 await main('signup-server', async () => {
   const client = await connect();
   const database = await openDatabase(flags);
-  await database.query('INSERT INTO positions VALUES ($1, 0) ON CONFLICT DO NOTHING', [partition]);
-  const { rows } = await database.query('SELECT next_offset FROM positions WHERE partition = $1', [partition]);
+  const key = [client.clusterId, partition];
+  await database.query('INSERT INTO cluster_positions VALUES ($1, $2, 0) ON CONFLICT DO NOTHING', key);
+  const { rows } = await database.query(`SELECT next_offset FROM cluster_positions WHERE ${POSITION}`, key);
   const from = Number(rows[0].next_offset);
   for await (const { offset, value } of client.stream(REQUESTS).consume({ partition, from })) {
     const request = JSON.parse(value.toString());
     if (flags.debug) console.error(`request ${offset}: ${value}`);
-    await serve(client.stream(RESPONSES), database, request, offset);
+    await serve(client.stream(RESPONSES), database, request, key, offset);
   }
 });
 
@@ -29,12 +31,10 @@ await main('signup-server', async () => {
  * Answers before the transaction commits, so that no answer is lost. If that fails, the next server of this partition finds
  * everything as it was, and comes to the same answer.
  */
-async function serve(responses, database, { username, request_id }, offset) {
+async function serve(responses, database, { username, request_id }, key, offset) {
   await database.query('BEGIN');
   // Locks the partition: a server that was thought dead may still be at work.
-  const position = await database.query('SELECT next_offset FROM positions WHERE partition = $1 FOR UPDATE', [
-    partition,
-  ]);
+  const position = await database.query(`SELECT next_offset FROM cluster_positions WHERE ${POSITION} FOR UPDATE`, key);
   if (Number(position.rows[0].next_offset) > offset) {
     await database.query('ROLLBACK');
     return;
@@ -42,7 +42,7 @@ async function serve(responses, database, { username, request_id }, offset) {
   const known = await database.query('SELECT success FROM answers WHERE request_id = $1', [request_id]);
   const success = known.rows[0]?.success ?? (await open(database, username));
   await database.query('INSERT INTO answers VALUES ($1, $2) ON CONFLICT DO NOTHING', [request_id, success]);
-  await database.query('UPDATE positions SET next_offset = $2 WHERE partition = $1', [partition, offset + 1]);
+  await database.query(`UPDATE cluster_positions SET next_offset = $3 WHERE ${POSITION}`, [...key, offset + 1]);
   await responses.produce(JSON.stringify({ username, success, request_id }), { ...APPEND, partition });
   await database.query('COMMIT');
 }

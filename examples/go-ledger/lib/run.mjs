@@ -6,7 +6,7 @@ import clusterProcess from '../../../dist/bench/cluster-process.js';
 import { LedgerClient } from '../../../dist/client/index.js';
 import certificateFolder from '../../../dist/security/certificate-folder.js';
 import { until } from '../../lib/demonstration.mjs';
-import { main } from '../../lib/program.mjs';
+import { main, onInterrupt } from '../../lib/program.mjs';
 
 const HERE = join(dirname(fileURLToPath(import.meta.url)), '..');
 const LEDGER = join(HERE, '..', '..', 'dist', 'cli', 'ledger.js');
@@ -15,6 +15,7 @@ await main('run', async () => {
   execFileSync(join(HERE, 'client', 'build'), { stdio: ['ignore', 'ignore', 'inherit'] });
   const flags = ['--acl-policy-file', join(HERE, 'policy.csv')];
   const cluster = await clusterProcess.ClusterProcess.start({ nodes: 3, tls: true, flags, database: 'embedded' });
+  onInterrupt(() => cluster.close());
   try {
     const certificates = await certificateFolder.CertificateFolder.open(join(cluster.folder, 'certs'));
     await certificates.addClient('nobody', 1);
@@ -69,7 +70,7 @@ async function untilRow(addresses, credentials) {
     }
   };
   try {
-    await until('the row in Postgres', hasRow, { patienceMs: 480_000, everyMs: 500 });
+    await until('the row in Postgres', hasRow, { timeoutMs: 480_000, everyMs: 500 });
   } finally {
     await client.close();
   }
