@@ -94,20 +94,18 @@ export class Access {
     return undefined;
   }
 
-  /**
-   * Calls `onLost` once if the caller loses its permissions while a stream has nothing to send.
-   * @returns a function that ends the checks
-   */
-  watch(onLost: (error: unknown) => void): () => void {
-    const stop = upkeepTimers.every(IDLE_CHECK_MS, () => {
+  /** For a stream that may have nothing to send. `lost` is aborted with the refusal once the caller loses its permissions. */
+  watch(): { readonly lost: AbortSignal; readonly release: () => void } {
+    const lost = new AbortController();
+    const release = upkeepTimers.every(IDLE_CHECK_MS, () => {
       try {
         this.renew();
       } catch (error) {
-        stop();
-        onLost(error);
+        release();
+        lost.abort(error);
       }
     });
-    return stop;
+    return { lost: lost.signal, release };
   }
 
   mayRead(account: JudgedAccount): boolean {

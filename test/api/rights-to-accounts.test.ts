@@ -404,6 +404,16 @@ describe('a changed policy', () => {
     expect(stream.received).toHaveLength(1);
   });
 
+  test('ends streams that have nothing to send', async () => {
+    const watch = follow(clients.shop!, LEDGER.WatchBalances, { accounts: ['shop:1'] });
+    const records = follow(clients.root!, clientDefinition('log.v1.Log').ConsumeStream, { offset: 0 });
+    const events = await fetch(`${http.url}/api/v1/records/events`, { headers: { authorization: 'Bearer root' } });
+    await Promise.all([watch.first(1), records.first(6)]);
+    rights.change(await Policy.read('p, shop, account/USD/shop:2, read\np, root, stream/orders, consume'));
+    for (const stream of [watch, records]) expect(await stream.ending()).toMatchObject({ reason: 'NOT_PERMITTED' });
+    expect(await events.text()).toContain('"code":"not_permitted"');
+  });
+
   test('ends a stream of batches', async () => {
     const stream = openStream(clients.shop!, LEDGER.SubmitBatches);
     rights.change(await Policy.read('p, root, *, transfer'));

@@ -14,16 +14,18 @@ export function followerStream<Request, Response>(
 ): (call: FollowerCall<Request, Response>) => void {
   return (call) => {
     const leave = door.calls.enter();
-    const lifetime = lifetimeOf(call, door.calls.stopSignal);
+    const permission = door.accessOf(call).watch();
+    const lifetime = lifetimeOf(call, door.calls.stopSignal, permission.lost);
     const work = async (): Promise<void> => {
       await follow(decoded(call.request), call, lifetime.signal);
     };
     work()
       .catch((error: unknown) => {
         if (call.cancelled) return;
-        failStream(call, door.failure(door.calls.stopping ? shuttingDown() : error, name));
+        failStream(call, door.failure(door.calls.stopping ? shuttingDown() : (permission.lost.reason ?? error), name));
       })
       .finally(() => {
+        permission.release();
         lifetime.release();
         leave();
       });

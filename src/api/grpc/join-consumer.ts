@@ -25,7 +25,8 @@ type Call = ServerDuplexStream<JoinConsumerRequest, JoinConsumerResponseOut>;
 export function joinConsumer(door: Door): (call: Call) => void {
   return (call) => {
     const leave = door.calls.enter();
-    const lifetime = lifetimeOf(call, door.calls.stopSignal);
+    const permission = door.accessOf(call).watch();
+    const lifetime = lifetimeOf(call, door.calls.stopSignal, permission.lost);
     const work = async (): Promise<void> => {
       await new ConsumerCall(door, call, lifetime.signal).serve();
       call.end(door.leaderMetadata());
@@ -33,11 +34,15 @@ export function joinConsumer(door: Door): (call: Call) => void {
     work()
       .catch((error: unknown) => {
         if (call.cancelled) return;
-        failStream(call, door.failure(door.calls.stopping ? shuttingDown() : error, 'JoinConsumer'));
+        failStream(
+          call,
+          door.failure(door.calls.stopping ? shuttingDown() : (permission.lost.reason ?? error), 'JoinConsumer'),
+        );
         // Drain what the caller still sends, or it would never see the status.
         call.resume();
       })
       .finally(() => {
+        permission.release();
         lifetime.release();
         leave();
       });

@@ -32,23 +32,23 @@ export class StreamEnded extends Error {
   }
 }
 
-/** Aborted when the caller leaves or the deadline passes, or when `outer` is. `release` undoes the listening. */
+/** Aborted when the caller leaves or the deadline passes, or when one of `outer` is. `release` undoes the listening. */
 export function lifetimeOf(
   call: ServerWritableStream<unknown, unknown> | ServerDuplexStream<unknown, unknown>,
-  outer: AbortSignal,
+  ...outer: readonly AbortSignal[]
 ): { signal: AbortSignal; release: () => void } {
   const own = new AbortController();
   const end = (): void => own.abort();
   call.once('cancelled', end);
   call.once('close', end);
-  outer.addEventListener('abort', end, { once: true });
-  if (outer.aborted || call.cancelled) end();
+  for (const signal of outer) signal.addEventListener('abort', end, { once: true });
+  if (outer.some(({ aborted }) => aborted) || call.cancelled) end();
   return {
     signal: own.signal,
     release: () => {
       call.off('cancelled', end);
       call.off('close', end);
-      outer.removeEventListener('abort', end);
+      for (const signal of outer) signal.removeEventListener('abort', end);
     },
   };
 }

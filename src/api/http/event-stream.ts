@@ -73,7 +73,8 @@ export class EventStream {
     this.response.end(`event: fault\ndata: ${JSON.stringify({ message, code: reason.toLowerCase() })}\n\n`);
   }
 
-  private readonly leave = (): void => this.over.abort();
+  /** Aborts `signal`. */
+  readonly leave = (): void => this.over.abort();
 
   private beat(): void {
     if (!this.stalled && !this.response.destroyed) this.response.write(':\n\n');

@@ -119,7 +119,7 @@ export function createHttpServer(port: NodePort, options: HttpServerOptions): Ht
 }
 
 /** An EventReply with the lease that counts its buffers. */
-type LeasedEvents = EventReply & { readonly lease: Lease };
+type LeasedEvents = EventReply & { readonly lease: Lease; readonly access: Access };
 
 class HttpDoor {
   readonly sockets: ClientSockets;
@@ -220,12 +220,16 @@ class HttpDoor {
       return;
     }
     const stream = new EventStream(response, reply.lease, this.stop.signal, this.options.events);
+    const permission = reply.access.watch();
+    permission.lost.addEventListener('abort', stream.leave, { once: true });
     try {
       await reply.follow(stream);
     } catch (error) {
       // A stream that ends because the reader left or the server closes didn't fail.
-      const cause = stream.signal.aborted ? shuttingDown() : error;
+      const cause: unknown = permission.lost.reason ?? (stream.signal.aborted ? shuttingDown() : error);
       stream.end(faultOf(cause, placeOf(request), this.options.onUnforeseen));
+    } finally {
+      permission.release();
     }
   }
 
@@ -270,7 +274,7 @@ class HttpDoor {
       endpoint.handler({ params, query, lastEventId, idempotencyKey, body, lease, ...context }),
     );
     await access.conclude();
-    return 'follow' in reply ? { ...reply, lease } : limited.encode(reply);
+    return 'follow' in reply ? { ...reply, lease, access } : limited.encode(reply);
   }
 
   private contextOf(request: IncomingMessage, call: string, access: Access): CallContext {
