@@ -26,6 +26,8 @@ export interface AccountPage {
 /** How many accounts a page may scan for those that it shows, in total and in one turn of the event loop. */
 const MOST_LOOKED_AT = 20_000;
 const LOOK = 1_000;
+/** Normalization can shorten a prefix, and takes quadratic time for some texts. */
+const MAX_TYPED_PREFIX = 4 * NAME_MAX_BYTES;
 
 /**
  * A page token: u8 version, u64 handle that the page begins with, and 8 bytes of SHA-256 of the filters. The digest keeps a
@@ -44,7 +46,7 @@ export function checkPage(page: PageRequest, limits: Limits): { from: number; si
   if (page.ledger !== '' && !isLedgerCode(page.ledger)) {
     throw faultOfResult(refusalInfo('ledger_code_invalid'), 'ledger');
   }
-  if (Buffer.byteLength(page.prefix) > NAME_MAX_BYTES) {
+  if (page.prefix.length > MAX_TYPED_PREFIX || Buffer.byteLength(prefixOf(page)) > NAME_MAX_BYTES) {
     throw invalid('name_prefix', 'FILTER_INVALID', `A prefix of names has at most ${NAME_MAX_BYTES} bytes.`);
   }
   return {
@@ -65,22 +67,22 @@ export function accountPage(
     throw notFound('LEDGER_NOT_FOUND', `There is no ledger ${JSON.stringify(page.ledger)}.`);
   }
   const ledger = page.ledger === '' ? undefined : page.ledger;
+  const prefix = prefixOf(page);
   // Asked for in any case: a page without accounts is an answer, too.
   const seesAll = access.grants.allowsAll('read');
   const { found, next } =
-    page.prefix === '' && seesAll
+    prefix === '' && seesAll
       ? run(reader, from, size, ledger)
-      : chosen(
-          reader,
-          from,
-          size,
-          ledger,
-          (account) => account.name.startsWith(page.prefix) && access.mayRead(account),
-        );
+      : chosen(reader, from, size, ledger, (account) => account.name.startsWith(prefix) && access.mayRead(account));
   return {
     accounts: found.map((account) => stateOf(reader, account)),
     nextToken: next === undefined ? '' : tokenOf(next, page),
   };
+}
+
+/** Normalized like a name, except that a blank at its end counts: `Bob ` finds `Bob Smith` and not `Bobby`. */
+function prefixOf({ prefix }: PageRequest): string {
+  return prefix.normalize('NFC').trimStart();
 }
 
 interface Run {

@@ -4,6 +4,7 @@
  */
 import { types } from 'node:util';
 import { isTimeNumber } from '../ledger/commands/time-numbers';
+import { isFieldBesideOffset, isFieldOfReturnedAccount, isFieldOfReturnedTransfer } from './returned-fields';
 import { type Fields, listOf, misfitText, objectOf, type ObjectShape, oneOf, plain, type Shape } from './shape';
 import { isSqlParameter } from './sql-parameters';
 import {
@@ -61,6 +62,8 @@ const amount = plain<string>(
   'text, such as "0.50" (a number may have lost digits)',
   (value) => value !== '' && isText(value) && value.length <= LONGEST_TEXT,
 );
+/** In what the client returns, empty text stands for none. */
+const amountOrNone: Shape<string> = (value) => (value === '' ? undefined : amount(value));
 const limit = plain<string | null>(
   'text, such as "0.50", or null for no limit',
   (value) => value === null || (value !== '' && isText(value)),
@@ -126,26 +129,27 @@ const TRANSFER_FIELDS: Fields<TransferInput> = {
   debitHandle: uint64,
   creditAccount: shortText,
   creditHandle: uint64,
-  amount,
+  amount: amountOrNone,
   ledger: shortText,
   code: uint32,
   userData: uint64,
   metadata: bytes,
   kind: oneOf('plain', 'pending', 'post', 'void'),
-  pendingId: shortName,
+  pendingId: shortText,
   timeoutMs: wholeNumber,
   balancing: flag,
-  reverses: shortName,
+  reverses: shortText,
   effectiveTime: time,
   importedTime: time,
 };
-export const transfer = objectOf<TransferInput>('a transfer', TRANSFER_FIELDS, { elsewhere: ELSEWHERE });
+const OF_A_TRANSFER = { elsewhere: ELSEWHERE, isReturned: isFieldOfReturnedTransfer, isNullMissing: true };
+export const transfer = objectOf<TransferInput>('a transfer', TRANSFER_FIELDS, OF_A_TRANSFER);
 export const transfers = listOf(transfer);
 
 export const transaction = objectOf<TransactionInput>(
   'a transaction',
   { id: name, transfers },
-  { required: ['transfers'], elsewhere: ELSEWHERE },
+  { required: ['transfers'], elsewhere: ELSEWHERE, isReturned: isFieldOfReturnedTransfer },
 );
 
 export const packableTransfers = listOf(
@@ -198,7 +202,11 @@ export const accounts = listOf(
       metadata: bytes,
       importedTime: time,
     },
-    { required: ['name', 'ledger'], elsewhere: { account: 'name', currency: 'ledger' } },
+    {
+      required: ['name', 'ledger'],
+      elsewhere: { account: 'name', currency: 'ledger' },
+      isReturned: isFieldOfReturnedAccount,
+    },
   ),
 );
 
@@ -206,7 +214,7 @@ export const accountChanges = listOf(
   objectOf<AccountChange>(
     'a change of an account',
     { account: text, handle: uint64, minBalance: limit, maxBalance: limit, closed: flag },
-    { elsewhere: { name: 'account' } },
+    { elsewhere: { name: 'account' }, isReturned: isFieldOfReturnedAccount },
   ),
 );
 
@@ -216,7 +224,7 @@ export const dryRunInput = objectOf<DryRunInput>('a dry run', {
     objectOf<TransferInput & { readonly transaction?: string }>(
       'a transfer',
       { ...TRANSFER_FIELDS, transaction: text },
-      { elsewhere: ELSEWHERE },
+      OF_A_TRANSFER,
     ),
   ),
 });
@@ -229,6 +237,10 @@ const positive = plain<number>(
   'a whole number above zero',
   (value) => Number.isSafeInteger(value) && (value as number) > 0,
 );
+const duration = plain<number>(
+  'a number of milliseconds above zero',
+  (value) => typeof value === 'number' && value > 0,
+);
 const signal = plain<AbortSignal>(
   'an AbortSignal',
   (value) => typeof value === 'object' && value !== null && 'aborted' in value && 'addEventListener' in value,
@@ -238,7 +250,7 @@ const callback = plain<(nextOffset: number) => void>('a function', (value) => ty
 const consistencyName = oneOf('linearizable', 'at-least', 'stale');
 const consistencyObject = objectOf<{ readonly atLeast?: string; readonly maxStalenessMs?: number }>(
   'a consistency',
-  { atLeast: text, maxStalenessMs: positive },
+  { atLeast: text, maxStalenessMs: wholeNumber },
   { oneOf: ['atLeast', 'maxStalenessMs'] },
 );
 const consistency: Shape<ReadConsistency> = (value) =>
@@ -247,7 +259,7 @@ const consistency: Shape<ReadConsistency> = (value) =>
 const pointInTime = objectOf<{ readonly offset?: number; readonly time?: number; readonly by?: TimeBasis }>(
   'a point in time',
   { offset: wholeNumber, time, by: oneOf('posting', 'effective') },
-  { oneOf: ['offset', 'time'] },
+  { oneOf: ['offset', 'time'], isReturned: isFieldBesideOffset },
 ) as unknown as Shape<PointInTime>;
 
 /** Programs may use one object of options for all calls. So writes accept a consistency, too, which has no effect on them. */
@@ -255,7 +267,7 @@ const ANY_CALL: Fields<ReadOptions> = { timeoutMs: milliseconds, signal, consist
 const OPTIONS = 'the options';
 const ELSEWHERE_IN_OPTIONS = { elsewhere: { timeout: 'timeoutMs', deadline: 'timeoutMs' } };
 const optionsOf = <T extends object>(fields: Fields<T>): ObjectShape<T> =>
-  objectOf(OPTIONS, fields, ELSEWHERE_IN_OPTIONS);
+  objectOf(OPTIONS, fields, { ...ELSEWHERE_IN_OPTIONS, isNullMissing: true });
 
 export const callOptions = optionsOf<ReadOptions>(ANY_CALL);
 export const balanceOptions = optionsOf<BalanceOptions>({ ...ANY_CALL, at: pointInTime });
@@ -304,8 +316,8 @@ export const listTransfersOptions = optionsOf<ListTransfersOptions>({
   kinds: listOf(oneOf('plain', 'pending', 'post', 'void', 'reversal', 'expiry')),
   results: names,
   codes: listOf(uint32),
-  minAmount: amount,
-  maxAmount: amount,
+  minAmount: amountOrNone,
+  maxAmount: amountOrNone,
   by: oneOf('posting', 'effective'),
   newestFirst: flag,
   fromOffset: wholeNumber,
@@ -359,21 +371,25 @@ export const streamConsumeOptions = optionsOf<ReadOptions & StreamConsumeOptions
   from: offset,
 });
 
-export const clientOptions = optionsOf<ClientOptions>({
-  addresses: names,
-  clusterId: name,
-  caFile: name,
-  certFile: name,
-  keyFile: name,
-  accessToken: name,
-  accessTokenFile: name,
-  timeoutMs: positive,
-  attemptTimeoutMs: positive,
-  refreshIntervalMs: positive,
-  transferBatchesInFlight: positive,
-  rowBatchesInFlight: positive,
-  maxQueuedTransfers: positive,
-});
+export const clientOptions = objectOf<ClientOptions>(
+  OPTIONS,
+  {
+    addresses: names,
+    clusterId: name,
+    caFile: name,
+    certFile: name,
+    keyFile: name,
+    accessToken: name,
+    accessTokenFile: name,
+    timeoutMs: duration,
+    attemptTimeoutMs: duration,
+    refreshIntervalMs: duration,
+    transferBatchesInFlight: positive,
+    rowBatchesInFlight: positive,
+    maxQueuedTransfers: positive,
+  },
+  ELSEWHERE_IN_OPTIONS,
+);
 
 export const statement = plain<string>('text', (given) => typeof given === 'string');
 export const rows = plain<Uint8Array>('the bytes of packTransfers()', types.isUint8Array);

@@ -4,6 +4,7 @@
  */
 import { ProtobufFormatError, ProtobufReader } from './protobuf-reader';
 import { ProtobufWriter } from './protobuf-writer';
+import { requestedAmount } from './returned-fields';
 import { u128FromBytes } from '../ledger/commands/amounts';
 import { TransferKind } from '../proto/ledger-v1';
 import { type RowAmount, type RowNote, type TransferInput, type TransferKindName } from './types';
@@ -70,15 +71,15 @@ export function appendTransfer(writer: ProtobufWriter, id: string, transfer: Tra
   writer.textField(1, id);
   writer.textField(2, transfer.debitAccount ?? '');
   writer.textField(3, transfer.creditAccount ?? '');
-  writer.textField(4, transfer.amount ?? '');
+  writer.textField(4, requestedAmount(transfer));
   writer.textField(5, transfer.ledger ?? '');
   writer.uintField(6, transfer.code ?? 0);
   writer.uintField(7, transfer.userData ?? 0);
-  if (transfer.metadata !== undefined) writer.bytesField(8, transfer.metadata);
+  if (transfer.metadata) writer.bytesField(8, transfer.metadata);
   writer.uintField(9, transfer.debitHandle ?? 0);
   writer.uintField(10, transfer.creditHandle ?? 0);
   // Most transfers have none of these fields.
-  if (transfer.kind !== undefined) writer.uintField(11, KIND_NUMBERS[transfer.kind]);
+  if (transfer.kind) writer.uintField(11, KIND_NUMBERS[transfer.kind]);
   writer.textField(12, transfer.pendingId ?? '');
   writer.uintField(13, transfer.timeoutMs ?? 0);
   writer.uintField(14, transfer.balancing === true ? 1 : 0);

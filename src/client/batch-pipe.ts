@@ -14,6 +14,7 @@ import {
   closedError,
   type ErrorCode,
   isCallerRefused,
+  isLastDiskFull,
   LedgerError,
   mayHaveHappened,
   outOfTime,
@@ -157,7 +158,9 @@ export class BatchPipe {
     one.last = error;
     one.unknown ||= mayHaveHappened(error);
     one.stream = undefined;
-    if (remedyOf(error) === 'none') this.giveUp(one, error);
+    const { deadline, timeoutMs } = one.batch;
+    if (remedyOf(error) === 'none' || isLastDiskFull(error, deadline - this.options.now(), timeoutMs))
+      this.giveUp(one, error);
     else this.recoverSoon(error);
   }
 

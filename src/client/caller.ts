@@ -5,6 +5,7 @@ import {
   abortedError,
   ClientReason,
   closedError,
+  isLastDiskFull,
   LedgerError,
   mayHaveHappened,
   outOfTime,
@@ -99,6 +100,7 @@ export class Caller {
       if (told === undefined || last.reason !== ClientReason.DEADLINE) told = last;
       doubt.isThere ||= plan.kind !== 'read' && mayHaveHappened(last);
       if (remedyOf(last) === 'none' || (plan.kind === 'once' && doubt.isThere)) throw last;
+      if (isLastDiskFull(last, deadline - now(), timeoutMs)) throw last;
       isComing ||= last.reason === COMING;
       if (NOBODY_MAY_HAVE_IT.has(last.reason)) {
         const isNews = !without.has(connection.address);

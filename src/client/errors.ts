@@ -146,6 +146,14 @@ export function remedyOf(error: LedgerError): Remedy {
   return error.code === 'DEADLINE_EXCEEDED' ? 'elsewhere' : 'none';
 }
 
+/**
+ * Whether to report a full disk now instead of trying again. An attempt that is still in flight at the deadline would
+ * turn the certain refusal into an unknown outcome, so the last quarter of the timeout has none.
+ */
+export function isLastDiskFull(error: LedgerError, leftMs: number, timeoutMs: number): boolean {
+  return error.reason === 'DISK_FULL' && leftMs - (error.retryAfterMs ?? 0) < timeoutMs / 4;
+}
+
 /** A write that fails with these codes may have been done. */
 const IN_THE_MIDDLE: ReadonlySet<ErrorCode> = new Set([
   ...(['CANCELLED', 'UNKNOWN', 'DEADLINE_EXCEEDED', 'ABORTED', 'INTERNAL', 'DATA_LOSS'] as const),

@@ -45,6 +45,7 @@ import { checkpoint, LedgerCalls, signedHead } from './ledger-calls';
 import { consume, logRange, produce, produceRequest, produceStream, type Values } from './log-calls';
 import { createStream, deleteStream, describeStream, listStreams, LogStream } from './log-stream';
 import { recordStream } from './record-stream';
+import { isReturnedTransfer } from './returned-fields';
 import { RowLane } from './row-lane';
 import { SeenPosition } from './seen-position';
 import { checked, fieldsOf, type ObjectShape } from './shape';
@@ -722,11 +723,19 @@ async function written<T>(call: Promise<T>, repeat: Repeat): Promise<T> {
   }
 }
 
-/** Adds the fields that a method sets. If the caller has set one to something else, that is a mistake. */
+/**
+ * Adds the fields that a method sets. If the caller has set one to something else, that is a mistake, unless it comes from a
+ * transfer that the client returned.
+ */
 function madeBy(method: string, transfer: TransferInput, fixed: Partial<TransferInput>): TransferInput {
   const given = fieldsOf(args.transfer, checked(args.transfer, transfer, 'transfer'));
+  if (isReturnedTransfer(transfer)) return { ...given, ...fixed };
+  if (given.amount === '' && method !== 'void') {
+    const message = 'transfer.amount must be a decimal, not an empty text. Leave it out to mean the whole amount.';
+    throw invalidArgument(message, { field: 'transfer.amount' });
+  }
   for (const name of Object.keys(fixed) as (keyof TransferInput)[]) {
-    if (given[name] === undefined || given[name] === fixed[name]) continue;
+    if (given[name] === undefined || given[name] === '' || given[name] === fixed[name]) continue;
     const field = `transfer.${name}`;
     throw invalidArgument(`${field} is "${String(given[name])}", and ${method}() makes it "${String(fixed[name])}".`, {
       field,

@@ -30,6 +30,10 @@ interface FieldOptions<T> {
   readonly oneOf?: readonly (keyof T & string)[];
   /** Advice for fields of other services, by `bareName`: the corresponding field of `T`, or a sentence. */
   readonly elsewhere?: Readonly<Record<string, string>>;
+  /** Whether a field that is not one of `T` is there because the client returned the object. Such a field is ignored. */
+  readonly isReturned?: (name: string, object: Readonly<Record<string, unknown>>) => boolean;
+  /** Whether null counts as missing, like undefined. */
+  readonly isNullMissing?: boolean;
 }
 
 /** Returns the value if it is valid. Else throws a LedgerError (INVALID_ARGUMENT) with the path in `details.field`. */
@@ -75,7 +79,7 @@ export function listOf<V>(item: Shape<V>): Shape<readonly V[]> {
 export function objectOf<T extends object>(
   what: string,
   fields: Fields<T>,
-  { required = [], oneOf: alternatives = [], elsewhere = {} }: FieldOptions<T> = {},
+  { required = [], oneOf: alternatives = [], elsewhere = {}, isReturned, isNullMissing = false }: FieldOptions<T> = {},
 ): ObjectShape<T> {
   const shapes = new Map<string, AnyShape>(Object.entries(fields));
   const advise = (name: string): Advice | undefined => adviceFor(name, [...shapes.keys()], elsewhere);
@@ -92,14 +96,14 @@ export function objectOf<T extends object>(
         shape = shapes.get(name);
         if (shape === undefined) {
           // Not the object's own field: some library has extended Object.prototype.
-          if (object[name] === undefined || !Object.hasOwn(object, name)) continue;
+          if (object[name] === undefined || !Object.hasOwn(object, name) || isReturned?.(name, object)) continue;
           return { path: `.${name}`, says: `is not a field of ${what}.${advise(name)?.says ?? ''}` };
         }
         lastNames[i] = name;
         lastShapes[i] = shape;
       }
       const value = object[name];
-      const misfit = value === undefined ? undefined : shape(value);
+      const misfit = value === undefined || (value === null && isNullMissing) ? undefined : shape(value);
       if (misfit) return { path: `.${name}${misfit.path}`, says: misfit.says };
     }
     return undefined;
@@ -108,12 +112,13 @@ export function objectOf<T extends object>(
   const misfitOfInstance = (object: Readonly<Record<string, unknown>>): Misfit | undefined => {
     // Accessors of the class are not found by a loop over the object.
     for (const [name, shape] of shapes) {
-      const misfit = object[name] === undefined ? undefined : shape(object[name]);
+      const misfit =
+        object[name] === undefined || (object[name] === null && isNullMissing) ? undefined : shape(object[name]);
       if (misfit) return { path: `.${name}${misfit.path}`, says: misfit.says };
     }
     for (const name of Object.keys(object)) {
       if (shapes.has(name) || object[name] === undefined || typeof object[name] === 'function') continue;
-      const advice = advise(name);
+      const advice = isReturned?.(name, object) ? undefined : advise(name);
       if (advice === undefined || (advice.field !== undefined && object[advice.field] !== undefined)) continue;
       return { path: `.${name}`, says: `is not a field of ${what}.${advice.says}` };
     }
@@ -125,7 +130,7 @@ export function objectOf<T extends object>(
     if (!isObject(value)) return notAnObjectOf(what, value);
     const misfit = isPlainObject(value) ? misfitOf(value) : misfitOfInstance(value);
     if (misfit) return misfit;
-    const missing = required.find((name) => value[name] === undefined);
+    const missing = required.find((name) => value[name] === undefined || value[name] === null);
     if (missing !== undefined) return { path: `.${missing}`, says: 'is missing.' };
     if (alternatives.length === 0 || alternatives.filter((name) => value[name] !== undefined).length === 1)
       return undefined;
@@ -134,10 +139,10 @@ export function objectOf<T extends object>(
   return Object.assign(shape, { names: Object.keys(fields) as (keyof T)[] });
 }
 
-/** A copy of the fields that are set, accessors of a class included. */
+/** A copy of the fields that are neither undefined nor null, accessors of a class included. */
 export function fieldsOf<T extends object>({ names }: ObjectShape<T>, object: T): T {
   const found: Partial<T> = {};
-  for (const name of names) if (object[name] !== undefined) found[name] = object[name];
+  for (const name of names) if (object[name] !== undefined && object[name] !== null) found[name] = object[name];
   return found as T;
 }
 

@@ -4,6 +4,7 @@ import { ConsistencyLevel } from '../proto/ledger-v1';
 import { type Int64 } from '../proto/log-v1';
 import { KIND_NUMBERS } from './batch-codec';
 import { LedgerError } from './errors';
+import { isReturnedAccount, requestedAmount } from './returned-fields';
 import {
   type AccountChange,
   type AccountHandle,
@@ -55,7 +56,9 @@ export function ledgerOut(ledger: LedgerInput): Partial<wire.LedgerSpec> {
 }
 
 export function accountSpecOut(account: AccountInput): wire.AccountSpecOut {
-  const { name, ledger, minBalance, maxBalance, userData = 0, metadata, importedTime = 0 } = account;
+  const { name, ledger, maxBalance, userData = 0, metadata, importedTime = 0 } = account;
+  // In an account that the client returned, undefined means no minimum and not the ledger's.
+  const { minBalance = isReturnedAccount(account) ? null : undefined } = account;
   return {
     ...{ name, ledger, user_data: String(userData), no_min_balance: minBalance === null },
     ...(typeof minBalance === 'string' ? { min_balance: minBalance } : {}),
@@ -91,10 +94,10 @@ export function transferOut(id: string, transfer: TransferInput, group: string):
     ...{ id, group, debit_account: transfer.debitAccount ?? '', credit_account: transfer.creditAccount ?? '' },
     debit_handle: String(transfer.debitHandle ?? 0),
     credit_handle: String(transfer.creditHandle ?? 0),
-    ...{ amount: transfer.amount ?? '', ledger: transfer.ledger ?? '' },
+    ...{ amount: requestedAmount(transfer), ledger: transfer.ledger ?? '' },
     code: transfer.code ?? 0,
     user_data: String(transfer.userData ?? 0),
-    ...(transfer.metadata === undefined ? {} : { metadata: Buffer.from(transfer.metadata) }),
+    ...(transfer.metadata && { metadata: Buffer.from(transfer.metadata) }),
     ...{ kind: KIND_NUMBERS[transfer.kind ?? 'plain'], pending_id: transfer.pendingId ?? '' },
     timeout_ms: String(transfer.timeoutMs ?? 0),
     ...{ balancing: transfer.balancing ?? false, reverses: transfer.reverses ?? '' },

@@ -124,6 +124,11 @@ function Linked({ transfer: { offset, transaction } }: { transfer: Transfer }) {
   );
 }
 
+/** What a transfer moved or held, which for a balancing one is less than it asked for. */
+function amountOf({ amount, amount_moved: moved, hold, ledger }: Transfer): string {
+  return `${hold?.amount ?? (/[1-9]/.test(moved) ? moved : amount)} ${ledger}`;
+}
+
 function TransferTable({ caption, transfers }: { caption: string; transfers: readonly Transfer[] }) {
   return (
     <Table
@@ -132,7 +137,7 @@ function TransferTable({ caption, transfers }: { caption: string; transfers: rea
       rows={transfers.map((one) => [
         ...[<Time micros={one.timestamp} />, <TransferLink id={one.request_id} />],
         ...[<AccountLink name={one.from} />, <AccountLink name={one.to} />],
-        ...[`${one.amount} ${one.ledger}`, one.result],
+        ...[amountOf(one), one.result],
       ])}
     />
   );
@@ -180,7 +185,7 @@ function Actions({ transfer, place, done }: { transfer: Transfer; place: string;
   };
   const isHeld = transfer.hold?.status === 'pending';
   const canReverse = transfer.result === 'ok' && Number(transfer.amount_moved) > 0 && transfer.reversed_by.length === 0;
-  const amount = `${transfer.amount} ${transfer.ledger}`;
+  const amount = amountOf(transfer);
   return (
     <>
       <Fault error={error} retry={done} />

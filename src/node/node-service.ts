@@ -59,7 +59,7 @@ type ShownGroup = Pick<GroupRuntime, 'replica' | 'machine' | 'snapshotIndex'> & 
 interface OtherGroups {
   all(): Iterable<ShownGroup & Pick<GroupRuntime, 'id'>>;
   /** Undefined if the group is not open on this node. */
-  get(group: number): (AnsweringGroup & Pick<GroupRuntime, 'backup'>) | undefined;
+  get(group: number): (AnsweringGroup & Pick<GroupRuntime, 'backup' | 'takeSnapshot'>) | undefined;
   /** For a group that is not open on this node. */
   elsewhere(group: number): GroupPort;
   /** Of a group that is not open on this node. Rejects with NodeError. */
@@ -368,7 +368,14 @@ export class NodeService implements NodePort {
   }
 
   async takeSnapshot(): Promise<number> {
-    return this.running().takeSnapshot();
+    const index = await this.running().takeSnapshot();
+    // One after the other, so that the disk keeps up with the log.
+    for (let partition = 1; partition < (this.partitioned?.count ?? 1); partition++) {
+      const group = this.others?.get(partition);
+      if (!group) throw partitionNotOpen(partition);
+      await group.takeSnapshot();
+    }
+    return index;
   }
 
   async backup(deadlineMs: number): Promise<RunningBackup> {

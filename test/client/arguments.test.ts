@@ -33,6 +33,9 @@ const REFUSED = [
   [() => client.hold({ ...pay, expiresIn: 5 }), 'transfer.expiresIn', 'Did you mean timeoutMs?'],
   [() => client.post('held', { ammount: '1' }), 'transfer.ammount', 'Did you mean amount?'],
   [() => client.reverse('done', { Amount: '1' }), 'transfer.Amount', 'Did you mean amount?'],
+  [() => client.transfer({ ...pay, hold: true }), 'transfer.hold', 'is not a field'],
+  [() => client.transfer({ ...pay, transaction: 'sale' }), 'transfer.transaction', 'is not a field'],
+  [() => client.openAccounts([{ name: 'x', ledger: 'USD', closed: true }]), 'accounts[0].closed', 'is not a field'],
   [() => client.void('held', { note: 'x' }), 'transfer.note', 'is not a field of a transfer'],
   [() => list({ ...pay, ammount: '1' }), 'transfers[2].ammount', 'Did you mean amount?'],
   [() => client.transaction({ dryRun: true, transfers: [pay] }), 'transaction.dryRun', 'dryRun()'],
@@ -57,14 +60,11 @@ const REFUSED = [
   [() => client.transaction({ transfers: [{ ...pay, amount: 2 ** 53 }] }), 'transaction.transfers[0].amount', 'text'],
   [() => client.transfer({ ...pay, id: 7 }), 'transfer.id', 'not the number 7'],
   [() => client.transfer({ ...pay, id: '' }), 'transfer.id', 'not an empty text'],
-  [() => client.transfer({ ...pay, id: null }), 'transfer.id', 'not null'],
   [() => client.transaction({ id: '', transfers: [pay] }), 'transaction.id', 'not an empty text'],
   [() => client.reverse('', pay), 'id', 'not an empty text'],
   [() => client.reverse(undefined, pay), 'id', 'not undefined'],
-  [() => client.transfer({ ...pay, reverses: '' }), 'transfer.reverses', 'not an empty text'],
   [() => client.post(''), 'pendingId', 'not an empty text'],
   [() => client.post('held', { amount: '' }), 'transfer.amount', 'not an empty text'],
-  [() => client.post('held', { amount: null }), 'transfer.amount', 'not null'],
   [() => client.void(null), 'pendingId', 'not null'],
   [() => client.getTransfer(''), 'id', 'not an empty text'],
   [() => client.balance(5), 'name', 'not the number 5'],
@@ -117,6 +117,51 @@ test('packed transfers are checked as others', () => {
   expect(() => packTransfers([{ ...row, amountMinor: 50 }])).toThrow('transfers[0].amountMinor must be a bigint');
   expect(() => packTransfers([{ ...row, amount: '0.50' }])).toThrow('Did you mean amountMinor?');
   expect(packTransfers([{ ...row, userData: 7 }])).toEqual(packTransfers([{ ...row, userData: 7n }]));
+});
+
+describe('what the client returns can be passed back', () => {
+  const repeat = { result: 'ok', replayed: true };
+
+  test('a transfer of each kind is a repeat', async () => {
+    await client.transfer({ ...pay, id: 'v-plain', code: 7, metadata: Buffer.from('x'), effectiveTime: 1.7e15 });
+    await client.transfer({ id: 'v-all', debitAccount: 'Bob', creditAccount: 'Alice', amount: '999', balancing: true });
+    for (const id of ['v-h1', 'v-h2', 'v-h3']) await client.hold({ ...pay, id, timeoutMs: 3_600_000 });
+    await client.post('v-h1', { id: 'v-post' });
+    await client.post('v-h2', { id: 'v-part', amount: '0.5' });
+    await client.void('v-h3', { id: 'v-void' });
+    await client.reverse('v-post', { id: 'v-back' });
+    for (const id of ['v-plain', 'v-all', 'v-h1', 'v-post', 'v-part', 'v-void', 'v-back']) {
+      const view = await client.getTransfer(id);
+      const { amount, creditAccount, debitAccount, kind, pendingId, reverses } = view;
+      expect(await client.transfer(view)).toMatchObject({ id, ...repeat });
+      expect((await client.dryRun({ transfers: [view] })).transfers).toMatchObject([repeat]);
+      if (['v-plain', 'v-all', 'v-h1'].includes(id)) continue;
+      const fields = { id, amount, creditAccount, debitAccount, kind, pendingId, reverses };
+      expect(await client.transfer(fields)).toMatchObject({ id, ...repeat });
+    }
+    expect(await client.post('v-h1', await client.getTransfer('v-post'))).toMatchObject(repeat);
+    expect(await client.void('v-h3', await client.getTransfer('v-void'))).toMatchObject(repeat);
+  });
+
+  test('the transfers of a transaction are a repeat, together and alone', async () => {
+    const outcome = await client.transaction({ id: 'v-sale', transfers: [pay, pay] });
+    const transfers = await Promise.all(outcome.transfers.map(({ id }) => client.getTransfer(id)));
+    expect(await client.transaction({ ...outcome, transfers })).toMatchObject(repeat);
+    expect(await client.transfers(transfers)).toMatchObject([repeat, repeat]);
+  });
+
+  test('an account is a repeat, also one without a minimum, and can be changed', async () => {
+    const { account } = await client.account('Alice');
+    expect(await client.openAccounts([account])).toMatchObject([repeat]);
+    expect(await client.updateAccounts([{ ...account, maxBalance: '1000000' }])).toMatchObject([{ result: 'ok' }]);
+    expect((await client.account('Alice')).account).toEqual({ ...account, maxBalance: '1000000.00' });
+  });
+
+  test('null counts as left out, as in the rows of a database', async () => {
+    const row = { ...pay, id: null, ledger: null, code: null, metadata: null, kind: null, pendingId: null };
+    expect(await client.transfer(row, { timeoutMs: null })).toMatchObject({ result: 'ok' });
+    expect(await client.transaction({ transfers: [row] })).toMatchObject({ result: 'ok' });
+  });
 });
 
 describe('what typed programs pass is taken', () => {

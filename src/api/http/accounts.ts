@@ -32,7 +32,7 @@ import { BALANCE_PARAMETERS, momentIn, STATEMENT_PARAMETERS } from './history-qu
 import { CONSISTENCY, CONSISTENCY_ONLY, consistencyOf, NO_PARAMETERS, type QueryNames, wholeNumber } from './query';
 import { ok, type Reply } from './reply';
 import { endpoint, type HttpRequest, type Methods } from './router';
-import { DEFAULT_LEDGER } from './transfers';
+import { DEFAULT_LEDGER } from './payment-ledger';
 
 const PAGE_PARAMETERS: QueryNames = { once: ['page_size', 'page_token', 'ledger', 'prefix', ...CONSISTENCY] };
 const OPENING_FIELDS = [

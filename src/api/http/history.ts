@@ -22,6 +22,9 @@ import { ok, type Reply, text } from './reply';
 import { type HttpRequest } from './router';
 import { viewJson } from './transfer-json';
 
+/** A response is built in memory, on the main thread. */
+const MAX_CSV_ROWS = 10_000;
+
 export async function getPastBalance(port: NodePort, request: HttpRequest, at: Moment): Promise<Reply> {
   const name = request.params['name'] ?? '';
   let account: AccountState | undefined;
@@ -62,6 +65,23 @@ async function listed(port: NodePort, limits: Limits, request: HttpRequest, name
   return { account, answer, nextPageToken: checked.nextToken(asOf, next), position };
 }
 
+/** All pages as one, for a CSV file. Beyond the limits of rows and time it has a next page like any other. */
+async function listedWhole(port: NodePort, limits: Limits, request: HttpRequest, name: string): Promise<Listed> {
+  const query = new URLSearchParams(request.query);
+  query.set('page_size', String(limits.pageItems));
+  const first = await listed(port, limits, { ...request, query }, name);
+  const transfers = [...first.answer.transfers];
+  const until = request.receivedAt + request.budget.workMs;
+  let { nextPageToken } = first;
+  while (nextPageToken !== '' && transfers.length < MAX_CSV_ROWS && performance.now() < until) {
+    query.set('page_token', nextPageToken);
+    const page = await listed(port, limits, { ...request, query }, name);
+    transfers.push(...page.answer.transfers);
+    ({ nextPageToken } = page);
+  }
+  return { ...first, answer: { ...first.answer, transfers }, nextPageToken };
+}
+
 export async function listTransfers(port: NodePort, limits: Limits, request: HttpRequest): Promise<Reply> {
   const { answer, nextPageToken, position } = await listed(port, limits, request);
   const transfers = answer.transfers.map((past) => ({
@@ -77,7 +97,9 @@ export async function getStatement(port: NodePort, limits: Limits, request: Http
   if (format !== 'json' && format !== 'csv') {
     throw invalid('format', 'QUERY_INVALID', `format is json or csv, not ${JSON.stringify(format)}.`);
   }
-  const { account, answer, nextPageToken, position } = await listed(port, limits, request, params['name'] ?? '');
+  const isWhole = format === 'csv' && !query.has('page_size') && !query.has('page_token');
+  const list = isWhole ? listedWhole : listed;
+  const { account, answer, nextPageToken, position } = await list(port, limits, request, params['name'] ?? '');
   if (!account) throw new Error('A statement was answered without its account.');
   if (format === 'csv') return csv(answer, query, nextPageToken, position);
   const entries = answer.transfers.map((past) => ({

@@ -87,7 +87,8 @@ export const TRANSFER_SCHEMAS: Readonly<Record<string, object>> = {
         amount: AMOUNT,
         ledger: {
           type: 'string',
-          description: 'USD if left out; of a post, a void or a reversal that of the other one.',
+          description:
+            'If left out: that of the accounts if both exist, otherwise USD. A post, void or reversal has that of its transfer.',
         },
         kind: KIND,
         ...REFERS,

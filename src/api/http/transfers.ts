@@ -14,20 +14,19 @@ import { type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
 import { readableTransfer } from '../readable';
 import { readAt } from '../reads';
-import { refuseItem } from '../submit-items';
+import { refuseItem, type SubmittedItems } from '../submit-items';
 import { commandFromParts, transferCommand, type TransferItem } from '../transfer-item';
 import { type TransferWrites } from '../transfer-writes';
 import { optionalText, parseObject } from './body';
 import { listTransfers } from './history';
 import { LIST_PARAMETERS } from './history-query';
 import { withIdempotencyKey } from './idempotency-key';
+import { DEFAULT_LEDGER, ledgerOfAccounts } from './payment-ledger';
 import { CONSISTENCY_ONLY, consistencyOf, NO_PARAMETERS } from './query';
 import { ok, type Reply, replyOfFault } from './reply';
 import { endpoint, type HttpRequest, type Methods } from './router';
 import { doneJson, FOLLOWING_FIELDS, refersToAnother, saysMore, transferIn, viewJson } from './transfer-json';
 
-/** The ledger of requests that name none. */
-export const DEFAULT_LEDGER = 'USD';
 /** Marks the answer to a repeated request. */
 export const REPLAYED = { 'Idempotency-Replayed': 'true' };
 
@@ -55,11 +54,17 @@ async function createTransfer(port: NodePort, transfers: TransferWrites, request
   const id = normaliseId(item.id);
   if (id?.kind !== 'uuid') throw faultOfResult(refusalInfo('request_id_invalid'), 'request_id');
   if (refersToAnother(item)) return submitOne(port, transfers, request, transferCommand(item, port.ledger));
-  const ledger = optionalText(body, 'ledger') ?? DEFAULT_LEDGER;
+  const named = optionalText(body, 'ledger');
+  const ledger = named ?? (await ledgerOfAccounts(port, item, request));
   const command = await readPayment(port, id, { ...item, ledger }, request.budget);
-  if (saysMore(body)) return submitOne(port, transfers, request, command);
-  const { outcomes } = await transfers.submit([command], 'transfer', request);
-  const outcome = decisionOf(outcomes);
+  let submitted = await transfers.submit([command], 'transfer', request);
+  const isInferred = named === undefined && ledger !== DEFAULT_LEDGER;
+  if (isInferred && decisionOf(submitted.outcomes).result === ResultCode.EXISTS_WITH_DIFFERENT_LEDGER) {
+    // An earlier attempt came before its accounts existed, so it had the default ledger. The id is used: nothing can move.
+    submitted = await transfers.submit([{ ...command, ledger: DEFAULT_LEDGER }], 'transfer', request);
+  }
+  if (saysMore(body)) return detailedReply(port, request, command, submitted);
+  const outcome = decisionOf(submitted.outcomes);
   const replayed = outcome.replayed ? REPLAYED : {};
   if (outcome.result !== ResultCode.OK) return replyOfFault(faultOfResult(resultInfo(outcome.result)), replayed);
   const { debit, credit } = command;
@@ -97,7 +102,15 @@ async function submitOne(
   command: TransferItem | ItemFault,
 ): Promise<Reply> {
   if (command instanceof ItemFault) return refuseItem(port, command, context);
-  const { outcomes, position } = await transfers.submit([command], 'transfer', context);
+  return detailedReply(port, context, command, await transfers.submit([command], 'transfer', context));
+}
+
+async function detailedReply(
+  port: NodePort,
+  context: CallContext,
+  command: TransferItem,
+  { outcomes, position }: SubmittedItems,
+): Promise<Reply> {
   const outcome = decisionOf(outcomes);
   const replayed = outcome.replayed ? REPLAYED : {};
   if (outcome.result !== ResultCode.OK) return replyOfFault(faultOfResult(resultInfo(outcome.result)), replayed);

@@ -1,28 +1,46 @@
+export interface SplitLine {
+  readonly words: string[];
+  /** What follows the semicolon that ends the command. */
+  readonly rest: string;
+}
+
 /**
- * Splits a line into words as shells do: blanks separate them, quotes and backslashes keep them together. Undefined if a
- * quote has no end yet.
+ * Splits the first command of a line into words as shells do: blanks separate them, quotes and backslashes keep them
+ * together. A semicolon at the end of a word ends the command, and the word `#` begins a comment. Undefined if a quote
+ * has no end yet.
  */
-export function wordsOf(line: string): string[] | undefined {
+export function splitCommand(line: string): SplitLine | undefined {
   const words: string[] = [];
   let word: string | undefined;
   let quote = '';
+  let rest = '';
   for (let at = 0; at < line.length; at++) {
     const char = line.charAt(at);
+    const isLastOfWord = line.charAt(at + 1).trim() === '';
     if (char === '\\' && quote !== "'") {
       at += 1;
       if (at === line.length) return undefined;
-      word = (word ?? '') + line.charAt(at);
+      if (line.charAt(at) !== '\n') word = (word ?? '') + line.charAt(at);
     } else if (quote !== '') {
       if (char === quote) quote = '';
       else word += char;
     } else if (char === '"' || char === "'") {
       quote = char;
       word ??= '';
+    } else if (char === ';' && isLastOfWord) {
+      rest = line.slice(at + 1);
+      break;
+    } else if (char === '#' && isLastOfWord && word === undefined) {
+      break;
     } else if (/\s/.test(char)) {
       if (word !== undefined) words.push(word);
       word = undefined;
     } else word = (word ?? '') + char;
   }
   if (quote !== '') return undefined;
-  return word === undefined ? words : [...words, word];
+  return { words: word === undefined ? words : [...words, word], rest };
+}
+
+export function wordsOf(line: string): string[] | undefined {
+  return splitCommand(line)?.words;
 }

@@ -75,6 +75,17 @@ export class Output {
     this.line(end === '}' ? ']}' : `],${end}`);
   }
 
+  /** Prints CSV page by page, at the pace of its reader. The header waits for the first page, so a refusal prints nothing. */
+  async longCsv(head: readonly string[], pages: AsyncIterable<readonly (readonly Cell[])[]>): Promise<void> {
+    const { stdout } = this.terminal;
+    let first = 0;
+    for await (const rows of pages) {
+      const lines = csvLines(head, rows).slice(first);
+      first = 1;
+      if (lines.length > 0 && !stdout.write(`${lines.join('\n')}\n`)) await once(stdout, 'drain');
+    }
+  }
+
   line(line: string): void {
     this.terminal.stdout.write(`${line}\n`);
   }

@@ -8,7 +8,7 @@ import { addCompletionCommands } from './commands/completion';
 import { addContextCommands } from './commands/contexts';
 import { addErrorsCommand } from './commands/errors';
 import { addImportCommand } from './commands/import';
-import { addKindsOfTransfers } from './commands/kinds-of-transfers';
+import { addTransferCommands } from './commands/kinds-of-transfers';
 import { addHistoryCommands } from './commands/history';
 import { addPolicyCommands } from './commands/policy';
 import { addProofCommands } from './commands/proofs';
@@ -21,7 +21,6 @@ import { addSignupCommand } from './commands/signup';
 import { addStreamCommands } from './commands/streams';
 import { addTransactionCommand } from './commands/transactions';
 import { addTokenCommands } from './commands/tokens';
-import { addTransferCommands } from './commands/transfers';
 import { addTopCommand } from './commands/top';
 import { addWatchCommand } from './commands/watch';
 import { addWebhookCommands } from './commands/webhooks';
@@ -34,7 +33,7 @@ import { packageVersion } from './version';
  * @returns the exit status: 0 done, 1 refused by the ledger, 2 wrong usage, 3 no cluster reached
  */
 export async function runLedger(args: readonly string[], terminal: Terminal): Promise<number> {
-  const program = buildProgram(args, terminal);
+  const program = buildProgram(terminal);
   try {
     await program.parseAsync([...args], { from: 'user' });
     return ExitCode.DONE;
@@ -46,7 +45,7 @@ export async function runLedger(args: readonly string[], terminal: Terminal): Pr
   }
 }
 
-function buildProgram(args: readonly string[], terminal: Terminal): Command {
+function buildProgram(terminal: Terminal): Command {
   const program = new Command('ledger')
     .description('The client of a replicated ledger. See also: ledger-node --help')
     .version(packageVersion())
@@ -67,7 +66,6 @@ function buildProgram(args: readonly string[], terminal: Terminal): Command {
   addSignupCommand(program, session);
   addAccountCommands(program, session);
   addTransferCommands(program, session);
-  addKindsOfTransfers(program, session);
   addHistoryCommands(program, session);
   addTransactionCommand(program, session);
   addImportCommand(program, session);
@@ -84,13 +82,8 @@ function buildProgram(args: readonly string[], terminal: Terminal): Command {
   addTopCommand(program, session);
   addWebhookCommands(program, session);
   addCompletionCommands(program, session);
-  addShellCommand(program, terminal, (words, own) => runLedger([...optionsBefore(args, 'shell'), ...words], own));
+  addShellCommand(program, terminal, runLedger);
   return program;
-}
-
-/** The options of all commands, which come before its name. */
-function optionsBefore(args: readonly string[], command: string): readonly string[] {
-  return args.slice(0, Math.max(0, args.indexOf(command)));
 }
 
 function exitOfParser(error: CommanderError, terminal: Terminal): number {

@@ -86,6 +86,7 @@ export class Session {
     } finally {
       this.progress.clear();
       await client.close();
+      if (client.newestToken !== '') this.terminal.seen?.see(client.newestToken);
     }
   }
 

@@ -13,6 +13,8 @@ export interface Terminal {
   readonly signal: AbortSignal;
   /** For commands that write: `ledger produce - | head -1` still produces every line. */
   finishWithoutReader(): void;
+  /** In the shell: the consistency token of what its commands have seen so far, and how a command adds its own. */
+  readonly seen?: { readonly token: string; see(token: string): void };
 }
 
 /** Wrong usage: exit status 2. */
@@ -31,4 +33,9 @@ export class Refused extends Error {
   ) {
     super(message);
   }
+}
+
+/** Ends a long list at Ctrl-C, with an exit status that says that it is incomplete. */
+export function refuseIfInterrupted({ signal }: Terminal): void {
+  if (signal.aborted) throw new Refused('interrupted', 'the list is incomplete');
 }

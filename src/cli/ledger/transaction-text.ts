@@ -69,6 +69,18 @@ export function readTransaction(text: string, id: string | undefined): WrittenTr
   return { ...(id === undefined ? {} : { id }), transfers, dryRun: false };
 }
 
+/** The JSON that {@link readTransaction} reads as this transfer. */
+export function transferJson(transfer: TransferInput): object {
+  const { balancing, kind, metadata, userData } = transfer;
+  return {
+    ...Object.fromEntries(Object.entries({ ...TEXTS, ...NUMBERS }).map(([name, field]) => [name, transfer[field]])),
+    kind,
+    balancing,
+    user_data: userData?.toString(),
+    metadata: metadata && Buffer.from(metadata).toString('base64'),
+  };
+}
+
 /** Accepts the same fields as HTTP. Ignoring `dry_run` would move money. */
 function documentOf(whole: JsonObject, transfers: readonly unknown[], id: string | undefined): WrittenTransaction {
   const strange = Object.keys(whole).find((name) => !OF_THE_WHOLE.includes(name));
@@ -137,6 +149,7 @@ function fieldOf(name: string, value: unknown, where: string): Partial<TransferI
     if (typeof value !== 'string') throw fault(name === 'amount' ? 'text, such as "0.50"' : 'text');
     // Without the id of the other transfer, this would be a payment of its own.
     if (value === '' && (name === 'reverses' || name === 'pending_id')) throw fault('the id of a transfer');
+    if (value === '' && name === 'amount') throw fault('a decimal, such as "0.50"');
     return { [TEXTS[name as keyof typeof TEXTS]]: value };
   }
   if (Object.hasOwn(NUMBERS, name)) {

@@ -1,5 +1,6 @@
-import { linkSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeDirectorySync } from '../../platform/make-directory';
 import { systemProcesses, type ProcessTable } from './process-table';
 
 const LOCK_FILE = 'lock';
@@ -40,7 +41,7 @@ export class DataDirLock {
 
   /** Creates the directory if it does not exist. Throws DataDirInUseError. */
   static acquire(dataDir: string, processes: ProcessTable = systemProcesses): DataDirLock {
-    mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+    makeDirectorySync(dataDir);
     const path = join(dataDir, LOCK_FILE);
     const holder: Holder = { pid: processes.ownPid, start: processes.startOf(processes.ownPid) };
     const content = JSON.stringify(holder);

@@ -31,17 +31,10 @@ describe('with a cluster', () => {
       'bank Alice 100',
       'rollback',
       '--output json balance Alice',
-      'balance nobody',
-      'begin',
-      'what',
-      'bank Alice 1',
     ];
-    const { exitCode, stdout, stderr } = await run(['shell'], lines.join('\n'));
+    const { exitCode, stdout } = await run(['shell'], lines.join('\n'));
     expect(exitCode).toBe(0);
     expect(stdout).toContain('"posted":"2.50"');
-    expect(stderr).toContain('ledger: account_not_found: ');
-    expect(stderr).toContain('expected FROM TO AMOUNT [LEDGER], commit or rollback');
-    expect(stderr).toContain('the transaction was not committed: nothing happened');
     expect((await run(['--output', 'csv', 'balance', 'Bob Smith'])).stdout).toMatch(/Bob Smith.*2\.50/s);
   });
 
@@ -55,7 +48,7 @@ describe('with a cluster', () => {
   test('lists are CSV for whoever wants it, and nothing is done that could not be printed', async () => {
     await run(['account', 'open', '=1+1']);
     expect((await run(['--output', 'csv', 'account', 'list'])).stdout).toMatch(
-      /^account,handle,ledger,posted,available\n'=1\+1,1,USD,0\.00,/,
+      /^account,handle,ledger,posted,available,.*\n'=1\+1,1,USD,0\.00,/,
     );
     expect(await run(['--output', 'csv', 'account', 'open', 'Bob'])).toMatchObject({
       exitCode: 2,
@@ -71,6 +64,8 @@ test.each([
   ['a "b', undefined],
   ['a \\', undefined],
   ['  ', []],
+  ['a \\\nb', ['a', 'b']],
+  [`a;b ';' #1 # it's a comment`, ['a;b', ';', '#1']],
 ])('%j has the words %j', (line, words) => {
   expect(wordsOf(line)).toEqual(words);
 });

@@ -1,12 +1,22 @@
 /** create-ledger and account open, get, list. */
 import { type Command } from 'commander';
-import { type AccountInput, type AccountView, type BalanceView, type LedgerInput } from '../../../client';
+import {
+  type AccountInput,
+  type AccountView,
+  type BalanceView,
+  type LedgerClient,
+  type LedgerInput,
+  type ListOptions as AccountQuery,
+} from '../../../client';
 import { limitOrNone, timeMicros, uint64, wholeNumber } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
+import { ACCOUNT_EXPORT_COLUMNS, ACCOUNT_LIST_COLUMNS, accountExportRow, accountListRow } from '../export/export-rows';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
-import { Refused, UsageError } from '../terminal';
+import { Refused, refuseIfInterrupted, UsageError } from '../terminal';
 import { addAccountChanges } from './account-changes';
+
+const MAX_PAGE = 1_000;
 
 interface LedgerOptions {
   readonly scale: number;
@@ -27,7 +37,7 @@ interface OpenOptions {
 
 interface ListOptions extends ConsistencyOptions {
   readonly ledger?: string;
-  readonly limit: number;
+  readonly limit?: number;
   readonly pageToken?: string;
   readonly prefix?: string;
 }
@@ -65,7 +75,7 @@ export function addAccountCommands(program: Command, session: () => Session): vo
   addConsistencyOptions(account.command('list').description('accounts in the order of their opening'))
     .option('--ledger <code>', 'only accounts of this ledger')
     .option('--prefix <text>', 'only names that begin with this')
-    .option('--limit <count>', 'accounts in a page', wholeNumber('--limit', 1, 1000), 100)
+    .option('--limit <count>', 'accounts in a page (default: 100; CSV has all)', wholeNumber('--limit', 1, MAX_PAGE))
     .option('--page-token <token>', 'continue after the page that printed this token')
     .action((options: ListOptions) => listAccounts(session(), options));
   addAccountChanges(account, session);
@@ -127,30 +137,38 @@ async function getAccount(session: Session, name: string, options: ConsistencyOp
 }
 
 async function listAccounts(session: Session, options: ListOptions): Promise<void> {
-  const { ledger, limit, pageToken, prefix } = options;
-  const consistency = consistencyOf(options);
-  const page = await session.withClient((client) =>
-    client.listAccounts({
-      ...{ consistency, pageSize: limit },
-      ...(ledger === undefined ? {} : { ledger }),
-      ...(pageToken === undefined ? {} : { pageToken }),
-      ...(prefix === undefined ? {} : { prefix }),
-    }),
-  );
+  const { ledger = '', limit, pageToken = '', prefix = '' } = options;
+  const { output } = session;
+  const query = { consistency: consistencyOf(options), ledger, pageToken, prefix };
+  const isCsv = output.format === 'csv';
+  if (isCsv && limit === undefined) {
+    return session.connected((client) => output.longCsv(ACCOUNT_EXPORT_COLUMNS, exportRows(session, client, query)));
+  }
+  const page = await session.withClient((client) => client.listAccounts({ ...query, pageSize: limit ?? 100 }));
   const { nextPageToken, position } = page;
   const accounts = page.accounts.map(({ account, balance }) => ({
     account: accountJson(account),
     balance: balanceJson(balance),
   }));
-  session.output.list(
+  output.list(
     { accounts, nextPageToken, ...position },
-    ['account', 'handle', 'ledger', 'posted', 'available'],
-    page.accounts.map(({ account: { name, handle, ledger: code }, balance: { posted, available } }) => [
-      ...[name, handle, code, posted],
-      available ?? 'no limit',
-    ]),
+    isCsv ? ACCOUNT_EXPORT_COLUMNS : ACCOUNT_LIST_COLUMNS,
+    page.accounts.map(isCsv ? accountExportRow : accountListRow),
   );
-  if (!session.output.json && nextPageToken !== '') session.output.note(`more: --page-token ${nextPageToken}`);
+  if (!output.json && nextPageToken !== '') output.note(`more: --page-token ${nextPageToken}`);
+}
+
+async function* exportRows(session: Session, client: LedgerClient, query: AccountQuery): AsyncGenerator<Cell[][]> {
+  let { pageToken = '' } = query;
+  let count = 0;
+  do {
+    refuseIfInterrupted(session.terminal);
+    const page = await client.listAccounts({ ...query, pageSize: MAX_PAGE, pageToken });
+    count += page.accounts.length;
+    session.printed(count, 'accounts');
+    yield page.accounts.map(accountExportRow);
+    pageToken = page.nextPageToken;
+  } while (pageToken !== '');
 }
 
 function accountJson(account: AccountView): object {

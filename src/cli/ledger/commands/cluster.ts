@@ -35,7 +35,7 @@ export function addClusterCommands(program: Command, session: () => Session): vo
     .action((node: string) => changeMember(session(), 'removed', node));
   program
     .command('snapshot')
-    .description('make one node take a snapshot now')
+    .description('make one node take a snapshot of each partition of the ledger now')
     .argument('[node]', 'its name or address (default: the first of --addr)')
     .action((node?: string) => snapshot(session(), node ?? ''));
 }

@@ -5,8 +5,16 @@ import { csvBalance, csvEntry, csvHead } from '../../../api/statement-csv';
 import { type Point } from '../../../api/time-text';
 import { rangeEnd, refuseTimesAsOffsets, wholeNumber } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
-import { timeText } from '../output';
+import {
+  kindOf,
+  TRANSFER_EXPORT_COLUMNS,
+  TRANSFER_LIST_COLUMNS,
+  transferExportRow,
+  transferListRow,
+} from '../export/export-rows';
+import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
+import { refuseIfInterrupted } from '../terminal';
 import { BASES, basisOf } from './transfers';
 
 const PAGE = 1_000;
@@ -29,7 +37,7 @@ interface ListOptions extends RangeOptions {
   readonly code?: string[];
   readonly minAmount?: string;
   readonly maxAmount?: string;
-  readonly limit: number;
+  readonly limit?: number;
   readonly pageToken?: string;
 }
 
@@ -54,7 +62,7 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
     .option('--code <number...>', 'only these codes')
     .option('--min-amount <decimal>', 'at least this amount')
     .option('--max-amount <decimal>', 'at most this amount')
-    .option('--limit <n>', 'transfers in a page', wholeNumber('--limit', 1, PAGE), 100)
+    .option('--limit <n>', 'transfers in a page (default: 100; CSV has all)', wholeNumber('--limit', 1, PAGE))
     .option('--page-token <token>', 'from the page before')
     .action((options: ListOptions) => transfers(session(), options));
 }
@@ -88,7 +96,7 @@ async function* pagesOf(
   options: ListTransfersOptions,
   range: RangeOptions,
 ): AsyncGenerator<TransferPage> {
-  let pageToken = '';
+  let pageToken = options.pageToken ?? '';
   let transfers = 0;
   do {
     const list = () => client.listTransfers({ ...options, pageSize: PAGE, pageToken });
@@ -99,6 +107,7 @@ async function* pagesOf(
     if (session.output.format === 'csv') session.printed(transfers, 'transfers');
     else session.progress.say(`${transfers} transfers`);
     yield page;
+    refuseIfInterrupted(session.terminal);
     pageToken = page.nextPageToken;
   } while (pageToken !== '');
   session.progress.clear();
@@ -181,46 +190,55 @@ function printStatement(
   if (!output.json) output.note(`as of offset ${position.offset}`);
 }
 
-async function transfers(session: Session, options: ListOptions): Promise<void> {
-  const { account, side, ledger, id, kind, result, code, minAmount, maxAmount, limit, pageToken } = options;
+function questionOf(options: ListOptions): ListTransfersOptions {
+  const { account, side, ledger, id, kind, result, code, minAmount, maxAmount, pageToken } = options;
   const codes = code?.map(wholeNumber('--code', 0, 2 ** 32 - 1));
   const kinds = kind?.map(oneOf('--kind', KINDS)) as ListTransfersOptions['kinds'];
+  return {
+    ...rangeOf(options),
+    consistency: consistencyOf(options),
+    ...(account !== undefined && { account }),
+    ...(side !== undefined && { side }),
+    ...(ledger !== undefined && { ledger }),
+    ...(id !== undefined && { ids: id }),
+    ...(kinds !== undefined && { kinds }),
+    ...(result !== undefined && { results: result }),
+    ...(codes !== undefined && { codes }),
+    ...(minAmount !== undefined && { minAmount }),
+    ...(maxAmount !== undefined && { maxAmount }),
+    ...(pageToken !== undefined && { pageToken }),
+  };
+}
+
+async function transfers(session: Session, options: ListOptions): Promise<void> {
+  const { output } = session;
+  const question = questionOf(options);
+  const isCsv = output.format === 'csv';
+  if (isCsv && options.limit === undefined) {
+    return session.connected((client) =>
+      output.longCsv(TRANSFER_EXPORT_COLUMNS, exportRows(pagesOf(session, client, question, options))),
+    );
+  }
   const page = await session.withClient((client) =>
-    client.listTransfers({
-      ...rangeOf(options),
-      ...{ consistency: consistencyOf(options), pageSize: limit },
-      ...(account !== undefined && { account }),
-      ...(side !== undefined && { side }),
-      ...(ledger !== undefined && { ledger }),
-      ...(id !== undefined && { ids: id }),
-      ...(kinds !== undefined && { kinds }),
-      ...(result !== undefined && { results: result }),
-      ...(codes !== undefined && { codes }),
-      ...(minAmount !== undefined && { minAmount }),
-      ...(maxAmount !== undefined && { maxAmount }),
-      ...(pageToken !== undefined && { pageToken }),
-    }),
+    client.listTransfers({ ...question, pageSize: options.limit ?? 100 }),
   );
   const { nextPageToken, position } = page;
   refuseTimesAsOffsets(options, position.offset);
-  session.output.list(
+  output.list(
     { transfers: page.transfers.map(entryJson), nextPageToken, ...position },
-    ['offset', 'time', 'id', 'kind', 'from', 'to', 'amount', 'ledger', 'result'],
-    page.transfers.map((each) => [
-      ...[each.offset, timeText(each.timestamp), each.id, kindOf(each), each.debitAccount, each.creditAccount],
-      ...[each.amount, each.ledger, each.result],
-    ]),
+    isCsv ? TRANSFER_EXPORT_COLUMNS : TRANSFER_LIST_COLUMNS,
+    page.transfers.map(isCsv ? transferExportRow : transferListRow),
   );
-  if (session.output.json) return;
-  session.output.note(`as of offset ${position.offset}`);
-  if (nextPageToken !== '') session.output.note(`more: --page-token ${nextPageToken}`);
+  if (output.json) return;
+  output.note(`as of offset ${position.offset}`);
+  if (nextPageToken !== '') output.note(`more: --page-token ${nextPageToken}`);
+}
+
+async function* exportRows(pages: AsyncIterable<TransferPage>): AsyncGenerator<Cell[][]> {
+  for await (const page of pages) yield page.transfers.map(transferExportRow);
 }
 
 const KINDS = ['plain', 'pending', 'post', 'void', 'reversal', 'expiry'];
-
-function kindOf({ kind, reverses }: ListedTransfer): string {
-  return reverses === '' ? kind : 'reversal';
-}
 
 function entryJson(transfer: ListedTransfer): object {
   const { entry, metadata, hold = null } = transfer;

@@ -1,11 +1,13 @@
-/** hold, post, void, reverse, and lookup, which shows a transfer. */
+/** transfer, hold, post, void, reverse, and lookup, which shows a transfer. */
 import { type Command } from 'commander';
-import { type TransferView } from '../../../client';
+import { type TransferInput, type TransferView } from '../../../client';
 import { durationMs } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { type Cell, timeText } from '../output';
 import { type Session } from '../session';
+import { UsageError } from '../terminal';
 import {
+  addBalanceCommand,
   addCommonOptions,
   addTransferOptions,
   type CommonOptions,
@@ -22,7 +24,27 @@ interface HoldOptions extends TransferOptions {
   readonly expiresIn?: string;
 }
 
-export function addKindsOfTransfers(program: Command, session: () => Session): void {
+export type SendTransfer = (transfer: TransferInput, options: CommonOptions) => Promise<void>;
+
+export function addTransferCommands(program: Command, session: () => Session): void {
+  addTransferKinds(program, (transfer, options) => send(session(), transfer, options));
+  addConsistencyOptions(program.command('lookup').description('show a transfer and its state').argument('<id>')).action(
+    (id: string, options: ConsistencyOptions) => lookup(session(), id, options),
+  );
+  addBalanceCommand(program, session);
+}
+
+/** The commands that move money. Inside a transaction of the shell, `submit` collects their transfers. */
+export function addTransferKinds(program: Command, submit: SendTransfer): void {
+  const transfer = program
+    .command('transfer')
+    .description('move money from one account to another')
+    .argument('<from>', 'the account that pays')
+    .argument('<to>', 'the account that is paid')
+    .argument('<amount>', 'a decimal, such as 0.50');
+  addTransferOptions(transfer).action((from: string, to: string, amount: string, options: TransferOptions) =>
+    submit(transferInput(from, to, amount, options), options),
+  );
   const hold = program
     .command('hold')
     .description('hold money for another account, to be posted or voided later')
@@ -35,7 +57,7 @@ export function addKindsOfTransfers(program: Command, session: () => Session): v
       const { expiresIn } = options;
       const timeout =
         expiresIn === undefined ? {} : { timeoutMs: durationMs('--expires-in', expiresIn, LEAST_BARE_MS) };
-      return send(session(), { ...transferInput(from, to, amount, options), kind: 'pending', ...timeout }, options);
+      return submit({ ...transferInput(from, to, amount, options), kind: 'pending', ...timeout }, options);
     });
   const post = program
     .command('post')
@@ -43,11 +65,11 @@ export function addKindsOfTransfers(program: Command, session: () => Session): v
     .argument('<hold>', 'id of the hold')
     .argument('[amount]', 'part of the amount (default: all)');
   addCommonOptions(post).action((pendingId: string, amount: string | undefined, options: CommonOptions) =>
-    send(session(), { ...commonInput(options), kind: 'post', pendingId, ...part(amount) }, options),
+    submit({ ...commonInput(options), kind: 'post', pendingId: referredId(pendingId), ...part(amount) }, options),
   );
   const release = program.command('void').description('release a hold').argument('<hold>', 'id of the hold');
   addCommonOptions(release).action((pendingId: string, options: CommonOptions) =>
-    send(session(), { ...commonInput(options), kind: 'void', pendingId }, options),
+    submit({ ...commonInput(options), kind: 'void', pendingId: referredId(pendingId) }, options),
   );
   const reverse = program
     .command('reverse')
@@ -55,14 +77,18 @@ export function addKindsOfTransfers(program: Command, session: () => Session): v
     .argument('<transfer>', 'its id; for a posted hold, the id of the post')
     .argument('[amount]', 'part of the amount (default: all)');
   addCommonOptions(reverse).action((reverses: string, amount: string | undefined, options: CommonOptions) =>
-    send(session(), { ...commonInput(options), reverses, ...part(amount) }, options),
-  );
-  addConsistencyOptions(program.command('lookup').description('show a transfer and its state').argument('<id>')).action(
-    (id: string, options: ConsistencyOptions) => lookup(session(), id, options),
+    submit({ ...commonInput(options), reverses: referredId(reverses), ...part(amount) }, options),
   );
 }
 
+function referredId(id: string): string {
+  if (id === '') throw new UsageError('the id of the earlier transfer is empty');
+  return id;
+}
+
+/** An empty amount usually comes from a variable that is not set, and must not mean all of it. */
 function part(amount: string | undefined): { readonly amount?: string } {
+  if (amount === '') throw new UsageError('the amount is empty; leave it out to mean the whole amount');
   return amount === undefined ? {} : { amount };
 }
 

@@ -1,147 +1,145 @@
 /** shell: one command after the other, with completion, history and transactions over several lines. */
-import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { dirname, join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { type Command } from 'commander';
+import { mergedToken } from '../../../partitions/merged-token';
+import { failureOf, redactUsage } from '../../failure';
 import { wordsOf } from '../command-line';
 import { completionsOf } from '../completion';
-import { type Terminal } from '../terminal';
+import { printable } from '../printable';
+import { HistoryFile, MAX_HISTORY_LINES } from '../shell/history-file';
+import { Interpreter, type StepResult } from '../shell/interpreter';
+import { StatementReader } from '../shell/statement-reader';
+import { Refused, type Terminal } from '../terminal';
 
-const MOST_HISTORY = 1_000;
-const HELP = `Any command of \`ledger\`, without its name, such as: balance Alice
-A statement in SQL that begins with SELECT or WITH.
-begin, then transfers of the form FROM TO AMOUNT [LEDGER], a line each, then commit: all of them or none.
-rollback forgets them. exit or Ctrl-D ends the shell.
-`;
+const NOT_COMMITTED = 'the transaction was not committed: nothing happened';
 
-/** Runs a command line with the options that the shell was started with. */
-type Run = (words: readonly string[], terminal: Terminal) => Promise<number>;
+/** Runs a command line of `ledger`, and resolves to its exit status. */
+type Run = (args: readonly string[], terminal: Terminal) => Promise<number>;
 
 export function addShellCommand(program: Command, terminal: Terminal, run: Run): void {
   program
     .command('shell')
-    .description('type one command after the other; "help" explains more')
+    .description('type one command after the other, or run a script from stdin; "help" explains more')
     .action(() => new Shell(program, terminal, run).run());
 }
 
 class Shell {
-  private readonly interactive: boolean;
-  private readonly historyFile: string;
-  /** Transfers since `begin`, as JSON. */
-  private transaction: object[] | undefined;
-  private unfinished = '';
+  private readonly isInteractive: boolean;
+  private readonly lines: Interface;
+  private readonly reader: StatementReader;
+  private readonly interpreter: Interpreter;
   private command: AbortController | undefined;
+  /** Of everything that the commands have written or read, so that SQL shows it. */
+  private token = '';
+  private isClosed = false;
 
   constructor(
     private readonly program: Command,
     private readonly terminal: Terminal,
     private readonly runCommand: Run,
   ) {
-    this.interactive = 'isTTY' in terminal.stdin && terminal.stdin.isTTY === true;
-    const { environment } = terminal;
-    const state = environment['XDG_STATE_HOME'] ?? join(environment['HOME'] ?? homedir(), '.local', 'state');
-    this.historyFile = join(state, 'ledger-node', 'history');
+    this.isInteractive = 'isTTY' in terminal.stdin && terminal.stdin.isTTY === true;
+    this.lines = this.open();
+    this.reader = new StatementReader(this.lines[Symbol.asyncIterator](), (isContinued) => this.prompt(isContinued));
+    this.interpreter = new Interpreter(new Set(program.commands.map((command) => command.name())), {
+      run: (words, input) => this.execute(words, input),
+      print: (text) => terminal.stdout.write(text),
+    });
   }
 
+  /** A script ends at its first failure. */
   async run(): Promise<void> {
-    const lines = this.open();
-    lines.prompt();
-    for await (const line of lines) {
-      if (this.interactive && line.trim() !== '') this.remember(line);
-      if (await this.take(line)) break;
-      lines.setPrompt(this.prompt);
-      lines.prompt();
-    }
-    lines.close();
-    if (this.transaction) this.terminal.stderr.write('ledger: the transaction was not committed: nothing happened\n');
+    let result: StepResult = 'done';
+    while (result === 'done' || (result === 'failed' && this.isInteractive)) result = await this.step();
+    this.lines.close();
+    const { isInTransaction } = this.interpreter;
+    if (this.isInteractive) {
+      if (isInTransaction) this.complain(NOT_COMMITTED);
+    } else if (result === 'failed') {
+      const stopped = `the script stopped at line ${this.reader.line}`;
+      throw new Refused('script_failed', isInTransaction ? `${stopped}; ${NOT_COMMITTED}` : stopped);
+    } else if (isInTransaction) throw new Refused('script_failed', NOT_COMMITTED);
   }
 
-  private get prompt(): string {
-    if (!this.interactive) return '';
-    return this.unfinished !== '' || this.transaction ? '   … ' : 'ledger> ';
+  private async step(): Promise<StepResult> {
+    try {
+      const statement = await this.reader.read();
+      if (this.terminal.signal.aborted && !this.isInteractive) return 'failed';
+      return statement ? await this.interpreter.execute(statement) : 'exit';
+    } catch (error) {
+      this.interpreter.abort();
+      const isAborted = this.isInteractive && this.interpreter.isInTransaction;
+      const line = redactUsage(failureOf(error).line);
+      this.complain(isAborted ? `${line}; the transaction is aborted, end it with rollback` : line);
+      return 'failed';
+    }
   }
 
   private open(): Interface {
-    const { stdin: input, stdout: output } = this.terminal;
+    const { environment, signal, stdin: input, stdout: output } = this.terminal;
+    const history = this.isInteractive ? new HistoryFile(environment) : undefined;
     const lines = createInterface({
-      ...{ input, output, terminal: this.interactive, prompt: this.prompt },
-      ...{ history: this.interactive ? this.earlier() : [], historySize: MOST_HISTORY },
+      input,
+      output,
+      terminal: this.isInteractive,
+      crlfDelay: Infinity,
+      history: history?.read() ?? [],
+      historySize: MAX_HISTORY_LINES,
       completer: (line: string): [string[], string] => {
         const words = [...(wordsOf(line.replace(/\S*$/, '')) ?? []), /\S*$/.exec(line)?.[0] ?? ''];
         return [completionsOf(this.program, words).map((word) => `${word} `), words.at(-1) ?? ''];
       },
     });
-    // Ctrl-C ends the command that runs, or forgets what was typed.
+    lines.on('line', (line) => history?.append(line));
+    lines.once('close', () => (this.isClosed = true));
+    // Ctrl-C ends the command that runs, or forgets what was typed. A script ends altogether.
     lines.on('SIGINT', () => {
       if (this.command) return this.command.abort();
-      this.unfinished = '';
+      if (this.reader.discard()) this.interpreter.abort();
+      lines.write(null, { ctrl: true, name: 'e' });
+      lines.write(null, { ctrl: true, name: 'u' });
       output.write('\n');
-      lines.setPrompt(this.prompt);
-      lines.prompt();
+      this.prompt(false);
+    });
+    signal.addEventListener('abort', () => {
+      this.command?.abort();
+      if (!this.isInteractive) lines.close();
     });
     return lines;
   }
 
-  /** @returns whether the shell ends */
-  private async take(line: string): Promise<boolean> {
-    const text = this.unfinished === '' ? line : `${this.unfinished}\n${line}`;
-    const words = isSql(text) ? ['sql', text] : wordsOf(text);
-    this.unfinished = words ? '' : text;
-    const [first] = words ?? [];
-    if (!words || first === undefined || first.startsWith('#')) return false;
-    if (first === 'exit' || first === 'quit') return true;
-    if (first === 'help' && words.length === 1) this.terminal.stdout.write(HELP);
-    else if (first === 'begin') this.transaction ??= [];
-    else if (this.transaction) await this.extend(words, this.transaction);
-    else if (first === 'shell') this.complain('this is a shell already');
-    else await this.execute(words);
-    return false;
+  private prompt(isContinued: boolean): void {
+    if (!this.isInteractive || this.isClosed) return;
+    this.lines.setPrompt(isContinued || this.interpreter.isInTransaction ? '   … ' : 'ledger> ');
+    this.lines.prompt();
   }
 
-  private async extend(words: readonly string[], transfers: object[]): Promise<void> {
-    const [from, to, amount, ledger, ...more] = words[0] === 'transfer' ? words.slice(1) : words;
-    if (from === 'rollback' && to === undefined) this.transaction = undefined;
-    else if (from === 'commit' && to === undefined) {
-      this.transaction = undefined;
-      await this.execute(['transaction', '-'], JSON.stringify(transfers));
-    } else if (amount === undefined || more.length > 0) {
-      this.complain('expected FROM TO AMOUNT [LEDGER], commit or rollback');
-    } else transfers.push({ from, to, amount, ...(ledger !== undefined && { ledger }) });
-  }
-
-  private async execute(words: readonly string[], input = ''): Promise<void> {
+  private async execute(words: readonly string[], input = ''): Promise<boolean> {
     this.command = new AbortController();
-    const { signal } = this.command;
-    await this.runCommand(words, { ...this.terminal, stdin: Readable.from([Buffer.from(input)]), signal });
+    const isOtherCluster = words.some((word) => /^--(?:addr|context)(?:=|$)/.test(word));
+    const seen = { token: this.token, see: (token: string) => (this.token = mergedToken(this.token, token) ?? token) };
+    const status = await this.runCommand([...givenOptions(this.program), ...words], {
+      ...this.terminal,
+      stdin: Readable.from([Buffer.from(input)]),
+      signal: this.command.signal,
+      ...(!isOtherCluster && { seen }),
+    });
     this.command = undefined;
+    return status === 0;
   }
 
   private complain(line: string): void {
-    this.terminal.stderr.write(`ledger: ${line}\n`);
-  }
-
-  /** The newest line first, as readline wants it. */
-  private earlier(): string[] {
-    try {
-      return readFileSync(this.historyFile, 'utf8').trimEnd().split('\n').slice(-MOST_HISTORY).reverse();
-    } catch {
-      // There is none yet, or it cannot be read; the shell works without it.
-      return [];
-    }
-  }
-
-  private remember(line: string): void {
-    try {
-      mkdirSync(dirname(this.historyFile), { recursive: true, mode: 0o700 });
-      appendFileSync(this.historyFile, `${line}\n`, { mode: 0o600 });
-    } catch {
-      // A home that cannot be written to only costs the history.
-    }
+    this.terminal.stderr.write(`ledger: ${printable(line)}\n`);
   }
 }
 
-function isSql(text: string): boolean {
-  return /^\s*(select|with)\s/i.test(text);
+/** The global options that the shell was started with, before or after its name. */
+function givenOptions(program: Command): string[] {
+  return program.options.flatMap((option) => {
+    if (option.long === undefined || program.getOptionValueSource(option.attributeName()) !== 'cli') return [];
+    return option.isBoolean()
+      ? option.long
+      : `${option.long}=${String(program.getOptionValue(option.attributeName()))}`;
+  });
 }

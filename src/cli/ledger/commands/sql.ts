@@ -3,7 +3,7 @@ import { type Command } from 'commander';
 import { wholeNumber } from '../arguments';
 import { csvLines } from '../output';
 import { type Session } from '../session';
-import { UsageError } from '../terminal';
+import { Refused, UsageError } from '../terminal';
 
 const MOST_ROWS = 10_000;
 const MOST_BYTES = 1024 * 1024;
@@ -11,6 +11,7 @@ const MOST_BYTES = 1024 * 1024;
 interface SqlArguments {
   readonly csv: boolean;
   readonly maxRows?: number;
+  readonly param?: readonly string[];
   readonly token?: string;
   readonly node?: string;
 }
@@ -21,7 +22,15 @@ export function addSqlCommand(program: Command, session: () => Session): void {
     .description('read the rows of a node with an SQL statement; see docs/projection.md')
     .argument('[statement]', 'the statement (default, or "-": read it from stdin)')
     .option('--csv', 'the same as --output csv', false)
-    .option('--max-rows <n>', 'maximum number of rows (default: 1000)', wholeNumber('--max-rows', 1, MOST_ROWS))
+    .option(
+      '--max-rows <n>',
+      'maximum number of rows (default: 1000; for CSV 10000)',
+      wholeNumber('--max-rows', 1, MOST_ROWS),
+    )
+    .option('--param <value>', 'the value of $1; repeat it for $2, …', (value: string, before: string[] = []) => [
+      ...before,
+      value,
+    ])
     .option('--token <token>', 'wait until the rows reflect the answer with this token')
     .option('--node <node>', 'name or address of the node (default: the first of --addr)')
     .action((statement: string | undefined, options: SqlArguments) => sql(session(), statement ?? '-', options));
@@ -29,21 +38,29 @@ export function addSqlCommand(program: Command, session: () => Session): void {
 
 async function sql(session: Session, given: string, options: SqlArguments): Promise<void> {
   const statement = given === '-' ? await readAll(session) : given;
-  const { csv, maxRows, token, node } = options;
+  const { maxRows, node, param: parameters = [], token = session.terminal.seen?.token ?? '' } = options;
+  const { output, terminal } = session;
+  const isCsv = options.csv || output.format === 'csv';
   const asked = {
-    ...(maxRows === undefined ? {} : { maxRows }),
-    ...(token === undefined ? {} : { token }),
-    ...(node === undefined ? {} : { server: node }),
+    maxRows: maxRows ?? (isCsv ? MOST_ROWS : 0),
+    parameters,
+    token,
+    server: node ?? '',
+    signal: terminal.signal,
   };
   // People end statements with a semicolon, as database shells require. The node takes one statement without it.
   const found = await session.whileWaiting('reading', (client) =>
     client.sql(statement.trim().replace(/;$/, ''), asked),
   );
-  const { output } = session;
   const rows = found.rows.map((row) => row.map((value) => value ?? undefined));
-  if (csv) for (const line of csvLines(found.columns, rows)) output.line(line);
+  if (isCsv) for (const line of csvLines(found.columns, rows)) output.line(line);
   else output.list(found, found.columns, rows);
-  if (found.truncated && !output.json) output.note(`There are more than these ${found.rows.length} rows.`);
+  if (!found.truncated) return;
+  if (isCsv && rows.length !== maxRows) {
+    const advice = 'read it in parts with ORDER BY, LIMIT and OFFSET, or export it with ledger transfers --output csv';
+    throw new Refused('result_too_large', `the CSV has only the first ${rows.length} rows of the result; ${advice}`);
+  }
+  if (!output.json) output.note(`There are more than these ${rows.length} rows.`);
 }
 
 async function readAll({ terminal }: Session): Promise<string> {

@@ -1,4 +1,4 @@
-/** transfer and balance, and what all kinds of transfers have in common. */
+/** balance, and what all kinds of transfers have in common. */
 import { type Command } from 'commander';
 import {
   type FollowingInput,
@@ -40,16 +40,7 @@ interface BalanceOptions extends ConsistencyOptions {
   readonly by: string;
 }
 
-export function addTransferCommands(program: Command, session: () => Session): void {
-  const command = program
-    .command('transfer')
-    .description('move money from one account to another')
-    .argument('<from>', 'the account that pays')
-    .argument('<to>', 'the account that is paid')
-    .argument('<amount>', 'a decimal, such as 0.50');
-  addTransferOptions(command).action((from: string, to: string, amount: string, options: TransferOptions) =>
-    send(session(), transferInput(from, to, amount, options), options),
-  );
+export function addBalanceCommand(program: Command, session: () => Session): void {
   addConsistencyOptions(
     program.command('balance').description('show the balance of an account, now or in the past').argument('<name>'),
   )
@@ -91,10 +82,10 @@ export function addTransferOptions(command: Command): Command {
     .option('--balancing', 'move what the payer has, up to the amount', false);
 }
 
-export function commonInput(options: CommonOptions): FollowingInput & { readonly id: string } {
-  const { id = uuidV7(), code, userData, metadata, effectiveTime, importedTime } = options;
+export function commonInput(options: CommonOptions): FollowingInput {
+  const { id, code, userData, metadata, effectiveTime, importedTime } = options;
   return {
-    id,
+    ...(id === undefined ? {} : { id }),
     ...(code === undefined ? {} : { code }),
     ...(userData === undefined ? {} : { userData }),
     ...(metadata === undefined ? {} : { metadata: Buffer.from(metadata, 'utf8') }),
@@ -103,12 +94,7 @@ export function commonInput(options: CommonOptions): FollowingInput & { readonly
   };
 }
 
-export function transferInput(
-  from: string,
-  to: string,
-  amount: string,
-  options: TransferOptions,
-): TransferInput & { readonly id: string } {
+export function transferInput(from: string, to: string, amount: string, options: TransferOptions): TransferInput {
   const { ledger, balancing } = options;
   return {
     ...commonInput(options),
@@ -118,11 +104,8 @@ export function transferInput(
 }
 
 /** Sends one transfer and prints the outcome. */
-export async function send(
-  session: Session,
-  input: TransferInput & { readonly id: string },
-  { dryRun }: CommonOptions,
-): Promise<void> {
+export async function send(session: Session, transfer: TransferInput, { dryRun }: CommonOptions): Promise<void> {
+  const input = { ...transfer, id: transfer.id ?? uuidV7() };
   if (dryRun === true) return tryOut(session, { transfers: [input] });
   const outcome = await session.write(input.id, (client) => client.transfer(input));
   const { result, offset, timestamp, replayed, amountMoved, amountHeld } = outcome;

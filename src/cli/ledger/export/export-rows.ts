@@ -1,0 +1,88 @@
+/**
+ * The CSV of `ledger transfers` and `ledger account list`. `ledger import` recognizes these files by their headers, and
+ * scripts rely on the positions, so new columns go at the end.
+ */
+import { type AccountPage, type TransferView } from '../../../client';
+import { type Cell, timeText } from '../output';
+
+/** The columns that a table shows too. */
+export const TRANSFER_LIST_COLUMNS = ['offset', 'time', 'id', 'kind', 'from', 'to', 'amount', 'ledger', 'result'];
+export const ACCOUNT_LIST_COLUMNS = ['account', 'handle', 'ledger', 'posted', 'available'];
+
+export const TRANSFER_EXPORT_COLUMNS = [
+  ...TRANSFER_LIST_COLUMNS,
+  'pending_id',
+  'reverses',
+  'timeout_ms',
+  'transaction',
+  'code',
+  'user_data',
+  'metadata',
+  'effective_time',
+  'imported_time',
+  'balancing_limit',
+];
+export const ACCOUNT_EXPORT_COLUMNS = [
+  ...ACCOUNT_LIST_COLUMNS,
+  'min_balance',
+  'max_balance',
+  'closed',
+  'user_data',
+  'metadata',
+  'imported_time',
+];
+
+export function kindOf({ kind, reverses }: TransferView): string {
+  return reverses === '' ? kind : 'reversal';
+}
+
+/** What a transfer moved or held, which for a balancing one is less than its `amount`. A refused one has only that. */
+function listedAmount({ amount, amountMoved, hold, kind, result }: TransferView): string | undefined {
+  if (kind === 'void' || kind === 'expiry') return undefined;
+  if (result !== 'ok') return amount || undefined;
+  return kind === 'pending' ? (hold?.amount ?? amount) : amountMoved;
+}
+
+export function transferListRow(transfer: TransferView): Cell[] {
+  const { creditAccount, debitAccount, id, ledger, offset, result, timestamp } = transfer;
+  const amount = listedAmount(transfer);
+  return [offset, timeText(timestamp), id, kindOf(transfer), debitAccount, creditAccount, amount, ledger, result];
+}
+
+export function transferExportRow(transfer: TransferView): Cell[] {
+  const { effectiveTime, hold, importedTime, timeoutMs } = transfer;
+  // A hold that has ended has a later row that ends it. With its timeout it could expire before that row is imported.
+  const hasEnded = hold !== undefined && hold.status !== 'pending';
+  return [
+    ...transferListRow(transfer),
+    transfer.pendingId || undefined,
+    transfer.reverses || undefined,
+    hasEnded || timeoutMs === 0 ? undefined : timeoutMs,
+    transfer.transaction || undefined,
+    transfer.code,
+    transfer.userData,
+    transfer.metadata.toString('base64') || undefined,
+    effectiveTime === 0 ? undefined : timeText(effectiveTime),
+    importedTime === 0 ? undefined : timeText(importedTime),
+    transfer.balancing ? transfer.amount : undefined,
+  ];
+}
+
+type ListedAccount = AccountPage['accounts'][number];
+
+export function accountListRow({ account, balance }: ListedAccount): Cell[] {
+  return [account.name, account.handle, account.ledger, balance.posted, balance.available ?? 'no limit'];
+}
+
+export function accountExportRow(listed: ListedAccount): Cell[] {
+  const { closed, importedTime, maxBalance, metadata, minBalance, userData } = listed.account;
+  return [
+    ...accountListRow(listed),
+    minBalance ?? 'none',
+    maxBalance,
+    closed,
+    userData,
+    metadata.toString('base64') || undefined,
+    importedTime === 0 ? undefined : timeText(importedTime),
+  ];
+}

@@ -1,0 +1,37 @@
+import { appendFileSync, readFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { makeDirectorySync } from '../../../platform/make-directory';
+import { type Terminal } from '../terminal';
+
+export const MAX_HISTORY_LINES = 1_000;
+
+/** The lines that were typed into earlier shells. */
+export class HistoryFile {
+  private readonly path: string;
+
+  constructor(environment: Terminal['environment']) {
+    const state = environment['XDG_STATE_HOME'] ?? join(environment['HOME'] ?? homedir(), '.local', 'state');
+    this.path = join(state, 'ledger-node', 'history');
+  }
+
+  /** The newest line first, as readline wants it. */
+  read(): string[] {
+    try {
+      return readFileSync(this.path, 'utf8').trimEnd().split('\n').slice(-MAX_HISTORY_LINES).reverse();
+    } catch {
+      // There is none yet, or it cannot be read; the shell works without it.
+      return [];
+    }
+  }
+
+  append(line: string): void {
+    if (line.trim() === '') return;
+    try {
+      makeDirectorySync(dirname(this.path));
+      appendFileSync(this.path, `${line}\n`, { mode: 0o600 });
+    } catch {
+      // A home that cannot be written to only costs the history.
+    }
+  }
+}

@@ -1,0 +1,42 @@
+/** Finds where an SQL statement ends in the input of the shell. */
+
+const BEGINNING = /^(?:select|with|values|table|explain|show)(?![\w:.-])/i;
+/** Text in which a semicolon means nothing: strings, quoted names, dollar quotes and comments. Or their opening alone. */
+const TOKEN =
+  /(?<!\w)e'(?:[^'\\]|\\[^])*'|'[^']*'|"[^"]*"|\$([a-z_]\w*|)\$[^]*?\$\1\$|--.*|\/\*[^]*?\*\/|(?<open>['"]|\$(?:[a-z_]\w*)?\$|\/\*)|\w+|\S/gi;
+/** A statement cannot end with these. */
+const NEEDS_MORE = /^(?:,|=|select|with|explain|from|where|join|on|and|or|by|having|union|all|as)$/i;
+/** A line that begins with these belongs to the statement before it. */
+const CLAUSE =
+  /^\s*(?:[,;)]|(?:from|where|join|left|right|inner|full|cross|on|using|and|or|group|order|having|limit|offset|fetch|window|union|intersect|except)(?![\w:.-]))/i;
+
+export interface SplitSql {
+  readonly sql: string;
+  /** What follows its semicolon; undefined if it has none. */
+  readonly rest: string | undefined;
+  /** It has no semicolon, and cannot end here. */
+  readonly isIncomplete: boolean;
+}
+
+export function beginsSql(text: string): boolean {
+  return BEGINNING.test(text);
+}
+
+export function continuesSql(line: string): boolean {
+  return CLAUSE.test(line);
+}
+
+export function splitSql(text: string): SplitSql {
+  let depth = 0;
+  let last = '';
+  let hasQuery = !/^with\b/i.test(text);
+  for (const { 0: token, groups, index } of text.matchAll(TOKEN)) {
+    if (groups?.['open'] !== undefined) return { sql: text, rest: undefined, isIncomplete: true };
+    if (token === ';') return { sql: text.slice(0, index), rest: text.slice(index + 1), isIncomplete: false };
+    if (token === '(') depth++;
+    if (token === ')') depth--;
+    if (depth === 0 && /^(?:select|values|table)$/i.test(token)) hasQuery = true;
+    if (!/^(?:--|\/\*)/.test(token)) last = token;
+  }
+  return { sql: text, rest: undefined, isIncomplete: depth > 0 || !hasQuery || NEEDS_MORE.test(last) };
+}

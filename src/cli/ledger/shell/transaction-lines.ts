@@ -1,0 +1,55 @@
+/** Reads the lines between `begin` and `commit`. */
+import { Command, CommanderError } from 'commander';
+import { type TransferInput } from '../../../client';
+import { normaliseAmount } from '../../../ledger/commands/amounts';
+import { addTransferKinds, type SendTransfer } from '../commands/kinds-of-transfers';
+import { UsageError } from '../terminal';
+
+const COMMANDS = ['transfer', 'hold', 'post', 'void', 'reverse'];
+const EXPECTED = `expected FROM TO AMOUNT [LEDGER], ${COMMANDS.join(', ')}, commit or rollback`;
+
+/**
+ * A line is a command that moves money, with its options. The word `transfer` may be left out.
+ * @throws UsageError
+ */
+export async function transferOfLine(words: readonly string[]): Promise<TransferInput> {
+  const [first = '', ...others] = words;
+  const isCommand = COMMANDS.includes(first.toLowerCase());
+  if (!isCommand && words.length < 3) throw new UsageError(EXPECTED);
+  const [name, given] = isCommand ? [first.toLowerCase(), others] : ['transfer', words];
+  const transfer = await parse([name, ...(name === 'transfer' ? withLedgerOption(given) : given)]);
+  if (transfer.amount !== undefined && 'error' in normaliseAmount(transfer.amount)) {
+    throw new UsageError(`${JSON.stringify(transfer.amount)} is not an amount such as 0.50; ${EXPECTED}`);
+  }
+  return transfer;
+}
+
+/** The ledger may follow the amount as a fourth word. */
+function withLedgerOption(words: readonly string[]): readonly string[] {
+  const isFourthWord = words.length >= 4 && !words.slice(0, 4).some((word) => word.startsWith('--'));
+  return isFourthWord ? [...words.slice(0, 3), '--ledger', ...words.slice(3)] : words;
+}
+
+async function parse(words: readonly string[]): Promise<TransferInput> {
+  const transfers: TransferInput[] = [];
+  const collect: SendTransfer = (transfer, { dryRun }) => {
+    if (dryRun === true) throw new UsageError('--dry-run is for the whole transaction: write commit --dry-run');
+    transfers.push(transfer);
+    return Promise.resolve();
+  };
+  const parser = new Command()
+    .helpOption(false)
+    .allowExcessArguments(false)
+    .exitOverride()
+    .configureOutput({ writeErr: () => undefined });
+  addTransferKinds(parser, collect);
+  try {
+    await parser.parseAsync([...words], { from: 'user' });
+  } catch (error) {
+    if (!(error instanceof CommanderError)) throw error;
+    throw new UsageError(`${error.message.replace(/^error: /, '').replaceAll('\n', ' ')}; ${EXPECTED}`);
+  }
+  const [transfer] = transfers;
+  if (!transfer) throw new UsageError(EXPECTED);
+  return transfer;
+}

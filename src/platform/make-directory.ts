@@ -1,0 +1,17 @@
+import { existsSync, mkdirSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+
+/**
+ * Creates a directory and its parents, for the owner only. Node's recursive `mkdir` never returns where a file system
+ * answers ENOENT although the parent exists, as procfs does.
+ */
+export function makeDirectorySync(path: string): void {
+  const directory = resolve(path);
+  const parent = dirname(directory);
+  if (parent !== directory && !existsSync(parent)) makeDirectorySync(parent);
+  try {
+    mkdirSync(directory, { mode: 0o700 });
+  } catch (error) {
+    if (!existsSync(`${directory}/`)) throw error;
+  }
+}
