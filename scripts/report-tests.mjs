@@ -1,15 +1,18 @@
 /**
- * node scripts/report-tests.mjs [--fail-on-skip] FOLDER
+ * node scripts/report-tests.mjs [--fail-on-skip] [--record-slow-files] FOLDER
  *
  * Prints the summary of ./scripts/test, which ends with `N passed, N failed, N skipped`, and exits with 1 if anything failed.
  * FOLDER has `failed-steps`, with one name per line, and two files for each run of jest: NAME.status, with its exit status and
  * its title, and NAME.json, its report.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
+import { isUnitTest, nameOf } from '../test/support/tiers.cjs';
 
 const SLOWEST_SHOWN = 10;
+/** The sum of the durations of the unit tests in the quick tier. With four workers, that is two and a half minutes. */
+const QUICK_BUDGET_SECONDS = 600;
 
 /**
  * @typedef {{ name: string, status: string, startTime: number, endTime: number,
@@ -53,16 +56,36 @@ function outcomesOf({ title, status, files }) {
 }
 
 /** @param {FileResult[]} files */
+function slowestFirst(files) {
+  const timed = files.map(({ name, startTime, endTime }) => ({ name, seconds: (endTime - startTime) / 1000 }));
+  return timed.sort((a, b) => b.seconds - a.seconds);
+}
+
+/** @param {FileResult[]} files */
 function printSlowest(files) {
   if (files.length <= SLOWEST_SHOWN) return;
-  const timed = files.map(({ name, startTime, endTime }) => ({ name, seconds: (endTime - startTime) / 1000 }));
   console.log('Slowest files:');
-  for (const { name, seconds } of timed.sort((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_SHOWN)) {
+  for (const { name, seconds } of slowestFirst(files).slice(0, SLOWEST_SHOWN)) {
     console.log(`${seconds.toFixed(0).padStart(5)} s  ${relative('.', name)}`);
   }
 }
 
-const { values, positionals } = parseArgs({ options: { 'fail-on-skip': { type: 'boolean' } }, allowPositionals: true });
+/** @param {FileResult[]} files */
+function recordSlowFiles(files) {
+  const slow = slowestFirst(files);
+  for (let left = QUICK_BUDGET_SECONDS; left > 0;) {
+    const fastest = slow.pop();
+    if (fastest === undefined) break;
+    if (isUnitTest(fastest.name)) left -= fastest.seconds;
+  }
+  const names = slow.map(({ name }) => nameOf(name));
+  writeFileSync(new URL('../test/support/slow-files.json', import.meta.url), `${JSON.stringify(names, null, 2)}\n`);
+}
+
+const { values, positionals } = parseArgs({
+  options: { 'fail-on-skip': { type: 'boolean' }, 'record-slow-files': { type: 'boolean' } },
+  allowPositionals: true,
+});
 const [folder] = positionals;
 if (folder === undefined) throw new Error('report-tests: the folder with the results is missing.');
 
@@ -75,6 +98,7 @@ const failed = [...outcomes.flatMap((run) => run.failed), ...steps.map((step) =>
 if (values['fail-on-skip'] && skipped.length > 0) failed.push('--fail-on-skip allows no skipped test');
 
 printSlowest(runs[0]?.files ?? []);
+if (values['record-slow-files'] && runs[0]?.files.length) recordSlowFiles(runs[0].files);
 for (const test of skipped) console.log(`skipped: ${test}`);
 for (const test of failed) console.log(`failed: ${test}`);
 console.log(`${passed.length} passed, ${failed.length} failed, ${skipped.length} skipped`);

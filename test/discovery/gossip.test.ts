@@ -171,6 +171,8 @@ describe('going and coming back', () => {
     for (const node of [a, b]) node!.on('change', ({ tags, state }) => tags.name === 'c' && states.push(state));
     await c!.leave();
     await eventually(() => allSee([a!, b!], 'left', ['c']), 'both list it as left');
+    // Gossip tells how long ago it left, so the time that a message takes is added. The gap must be longer than that.
+    await eventually(() => Date.now() - member(a!, 'c')!.since > 1_000, 'a second has passed');
     const d = await startNode('d', { joinAddrs: [a!.gossipAddr] });
     await eventually(() => stateOf(d, 'c') === 'left', 'a later joiner learns it');
     expect(member(d, 'c')!.since).toBeLessThanOrEqual(member(d, 'd')!.since);

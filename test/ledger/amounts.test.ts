@@ -16,6 +16,7 @@ import { DecimalBytes } from '../../src/ledger/commands/decimal-bytes';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
 import { toBigInt128 } from '../../src/ledger/commands/words';
 import { check } from './random-runs';
+import { testSize } from '../support/test-size';
 
 const NINES = '9'.repeat(38);
 
@@ -120,7 +121,7 @@ describe('exact to 38 digits', () => {
       const door = minorFromText(text, scale, halfUp ? 'half_up' : 'reject');
       expect(kernelReads(text, scale, halfUp)).toEqual('error' in door ? door.error : door.minor);
     });
-    check('amounts', 3000, property);
+    check('amounts', testSize(1000, 3000), property);
   });
 });
 

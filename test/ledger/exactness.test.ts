@@ -5,6 +5,7 @@ import { formatMinor, MAX_MINOR, minorFromText } from '../../src/ledger/commands
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { createLedger, LedgerUnderTest, openAccount, packed, transfer, uuid } from './ledger-under-test';
 import { check } from './random-runs';
+import { testSize } from '../support/test-size';
 
 const FILE = 'exactness';
 const scales = fc.integer({ min: 0, max: 18 });
@@ -78,7 +79,7 @@ test('text becomes minor units as integers of any length say, at the doors, in t
       expect(minorOf(shown, scale)).toBe(expected);
     }
   });
-  check(FILE, 1_500, property);
+  check(FILE, testSize(400, 1_500), property);
 });
 
 interface Move {
@@ -160,7 +161,7 @@ test('packed rows, messages in minor units and messages in decimals come to what
     expect(slow.state.hash()).toBe(fast.state.hash());
     expect(text.state.hash()).toBe(fast.state.hash());
   });
-  check(FILE, 400, property);
+  check(FILE, testSize(100, 400), property);
 });
 
 test('each edge, from below, at it and from above, in both directions', () => {

@@ -8,6 +8,7 @@ import { encodeRows, encodeValues } from '../../src/log/chunk';
 import { createLedger, decodeRows, LedgerUnderTest, openAccount, packed, transfer, uuid } from './ledger-under-test';
 import { transferOptions } from './random-histories';
 import { check } from './random-runs';
+import { testSize } from '../support/test-size';
 
 const FILE = 'malformed';
 
@@ -31,7 +32,7 @@ describe('any bytes', () => {
   test('as a payload', () => {
     check(
       FILE,
-      200,
+      testSize(60, 200),
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(5), (bytes, count) =>
         expectTotal(Buffer.from(bytes), count),
       ),
@@ -45,7 +46,7 @@ describe('any bytes', () => {
     );
     check(
       FILE,
-      200,
+      testSize(60, 200),
       fc.property(records, (values) => expectTotal(encodeValues(1, values), values.length)),
     );
   });
@@ -54,7 +55,7 @@ describe('any bytes', () => {
     const rows = fc.uint8Array({ minLength: 64, maxLength: 64 }).map((bytes) => Buffer.from(bytes));
     check(
       FILE,
-      100,
+      testSize(40, 100),
       fc.property(fc.array(rows, { minLength: 1, maxLength: 8 }), (all) =>
         expectTotal(encodeRows(Buffer.concat(all)), all.length),
       ),
@@ -74,7 +75,7 @@ describe('any bytes', () => {
       }
       expectTotal(encodeValues(1, [record]), 1);
     });
-    check(FILE, 600, property);
+    check(FILE, testSize(200, 600), property);
   });
 });
 

@@ -10,6 +10,7 @@ import { type ModelAccount, type ModelOutcome } from './model/facts';
 import { Model } from './model/model';
 import { histories } from './random-histories';
 import { check } from './random-runs';
+import { testSize } from '../support/test-size';
 
 const FILE = 'state-histories';
 /** Every history begins with something to move. */
@@ -154,7 +155,7 @@ describe('random histories', () => {
       for (const batch of [START, ...batches]) apply(ledger, model, batch);
       expectSameState(ledger, model);
     });
-    check(FILE, 250, property);
+    check(FILE, testSize(80, 250), property);
   });
 
   test('replayed from zero give the same hash, and two machines that hash ids differently agree', () => {
@@ -163,7 +164,7 @@ describe('random histories', () => {
       for (const batch of [START, ...batches]) ledger.do(...batch);
       expect(ledger.replayed(0x5eed).hash()).toBe(ledger.state.hash());
     });
-    check(FILE, 60, property);
+    check(FILE, testSize(20, 60), property);
   });
 
   test('restored from a snapshot at any point have the same hash and the same later behaviour', () => {
@@ -179,6 +180,6 @@ describe('random histories', () => {
       ledger.repeatOn(restored, cut);
       expect(restored.hash()).toBe(ledger.state.hash());
     });
-    check(FILE, 60, property);
+    check(FILE, testSize(20, 60), property);
   });
 });

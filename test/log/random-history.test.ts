@@ -3,8 +3,9 @@ import type { Survival } from '../support/faulty-inode';
 import { SeededRandom } from '../support/seeded-random';
 import { DrivenLog, isPowerLoss, openLog } from './crash-kit';
 import { LogHistory } from './log-history';
+import { testSize } from '../support/test-size';
 
-const RUNS = 60;
+const RUNS = testSize(25, 60);
 const LIVES = 6;
 const only = process.env['LOG_SEED'];
 

@@ -23,8 +23,9 @@ import { createLedger, linked, post, transfer, uuid } from '../ledger/ledger-und
 import { histories } from '../ledger/random-histories';
 import { BatchChain } from '../support/batch-chain';
 import { testSeed } from '../support/test-seed';
+import { testSize } from '../support/test-size';
 
-const RUNS = 100;
+const RUNS = testSize(40, 100);
 const files = new NodeFiles();
 const folder = mkdtempSync(join(tmpdir(), 'ledger-repartition-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -13,6 +13,7 @@ import { SnapshotReader } from '../../src/raft/snapshot';
 import { writeSnapshot } from '../../src/raft/snapshot/snapshot-writer';
 import { SeededRandom } from '../support/seeded-random';
 import { filesBelow, flipBit, writeAt, WrittenDirectory } from './written-directory';
+import { testSize } from '../support/test-size';
 
 /** Rows of accounts have 64 bytes; when one was opened is 24 bytes before the end of its row. */
 const OPENED_AT_FROM_END = 24;
@@ -228,7 +229,7 @@ describe('damage', () => {
     const files = filesBelow(join(dataDir, 'groups'))
       .filter((name) => !name.endsWith('.spare'))
       .map((name) => join(dataDir, 'groups', name));
-    for (let round = 0; round < 40; round += 1) {
+    for (let round = 0; round < testSize(15, 40); round += 1) {
       const path = files[random.below(files.length)]!;
       const used = path.endsWith('.log') ? batchesIn(path).at(-1)!.position : statSync(path).size;
       const position = random.below(used);

@@ -21,6 +21,8 @@ export interface TestPlace {
   /** Closes a database that the place keeps open. Call it before other code opens `target`. */
   release(): Promise<void>;
   remove(): Promise<void>;
+  /** Of a warm place: the same place, but each `open` really opens the database. Call `release` first. */
+  readonly cold?: TestPlace;
 }
 
 export async function makePlace(kind: ProjectionTarget['kind']): Promise<TestPlace> {
@@ -46,6 +48,7 @@ export async function makeWarmPlace(kind: ProjectionTarget['kind']): Promise<Tes
   };
   return {
     ...place,
+    cold: place,
     open,
     release,
     empty: async () => (await open()).script('DROP SCHEMA IF EXISTS ledger CASCADE'),

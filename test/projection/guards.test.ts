@@ -16,8 +16,8 @@ describe.each(KINDS)('what a projector into %s refuses', (kind) => {
   let history: RandomHistory;
   let running: RunningProjector[] = [];
 
-  function run(source: ProjectionSource, clusterId = CLUSTER, projector = 'one'): RunningProjector {
-    const started = new RunningProjector(place, source, clusterId, projector);
+  function run(source: ProjectionSource, clusterId = CLUSTER, projector = 'one', into = place): RunningProjector {
+    const started = new RunningProjector(into, source, clusterId, projector);
     running.push(started);
     return started;
   }
@@ -136,9 +136,10 @@ describe.each(KINDS)('what a projector into %s refuses', (kind) => {
   test(
     'to be the second one in the same database; it takes over when the first one stops',
     async () => {
-      const first = run(history, CLUSTER, 'first');
+      await place.release();
+      const first = run(history, CLUSTER, 'first', place.cold);
       await first.reaches(history.lastIndex);
-      const second = run(history, CLUSTER, 'second');
+      const second = run(history, CLUSTER, 'second', place.cold);
       await second.says(kind === 'postgres' ? 'another node projects into this database' : 'is in use by process');
       expect(second.status?.state).toBe('paused');
       history.grow(3);

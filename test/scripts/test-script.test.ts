@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
@@ -25,6 +25,8 @@ beforeAll(() => {
   write('node_modules/.package-lock.json', '');
   symlinkSync(join(ROOT, 'node_modules', 'jest'), join(project, 'node_modules', 'jest'));
   write('scripts/build.mjs', '');
+  write('test/support/slow-files.json', '["slow"]');
+  write('test/slow.test.ts', "test('passes', () => {});");
   write('test/unit.test.ts', "test('passes', () => {}); test.skip('needs a program', () => {});");
   write('test/integration/broken.test.ts', "throw new Error('It cannot be loaded.');");
 });
@@ -39,12 +41,18 @@ test('the quick tier passes with a skipped test, and names it', () => {
 
 test('as CI calls it, it adds up all runs, and counts a failed check, a broken file and skips as failures', () => {
   const { status, stdout, last } = run('--all', '--fail-on-skip', '--also-node', dirname(process.execPath));
-  expect({ status, last }).toEqual({ status: 1, last: '2 passed, 3 failed, 2 skipped' });
+  expect({ status, last }).toEqual({ status: 1, last: '3 passed, 3 failed, 2 skipped' });
   expect(stdout.match(/^failed: .*/gm)).toEqual([
     expect.stringContaining('test/integration/broken.test.ts'),
     'failed: the step "lint"',
     'failed: --fail-on-skip allows no skipped test',
   ]);
+});
+
+test('--record-slow-files lists no file if all fit into the quick tier', () => {
+  expect(run('--record-slow-files').status).toBe(2);
+  run('--all', '--record-slow-files');
+  expect(readFileSync(join(project, 'test/support/slow-files.json'), 'utf8')).toBe('[]\n');
 });
 
 test('a failed build ends the run', () => {

@@ -1,6 +1,6 @@
 'use strict';
 
-/** Decides which test files the quick tier runs. A new file needs no entry here, unless it is a slow unit test. */
+/** Decides which test files the quick tier runs. A new file needs no entry here. */
 const { existsSync, readFileSync } = require('node:fs');
 const { dirname, join, relative, resolve, sep } = require('node:path');
 
@@ -9,14 +9,11 @@ const TESTS = join(__dirname, '..');
 /** The quick tier runs these in addition to the unit tests. They need no program besides Node.js. */
 const END_TO_END = ['integration/history', 'simulator/seeds'];
 
-/** Files that start first. The quick tier leaves them out, even if they are unit tests. */
-const SLOW_FILES = [
-  'integration/one-cluster',
-  'integration/membership',
-  'integration/first-nodes',
-  'integration/full-disk',
-  'projection/rebuild',
-];
+/**
+ * Files that start first, the slowest at the top. The quick tier leaves them out, even if they are unit tests.
+ * `./scripts/test --all --record-slow-files` rewrites the list.
+ */
+const SLOW_FILES = require('./slow-files.json');
 
 /** A unit test starts no process and no database, and is never skipped. So it imports none of these. */
 const NOT_IN_UNIT_TESTS =

@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { END_TO_END, isQuick, SLOW_FILES } from './tiers.cjs';
+import { END_TO_END, isQuick } from './tiers.cjs';
 
 const pathOf = (name: string): string => join(__dirname, '..', `${name}.test.ts`);
 
-test('every file that the tiers name exists', () => {
-  expect([...END_TO_END, ...SLOW_FILES].filter((name) => !existsSync(pathOf(name)))).toEqual([]);
+test('the end-to-end tests of the quick tier exist', () => {
+  expect(END_TO_END.filter((name) => !existsSync(pathOf(name)))).toEqual([]);
 });
 
 test.each([
-  ['log/batch', true],
+  ['support/tiers', true],
   ['integration/history', true],
   ['integration/restarts', false],
   ['projection/guards', false],

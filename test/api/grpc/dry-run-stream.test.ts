@@ -259,7 +259,7 @@ describe('a thread that', () => {
   afterEach(() => rmSync(folder, { recursive: true }));
 
   test.each([
-    ['uses up its memory', 'const all = []; for (;;) all.push(new Array(100_000).fill({}));', 'DRY_RUN_TOO_LARGE'],
+    ['uses up its memory', 'const all = []; for (;;) all.push(new Array(1_000_000).fill(0.5));', 'DRY_RUN_TOO_LARGE'],
     ['fails', 'throw new Error("out of order");', 'DRY_RUN_ENDED'],
     ['ends', 'process.exit(3);', 'DRY_RUN_ENDED'],
   ])('%s takes nobody with it', async (_what, code, reason) => {

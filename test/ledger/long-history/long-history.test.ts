@@ -3,12 +3,13 @@ import fc from 'fast-check';
 import { ResultCode, resultName } from '../../../src/ledger/commands/result-codes';
 import { LongHistory } from './long-history';
 import { main } from './main';
+import { testSize } from '../../support/test-size';
 
 test('a history of some thousand operations agrees with the model, a replay and its snapshots', () => {
   const property = fc.property(fc.nat(2 ** 31), (seed) => {
     new LongHistory(seed).run(6000);
   });
-  check('long-history', 2, property);
+  check('long-history', testSize(1, 2), property);
 });
 
 test('comes to every result that a random history can come to', () => {

@@ -1,6 +1,7 @@
 import { Chaos } from './chaos';
+import { testSize } from '../../support/test-size';
 
-const RUNS = 300;
+const RUNS = testSize(100, 300);
 const UNITS = 250;
 const only = process.env['RAFT_SEED'];
 
