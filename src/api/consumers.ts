@@ -38,7 +38,7 @@ export async function resetConsumer(
   context: CallContext,
 ): Promise<readonly ConsumerPosition[]> {
   const { consumer, stream, to, offset } = reset;
-  checkRequest(reset, context);
+  await checkRequest(reset, context);
   if (offset === undefined ? to !== 'earliest' && to !== 'latest' : to !== '') {
     throw invalid('to', 'RESET_INVALID', 'Give either "to", which is earliest or latest, or an offset.');
   }
@@ -55,7 +55,7 @@ export async function resetConsumer(
 
 export async function deleteConsumer(port: NodePort, name: ConsumerName, context: CallContext): Promise<void> {
   const { consumer, stream } = name;
-  checkRequest(name, context);
+  await checkRequest(name, context);
   if (isConsumerOfWebhook(consumer)) {
     throw invalid(
       'consumer',
@@ -66,7 +66,8 @@ export async function deleteConsumer(port: NodePort, name: ConsumerName, context
   await change(port, { consumer, stream, to: 'delete' }, context);
 }
 
-function checkRequest({ consumer, stream }: ConsumerName, { access }: CallContext): void {
+async function checkRequest({ consumer, stream }: ConsumerName, { access, budget }: CallContext): Promise<void> {
+  await access.confirm(budget.workMs);
   access.demand('admin', streamObject(stream));
   const rule = 'a name of 1 to 128 letters, digits, ".", "_" and "-".';
   if (stream !== '' && !isStreamName(stream)) throw invalid('stream', 'STREAM_NAME_INVALID', `A stream has ${rule}`);

@@ -38,7 +38,8 @@ export function failureOf(error: unknown): Failure {
 
 /** A message of the argument parser, which quotes what was typed. The value of a misspelt option may be a secret. */
 export function redactUsage(message: string): string {
-  return redactSecrets(message.replace(/(unknown option '[^'=]*=).*'/, `$1${REDACTED}'`));
+  const unknownWithValue = /(unknown option '[^'=]*=)(?!(?:true|false|yes|no|on|off)').*'/;
+  return redactSecrets(message.replace(unknownWithValue, `$1${REDACTED}'`));
 }
 
 function describe(error: unknown): Failure {

@@ -1,4 +1,5 @@
 /** Webhooks: log.v1.Log. */
+import { redactUrl } from '../platform/redact';
 import { type Webhook } from '../proto/log-v1';
 import { clientDefinition } from '../proto/load';
 import { type Caller, type CallLimits } from './caller';
@@ -81,7 +82,8 @@ export async function listWebhooks(
   const { webhooks } = await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
     server.unary(LOG.ListWebhooks, fullUrls ? { full_urls: true } : {}, time),
   );
-  return webhooks.map(webhookView);
+  // Older servers always send full URLs.
+  return webhooks.map((webhook) => webhookView(fullUrls ? webhook : { ...webhook, url: redactUrl(webhook.url) }));
 }
 
 export async function deleteWebhook(caller: Caller, name: string, limits: CallLimits): Promise<void> {

@@ -31,4 +31,5 @@ test.each([
   ['https://me:s3cret@shop.example/', 'https://***@shop.example/'],
 ])('the URL %s is shown as %s', (url, expected) => {
   expect(redactUrl(url)).toBe(expected);
+  expect(redactUrl(expected)).toBe(expected);
 });
