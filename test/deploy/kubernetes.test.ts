@@ -1,9 +1,17 @@
-import { readdirSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { get } from 'node:https';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { parse, parseAllDocuments } from 'yaml';
 import { LedgerClient } from '../../src/client';
+import { nodeConfig } from '../../src/node/config/node-config';
+import { OPTIONS } from '../../src/node/config/option-table';
+import { mergeSources } from '../../src/node/config/sources';
 import { read, ROOT } from '../docs/documents';
-import { Pods } from './pods';
+import { copierCommand, Pods } from './pods';
 import { describeWith, succeed } from './program';
 
 const CHART = join(ROOT, 'deploy', 'helm');
@@ -14,6 +22,11 @@ const render = (...values) =>
   )
     .map((document) => document.toJS())
     .filter((resource) => resource !== null);
+const podOf = (resources) => resources.find(({ kind }) => kind === 'StatefulSet').spec.template.spec;
+const scrapeOf = (resources) => resources.find(({ kind }) => kind === 'ServiceMonitor').spec.endpoints[0];
+const CERT_MANAGER = ['enabled=true', 'serverIssuer.name=s', 'peerIssuer.name=p', 'gossipSecret=g'].map(
+  (value) => `tls.certManager.${value}`,
+);
 const kinds = (resources) => resources.map(({ kind }) => kind).sort();
 
 test('the chart has a default and a schema for each value that its templates use, and no other defaults', () => {
@@ -46,13 +59,17 @@ describeWith('helm', 'the Helm chart', () => {
     [['tls.secret=x', 'insecure=true'], /exclude each other/],
     [['insecure=true', 'replicas=1'], /replicas is 1, but the cluster begins only once 3 nodes are up/],
     [['insecure=true', 'database.url=a', 'database.secret=b'], /not both/],
+    [['tls.certManager.enabled=true'], /needs serverIssuer.name/],
+    [[...CERT_MANAGER, 'tls.secret=x'], /exclude each other/],
+    [['insecure=true', 'settings.non-voter=maybe'], /must be true or false/],
+    [['insecure=true', 'settings.log-level=true'], /needs a value/],
     [['insecure=true', 'replica=5'], /replica/],
   ])('refuses %j', (values, message) => {
     expect(() => render(...values)).toThrow(message);
   });
 
   test('starts nodes that find each other and serve with their certificates', async () => {
-    const resources = render('tls.secret=certificates', 'settings.log-format=json');
+    const resources = render('tls.secret=certificates', 'settings.log-format=json', 'serviceMonitor.enabled=true');
     const pods = await Pods.start(resources.find(({ kind }) => kind === 'StatefulSet').spec, 'pay-ledger-node');
     try {
       const client = await LedgerClient.connect(pods.access);
@@ -62,8 +79,125 @@ describeWith('helm', 'the Helm chart', () => {
         pods.names.map((name) => [name, 'voter']),
       );
       await client.close();
+      expect(readdirSync(pods.keysOf(1)).filter((file) => !file.startsWith(`${pods.names[1]}.`))).toEqual([]);
+      expect(await scrape(scrapeOf(resources), pods)).toBe(200);
     } finally {
       await pods.stop();
     }
   });
 });
+
+/** Asks a pod by its IP address, as Prometheus does, with the client's files in place of the keys of the Secret. */
+async function scrape({ scheme, path, tlsConfig }, pods: Pods): Promise<number> {
+  const { caFile, certFile, keyFile } = pods.access;
+  const content = ({ key }) => readFileSync({ 'ca.crt': caFile, 'tls.crt': certFile, 'tls.key': keyFile }[key]);
+  const { ca, cert, keySecret, serverName: servername } = tlsConfig;
+  const tls = { ca: content(ca.secret), cert: content(cert.secret), key: content(keySecret), servername };
+  const [response] = await once(
+    get(`${scheme}://${pods.address(0, '8000')}${path}`, { ...tls, agent: false }),
+    'response',
+  );
+  return response.resume().statusCode;
+}
+
+let folder: string;
+beforeAll(() => void (folder = mkdtempSync(join(tmpdir(), 'ledger-chart-'))));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+describeWith('helm', 'the settings of the Helm chart', () => {
+  /** `--set` would give integers, but Helm reads the numbers of a file as floats. */
+  function argsFor(values: string): string[] {
+    writeFileSync(join(folder, 'values.yaml'), `insecure: true\n${values}`);
+    const only = ['--show-only', 'templates/stateful-set.yaml'];
+    const rendered = succeed('helm', 'template', 'pay', CHART, '--values', join(folder, 'values.yaml'), ...only);
+    return podOf([parse(rendered)]).containers[0].args;
+  }
+
+  test('numbers, lists and an unquoted off become flags that the node takes', () => {
+    const settings = '{ refusal-quota: 2000000, retention-bytes: 107374182400, http-addr: off, webhook-allow: [a, b] }';
+    expect(argsFor(`settings: ${settings}\ndatabase: { url: off }`).slice(-5)).toEqual([
+      '--database-url=off',
+      '--http-addr=off',
+      '--refusal-quota=2000000',
+      '--retention-bytes=107374182400',
+      '--webhook-allow=a,b',
+    ]);
+  });
+
+  test('every switch of the node is given without a value, or left out', () => {
+    const switches = OPTIONS.flatMap(({ kind, name }) => (kind === 'switch' ? [name] : [])).sort();
+    const all = (value: boolean): string => `settings: { ${switches.map((name) => `${name}: ${value}`).join(', ')} }`;
+    expect(argsFor(all(true))).toEqual([...argsFor(all(false)), ...switches.map((name) => `--${name}`)]);
+  });
+
+  test('each node gets a database of its own from one Secret', () => {
+    const { env } = podOf(render('insecure=true', 'database.secret=db')).containers[0];
+    const { name } = env.find(({ valueFrom }) => valueFrom?.secretKeyRef?.name === 'db');
+    const environment = { [name]: 'postgres://me:pw@db/$(NODE_NAME)?sslmode=require' };
+    const { database } = nodeConfig(mergeSources({ 'node-name': 'pay-1' }, environment, undefined), false);
+    expect(database).toEqual({ kind: 'postgres', url: 'postgres://me:pw@db/pay-1?sslmode=require' });
+  });
+});
+
+describeWith('helm', 'the Helm chart with cert-manager', () => {
+  const NODE = 'pay-ledger-node-1';
+  const tlsFiles = ({ args }): string[] => args.flatMap((arg) => /^--.*-file=(.*)/.exec(arg)?.[1] ?? []);
+
+  test('a node gets its own files from the Secrets of its Certificates, and renewed ones too', async () => {
+    const resources = render(...CERT_MANAGER, 'serviceMonitor.enabled=true');
+    const certificates = new Map(
+      resources.flatMap(({ kind, spec }) => (kind === 'Certificate' ? [[spec.secretName, spec]] : [])),
+    );
+    const peer = {
+      commonName: NODE,
+      issuerRef: { name: 'p' },
+      usages: expect.arrayContaining(['client auth', 'server auth']),
+    };
+    expect(certificates.get(`${NODE}-peer`)).toMatchObject(peer);
+    const { serverName, keySecret } = scrapeOf(resources).tlsConfig;
+    expect(certificates.get(`${NODE}-server`)).toMatchObject({ dnsNames: expect.arrayContaining([serverName]) });
+    expect(certificates.get(keySecret.name)).toMatchObject({ issuerRef: { name: 's' } });
+
+    const { containers, volumes } = podOf(resources);
+    expect(containers[0].volumeMounts.map(({ name }) => name)).not.toContain('all-keys');
+    const [all, own] = [join(folder, 'all'), join(folder, 'own')];
+    mkdirSync(all);
+    for (const { secret } of volumes.find(({ name }) => name === 'all-keys').projected.sources) {
+      for (const { key, path } of secret.items) writeFileSync(join(all, path), `${secret.name}/${key}`);
+    }
+    const [program, args] = copierCommand(containers[1], all, own);
+    const quick = args.map((arg) => arg.replace('sleep 5', 'sleep 0.1'));
+    const copier = spawn(program, quick, { env: { ...process.env, NODE_NAME: NODE }, stdio: 'ignore' });
+    const files = tlsFiles(containers[0]).map((path) => path.replace('$(NODE_NAME)', NODE).split('/').at(-1)!);
+    const contents = (): string[] => files.map((file) => readFileSync(join(own, file), 'utf8'));
+    try {
+      await until(() => readdirSync(own).includes(`${NODE}.gossip.key`));
+      const parts = (use: string): string[] => ['tls.crt', 'tls.key', 'ca.crt'].map((key) => `${NODE}-${use}/${key}`);
+      expect(contents()).toEqual([...parts('server'), ...parts('peer'), 'g/gossip.key']);
+      expect(readdirSync(own)).toHaveLength(files.length);
+      writeFileSync(join(all, files[0]!), 'renewed');
+      await until(() => contents()[0] === 'renewed');
+    } finally {
+      copier.kill('SIGTERM');
+    }
+    expect(await once(copier, 'exit')).toEqual([0, null]);
+  });
+
+  test('with the CSI driver, no Secret has a private key of a node', () => {
+    const resources = render(...CERT_MANAGER, 'tls.certManager.csi=true');
+    expect(kinds(resources)).not.toContain('Certificate');
+    const { containers, volumes } = podOf(resources);
+    const sources = tlsFiles(containers[0]).map((path) => {
+      const mount = containers[0].volumeMounts.find(({ mountPath }) => path.startsWith(`${mountPath}/`));
+      const { csi, secret } = volumes.find(({ name }) => name === mount.name);
+      return csi?.volumeAttributes['csi.cert-manager.io/issuer-name'] ?? secret.secretName;
+    });
+    expect(sources).toEqual(['s', 's', 's', 'p', 'p', 'p', 'g']);
+  });
+});
+
+async function until(condition: () => boolean): Promise<void> {
+  const deadline = performance.now() + 60_000;
+  while (!condition() && performance.now() < deadline) await pause(20);
+  expect(condition()).toBe(true);
+}

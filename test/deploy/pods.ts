@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -5,9 +6,25 @@ import { freePorts } from '../../src/bench/free-ports';
 import { type ClientOptions } from '../../src/client';
 import { NodeCommand, runCommand } from '../cli/node-command';
 
+interface Container {
+  readonly args: readonly string[];
+  readonly command: readonly [string, ...string[]];
+}
+
 interface StatefulSetSpec {
   readonly replicas: number;
-  readonly template: { readonly spec: { readonly containers: readonly [{ readonly args: readonly string[] }] } };
+  readonly template: {
+    readonly spec: { readonly containers: readonly [Container]; readonly initContainers: readonly [Container] };
+  };
+}
+
+/** The command of a container that copies keys, with local folders in place of its two volumes. */
+export function copierCommand({ command }: Container, allKeys: string, ownKeys: string): [string, string[]] {
+  mkdirSync(ownKeys, { recursive: true });
+  const [program, ...args] = command;
+  const local = (arg: string): string =>
+    arg.replaceAll('/etc/ledger-node/all-keys', allKeys).replaceAll('/etc/ledger-node/tls', ownKeys);
+  return [program, args.map(local)];
 }
 
 /** Ports of a container, in the order in which each pod gets its own ones. */
@@ -27,6 +44,10 @@ export class Pods {
     const names = Array.from({ length: replicas }, (_, i) => `${name}-${i}`);
     const pods = new Pods(names, await freePorts(PORTS.length * replicas));
     await pods.makeSecret();
+    for (const [pod, name] of names.entries()) {
+      const command = copierCommand(template.spec.initContainers[0], join(pods.folder, 'secret'), pods.keysOf(pod));
+      execFileSync(...command, { env: { ...process.env, NODE_NAME: name }, timeout: 60_000 });
+    }
     const [{ args }] = template.spec.containers;
     pods.nodes = names.map(
       (_, pod) => new NodeCommand([...args.map((arg) => pods.onThisMachine(arg, pod)), '--database-url=off']),
@@ -52,6 +73,11 @@ export class Pods {
     return { addresses: [this.address(0, '8300')], ...files };
   }
 
+  /** The folder that the node's container mounts. */
+  keysOf(pod: number): string {
+    return join(this.folder, `keys-${pod}`);
+  }
+
   async stop(): Promise<void> {
     for (const node of this.nodes) node.signal('SIGTERM');
     await Promise.all(this.nodes.map(({ ended }) => ended));
@@ -61,7 +87,7 @@ export class Pods {
   /** As docs/deployment.md says. */
   private async makeSecret(): Promise<void> {
     const certs = join(this.folder, 'certs');
-    const hosts = this.names.map((name) => `${name}=127.0.0.1`);
+    const hosts = this.names.map((name) => `${name}=127.0.0.1,pay-ledger-node.money`);
     for (const what of [
       ['node', ...hosts],
       ['client', 'root'],
@@ -83,11 +109,11 @@ export class Pods {
         this.address(Number(other), port),
       )
       .replace(/0\.0\.0\.0:(\d+)/, (_, port: string) => this.address(pod, port))
-      .replace('/etc/ledger-node/tls', join(this.folder, 'secret'))
+      .replace('/etc/ledger-node/tls', this.keysOf(pod))
       .replace('/var/lib/ledger-node', join(this.folder, String(pod)));
   }
 
-  private address(pod: number, port: string): string {
+  address(pod: number, port: string): string {
     return `127.0.0.1:${this.ports[PORTS.length * pod + PORTS.indexOf(port)]}`;
   }
 }

@@ -30,14 +30,64 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- join "," $addresses }}
 {{- end }}
 
+{{/* The host names of the Service for clients, separated by commas. */}}
+{{- define "ledger.serviceHosts" -}}
+{{- $name := include "ledger.name" . }}
+{{- $host := printf "%s.%s" $name .Release.Namespace }}
+{{- list $name $host (printf "%s.svc" $host) (printf "%s.svc.%s" $host .Values.clusterDomain) | join "," }}
+{{- end }}
+
+{{- define "ledger.image" -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- end }}
+
+{{/*
+The flags for `settings`. Helm reads every number of a values file as a float, which it would print as 2e+06, and reads an
+unquoted `off` as false.
+*/}}
+{{- define "ledger.settings" -}}
+{{- $switches := list "bootstrap" "non-voter" "insecure" "dev" }}
+{{- range $flag, $value := .Values.settings }}
+{{- $text := toString $value }}
+{{- if kindIs "slice" $value }}{{ $text = join "," $value }}{{ end }}
+{{- if and (kindIs "float64" $value) (eq (floor $value) $value) }}{{ $text = printf "%.0f" $value }}{{ end }}
+{{- if kindIs "invalid" $value }}
+{{- else if not (has $flag $switches) }}
+{{- if kindIs "bool" $value }}
+{{- if $value }}{{ fail (printf "settings.%s needs a value. If you mean the word, put it in quotes." $flag) }}{{ end }}
+{{- $text = "off" }}
+{{- end }}
+- {{ printf "--%s=%s" $flag $text | quote }}
+{{- else if eq $text "true" }}
+- {{ printf "--%s" $flag | quote }}
+{{- else if ne $text "false" }}
+{{- fail (printf "settings.%s must be true or false." $flag) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "ledger.check" -}}
-{{- if and (not .Values.tls.secret) (not .Values.insecure) }}
-{{- fail "Set tls.secret to a Secret with the nodes' certificates (docs/deployment.md), or insecure=true for a network where you trust every pod." }}
+{{- $tls := include "ledger.tlsMode" . }}
+{{- if and (not $tls) (not .Values.insecure) }}
+{{- fail "Set tls.secret to a Secret with the nodes' certificates or tls.certManager.enabled=true (docs/deployment.md), or insecure=true for a network where you trust every pod." }}
 {{- end }}
-{{- if and .Values.tls.secret .Values.insecure }}
-{{- fail "tls.secret and insecure=true exclude each other." }}
+{{- if and $tls .Values.insecure }}
+{{- fail "Certificates (tls.secret, tls.certManager) and insecure=true exclude each other." }}
 {{- end }}
-{{- if and .Values.database.url .Values.database.secret }}
+{{- with .Values.tls.certManager }}
+{{- if and .enabled $.Values.tls.secret }}
+{{- fail "tls.secret and tls.certManager exclude each other." }}
+{{- end }}
+{{- if and .enabled (not (and .serverIssuer.name .peerIssuer.name .gossipSecret)) }}
+{{- fail "tls.certManager needs serverIssuer.name, peerIssuer.name and gossipSecret (docs/deployment.md)." }}
+{{- end }}
+{{- end }}
+{{- if and (or .Values.database.url (kindIs "bool" .Values.database.url)) .Values.database.secret }}
 {{- fail "Set database.url or database.secret, not both." }}
 {{- end }}
 {{- if lt (int .Values.replicas) (int .Values.bootstrapExpect) }}

@@ -13,10 +13,11 @@ spec:
     - port: http
       path: /metrics
       interval: {{ .Values.serviceMonitor.interval }}
-      {{- if .Values.tls.secret }}
-      scheme: https
+      {{- $endpoint := deepCopy (.Values.serviceMonitor.endpoint | default dict) }}
+      {{- if include "ledger.tlsMode" . }}
+      {{- $endpoint = merge $endpoint (include "ledger.scrapeTls" . | fromYaml) }}
       {{- end }}
-      {{- with .Values.serviceMonitor.endpoint }}
+      {{- with $endpoint }}
       {{- toYaml . | nindent 6 }}
       {{- end }}
 {{- end }}

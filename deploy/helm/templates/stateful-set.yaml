@@ -1,6 +1,8 @@
 {{- include "ledger.check" . }}
 {{- $name := include "ledger.name" . }}
-{{- $scheme := ternary "HTTPS" "HTTP" (ne .Values.tls.secret "") }}
+{{- $tls := include "ledger.tlsMode" . }}
+{{- $copiesKeys := has $tls (list "secret" "certificates") }}
+{{- $scheme := ternary "HTTPS" "HTTP" (ne $tls "") }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -52,10 +54,14 @@ spec:
                 labelSelector:
                   matchLabels: {{- include "ledger.selector" . | nindent 20 }}
         {{- end }}
+      {{- if $copiesKeys }}
+      initContainers:
+        - name: copy-keys
+          {{- include "ledger.keyCopier" (dict "root" . "repeats" false) | nindent 10 }}
+      {{- end }}
       containers:
         - name: ledger-node
-          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "ledger.image" . | nindent 10 }}
           args:
             - --node-name=$(NODE_NAME)
             - --cluster-name={{ .Values.clusterName | default $name }}
@@ -67,32 +73,21 @@ spec:
             - --rpc-addr=0.0.0.0:8300
             - --advertise-rpc-addr=$(NODE_NAME).{{ include "ledger.peerDomain" . }}:8300
             - --http-addr=0.0.0.0:8000
-            - --http-allowed-hosts={{ $name }},{{ $name }}.{{ .Release.Namespace }},{{ $name }}.{{ .Release.Namespace }}.svc,{{ $name }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
-            {{- if .Values.tls.secret }}
-            - --server-tls-cert-file=/etc/ledger-node/tls/$(NODE_NAME).server.crt
-            - --server-tls-key-file=/etc/ledger-node/tls/$(NODE_NAME).server.key
-            - --server-tls-ca-file=/etc/ledger-node/tls/$(NODE_NAME).ca.crt
-            - --peer-tls-cert-file=/etc/ledger-node/tls/$(NODE_NAME).peer.crt
-            - --peer-tls-key-file=/etc/ledger-node/tls/$(NODE_NAME).peer.key
-            - --peer-tls-ca-file=/etc/ledger-node/tls/$(NODE_NAME).peer-ca.crt
-            - --encrypt-key-file=/etc/ledger-node/tls/$(NODE_NAME).gossip.key
-            {{- else }}
-            - --insecure
+            - {{ concat (include "ledger.serviceHosts" . | list) (.Values.extraHosts | default list) | join "," | printf "--http-allowed-hosts=%s" | quote }}
+            {{- include "ledger.tlsFlags" . | nindent 12 }}
+            {{- if or .Values.database.url (kindIs "bool" .Values.database.url) }}
+            - {{ printf "--database-url=%s" (.Values.database.url | default "off") | quote }}
             {{- end }}
-            {{- with .Values.database.url }}
-            - {{ printf "--database-url=%s" . | quote }}
-            {{- end }}
-            {{- range $flag, $value := .Values.settings }}
-            - {{ printf "--%s=%s" $flag (toString $value) | quote }}
+            {{- with include "ledger.settings" . | trim }}
+            {{- . | nindent 12 }}
             {{- end }}
           env:
             - name: NODE_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             {{- with .Values.database.secret }}
-            - name: DATABASE_URL
-              valueFrom: { secretKeyRef: { name: {{ . }}, key: url } }
+            # Kubernetes does not expand variables in the value of a Secret. The node replaces $(NODE_NAME) itself.
             - name: LEDGER_NODE_DATABASE_URL
-              value: $(DATABASE_URL)
+              valueFrom: { secretKeyRef: { name: {{ quote . }}, key: url } }
             {{- end }}
           ports:
             - { name: grpc, containerPort: 8300 }
@@ -113,22 +108,25 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
           resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/ledger-node }
             - { name: tmp, mountPath: /tmp }
-            {{- if .Values.tls.secret }}
+            {{- if $copiesKeys }}
             - { name: tls, mountPath: /etc/ledger-node/tls, readOnly: true }
+            {{- else if $tls }}
+            {{- range list "server" "peer" "gossip" }}
+            - { name: {{ . }}, mountPath: /etc/ledger-node/{{ . }}, readOnly: true }
             {{- end }}
+            {{- end }}
+        {{- if $copiesKeys }}
+        - name: renew-keys
+          {{- include "ledger.keyCopier" (dict "root" . "repeats" true) | nindent 10 }}
+        {{- end }}
       volumes:
         - name: tmp
           emptyDir: {}
-        {{- with .Values.tls.secret }}
-        - name: tls
-          secret: { secretName: {{ . }}, defaultMode: 0440 }
+        {{- if $tls }}
+        {{- include "ledger.tlsVolumes" . | trim | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
