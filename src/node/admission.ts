@@ -34,7 +34,7 @@ export async function openNodeAdmission(
 ): Promise<NodeAdmission> {
   const files = config.policyFiles && (await PolicyFiles.open(config.policyFiles, events));
   const policy = files ?? new ClusterPolicy(() => port.ledger.accessPolicy(), events);
-  const tokens = config.issuer && (await openTokens(config.issuer));
+  const tokens = config.issuer && (await openTokens(config.issuer, events));
   const knowsCallers = server?.material.ca !== undefined || tokens !== undefined;
   const isRequired = (): boolean => knowsCallers || files !== undefined || port.ledger.accessPolicy() !== '';
   const freshness = new PolicyFreshness(accessState(port, isRequired), () => systemClock.monotonicMillis());
@@ -89,10 +89,10 @@ function watch(policy: PolicyFiles): () => void {
   });
 }
 
-async function openTokens(issuer: IssuerOptions): Promise<IssuerTokens> {
+async function openTokens(issuer: IssuerOptions, events: EventLog): Promise<IssuerTokens> {
   // Loaded only where tokens are used: it takes a tenth of the time that a node needs to start.
   const { IssuerTokens } = await import('../security/issuer-tokens.js');
-  const tokens = new IssuerTokens(issuer);
+  const tokens = new IssuerTokens(issuer, events);
   try {
     await tokens.check();
   } catch (error) {

@@ -122,7 +122,7 @@ export class Admission {
     const { policy } = this.options;
     // The rescue key also works while the policy cannot be used.
     const isRescue = caller === RESCUE_CALLER;
-    const grants = (): Grants => (isRescue ? RESCUE_GRANTS : (policy.rights()?.of(caller.subject) ?? ALL_GRANTS));
+    const grants = (): Grants => (isRescue ? RESCUE_GRANTS : (policy.rights()?.ofCaller(caller) ?? ALL_GRANTS));
     const check = (): void => (right.needs === 'credentials' ? undefined : checkCall(right, caller, grants()));
     check();
     return new Access(caller, {

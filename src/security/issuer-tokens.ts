@@ -1,8 +1,9 @@
 /** Tokens of an OpenID Connect issuer: JWTs that are checked with its published keys. */
 import { createHash } from 'node:crypto';
-import { readFile, stat } from 'node:fs/promises';
-import { createLocalJWKSet, createRemoteJWKSet, errors, type JSONWebKeySet, type JWTPayload, jwtVerify } from 'jose';
+import { errors, type JWTPayload, jwtVerify, type JWTVerifyOptions } from 'jose';
+import { type EventLog } from '../platform/environment';
 import { type Caller } from './caller';
+import { FileKeys, type IssuerKeys, type KeySet, RemoteKeys } from './issuer-keys';
 import { type IssuerOptions, isUrl } from './issuer-options';
 import { RefusedError } from './refused';
 
@@ -12,69 +13,131 @@ export interface TokenHolder {
   readonly expiresAt: number;
 }
 
-type KeySet = ReturnType<typeof createLocalJWKSet>;
+interface Verified {
+  readonly payload: JWTPayload;
+  readonly keys: KeySet;
+}
+
+interface KnownToken {
+  readonly holder: TokenHolder;
+  readonly keys: KeySet;
+  readonly until: number;
+}
 
 /** Signatures by private keys only: whoever can check a token must not be able to make one. */
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA'];
 /** Clocks of the issuer and of this node may differ by so many seconds. */
 const CLOCK_TOLERANCE = 10;
 /** Checking a signature takes 0.2 ms. It is done again after a while, since the issuer may have withdrawn its key. */
-const REMEMBERED_MS = 300_000;
-const MOST_REMEMBERED = 4096;
-const KEYS_TIMEOUT_MS = 5_000;
+const REMEMBERED_MS = 60_000;
+const MAX_REMEMBERED = 4096;
+const MAX_ROLES = 1_000;
 
 export class IssuerTokens {
-  private readonly known = new Map<string, { readonly holder: TokenHolder; readonly until: number }>();
-  private file: { readonly changed: number; readonly keys: KeySet } | undefined;
-  private readonly remote: KeySet | undefined;
+  private readonly known = new Map<string, KnownToken>();
+  private readonly keys: IssuerKeys;
+  private readonly requirements: JWTVerifyOptions;
 
-  constructor(private readonly options: IssuerOptions) {
-    const { keys } = options;
-    if (isUrl(keys)) this.remote = createRemoteJWKSet(new URL(keys), { timeoutDuration: KEYS_TIMEOUT_MS });
+  /** @param now a monotonic clock for the age of the keys, in milliseconds */
+  constructor(
+    private readonly options: IssuerOptions,
+    log?: Pick<EventLog, 'info' | 'warn'>,
+    now = (): number => performance.now(),
+  ) {
+    const { issuer, audience, keys } = options;
+    const isFile = keys !== undefined && !isUrl(keys);
+    this.keys = isFile ? new FileKeys(keys) : new RemoteKeys({ issuer, url: keys, log, now });
+    const requiredClaims = ['exp', 'sub'];
+    this.requirements = { issuer, audience, algorithms: ALGORITHMS, clockTolerance: CLOCK_TOLERANCE, requiredClaims };
   }
 
-  /** Rejects if the keys are in a file that cannot be used. A URL may be out of reach for now. */
+  /** Rejects if the keys are in a file that cannot be used. Other keys are fetched in the background. */
   async check(): Promise<void> {
-    if (!this.remote) await this.keysInFile();
+    if (this.keys instanceof FileKeys) await this.keys.current();
+    // A failure is logged, and the first token causes another attempt.
+    else void this.keys.current().catch(() => undefined);
   }
 
   /** What was found of the same token before, if it still counts. */
   remembered(token: string): TokenHolder | undefined {
     const known = this.known.get(digestOf(token));
-    return known && known.until > Date.now() ? known.holder : undefined;
+    return known && known.until > Date.now() && known.keys === this.keys.cached ? known.holder : undefined;
   }
 
   /** Rejects with a RefusedError. */
   async verify(token: string): Promise<TokenHolder> {
-    const { issuer, audience } = this.options;
-    let payload: JWTPayload;
-    try {
-      const keys = this.remote ?? (await this.keysInFile());
-      const requirements = { algorithms: ALGORITHMS, clockTolerance: CLOCK_TOLERANCE, requiredClaims: ['exp', 'sub'] };
-      ({ payload } = await jwtVerify(token, keys, { issuer, audience, ...requirements }));
-    } catch (error) {
+    const { payload, keys } = await this.verifyWithNewestKeys(token).catch((error: unknown) => {
       throw refusalOf(error);
-    }
-    const { sub = '', exp = 0 } = payload;
-    if (sub === '') throw invalidToken('it names no subject');
-    const holder: TokenHolder = {
-      caller: { subject: sub, by: 'jwt' },
-      expiresAt: (exp + CLOCK_TOLERANCE) * 1000,
-    };
-    if (this.known.size >= MOST_REMEMBERED) this.known.clear();
-    this.known.set(digestOf(token), { holder, until: Math.min(holder.expiresAt, Date.now() + REMEMBERED_MS) });
+    });
+    const holder = { caller: this.callerOf(payload), expiresAt: ((payload.exp ?? 0) + CLOCK_TOLERANCE) * 1000 };
+    if (this.known.size >= MAX_REMEMBERED) this.known.clear();
+    this.known.set(digestOf(token), { holder, keys, until: Math.min(holder.expiresAt, Date.now() + REMEMBERED_MS) });
     return holder;
   }
 
-  /** Read again when the file has changed. */
-  private async keysInFile(): Promise<KeySet> {
-    const changed = (await stat(this.options.keys)).mtimeMs;
-    if (this.file?.changed === changed) return this.file.keys;
-    const keys = createLocalJWKSet(JSON.parse(await readFile(this.options.keys, 'utf8')) as JSONWebKeySet);
-    this.file = { changed, keys };
-    this.known.clear();
-    return keys;
+  private callerOf(payload: JWTPayload): Caller {
+    const { sub } = payload;
+    if (typeof sub !== 'string' || sub === '') throw invalidToken('it names no subject');
+    const { subjectPrefix = '', rolesClaim } = this.options;
+    const caller = { subject: `${subjectPrefix}${sub}`, by: 'jwt' } as const;
+    return rolesClaim === undefined ? caller : { ...caller, roles: rolesIn(payload, rolesClaim) };
   }
+
+  private async verifyWithNewestKeys(token: string): Promise<Verified> {
+    const keys = await this.keys.current();
+    try {
+      return await this.verifyWith(keys, token);
+    } catch (error) {
+      // A new key may have a new id, the id of the old key, or none.
+      const isUnknownKey = error instanceof errors.JWKSNoMatchingKey;
+      if (!isUnknownKey && !(error instanceof errors.JWSSignatureVerificationFailed)) throw error;
+      const newest = await this.keys.reload().catch((outage: unknown) => {
+        throw isUnknownKey ? outage : error;
+      });
+      if (newest === keys) throw error;
+      return this.verifyWith(newest, token);
+    }
+  }
+
+  private async verifyWith(keys: KeySet, token: string): Promise<Verified> {
+    try {
+      return { payload: (await jwtVerify(token, keys, this.requirements)).payload, keys };
+    } catch (error) {
+      if (!(error instanceof errors.JWKSMultipleMatchingKeys)) throw error;
+      // During a rotation, a token without a key id can belong to any of the published keys.
+      for await (const key of error) {
+        try {
+          return { payload: (await jwtVerify(token, key, this.requirements)).payload, keys };
+        } catch (failure) {
+          if (!(failure instanceof errors.JWSSignatureVerificationFailed)) throw failure;
+        }
+      }
+      throw new errors.JWSSignatureVerificationFailed();
+    }
+  }
+}
+
+function rolesIn(payload: JWTPayload, claim: string): readonly string[] {
+  const value = claimAt(payload, claim) ?? [];
+  // Only scopes are separated by spaces (RFC 8693, section 4.2). The name of a group may contain some.
+  const roles = typeof value !== 'string' ? value : claim === 'scope' || claim === 'scp' ? value.split(' ') : [value];
+  if (!Array.isArray(roles) || !roles.every((role): role is string => typeof role === 'string')) {
+    throw invalidToken(`its claim "${claim}" is neither a string nor a list of strings`);
+  }
+  if (roles.length > MAX_ROLES) throw invalidToken(`its claim "${claim}" has more than ${MAX_ROLES} roles`);
+  return roles;
+}
+
+/** Dots lead into objects, as in `realm_access.roles`, but may also be part of a name, as in `https://example.com/roles`. */
+function claimAt(claims: unknown, path: string): unknown {
+  if (typeof claims !== 'object' || claims === null) return undefined;
+  const entries: [string, unknown][] = Object.entries(claims);
+  const exact = entries.find(([name]) => name === path);
+  if (exact) return exact[1];
+  return entries
+    .filter(([name]) => path.startsWith(`${name}.`))
+    .map(([name, value]) => claimAt(value, path.slice(name.length + 1)))
+    .find((value) => value !== undefined);
 }
 
 function digestOf(token: string): string {
@@ -93,10 +156,9 @@ function refusalOf(error: unknown): RefusedError {
     error instanceof errors.JWSInvalid ||
     error instanceof errors.JWSSignatureVerificationFailed ||
     error instanceof errors.JOSEAlgNotAllowed ||
-    error instanceof errors.JOSENotSupported ||
-    error instanceof errors.JWKSMultipleMatchingKeys;
+    error instanceof errors.JOSENotSupported;
   if (isOfToken) return invalidToken('it is not a valid JWT of the issuer', error);
-  const message = 'The keys of the issuer (--oidc-keys) cannot be read now, so the token cannot be checked.';
+  const message = 'The keys of the issuer cannot be read now, so the token cannot be checked.';
   return new RefusedError('UNAVAILABLE', 'ISSUER_KEYS_UNAVAILABLE', message, { cause: error });
 }
 

@@ -2,6 +2,7 @@ import { createServer } from 'node:http';
 import { type AddressInfo } from 'node:net';
 import { readFileSync, utimesSync } from 'node:fs';
 import { SignJWT } from 'jose';
+import { type Caller } from '../../src/security/caller';
 import { IssuerTokens } from '../../src/security/issuer-tokens';
 import { AUDIENCE, ISSUER, TokenIssuer } from './support/token-issuer';
 
@@ -67,5 +68,33 @@ test('fetches the keys from a URL, and says so while it is out of reach', async 
   await expect(later.verify(await issuer.token('alice'))).rejects.toMatchObject({
     code: 'UNAVAILABLE',
     reason: 'ISSUER_KEYS_UNAVAILABLE',
+  });
+});
+
+describe('roles and subjects', () => {
+  const callerOf = async (claims: object, options: object): Promise<Caller> => {
+    const configured = new IssuerTokens({ issuer: ISSUER, audience: AUDIENCE, keys: issuer.keys, ...options });
+    return (await configured.verify(await issuer.token('alice', 60, { ...claims }))).caller;
+  };
+
+  test.each([
+    ['groups', { groups: ['a', 'b'] }, ['a', 'b']],
+    ['groups', { groups: 'Domain Admins' }, ['Domain Admins']],
+    ['groups', {}, []],
+    ['scope', { scope: 'read pay' }, ['read', 'pay']],
+    ['realm_access.roles', { realm_access: { roles: ['a'] } }, ['a']],
+    ['resource_access.pay.api.roles', { resource_access: { pay: {}, 'pay.api': { roles: ['a'] } } }, ['a']],
+    ['https://example.com/roles', { 'https://example.com/roles': ['a'] }, ['a']],
+    [undefined, { roles: ['a'] }, undefined],
+  ])('the claim %s of %j', async (rolesClaim, claims, roles) => {
+    expect((await callerOf(claims, { rolesClaim })).roles).toEqual(roles);
+  });
+
+  test.each([[{ a: true }], [[1]], [Array(1_001).fill('a')]])('unusable roles are refused (case %#)', async (roles) => {
+    await expect(callerOf({ roles }, { rolesClaim: 'roles' })).rejects.toThrow('its claim "roles"');
+  });
+
+  test('a prefix keeps subjects apart from keys and certificates', async () => {
+    expect((await callerOf({}, { subjectPrefix: 'oidc:' })).subject).toBe('oidc:alice');
   });
 });

@@ -2,10 +2,10 @@ import { type IssuerOptions, isUrl } from '../../security/issuer-options';
 import type { PolicyFileNames } from '../../security/rights/policy-files';
 import { OptionError } from './units';
 
+const OIDC_FLAGS = ['oidc-issuer', 'oidc-audience', 'oidc-keys', 'oidc-roles-claim', 'oidc-subject-prefix'] as const;
+
 type AccessFlags = Readonly<
-  Partial<
-    Record<'acl-model-file' | 'acl-policy-file' | 'oidc-issuer' | 'oidc-audience' | 'oidc-keys', string | undefined>
-  >
+  Partial<Record<'acl-model-file' | 'acl-policy-file' | (typeof OIDC_FLAGS)[number], string | undefined>>
 >;
 
 /** Undefined: whoever is authenticated may do everything. */
@@ -19,11 +19,16 @@ export function policyFilesOf(flags: AccessFlags): PolicyFileNames | undefined {
 /** The identity provider whose tokens count. */
 export function issuerOf(flags: AccessFlags): IssuerOptions | undefined {
   const [issuer, audience, keys] = [flags['oidc-issuer'], flags['oidc-audience'], flags['oidc-keys']];
-  if (issuer === undefined && audience === undefined && keys === undefined) return undefined;
-  if (issuer === undefined || audience === undefined || keys === undefined) {
-    const missing = issuer === undefined ? 'issuer' : audience === undefined ? 'audience' : 'keys';
-    throw new OptionError(`--oidc-${missing} is missing: tokens need an issuer, an audience and the issuer's keys`);
+  if (OIDC_FLAGS.every((name) => flags[name] === undefined)) return undefined;
+  if (issuer === undefined || audience === undefined) {
+    const missing = issuer === undefined ? 'issuer' : 'audience';
+    throw new OptionError(`--oidc-${missing} is missing: tokens need an issuer and an audience`);
   }
-  if (isUrl(keys) && !URL.canParse(keys)) throw new OptionError(`--oidc-keys: "${keys}" is not a URL`);
-  return { issuer, audience, keys };
+  if (keys === undefined && !(isUrl(issuer) && URL.canParse(issuer))) {
+    throw new OptionError(`--oidc-keys is missing: the issuer "${issuer}" is not a URL where they could be discovered`);
+  }
+  if (keys !== undefined && isUrl(keys) && !URL.canParse(keys)) {
+    throw new OptionError(`--oidc-keys: "${keys}" is not a URL`);
+  }
+  return { issuer, audience, keys, rolesClaim: flags['oidc-roles-claim'], subjectPrefix: flags['oidc-subject-prefix'] };
 }

@@ -220,6 +220,8 @@ const SCHEMA = z.strictObject({
   'oidc-issuer': z.string().min(1).optional(),
   'oidc-audience': z.string().min(1).optional(),
   'oidc-keys': z.string().min(1).optional(),
+  'oidc-roles-claim': z.string().min(1).optional(),
+  'oidc-subject-prefix': z.string().min(1).optional(),
   'webhook-allow': parsed(parseTargets).optional(),
   'otlp-endpoint': parsed(parseEndpoint).optional(),
   'log-level': z.enum(LOG_LEVELS),
@@ -254,7 +256,7 @@ export function nodeConfig(raw: RawOptions, terminal: boolean): NodeConfig {
     httpAllowedHosts: options['http-allowed-hosts'] ?? [],
     startJoinAddrs: options['start-join-addrs'] ?? [],
     nonVoter: options['non-voter'],
-    database: options['database-url'] ?? { kind: 'embedded' },
+    database: databaseOfNode(options['database-url'] ?? { kind: 'embedded' }, nodeName),
     partitions: options.partitions,
     segmentBytes: options['segment-bytes'],
     retentionBytes: options['retention-bytes'],
@@ -281,6 +283,12 @@ export function nodeConfig(raw: RawOptions, terminal: boolean): NodeConfig {
   };
   checkTogether(config, raw);
   return config;
+}
+
+/** Lets all nodes share one URL, for example from a Secret of Kubernetes, in whose value nothing else is expanded. */
+function databaseOfNode(database: NodeConfig['database'], nodeName: string): NodeConfig['database'] {
+  if (database.kind !== 'postgres') return database;
+  return { ...database, url: database.url.replaceAll('$(NODE_NAME)', nodeName) };
 }
 
 function hostNodeName(): string {

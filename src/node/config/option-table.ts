@@ -76,7 +76,9 @@ export const OPTIONS: readonly OptionSpec[] = [
   ),
   value('oidc-issuer', 'URL', 'identity provider whose tokens (JWTs) callers may use: their claim "iss"'),
   value('oidc-audience', 'NAME', 'the claim "aud" of these tokens'),
-  value('oidc-keys', 'FILE|URL', "the provider's keys: a JSON Web Key Set"),
+  value('oidc-keys', 'FILE|URL', "the provider's keys: a JSON Web Key Set (default: discovered from the issuer)"),
+  value('oidc-roles-claim', 'CLAIM', 'the claim with roles, such as groups; a policy names them oidc-role:NAME'),
+  value('oidc-subject-prefix', 'TEXT', 'put before the claim "sub", to tell it from names of keys and certificates'),
   value('webhook-allow', 'HOST|NETWORK|public,...', 'where webhooks may send (default: nowhere)'),
   value(
     'otlp-endpoint',

@@ -20,6 +20,9 @@ m = g(r.sub, p.sub) && keyMatch(r.obj, p.obj) && r.act == p.act
 /** Lines of a policy. Each costs about a microsecond when something is decided for the first time. */
 export const MAX_LINES = 10_000;
 
+/** A policy names the role `admins` of a token `oidc-role:admins`, so that a role is never mistaken for a subject. */
+export const ROLE_PREFIX = 'oidc-role:';
+
 const ONLY_ALLOWS = 'some(where (p_eft == allow))';
 const FUNCTION_CALL = /\b\w+\([^()&|]*\)/g;
 const STREAMS = /^(\*|stream\/[\w.-]*\*?)$/;
@@ -48,6 +51,8 @@ export class Policy {
   private readonly conditions: ReadonlySet<string> | undefined;
 
   private reserved: ReservedNames | undefined;
+  /** The roles of tokens that the policy names, with their prefix. */
+  readonly tokenRoles: ReadonlySet<string>;
 
   private constructor(private readonly enforcer: Enforcer) {
     const model = enforcer.getModel();
@@ -56,6 +61,7 @@ export class Policy {
     this.onlyAllows = definition(model, 'e').value === ONLY_ALLOWS;
     this.conditions = conditionsOf(definition(model, 'm').value);
     this.matchesObject = this.understood && this.rules.tokens.length === 3 ? objectMatcher(this.conditions) : undefined;
+    this.tokenRoles = new Set([...this.subjects()].filter((name) => name.startsWith(ROLE_PREFIX)));
   }
 
   /**
@@ -85,7 +91,9 @@ export class Policy {
       await enforcer.buildRoleLinks();
       const policy = new Policy(enforcer);
       policy.tryLines();
-      return policy;
+      // The permissions of a subject and its roles are added up, which would override a line that denies.
+      if (policy.understood || policy.tokenRoles.size === 0) return policy;
+      throw new Error(`${ROLE_PREFIX} needs a model that only allows, and matches subjects with == or g()`);
     } catch (error) {
       throw new PolicyError(`The model cannot be used: ${messageOf(error)}.`, { cause: error });
     }
@@ -97,8 +105,9 @@ export class Policy {
     for (const line of this.lines) this.enforce(line[0] ?? '', line[1] ?? '', line[2] as Action, [line]);
   }
 
-  grantsOf(subject: string): SubjectPolicy {
-    return new SubjectPolicy(subject, this);
+  /** What any of these subjects or roles may do. */
+  grantsOf(...names: readonly string[]): SubjectPolicy {
+    return new SubjectPolicy(names, this);
   }
 
   /** Everybody who is named in the policy, roles included. */
@@ -161,12 +170,12 @@ export class Policy {
   }
 }
 
-/** What a policy says of one subject. */
+/** What a policy says of one subject and its roles. */
 export class SubjectPolicy {
   private readonly known = new Map<Action, { readonly lines: readonly string[][]; readonly all: boolean }>();
 
   constructor(
-    private readonly subject: string,
+    private readonly names: readonly string[],
     private readonly policy: Policy,
   ) {}
 
@@ -174,7 +183,7 @@ export class SubjectPolicy {
     const { lines, all } = this.about(action);
     if (all) return true;
     if (lines.length === 0 && this.policy.understood) return false;
-    return this.policy.allows(this.subject, object, action, lines);
+    return this.names.some((name) => this.policy.allows(name, object, action, lines));
   }
 
   /** Whether it may do this to every object. */
@@ -199,10 +208,11 @@ export class SubjectPolicy {
   private about(action: Action): { readonly lines: readonly string[][]; readonly all: boolean } {
     let about = this.known.get(action);
     if (!about) {
-      const { policy, subject } = this;
-      const lines = policy.linesFor(subject, action);
+      const { policy, names } = this;
+      const lines = [...new Set(names.flatMap((name) => policy.linesFor(name, action)))];
       const isNothing = lines.length === 0 && policy.understood;
-      const all = !isNothing && policy.starIsEverything && policy.allows(subject, EVERYTHING, action, lines);
+      const all =
+        !isNothing && policy.starIsEverything && names.some((name) => policy.allows(name, EVERYTHING, action, lines));
       about = { lines, all };
       this.known.set(action, about);
     }

@@ -1,7 +1,8 @@
 /** What each subject may do, by the policy that stands now. */
+import { type Caller } from '../caller';
 import { AccountMemory, MOST_PAGES } from './account-memory';
 import { accountObject, type Action, actionOf, type Deed, DEEDS } from './objects';
-import { type Policy, type SubjectPolicy } from './policy';
+import { type Policy, ROLE_PREFIX, type SubjectPolicy } from './policy';
 
 /** Subjects whose decisions are remembered. Beyond it, or when their memory is full, all are decided again. */
 const MOST_SUBJECTS = 4096;
@@ -38,6 +39,7 @@ export const ALL_GRANTS: Grants = {
 
 export class Rights {
   private readonly subjects = new Map<string, Grants>();
+  private callersWithRoles = new WeakMap<Caller, Grants>();
   private pages = 0;
 
   constructor(private current: Policy) {}
@@ -56,10 +58,26 @@ export class Rights {
     let grants = this.subjects.get(subject);
     if (!grants) {
       if (this.subjects.size >= MOST_SUBJECTS) this.forget();
-      grants = new SubjectGrants(this.current.grantsOf(subject), () => this.addPage());
+      grants = this.grantsOf(subject, []);
       this.subjects.set(subject, grants);
     }
     return grants;
+  }
+
+  /** The permissions of the caller's subject and of the roles in its token. */
+  ofCaller(caller: Caller): Grants {
+    const { subject, roles } = caller;
+    if (roles === undefined || this.current.tokenRoles.size === 0) return this.of(subject);
+    const grants = this.callersWithRoles.get(caller) ?? this.grantsOf(subject, roles);
+    this.callersWithRoles.set(caller, grants);
+    return grants;
+  }
+
+  private grantsOf(subject: string, roles: readonly string[]): Grants {
+    const names = roles.map((role) => ROLE_PREFIX + role).filter((name) => this.current.tokenRoles.has(name));
+    // A token, key or certificate does not get a role by being named like it.
+    if (!subject.startsWith(ROLE_PREFIX)) names.push(subject);
+    return new SubjectGrants(this.current.grantsOf(...names), () => this.addPage());
   }
 
   private addPage(): void {
@@ -70,6 +88,7 @@ export class Rights {
 
   private forget(): void {
     this.subjects.clear();
+    this.callersWithRoles = new WeakMap();
     this.pages = 0;
   }
 }

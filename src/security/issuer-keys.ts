@@ -1,0 +1,161 @@
+/** The public keys of an OpenID Connect issuer: from a file, from a URL, or from where its discovery document points. */
+import { readFile, stat } from 'node:fs/promises';
+import { setTimeout as pause } from 'node:timers/promises';
+import { createLocalJWKSet, type JSONWebKeySet } from 'jose';
+import { type EventLog } from '../platform/environment';
+import { errorText } from '../platform/error-text';
+import { isUrl } from './issuer-options';
+
+export type KeySet = ReturnType<typeof createLocalJWKSet>;
+
+/** The same object stands for the same keys. The methods reject if the keys cannot be read. */
+export interface IssuerKeys {
+  /** The keys that were read last. */
+  readonly cached: KeySet | undefined;
+  /** The keys to check a token with. */
+  current(): Promise<KeySet>;
+  /** Asks the source again, for a token that none of the current keys has signed. */
+  reload(): Promise<KeySet>;
+}
+
+const FETCH_TIMEOUT_MS = 5_000;
+const MAX_DOCUMENT_BYTES = 1 << 20;
+/** After this time the keys are fetched again, since the issuer may have withdrawn one. */
+const MAX_KEYS_AGE_MS = 300_000;
+/** Any caller can cause a fetch with a forged token, so fetches keep this distance. */
+const MIN_FETCH_INTERVAL_MS = 1_000;
+
+/** Read again when the file has changed. */
+export class FileKeys implements IssuerKeys {
+  cached: KeySet | undefined;
+  private changedAt = NaN;
+
+  constructor(private readonly file: string) {}
+
+  async current(): Promise<KeySet> {
+    const changedAt = (await stat(this.file)).mtimeMs;
+    if (this.cached && this.changedAt === changedAt) return this.cached;
+    this.cached = createLocalJWKSet(JSON.parse(await readFile(this.file, 'utf8')) as JSONWebKeySet);
+    this.changedAt = changedAt;
+    return this.cached;
+  }
+
+  reload(): Promise<KeySet> {
+    return this.current();
+  }
+}
+
+export interface RemoteKeysOptions {
+  readonly issuer: string;
+  /** Undefined: the discovery document of the issuer names it. */
+  readonly url: string | undefined;
+  readonly log: Pick<EventLog, 'info' | 'warn'> | undefined;
+  /** A monotonic clock, in milliseconds. */
+  readonly now: () => number;
+}
+
+/** Keeps the last keys for as long as the issuer is out of reach. */
+export class RemoteKeys implements IssuerKeys {
+  cached: KeySet | undefined;
+  private text = '';
+  private discovered: { readonly url: string; readonly at: number } | undefined;
+  private fetchedAt = -Infinity;
+  private attemptedAt = -Infinity;
+  private fetching: Promise<KeySet> | undefined;
+  private isFailing = false;
+
+  constructor(private readonly options: RemoteKeysOptions) {}
+
+  async current(): Promise<KeySet> {
+    const { cached } = this;
+    if (cached === undefined) return this.reload();
+    if (this.options.now() - this.fetchedAt < MAX_KEYS_AGE_MS) return cached;
+    // The failure is logged. Once an outage is known, calls no longer wait for the issuer.
+    const refreshed = this.reload().catch(() => cached);
+    return this.isFailing ? cached : refreshed;
+  }
+
+  reload(): Promise<KeySet> {
+    return (this.fetching ??= this.fetchAndLog().finally(() => (this.fetching = undefined)));
+  }
+
+  private async fetchAndLog(): Promise<KeySet> {
+    const { issuer, log, now } = this.options;
+    const wait = this.attemptedAt + MIN_FETCH_INTERVAL_MS - now();
+    if (wait > 0) await pause(wait);
+    try {
+      const keys = await this.fetchKeys();
+      if (this.isFailing) log?.info({ issuer }, 'the keys of the issuer can be fetched again');
+      this.isFailing = false;
+      return keys;
+    } catch (error) {
+      const effect = this.cached ? 'the last ones stay in use' : 'tokens cannot be checked';
+      const message = `the keys of the issuer cannot be fetched, so ${effect}: ${errorText(error)}`;
+      if (!this.isFailing) log?.warn({ issuer }, message);
+      this.isFailing = true;
+      throw error;
+    } finally {
+      this.attemptedAt = now();
+    }
+  }
+
+  private async fetchKeys(): Promise<KeySet> {
+    const text = await fetchText(this.options.url ?? (await this.discoveredUrl()));
+    if (this.cached === undefined || text !== this.text) {
+      this.cached = createLocalJWKSet(JSON.parse(text) as JSONWebKeySet);
+      this.text = text;
+    }
+    this.fetchedAt = this.options.now();
+    return this.cached;
+  }
+
+  private async discoveredUrl(): Promise<string> {
+    const { issuer, now } = this.options;
+    if (!this.discovered || this.isFailing || now() - this.discovered.at >= MAX_KEYS_AGE_MS) {
+      this.discovered = { url: await discoverKeysUrl(issuer), at: now() };
+    }
+    return this.discovered.url;
+  }
+}
+
+/** OpenID Connect Discovery 1.0, section 4. */
+async function discoverKeysUrl(issuer: string): Promise<string> {
+  const url = `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`;
+  const { issuer: named, jwks_uri: keys } = (JSON.parse(await fetchText(url)) ?? {}) as Record<string, unknown>;
+  if (named !== issuer) {
+    throw new Error(`${url} names the issuer ${JSON.stringify(named)}; --oidc-issuer must be exactly the same`);
+  }
+  if (typeof keys !== 'string' || !isUrl(keys)) throw new Error(`${url} has no "jwks_uri"; give --oidc-keys`);
+  if (/^https:/i.test(issuer) && !/^https:/i.test(keys)) throw new Error(`${url} names keys without TLS: ${keys}`);
+  return keys;
+}
+
+async function fetchText(url: string): Promise<string> {
+  const { origin, pathname } = new URL(url);
+  try {
+    const response = await fetch(url, {
+      headers: { accept: 'application/json, application/jwk-set+json' },
+      redirect: 'manual',
+      signal: AbortSignal.timeout(FETCH_TIMEOUT_MS),
+    });
+    return await bodyOf(response);
+  } catch (error) {
+    // `fetch` says only "fetch failed", and has the reason as its cause.
+    throw new Error(`${origin}${pathname}: ${errorText((error as Error).cause ?? error)}`, { cause: error });
+  }
+}
+
+async function bodyOf({ status, body }: Response): Promise<string> {
+  if (status !== 200 || body === null) {
+    await body?.cancel();
+    throw new Error(`the answer has status ${status}`);
+  }
+  const parts: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const part of body as AsyncIterable<Uint8Array>) {
+    bytes += part.length;
+    if (bytes > MAX_DOCUMENT_BYTES) throw new Error('the answer is larger than 1 MiB');
+    parts.push(part);
+  }
+  return new TextDecoder().decode(Buffer.concat(parts));
+}
