@@ -8,7 +8,8 @@ import { type ClientHttp2Session, connect } from 'node:http2';
 import { gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
 import { ACTIONS } from '../../src/security/rights/objects';
-import { framed, prefix, RawCall } from '../api/grpc/raw-call';
+import { framed, prefix, RawCall, type RawStatus } from '../api/grpc/raw-call';
+import { eventually } from '../api/grpc/streams';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { delimited, type GrpcRow, grpcRowsOf, type Method, METHODS, VALID_ITEMS } from './oversized-input/grpc-table';
 import { type HttpRow, httpRowsOf, type OpenApi } from './oversized-input/http-table';
@@ -63,16 +64,11 @@ async function ask(caller: Caller, name: string, request: object): Promise<objec
   return method.responseDeserialize(call.messages[0]!);
 }
 
-/** Another caller makes payments for as long as `work` takes, at least one of them. */
-async function whileOthersPay<T>(work: () => Promise<T>): Promise<T> {
-  const progress = { isDone: false };
-  const pay = async (): Promise<void> => {
-    do {
-      const transfers = [{ ...VALID_ITEMS['Transfer'], id: randomUUID() }];
-      expect(resultsIn(await ask('bystander', 'CreateTransfers', { transfers }))).toEqual(['ok']);
-    } while (!progress.isDone);
-  };
-  const [result] = await Promise.all([work().finally(() => (progress.isDone = true)), pay()]);
+/** Another caller makes a payment while `work` is in flight. */
+async function whileAnotherPays<T>(work: Promise<T>): Promise<T> {
+  const transfers = [{ ...VALID_ITEMS['Transfer'], id: randomUUID() }];
+  const [result, payment] = await Promise.all([work, ask('bystander', 'CreateTransfers', { transfers })]);
+  expect(resultsIn(payment)).toEqual(['ok']);
   return result;
 }
 
@@ -85,20 +81,42 @@ function resultsIn(response: unknown): string[] {
   });
 }
 
-/** Undefined if the request was refused as the row says. */
-async function grpcMistake(method: Method, row: GrpcRow): Promise<string | undefined> {
-  const call = new RawCall(sessions.root, method.path, { ...credentials.root, 'grpc-timeout': '60S' });
-  const ending = await call.finish(framed(row.request()));
-  const results = call.messages.flatMap((bytes) => resultsIn(method.responseDeserialize(bytes)));
-  const outcome = ending.code === Number(status.OK) ? results.join() : `${ending.reason}`;
-  const expected = {
-    item: /^\w+_(invalid|too_large)$/,
-    call: /^\w+_TOO_(LARGE|LONG)$/,
-    malformed: /^MALFORMED_REQUEST$/,
-  };
-  if (!expected[row.refused].test(outcome)) return `${row.title}: ${outcome} ${ending.message}`;
-  const bytes = Buffer.concat(call.messages).length + ending.message.length;
+const REFUSALS = {
+  item: /^\w+_(invalid|too_large)$/,
+  call: /^\w+_TOO_(LARGE|LONG)$/,
+  malformed: /^MALFORMED_REQUEST$/,
+};
+
+/** Undefined if the responses refuse the request as the row says. */
+function mistakeIn(method: Method, row: GrpcRow, responses: Buffer[], failure?: RawStatus): string | undefined {
+  const outcome = failure?.reason ?? responses.flatMap((bytes) => resultsIn(method.responseDeserialize(bytes))).join();
+  if (!REFUSALS[row.refused].test(outcome)) return `${row.title}: ${outcome} ${failure?.message}`;
+  const bytes = Buffer.concat(responses).length + (failure?.message.length ?? 0);
   return bytes > MAX_RESPONSE_BYTES ? `${row.title}: a response of ${bytes} bytes` : undefined;
+}
+
+async function grpcMistakes(method: Method): Promise<string[]> {
+  const begin = (): RawCall => new RawCall(sessions.root, method.path, { ...credentials.root, 'grpc-timeout': '100S' });
+  if (!method.path.endsWith('/DryRunStream')) {
+    return mistakesOf(grpcRowsOf(method), async (row) => {
+      const call = begin();
+      const ending = await call.finish(framed(row.request()));
+      return mistakeIn(method, row, call.messages, ending);
+    });
+  }
+  // Each of these streams starts a thread, so all rows share one. It refuses each request alone and goes on.
+  const call = begin().read();
+  const exchange = async (request: Buffer): Promise<Buffer[]> => {
+    const before = call.messages.length;
+    call.stream.write(framed(request));
+    await eventually('a response', () => call.messages.length > before || call.stream.closed);
+    return call.messages.slice(before);
+  };
+  const mistakes = await mistakesOf(grpcRowsOf(method), async (row) =>
+    mistakeIn(method, row, await exchange(row.request())),
+  );
+  expect(await call.finish(Buffer.alloc(0))).toMatchObject({ code: status.OK });
+  return mistakes;
 }
 
 function sendHttp(row: Omit<HttpRow, 'title' | 'status'>): Promise<{ status: number; text: string }> {
@@ -128,9 +146,7 @@ async function mistakesOf<Row>(
   check: (row: Row) => Promise<string | undefined>,
 ): Promise<string[]> {
   const mistakes: (string | undefined)[] = [];
-  await whileOthersPay(async () => {
-    for (const row of rows) mistakes.push(await check(row));
-  });
+  for (const row of rows) mistakes.push(await whileAnotherPays(check(row)));
   return mistakes.filter((mistake) => mistake !== undefined);
 }
 
@@ -147,7 +163,7 @@ describe('gRPC', () => {
   });
 
   test.each(METHODS.map((method) => [method.path, method] as const))('%s', async (path, method) => {
-    expect(await mistakesOf(grpcRowsOf(method), (row) => grpcMistake(method, row))).toEqual([]);
+    expect(await grpcMistakes(method)).toEqual([]);
     const metadata = new RawCall(sessions.root, path, { ...credentials.root, 'x-large': 'x'.repeat(20_000) });
     expect(await metadata.finish(prefix(0))).toMatchObject({ reason: 'HEADERS_TOO_LARGE' });
     // These two are refused although their messages are only announced.
@@ -162,7 +178,7 @@ describe('gRPC', () => {
   test.each(PUBLIC_CALLS)('%s takes only small requests, compressed or not', async (path) => {
     const message = delimited({ number: 1 }, Buffer.alloc(1_000_000, 'x'));
     const headers = { 'grpc-encoding': 'gzip' };
-    const endings = await whileOthersPay(() =>
+    const endings = await whileAnotherPays(
       Promise.all(
         [framed(message), framed(gzipSync(message), true)].map((bytes) =>
           new RawCall(sessions.anonymous, path, headers).finish(bytes),

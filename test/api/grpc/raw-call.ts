@@ -51,7 +51,7 @@ export class RawCall {
   }
 
   read(): this {
-    this.stream.on('data', (part: Buffer) => this.parts.push(part));
+    if (this.stream.listenerCount('data') === 0) this.stream.on('data', (part: Buffer) => this.parts.push(part));
     return this;
   }
 

@@ -17,6 +17,9 @@ import { eventually } from '../grpc/streams';
 
 type Method<Request> = Pick<MethodDefinition<Request, unknown>, 'path' | 'requestSerialize'>;
 
+/** By default the client resets its own streams while it has 10 MB to send. */
+const SESSION_OPTIONS = { maxSessionMemory: 1000 };
+
 export class LimitedNode {
   readonly port = new SingleNodePort();
   readonly limiter: Limiter;
@@ -33,18 +36,18 @@ export class LimitedNode {
   }
 
   async listen(credentials: 'required' | 'none' = 'required'): Promise<this> {
-    const admission = credentials === 'none' ? withoutRights() : await this.admission();
+    const admission = credentials === 'none' ? withoutRights() : this.admission();
     const { port, limiter } = this;
     this.grpc = await new GrpcDoor(port, { admission, limiter, limits: { deadlineMs: 60_000 } }).listen();
     this.http = await new HttpDoorUnderTest(port, { admission, limiter }).listen();
     return this;
   }
 
-  private async admission(): Promise<Admission> {
+  private admission(): Admission {
     const lines = [...this.callers].flatMap((name) =>
       ACTIONS.filter((action) => action !== 'admin' || name === 'root').map((action) => `p, ${name}, *, ${action}`),
     );
-    const rights = new Rights(await Policy.read(lines.join('\n')));
+    const rights = new Rights(Policy.parse(lines.join('\n')));
     const find = (subject: string) => (this.callers.has(subject) ? ({ subject, by: 'key' } as const) : undefined);
     return new Admission({
       authentication: new Authentication({ tls: false, isRequired: () => true, keys: { find } }),
@@ -58,7 +61,7 @@ export class LimitedNode {
   /** Begins a call. @param who the caller, and optionally a name for its connection: `a`, `a/2`; `-` has no token */
   begin(who: string, path: string, headers: Readonly<Record<string, string>> = {}): RawCall {
     let session = this.sessions.get(who);
-    if (!session) this.sessions.set(who, (session = connectHttp2(`http://${this.grpc.address}`)));
+    if (!session) this.sessions.set(who, (session = connectHttp2(`http://${this.grpc.address}`, SESSION_OPTIONS)));
     return new RawCall(session, path, { ...tokenOf(who), ...headers });
   }
 
