@@ -1,6 +1,7 @@
 /** A gRPC call made of raw bytes, whose sender and reader can stall at any point. */
 import { type ClientHttp2Session, type ClientHttp2Stream, type IncomingHttpHeaders } from 'node:http2';
 import { Metadata } from '@grpc/grpc-js';
+import { MessageFramer } from '../../../src/api/grpc/message-framer';
 import { STATUS_DETAILS_KEY } from '../../../src/proto/rpc-status';
 import { describeFailure } from '../../support/doors';
 
@@ -22,7 +23,9 @@ export class RawCall {
   readonly stream: ClientHttp2Stream;
   /** Resolves when the status has arrived or the stream is closed. */
   readonly status: Promise<RawStatus>;
-  private readonly parts: Buffer[] = [];
+  /** The complete messages that have been read. */
+  readonly messages: Buffer[] = [];
+  private readonly framer = new MessageFramer();
 
   /** Nothing of the response is read before `read` or `finish`. */
   constructor(session: ClientHttp2Session, path: string, headers: Readonly<Record<string, string>> = {}) {
@@ -38,20 +41,8 @@ export class RawCall {
     });
   }
 
-  /** The complete messages that have been read. */
-  get messages(): Buffer[] {
-    const bytes = Buffer.concat(this.parts);
-    const messages: Buffer[] = [];
-    for (let at = 0; at + 5 <= bytes.length;) {
-      const end = at + 5 + bytes.readUInt32BE(at + 1);
-      if (end <= bytes.length) messages.push(bytes.subarray(at + 5, end));
-      at = end;
-    }
-    return messages;
-  }
-
   read(): this {
-    if (this.stream.listenerCount('data') === 0) this.stream.on('data', (part: Buffer) => this.parts.push(part));
+    if (this.stream.listenerCount('data') === 0) this.stream.on('data', (part: Buffer) => this.take(part));
     return this;
   }
 
@@ -61,6 +52,15 @@ export class RawCall {
     this.read().stream.end(bytes);
     await closed;
     return this.status;
+  }
+
+  private take(part: Buffer): void {
+    this.framer.push(part);
+    while (this.framer.nextLength() !== undefined) {
+      const message = this.framer.nextBody();
+      if (message === undefined) return;
+      this.messages.push(message);
+    }
   }
 }
 

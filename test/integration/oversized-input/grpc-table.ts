@@ -1,6 +1,7 @@
 /** One oversized request for every field of every gRPC method, derived from the descriptors. */
 import { type MethodDefinition } from '@grpc/grpc-js';
 import { type MessageTypeDefinition } from '@grpc/proto-loader';
+import { MAX_TEXT_BYTES, maxBytesOf } from '../../../src/proto/field-limits';
 import { publishedPackage } from '../../../src/proto/load';
 import { type MessageType } from '../../../src/proto/wire-check';
 import { LONG_TEXTS } from './long-texts';
@@ -19,8 +20,8 @@ export interface GrpcRow {
 
 /** Just above the largest limit of any text or bytes field. */
 const FIELD_BYTES = 1024 * 1024 + 64;
-/** Just below the limit of a message. */
-const LIST_BYTES = 4_000_000;
+/** A list of messages this long would decode into more than the heap holds. Texts and numbers take less. */
+const LIST_BYTES = { messages: 4_000_000, others: 100_000 };
 const TEXTS = Object.entries(LONG_TEXTS).map(([name, make]) => [name, Buffer.from(make(FIELD_BYTES))] as const);
 
 /** Valid items of batches, so that the oversized field is the only reason to refuse one. */
@@ -58,8 +59,11 @@ function rowsOf(definition: Definition, scope: string, path: string, wrap: (fiel
         publishedPackage()[field.typeName]) as Definition;
       rows.push(...rowsOf(inner, scope, `${path}${field.name}.`, (fields) => request(delimited(field, fields))));
     } else if (isDelimited(field)) {
-      const texts = field.type === 'TYPE_STRING' ? TEXTS : TEXTS.slice(0, 1);
-      for (const [name, text] of texts) add(name, valid ? 'item' : 'call', () => delimited(field, text));
+      // Fields of items reach their validators, so what they hold matters. Others are refused by their size alone.
+      const texts = valid && field.type === 'TYPE_STRING' ? TEXTS : TEXTS.slice(0, 1);
+      const bytes = maxBytesOf(type.name, field.name) > MAX_TEXT_BYTES ? FIELD_BYTES : 16 * MAX_TEXT_BYTES;
+      for (const [name, text] of texts)
+        add(name, valid ? 'item' : 'call', () => delimited(field, text.subarray(0, bytes)));
     } else {
       add('a long number', 'malformed', () => Buffer.concat([varint(field.number * 8), Buffer.alloc(1000, 0xff)]));
     }
@@ -71,11 +75,12 @@ function isDelimited({ type }: Field): boolean {
   return ['TYPE_STRING', 'TYPE_BYTES', 'TYPE_MESSAGE'].includes(type);
 }
 
-/** As many empty items, or packed numbers, as fit a message. */
+/** A list of empty items, or of packed numbers. */
 function longList(field: Field): Buffer {
-  if (!isDelimited(field)) return delimited(field, Buffer.alloc(LIST_BYTES, 1));
+  const bytes = field.type === 'TYPE_MESSAGE' ? LIST_BYTES.messages : LIST_BYTES.others;
+  if (!isDelimited(field)) return delimited(field, Buffer.alloc(bytes, 1));
   const item = delimited(field, Buffer.alloc(0));
-  return Buffer.alloc(LIST_BYTES - (LIST_BYTES % item.length), item);
+  return Buffer.alloc(bytes - (bytes % item.length), item);
 }
 
 export function delimited({ number }: Pick<Field, 'number'>, bytes: Buffer): Buffer {

@@ -45,7 +45,7 @@ const PARAMETER_LENGTH = 12_000;
 /** Stands for the oversized value in the example, which then is not serialized again for each row. */
 const HOLE = '<hole>';
 const TEXTS = Object.entries(LONG_TEXTS).map(([name, make]) => [name, `"${make(FIELD_BYTES)}"`] as const);
-const NUMBER = '9'.repeat(FIELD_BYTES);
+const NUMBER = '9'.repeat(10_000);
 const LIST = `[${'{},'.repeat(FIELD_BYTES / 3)}{}]`;
 const TOO_LARGE = `"${'A'.repeat(1024 * 1024 + 4)}"`;
 
