@@ -13,9 +13,15 @@ export interface BufferTimes {
   readonly stallMs: number;
 }
 
-export const DEFAULT_BUFFER_TIMES: BufferTimes = { maxWaitMs: 3000, stallMs: 2000 };
+export const DEFAULT_BUFFER_TIMES: BufferTimes = { maxWaitMs: 3000, stallMs: 10_000 };
 
+/**
+ * Waiting is measured in sweeps rather than by the clock. A node whose event loop is busy neither reads nor writes, and must not
+ * blame that time on its callers.
+ */
 const SWEEP_INTERVAL_MS = 100;
+/** A call is aborted only after this many sweeps have found it without progress. */
+const MIN_STALLED_SWEEPS = 10;
 /** The transport holds up to 64 KiB for each waiting call, so their number is limited too. */
 const MAX_WAITING = { caller: 1024, public: 1024, node: 4096 } as const;
 
@@ -30,12 +36,16 @@ export interface BufferQueueOptions {
 
 interface Waiter extends SpaceRequest {
   readonly lease: Lease;
+  /** The number of sweeps when it began to wait. */
   readonly since: number;
 }
 
 export class BufferQueue {
   private readonly waiters = new Set<Waiter>();
-  /** When a call last left the queue of each buffer with space. */
+  private sweeps = 0;
+  /** How many sweeps have found each call stalled since the same moment. */
+  private readonly stalls = new WeakMap<Lease, { readonly since: number; sweeps: number }>();
+  /** The number of sweeps when a call last left the queue of each buffer with space. */
   private readonly movedAt = new WeakMap<Usage, number>();
   private isWakeScheduled = false;
   private isSweepScheduled = false;
@@ -52,7 +62,7 @@ export class BufferQueue {
       request.refuse(this.options.refuse(full.refusal('bufferBytes'), lease.owner));
       return;
     }
-    this.waiters.add({ ...request, lease, since: this.options.now() });
+    this.waiters.add({ ...request, lease, since: this.sweeps });
     for (const usage of lease.usages) usage.waiting++;
     this.scheduleWake();
     this.scheduleSweep();
@@ -81,7 +91,7 @@ export class BufferQueue {
     for (const waiter of [...this.waiters]) {
       if (!waiter.lease.isClosed && waiter.lease.fullBuffer(waiter.share)) continue;
       this.remove(waiter);
-      for (const usage of waiter.lease.usages) this.movedAt.set(usage, this.options.now());
+      for (const usage of waiter.lease.usages) this.movedAt.set(usage, this.sweeps);
       waiter.proceed();
     }
   }
@@ -92,16 +102,16 @@ export class BufferQueue {
   }
 
   private sweep(): void {
-    const now = this.options.now();
-    const isOverdrawn = this.abortStalled(now);
+    const now = ++this.sweeps;
+    const maxWait = this.options.times.maxWaitMs / SWEEP_INTERVAL_MS;
+    const isOverdrawn = this.abortStalled();
     this.wake();
     for (const waiter of [...this.waiters]) {
       const { lease, share, since, refuse } = waiter;
       const full = lease.fullBuffer(share);
       if (!refuse || !full) continue;
-      const { maxWaitMs } = this.options.times;
-      const isMoving = now - Math.max(since, this.movedAt.get(full) ?? since) < maxWaitMs;
-      if (isMoving && now - since < 10 * maxWaitMs) continue;
+      const isMoving = now - Math.max(since, this.movedAt.get(full) ?? since) < maxWait;
+      if (isMoving && now - since < 10 * maxWait) continue;
       this.remove(waiter);
       refuse(this.options.refuse(full.refusal('bufferBytes'), lease.owner));
     }
@@ -112,8 +122,8 @@ export class BufferQueue {
    * Aborts the largest stalled calls first, and only as many as it takes.
    * @returns whether a buffer is still over its limit
    */
-  private abortStalled(now: number): boolean {
-    const { leases, times, abort } = this.options;
+  private abortStalled(): boolean {
+    const { leases, abort } = this.options;
     const wanted = new Map<Usage, number>();
     for (const { lease, share } of this.waiters) {
       const full = lease.fullBuffer(share);
@@ -122,10 +132,17 @@ export class BufferQueue {
     const isShort = (usage: Usage): boolean =>
       usage.bufferBytes >= usage.quota.bufferBytes * (wanted.get(usage) ?? BufferShare.WORK);
     const holders = [...leases].filter((lease) => lease.bytes > SMALL_MESSAGE_BYTES && lease.usages.some(isShort));
-    const stalled = holders.filter((lease) => now - lease.stalledSince >= times.stallMs);
+    const stalled = holders.filter((lease) => this.isStalled(lease));
     for (const lease of stalled.sort((a, b) => b.bytes - a.bytes)) {
       if (lease.usages.some(isShort)) abort(lease);
     }
     return holders.some((lease) => lease.usages.some(isShort));
+  }
+
+  private isStalled(lease: Lease): boolean {
+    const since = lease.stalledSince;
+    let stall = this.stalls.get(lease);
+    if (stall?.since !== since) this.stalls.set(lease, (stall = { since, sweeps: 0 }));
+    return ++stall.sweeps >= MIN_STALLED_SWEEPS && this.options.now() - since >= this.options.times.stallMs;
   }
 }

@@ -26,7 +26,7 @@ export const SMALL_MESSAGE_BYTES = 4096;
 export const ITEM_BYTES = 1024;
 
 /** A caller who sends this much of a request has made progress. */
-const PROGRESS_BYTES = 32 * 1024;
+const PROGRESS_BYTES = 16 * 1024;
 /** The progress of a response is not visible, so it gets the time that it takes at this rate before it counts as stalled. */
 const MIN_SEND_BYTES_PER_MS = 512;
 

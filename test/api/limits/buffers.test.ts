@@ -19,8 +19,8 @@ let node: LimitedNode;
 /** The most that the node has buffered at any time. */
 let peak: number;
 
-async function start(times: BufferTimes): Promise<void> {
-  node = await new LimitedNode({ quotas: { caller: { bufferBytes: LIMIT } }, times }).listen();
+async function start(times: BufferTimes, now = (): number => performance.now()): Promise<void> {
+  node = await new LimitedNode({ quotas: { caller: { bufferBytes: LIMIT } }, times, now }).listen();
   let bytes = (peak = 0);
   const set = (value: number): void => void (peak = Math.max(peak, (bytes = value)));
   Object.defineProperty(node.limiter.node, 'bufferBytes', { get: () => bytes, set });
@@ -50,6 +50,15 @@ describe('slow senders', () => {
     await node.socket(head('a', 'POST /api/v1/records', { 'content-length': MIB })).received(/429[^]*buffer_full/);
     expect(await node.ask('a', Produce, { record: { value: Buffer.from('x') } })).toMatchObject(OK);
     expect(await node.ask('b', Produce, LARGE)).toMatchObject(OK);
+  });
+
+  test('are not aborted for time in which the node itself was busy', async () => {
+    let now = 0;
+    await start({ maxWaitMs: 50, stallMs: 10 }, () => now);
+    await stall();
+    now += NEVER;
+    expect(await node.ask('a', Produce, LARGE)).toMatchObject({ reason: 'BUFFER_FULL' });
+    expect(aborted()).toBe(0);
   });
 
   test('are aborted when the space is needed, and no more of them than that takes', async () => {
