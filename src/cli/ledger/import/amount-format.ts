@@ -47,11 +47,16 @@ export function splitSign(given: string): Signed {
   return { isNegative: false, text: text.startsWith('+') ? text.slice(1).trim() : text };
 }
 
-/** `1`, `0` or `-1`: what can be known before it is clear how decimals are written. */
-export function signOf(given: string): string {
-  if (!/[1-9]/.test(given)) return '0';
-  return splitSign(given).isNegative ? '-1' : '1';
+/** What tells the ledger of a row. */
+export interface AmountOwner {
+  readonly account?: string | undefined;
+  readonly ledger?: string | undefined;
+  /** The id of the transfer that the row posts or reverses. */
+  readonly transfer?: string | undefined;
 }
+
+/** The ledger is asked about them in one call. */
+const MAX_OWNERS = 1000;
 
 export interface Amount {
   /** Plain decimal where the text is understood, else as it was: the ledger refuses it. */
@@ -68,6 +73,9 @@ export class AmountFormat {
   private point: Seen | undefined;
   private comma: Seen | undefined;
   private unclear: Seen | undefined;
+  private lastUnclearLine = 0;
+  private hasUnclearComma = false;
+  private readonly owners = new Map<string, AmountOwner>();
 
   /** @param mark the value of `--decimal` */
   constructor(private mark: DecimalMark | undefined) {}
@@ -75,13 +83,31 @@ export class AmountFormat {
   learn(given: string, line: number): void {
     const text = PLAIN.test(given) ? given : (CURRENCY.exec(splitSign(given).text)?.[2] ?? '').trim();
     if (!/[.,]/.test(text)) return;
-    if (EITHER.test(text)) this.unclear ??= { line, text };
-    else if (COMMA.test(text)) this.comma ??= { line, text };
+    if (EITHER.test(text)) {
+      this.unclear ??= { line, text };
+      this.lastUnclearLine = line;
+      this.hasUnclearComma ||= text.includes(',');
+    } else if (COMMA.test(text)) this.comma ??= { line, text };
     else if (POINT.test(text)) this.point ??= { line, text };
   }
 
-  /** Throws a UsageError if the file can be read in two ways. */
-  decide(): void {
+  /** Call this after the amounts of a row have been learned. */
+  noteOwner(line: number, owner: AmountOwner): void {
+    if (line !== this.lastUnclearLine || this.owners.size >= MAX_OWNERS) return;
+    this.owners.set(JSON.stringify(owner), owner);
+  }
+
+  /** The rows with amounts such as `1.500`, if nothing else in the file says how to read them. */
+  get ownersInDoubt(): readonly AmountOwner[] {
+    return this.mark || this.point || this.comma || this.hasUnclearComma ? [] : [...this.owners.values()];
+  }
+
+  /**
+   * Throws a UsageError if the file can be read in two ways.
+   * @param implied what follows from the ledgers of `ownersInDoubt`
+   */
+  decide(implied?: DecimalMark): void {
+    this.mark ??= implied;
     const { point, comma, unclear } = this;
     if (this.mark !== undefined) return;
     const ask = 'add --decimal point or --decimal comma';

@@ -1,6 +1,14 @@
 /** Profiles for exports that many people have. Each can be the beginning of one's own, through `--save-profile`. */
 import { type ImportProfile } from './import-profile';
 
+/** A column of another system with one of these names does not mean the ledger's field. */
+const NOT_OURS = { transaction: '', code: '', kind: '', metadata: '' };
+
+/** Names of columns, separated by commas. A comma at the end makes the column optional. */
+function names(list: string): string[] {
+  return list.split(',').map((name) => name.trim());
+}
+
 const STRIPE: ImportProfile = {
   description: "Stripe's itemised balance report, and its export of balance transactions",
   kind: 'transfers',
@@ -8,7 +16,7 @@ const STRIPE: ImportProfile = {
   'own-account': 'stripe:{currency}',
   map: {
     id: ['balance_transaction_id', 'id'],
-    effective_time: ['created_utc', 'created (UTC)', 'created'],
+    effective_time: ['created_utc', 'created (UTC)', 'created', 'created date (UTC)'],
     currency: 'currency',
     amount: ['gross', 'amount'],
     fee: 'fee',
@@ -18,72 +26,69 @@ const STRIPE: ImportProfile = {
   set: {
     counter_account: 'stripe:{currency}:{reporting_category|type}',
     fee_account: 'stripe:{currency}:fees',
+    direction: '',
+    ...NOT_OURS,
   },
+  // At Stripe, pending money has been received but can't be paid out yet.
+  status: { pending: 'take' },
 };
+
+const CURRENCY = 'Currency|Währung|Devise|Divisa|Moneda|Moeda|Valuta';
+const DATE = '{Date|Datum|Fecha|Data} {Time|Uhrzeit|Heure|Hora|Orario|Ora|Tijd}';
+const ZONE = '{TimeZone|Time Zone|Zeitzone|Fuseau horaire|Zona horaria|Fuso orario|Fuso horário|Tijdzone}';
 
 const PAYPAL: ImportProfile = {
-  description: "PayPal's activity report",
+  description: "PayPal's activity report and monthly statement",
   kind: 'transfers',
   'ignore-columns': true,
-  'own-account': 'paypal:{Currency}',
+  'own-account': `paypal:{${CURRENCY}}`,
   map: {
-    id: 'Transaction ID',
-    currency: 'Currency',
-    amount: 'Gross',
-    fee: 'Fee',
-    net: 'Net',
-    metadata_text: ['Subject', 'Item Title', 'Name', ''],
+    id: names(`Transaction ID, Transaktionscode, Numéro de transaction, Id. de transacción, Codice transazione,
+      Transactiereferentie, ID da transação`),
+    currency: CURRENCY.split('|'),
+    amount: names('Gross, Brutto, Avant commission, Brut, Bruto, Lordo'),
+    fee: names('Fee, Gebühr, Entgelt, Commission, Frais, Comisión, Tarifa, Tariffa, Kosten'),
+    net: names('Net, Netto, Neto, Líquido'),
+    metadata_text: names(
+      'Subject, Item Title, Name, Betreff, Objet, Asunto, Oggetto, Onderwerp, Nom, Nombre, Nome, Naam,',
+    ),
   },
   set: {
-    counter_account: 'paypal:{Currency}:{Type|Description}',
-    fee_account: 'paypal:{Currency}:fees',
-    effective_time: '{Date} {Time} {TimeZone|Time Zone}',
+    counter_account: `paypal:{${CURRENCY}}:{Type|Description|Typ|Beschreibung|Tipo|Descripción|Descrizione|Omschrijving}`,
+    fee_account: `paypal:{${CURRENCY}}:fees`,
+    effective_time: `${DATE} ${ZONE}`,
+    direction: '',
+    ...NOT_OURS,
   },
-  only: { Status: 'Completed' },
 };
 
-/** Column names of banks in English, French, German, Spanish, Italian and Dutch. */
+/**
+ * Where a file has several of the columns for the id, the date or the text, the first one counts. Rows are recognized by these
+ * three, so new names go to the end of their list, and the list of ids must not grow.
+ */
 const BANK: ImportProfile = {
   description:
     'the statement of a bank, with signed amounts or with debits and credits; add --own-account and the counter account',
   kind: 'transfers',
   'ignore-columns': true,
   map: {
-    id: ['Transaction ID', 'Transaction Reference', "Numéro d'opération", "Référence de l'opération", ''],
-    effective_time: [
-      ...['Date', 'Booking Date', 'Transaction Date', 'Posting Date', 'Buchungstag', 'Buchungsdatum', 'Datum'],
-      ...["Date d'opération", "Date de l'opération", 'Date de comptabilisation', 'Fecha', 'Data'],
-    ],
-    currency: ['Currency', 'Währung', 'Devise', 'Moneda', 'Divisa', 'Munt', ''],
-    amount: ['Amount', 'Amount Currency', 'Betrag', 'Umsatz', 'Montant', 'Importe', 'Importo', 'Bedrag', ''],
-    debit: [
-      'Debit',
-      'Debit Amount',
-      'Paid Out',
-      'Money Out',
-      'Soll',
-      'Belastung',
-      'Débit',
-      'Cargo',
-      'Dare',
-      'Addebito',
-      '',
-    ],
-    credit: ['Credit', 'Credit Amount', 'Paid In', 'Money In', 'Haben', 'Gutschrift', 'Crédit', 'Abono', 'Avere', ''],
-    metadata_text: [
-      'Description',
-      'Label',
-      'Memo',
-      'Details',
-      'Verwendungszweck',
-      'Libellé',
-      'Concepto',
-      'Causale',
-      '',
-    ],
+    id: names("Transaction ID, Transaction Reference, Numéro d'opération, Référence de l'opération,"),
+    effective_time: names(`Date, Booking Date, Transaction Date, Posting Date, Buchungstag, Buchungsdatum, Datum,
+      Date d'opération, Date de l'opération, Date de comptabilisation, Fecha, Data, Completed Date, Posted Date, Post Date,
+      Trans. Date, Txn Date, Buchung, Date opération, Fecha operación, Fecha de operación, Data contabile, Data operazione,
+      Boekingsdatum, Transactiedatum, Value Date, Valutadatum, Wertstellung, Date de valeur, Fecha valor, Data valuta,`),
+    amount: names(`Amount, Amount Currency, Betrag, Umsatz, Montant, Importe, Importo, Bedrag, Transaction Amount,
+      Transactiebedrag, Valor, Kwota, Belopp,`),
+    debit: names(`Debit, Debit Amount, Paid Out, Money Out, Soll, Belastung, Débit, Cargo, Dare, Addebito, Debits,
+      Withdrawal, Withdrawals, Withdrawal Amount, Withdrawal Amt., Outflow, Ausgang, Debe, Débito, Addebiti, Uscite, Debet,`),
+    credit: names(`Credit, Credit Amount, Paid In, Money In, Haben, Gutschrift, Crédit, Abono, Avere, Credits, Deposit,
+      Deposits, Deposit Amount, Deposit Amt., Inflow, Eingang, Haber, Crédito, Accredito, Accrediti, Entrate,`),
+    currency: names('Currency, Währung, Devise, Moneda, Divisa, Munt, Waehrung, Moeda, Muntsoort, Waluta,'),
+    metadata_text: names(`Description, Label, Memo, Details, Verwendungszweck, Libellé, Concepto, Causale,
+      Transaction Description, Narrative, Narration, Particulars, Payee, Name, Buchungstext, Beschreibung, Omschrijving,
+      Naam / Omschrijving, Descripción, Descrizione, Descrição, Histórico, Text, Reference,`),
   },
-  // Some banks write balances among the payments.
-  skip: { effective_time: ['Solde*', 'Saldo*', 'Balance*', 'Opening balance*', 'Closing balance*', 'Total*'] },
+  set: NOT_OURS,
 };
 
 export const BUILT_IN_PROFILES: ReadonlyMap<string, ImportProfile> = new Map([

@@ -1,15 +1,25 @@
 /** Reads the dates of a CSV file, which may put the day or the month first. */
 import { calendarMicros, readTime } from '../../../api/time-text';
 import { UsageError } from '../terminal';
-import { type TimeZone, withNumericZone } from './time-zone';
+import { monthNamed } from './month-names';
+import { splitZone, type TimeZone } from './time-zone';
 
 export const DATE_ORDERS = ['ymd', 'dmy', 'mdy'] as const;
 export type DateOrder = (typeof DATE_ORDERS)[number];
 
 const NUMBERS = /^(\d{1,2})([/.-])(\d{1,2})\2(\d{4}|\d\d)(?:[ ,T]+(.+))?$/;
-const NAMED = /^(?:(\d{1,2})[ -]([A-Z]{3})[a-z]*\.?,?[ -]|([A-Z]{3})[a-z]*\.? (\d{1,2}),? )(\d{4})(?: +(.+))?$/i;
+/** `23-Jan-25`, `23. März 2025`, `23JAN2025` and `January 23rd, 2025`. */
+const NAMED =
+  /^(?:(\d{1,2})\.?(?:st|nd|rd|th)?[ /-]?(?:de )?(\p{L}{3,})\.?,?[ /-]?(?:de )?|(\p{L}{3,})\.?[ /-](\d{1,2})(?:st|nd|rd|th)?,?[ /-])(\d{4}|\d\d)(?:[ ,]+(.+))?$/iu;
+const YEAR_FIRST = /^((?:19|20)\d\d)(?:(\d\d)(\d\d)|\.(\d\d?)\.(\d\d?)\.?)(?: +(.+))?$/;
+const WEEKDAY = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\.?,? +/i;
 const CLOCK = /^(\d{1,2})(:\d\d(?::\d\d(?:[.,]\d+)?)?) *([AP])\.?M\.?( *[+-]\d\d:\d\d)?$/i;
-const MONTHS = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'];
+
+/** Whether a cell holds a date, in whatever order, rather than a remark. */
+export function looksLikeDate(text: string): boolean {
+  const bare = text.replace(WEEKDAY, '');
+  return /^\d+(?:[-/.]\d|T\d|[-/.]?$| \d)/.test(bare) || NAMED.test(bare);
+}
 
 interface Seen {
   readonly line: number;
@@ -21,18 +31,23 @@ export class DateFormat {
   private dayFirst: Seen | undefined;
   private monthFirst: Seen | undefined;
   private unclear: Seen | undefined;
+  /** Whether any row has a date. */
+  hasAny = false;
 
   /**
    * @param order the value of `--dates`
    * @param zone of times without one; UTC unless given
+   * @param takesDigits `20240531` is a day. In the ledger's own files, digits are microseconds
    */
   constructor(
     private order: DateOrder | undefined,
-    private readonly zone?: TimeZone,
+    private readonly zone: TimeZone | undefined,
+    private readonly takesDigits: boolean,
   ) {}
 
   learn(given: string, line: number): void {
-    const text = given.trim();
+    const text = given.trim().replace(WEEKDAY, '');
+    this.hasAny ||= text !== '';
     const [, first = '', separator, second = '', year = ''] = NUMBERS.exec(text) ?? [];
     if (separator === undefined) return;
     const mayBeginWithYear = year.length === 2 && Number(year) <= 31 && separator !== '.' && Number(second) <= 12;
@@ -68,15 +83,26 @@ export class DateFormat {
 
   /** Returns microseconds since the Unix epoch, or the error message. */
   read(given: string): number | string {
-    const text = withNumericZone(given.trim());
-    const iso = this.iso(text);
-    if (iso === undefined && !this.zone) return readTime(text === given.trim() ? given : text);
-    return readTime(this.zone?.complete(iso ?? text) ?? iso ?? text);
+    const { text, name, zone = this.zone } = splitZone(given.trim().replace(WEEKDAY, ''));
+    if (name !== undefined && !zone) {
+      return `${JSON.stringify(given)} has the zone ${name}, which is unknown or ambiguous: add --time-zone, such as Europe/London`;
+    }
+    const iso = this.iso(text) ?? text;
+    return readTime(zone?.complete(iso) ?? iso);
+  }
+
+  /** The time that the text shows, whatever `--time-zone` says. 0 if it is none. */
+  localTime(given: string): number {
+    const { text } = splitZone(given.trim().replace(WEEKDAY, ''));
+    const micros = readTime(this.iso(text) ?? text);
+    return typeof micros === 'number' ? micros : 0;
   }
 
   private iso(text: string): string | undefined {
-    const digits = /^(\d{4})(\d\d)(\d\d)$/.exec(text);
-    if (digits && this.order === 'ymd') return `${digits[1]}-${digits[2]}-${digits[3]}`;
+    const digits = YEAR_FIRST.exec(text);
+    if (digits && (this.order === 'ymd' || this.takesDigits || text.includes('.'))) {
+      return join(digits[1], digits[2] ?? digits[4], digits[3] ?? digits[5], digits[6]);
+    }
     const numbers = NUMBERS.exec(text);
     if (numbers) {
       const [, first = '', , second, last = '', clock] = numbers;
@@ -84,9 +110,12 @@ export class DateFormat {
       const year = fullYear(last);
       return this.order === 'mdy' ? join(year, first, second, clock) : join(year, second, first, clock);
     }
-    const [, day, month, otherMonth, otherDay, year, clock] = NAMED.exec(text) ?? [];
-    const number = MONTHS.indexOf((month ?? otherMonth ?? '').toLowerCase()) + 1;
-    return number === 0 ? undefined : join(year, String(number), day ?? otherDay, clock);
+    const [, day, month, otherMonth, otherDay, year = '', clock] = NAMED.exec(text) ?? [];
+    const number = year === '' ? undefined : monthNamed(month ?? otherMonth ?? '');
+    if (number === undefined) return undefined;
+    if (this.order === 'ymd' && day !== undefined && year.length === 2)
+      return join(fullYear(day), String(number), year, clock);
+    return join(fullYear(year), String(number), day ?? otherDay, clock);
   }
 }
 

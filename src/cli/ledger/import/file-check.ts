@@ -1,12 +1,14 @@
 /** Looks through the whole file before anything is sent, so that a mistake in it costs no ids and moves no money. */
-import { type Readable } from 'node:stream';
+import { crc32 } from 'node:zlib';
 import { type LedgerClient, uuidV7 } from '../../../client';
-import { Refused, UsageError } from '../terminal';
+import { UsageError } from '../terminal';
 import { csvFields } from './csv-fields';
+import { type ImportRow, type NamedTransfer } from './import-row';
 import { type InputRecord } from './input-records';
-import { type ImportRow, type NamedTransfer, type ReaderOptions, RowReader } from './row-reader';
+import { type Mistakes } from './mistakes';
+import { type ReaderOptions, RowReader } from './row-reader';
 import { SeenTexts } from './seen-texts';
-import { recordSource } from './sources/record-source';
+import { type StatementObserver } from './statement/statement-reader';
 
 const LINE_FEED = 0x0a;
 /** Accounts of files that name more are checked by the ledger, row by row. */
@@ -16,17 +18,13 @@ const MOST_LEDGERS = 1000;
 const LEDGER_CODE = /^[\w.-]{1,32}$/;
 /** A dry run takes 8,190 items and 1 MiB. */
 const MOST_TRIED = 1000;
-const MOST_SHOWN = 20;
+/** As many as ids are compared. */
+const MAX_CHECKSUMS = 16_000_000;
 /** Excel shortens long numbers so. */
 const SHORTENED = /^\d(?:[.,]\d+)?E\+\d+$/;
 const NOT_PREPARED: ReadonlySet<string> = new Set([
   ...['debit_account_not_found', 'credit_account_not_found', 'ledger_not_found'],
 ]);
-
-interface Mistake {
-  readonly line: number;
-  readonly message: string;
-}
 
 interface NamedRow {
   readonly line: number;
@@ -38,54 +36,60 @@ export class FileCheck {
   private readonly transactions = new SeenTexts();
   /** The first row that names an account. */
   private readonly accounts = new Map<string, NamedRow>();
-  private readonly mistakes: Mistake[] = [];
-  private mistakeCount = 0;
+  /** By line, to tell a row that is repeated from an id that is reused. */
+  private checksums = new Uint32Array(1024);
   private open = '';
   /** Rows of the file that the mapping leaves out, or that move nothing. */
   skipped = 0;
+  hasTotals = false;
+  isOfRefusedRows = false;
+  /** The highest line with a transfer. */
+  lastLine = 0;
+  /** A transfer whose id is made of its content. */
+  contentIdSample: NamedTransfer | undefined;
 
-  constructor(private readonly options: ReaderOptions) {}
+  constructor(
+    private readonly options: ReaderOptions,
+    private readonly mistakes: Mistakes,
+  ) {}
 
   /**
    * Reads the file. Throws a UsageError if quotes join lines that look like rows of their own.
-   * @param onRead gets the number of bytes
+   * @param statement is told the rows of a statement. A row that can't be read is then a mistake, since the balance needs all
    */
-  async read(input: Readable, checksQuotes: boolean, onRead: (bytes: number) => void): Promise<void> {
+  async read(
+    batches: AsyncIterable<readonly InputRecord[]>,
+    checksQuotes: boolean,
+    statement?: StatementObserver,
+  ): Promise<void> {
     const { format, table } = this.options;
-    const reader = new RowReader(table ? { ...this.options, table: { ...table, isLearning: true } } : this.options);
-    const records = recordSource(this.options);
-    const take = (record: InputRecord): void => {
-      // Also rows that are skipped: they may have taken in others.
-      const isRow = format === 'csv' && reader.width > 0;
-      const row = reader.read(record);
-      if (isRow && checksQuotes) this.refuseJoinedRows(record, row?.fault, reader.width);
-      if (row) this.check(row);
-    };
-    let bytes = 0;
-    for await (const part of input as AsyncIterable<Buffer>) {
-      records.push(part).forEach(take);
-      onRead((bytes += part.length));
+    const reader = new RowReader(this.options, { statement, total: () => (this.hasTotals = true) });
+    for await (const records of batches) {
+      for (const record of records) {
+        // Also rows that are skipped: they may have taken in others.
+        const isRow = format === 'csv' && record.line >= (table?.layout.headerLine ?? 1) && reader.width > 0;
+        const row = reader.read(record);
+        if (isRow && checksQuotes) this.refuseJoinedRows(record, row?.fault, reader.width);
+        if (statement && row?.fault !== undefined) this.note(record.line, row.fault);
+        if (row) this.check(row);
+      }
     }
-    records.end().forEach(take);
     this.skipped = reader.skipped;
+    this.isOfRefusedRows = reader.isOfRefusedRows;
   }
 
   /** Asks the ledger for the accounts that the file names. Throws Refused if anything is wrong. */
   async conclude(client: LedgerClient): Promise<void> {
     await this.checkAccounts(client);
-    if (this.mistakeCount === 0) return;
-    const shown = this.mistakes
-      .sort((a, b) => a.line - b.line)
-      .slice(0, MOST_SHOWN)
-      .map(({ line, message }) => `\n  line ${line}: ${message}`);
-    const more = this.mistakeCount > MOST_SHOWN ? `\n  and ${this.mistakeCount - MOST_SHOWN} more` : '';
-    const advice = '\nNothing was done and no id was used. --row-by-row imports the other rows anyway';
-    throw new Refused('file_has_mistakes', `${shown.join('')}${more}${advice}`);
+    this.mistakes.throwIfAny();
+  }
+
+  firstTransferOf(account: string): NamedTransfer | undefined {
+    return this.accounts.get(account)?.transfer;
   }
 
   private note(line: number, message: string): void {
-    this.mistakeCount++;
-    if (this.mistakes.length < NAMES_PER_CALL) this.mistakes.push({ line, message });
+    this.mistakes.note(line, message);
   }
 
   /** @param columns how many the header has */
@@ -104,19 +108,46 @@ export class FileCheck {
     throw new UsageError(`import: ${what}: ${advice}`);
   }
 
-  private check({ record, line, transfer, fee, transaction }: ImportRow): void {
+  private check(row: ImportRow): void {
+    const { record, line, transfer, fee, transaction, origin } = row;
     if (record.bytes.includes(0)) this.note(record.line, 'the row contains a NUL character');
+    // A repeated row is sent again, and the ledger answers it as a repeat.
+    if (transfer && this.checkId(row, transfer.id) === 'repeated') {
+      if (transaction !== this.open) this.open = '';
+      return;
+    }
     this.checkTransaction(record.line, transaction);
     if (!transfer) return;
-    const { id } = transfer;
-    if (SHORTENED.test(id))
-      this.note(record.line, `a spreadsheet has shortened the id ${id}: format the column as text`);
-    else if (line === record.line || this.options.namespace === undefined) {
-      const first = this.ids.add(id, record.line, id.length >= 32);
-      if (first !== undefined) this.note(record.line, `the id ${id} is also in line ${first}`);
-    }
+    this.lastLine = Math.max(this.lastLine, line);
+    if (origin?.hasContentId) this.contentIdSample ??= transfer;
     this.noteAccounts(record.line, transfer);
     if (fee) this.noteAccounts(record.line, fee);
+  }
+
+  private checkId({ record, line, origin }: ImportRow, id: string): 'repeated' | undefined {
+    if (origin?.hasContentId || (line !== record.line && this.options.namespace !== undefined)) return;
+    if (SHORTENED.test(id)) {
+      this.note(record.line, `a spreadsheet has shortened the id ${id}: format the column as text`);
+      return;
+    }
+    const first = this.ids.add(id, record.line, id.length >= 32);
+    // In a statement, a row that is there twice may be two payments.
+    const checksum = origin ? undefined : crc32(record.bytes);
+    if (first === undefined) return this.keepChecksum(record.line, checksum);
+    if (checksum !== undefined && this.checksums[first] === checksum) return 'repeated';
+    const advice = origin ? "; if both are payments, make the ids unique, as with --set 'id={COLUMN}-{OTHER}'" : '';
+    this.note(record.line, `the id ${id} is also in line ${first}${advice}`);
+    return undefined;
+  }
+
+  private keepChecksum(line: number, checksum: number | undefined): undefined {
+    if (checksum === undefined || line >= MAX_CHECKSUMS) return;
+    if (line >= this.checksums.length) {
+      const larger = new Uint32Array(Math.min(line * 2, MAX_CHECKSUMS));
+      larger.set(this.checksums);
+      this.checksums = larger;
+    }
+    this.checksums[line] = checksum;
   }
 
   private noteAccounts(line: number, transfer: NamedTransfer): void {

@@ -1,9 +1,9 @@
 /** Checks the header of a table against what is imported, before any row is read. */
 import { UsageError } from '../terminal';
 import { columnName, HeaderMapping, type MappingRules } from './column-mapping';
-import { STATEMENT_COLUMNS } from './own-account';
 import { ACCOUNT_COLUMNS, type ImportKind, TRANSFER_COLUMNS } from './row-columns';
 import { type Columns } from './row-values';
+import { STATEMENT_COLUMNS, withUsualColumns } from './statement/statement-fields';
 import { type TableOptions } from './table-options';
 
 /** All fields of a transfer, also those that only a mapping gives. */
@@ -33,7 +33,7 @@ export function headerOf(
   given: readonly string[],
   options: HeaderOptions,
 ): { readonly kind: ImportKind; readonly header: HeaderMapping } {
-  const { mapping = NO_MAPPING, charges } = options.table ?? {};
+  const { mapping = NO_MAPPING, statement } = options.table ?? {};
   const kind = options.kind ?? kindOf(given, mapping);
   const fields = kind === 'accounts' ? ACCOUNT_COLUMNS : MAPPED_COLUMNS;
   const strange = [...mapping.map.keys(), ...mapping.set.keys()].find((field) => !fields.has(field));
@@ -41,9 +41,9 @@ export function headerOf(
     throw new UsageError(`import: ${kind} have no field ${strange}; they have ${[...fields.keys()].join(', ')}`);
   }
   const implicit = kind === 'accounts' ? ACCOUNT_COLUMNS : TRANSFER_COLUMNS;
-  const isOfStatement = charges && kind === 'transfers';
+  const isOfStatement = statement && kind === 'transfers';
   const byName = isOfStatement ? new Map([...implicit].filter(([name]) => !PARTIES.has(name))) : implicit;
-  const header = new HeaderMapping(given, byName, mapping);
+  const header = new HeaderMapping(given, byName, isOfStatement ? withUsualColumns(mapping) : mapping);
   if (kind === 'transfers') checkTransfers(header, options);
   return { kind, header };
 }
@@ -55,12 +55,11 @@ function kindOf(header: readonly string[], { map, set }: MappingRules): ImportKi
 }
 
 function checkTransfers(header: HeaderMapping, { namespace, table }: HeaderOptions): void {
-  if (!header.has('id') && !header.has('request_id') && namespace === undefined) {
-    const advice =
-      'add --map id=COLUMN if a column has them, or --derive-ids NAMESPACE to make them of the line numbers';
+  if (!header.has('id') && !header.has('request_id') && namespace === undefined && !table?.statement?.isBankFile) {
+    const advice = 'add --map id=COLUMN if a column has them, or --derive-ids NAMESPACE to make them';
     throw new UsageError(`import: the transfers have no ids; ${advice}`);
   }
-  if (!table?.charges) return refuseStatement(header);
+  if (!table?.statement) return refuseStatement(header);
   if (!['amount', 'debit', 'credit'].some((field) => header.has(field))) {
     const advice = 'add --map amount=COLUMN, or --map debit=COLUMN and --map credit=COLUMN';
     throw new UsageError(`import: no column has the amount; ${advice}`);

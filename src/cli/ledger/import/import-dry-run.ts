@@ -4,13 +4,13 @@ import { balanceJson } from '../commands/accounts';
 import { printBalances } from '../dry-run';
 import { type Session } from '../session';
 import { Refused } from '../terminal';
-import { type ImportInput } from './import-input';
+import { type CheckedFile } from './checked-file';
 import { ImportProgressLine } from './import-progress';
 import { ImportRun, type ImportTally } from './import-run';
-import { type ReaderOptions } from './row-reader';
 import { type RefusedRows } from './refused-rows';
 import { type RowResult } from './row-sender';
 import { RowTrial } from './row-trial';
+import { printReport } from './statement/statement-report';
 
 /** Refused rows that are named by themselves; a file that is asked for has all of them. */
 const MOST_LINES = 8190;
@@ -18,8 +18,6 @@ const MOST_LINES = 8190;
 const MOST_SHOWN = 100;
 
 export interface ImportDryRunOptions {
-  readonly reader: ReaderOptions;
-  readonly skipped: number;
   /** Where all refused rows go; undefined: nowhere. */
   readonly refused: RefusedRows | undefined;
   readonly isJson: boolean;
@@ -29,19 +27,27 @@ export interface ImportDryRunOptions {
 export async function dryRunImport(
   client: LedgerClient,
   session: Session,
-  input: ImportInput,
-  { reader, skipped, refused, isJson }: ImportDryRunOptions,
+  checked: CheckedFile,
+  { refused, isJson }: ImportDryRunOptions,
 ): Promise<void> {
   const { terminal } = session;
+  const input = checked.passes.file.open();
   const trial = new RowTrial(client);
   const lines = new RefusedLines(refused);
   const line = new ImportProgressLine(
-    ...([terminal.stderr, isJson ? terminal.stdout : terminal.stderr] as const),
+    terminal.stderr,
+    isJson ? terminal.stdout : terminal.stderr,
     { isJson, isQuiet: session.isQuiet },
     input.bytes,
   );
   const run = new ImportRun({
-    ...{ taker: trial, reader, skipped, refused: lines, state: undefined, from: undefined, signal: terminal.signal },
+    taker: checked.taker(client, trial),
+    reader: checked.passes.reader,
+    skipped: checked.skipped,
+    refused: lines,
+    state: undefined,
+    from: undefined,
+    signal: terminal.signal,
     progress: { clusterId: '', reading: '' },
     onProgress: (bytes, tally) => line.show(bytes, tally),
   });
@@ -50,8 +56,12 @@ export async function dryRunImport(
     line.end();
     const { tally } = run;
     if (!isDone) throw new Refused('interrupted', `stopped after ${tally.rows} rows; nothing was done`);
-    if (isJson) await printJson(session, tally, lines, trial);
-    else await printTables(session, tally, lines, trial);
+    const report = await checked.report(client, false);
+    if (isJson) await printJson(session, { ...tally, ...report }, lines, trial);
+    else {
+      await printTables(session, tally, lines, trial);
+      printReport(session.output, report);
+    }
     if (tally.refused > 0) throw new Refused('rows_refused', `${tally.refused} of ${tally.rows} rows would be`);
   } finally {
     line.end();
@@ -115,5 +125,5 @@ async function printTables(session: Session, tally: ImportTally, lines: RefusedL
 export function printTally(session: Session, { results, repeats, rows, skipped }: ImportTally): void {
   session.output.list({}, ['result', 'rows'], [...Object.entries(results), ['all', rows]]);
   if (repeats > 0) session.output.note(`${repeats} of them had been answered before`);
-  if (skipped > 0) session.output.note(`${skipped} more rows were left out by --only and --skip, or move nothing`);
+  if (skipped > 0) session.output.note(`${skipped} more rows were left out, or move nothing`);
 }

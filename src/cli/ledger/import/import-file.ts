@@ -1,12 +1,16 @@
 /** What `ledger import` does with one file: look through it, then send its rows. */
 import { type LedgerClient } from '../../../client';
+import { type Session } from '../session';
+import { Refused, UsageError } from '../terminal';
 import { BUILT_IN_PROFILES } from './built-in-profiles';
-import { dryRunImport, printTally } from './import-dry-run';
-import { FileCheck } from './file-check';
-import { examine, type ImportFile } from './import-input';
+import { type CheckedFile } from './checked-file';
+import { FilePasses } from './file-passes';
+import { checkFile } from './first-pass';
 import { profileIn } from './given-profile';
+import { dryRunImport, printTally } from './import-dry-run';
+import { examine, type GivenProfile } from './import-input';
 import { type ImportOptions } from './import-options';
-import { type ImportProfile } from './import-profile';
+import { type ImportProfile, withFlags } from './import-profile';
 import { ImportProgressLine } from './import-progress';
 import { ImportRun, type ImportTally } from './import-run';
 import { type ImportProgress, ImportState } from './import-state';
@@ -16,14 +20,13 @@ import { type ReaderOptions } from './row-reader';
 import { RowSender } from './row-sender';
 import { withInput } from './sources/opened-input';
 import { type WrittenSheet } from './sources/workbook/sheet-as-csv';
-import { type Session } from '../session';
-import { Refused, UsageError } from '../terminal';
+import { type ImportReport, printReport } from './statement/statement-report';
 
 export async function runImport(session: Session, file: string | undefined, options: ImportOptions): Promise<void> {
   if (options.listProfiles) return listProfiles(session);
-  const profile = profileIn(options);
-  if (options.saveProfile !== undefined) saveProfile(options.saveProfile, profile);
-  if (file !== undefined) return importFile(session, file, options, profile);
+  const given = profileIn(options);
+  if (options.saveProfile !== undefined) saveProfile(options.saveProfile, withFlags(given.named, given.flags));
+  if (file !== undefined) return importFile(session, file, options, given);
   if (options.saveProfile === undefined) throw new UsageError('import: name the file to import, or - for stdin');
 }
 
@@ -32,66 +35,55 @@ function listProfiles({ output }: Session): void {
   output.list({ profiles: rows.map(([name, description]) => ({ name, description })) }, ['profile', 'reads'], rows);
 }
 
-async function importFile(
-  session: Session,
-  file: string,
-  options: ImportOptions,
-  profile: ImportProfile,
-): Promise<void> {
+async function importFile(session: Session, file: string, options: ImportOptions, given: GivenProfile): Promise<void> {
   if (options.dryRun) refuseResumingDryRun(options);
+  const profile = withFlags(given.named, given.flags);
+  const { terminal } = session;
   const refusedPath = options.refused ?? (options.dryRun ? undefined : besides(file, 'refused', '--refused'));
-  await withInput(session.terminal, file, options.sheet, async (path, sheet) => {
-    if (sheet && options.sheet === undefined) nameSheet(session, sheet);
-    const input = await examine(path, profile, { isSheet: sheet !== undefined, format: options.format });
-    const { deriveIds: namespace } = options;
-    const { kind, ledger } = profile;
-    const reader: ReaderOptions = {
-      ...{ format: input.format, records: input.records, kind, ledger, namespace },
-      ...(input.table ? { table: input.table } : {}),
-    };
+  await withInput(terminal, file, options.sheet, async (path, sheet, folder) => {
+    if (sheet) describeSheet(session, sheet, options.sheet !== undefined);
+    const form = { isSheet: sheet !== undefined, format: options.format, folder, signal: terminal.signal };
+    const input = await examine(path, given, form);
+    const defaults = { kind: profile.kind, ledger: profile.ledger, namespace: options.deriveIds };
+    const checked = await checkFile(new FilePasses(session, input, defaults), { session, options, profile, folder });
     const refused =
       refusedPath === undefined
         ? undefined
         : new RefusedRows(refusedPath, input.format, input.table, profile.encoding !== undefined);
-    const check = new FileCheck(reader);
-    const { stream, bytes } = input.open();
-    const onRead = (done: number): void => session.progress.show(done, bytes, 'checked');
-    await check.read(stream, profile.quotes === undefined && !options.resume, onRead);
-    session.progress.clear();
-    input.table?.amounts.decide();
-    input.table?.dates.decide();
-    input.table?.charges?.debit.decide();
-    input.table?.charges?.fee.decide();
     if (refused && !options.dryRun) {
-      return send(session, file, options, { input, reader, refused, check, reading: readingOf(reader, profile) });
+      return send(session, file, options, { checked, refused, reading: readingOf(checked.passes.reader, profile) });
     }
     refused?.begin();
     const isJson = options.json || session.output.json;
     await session.connected(async (client) => {
-      if (!options.rowByRow) await session.waiting('checking the accounts', () => check.conclude(client));
-      await dryRunImport(client, session, input.open(), { reader, skipped: check.skipped, refused, isJson });
+      await session.waiting('checking the accounts', () => checked.prepare(client, false));
+      await dryRunImport(client, session, checked, { refused, isJson });
     });
   });
 }
 
-/** Who has put June on a second sheet has to know that it isn't read. */
-function nameSheet({ terminal }: Session, { name, others }: WrittenSheet): void {
-  if (others.length === 0) return;
-  const rest = others.map((other) => JSON.stringify(other)).join(', ');
-  terminal.stderr.write(`ledger: reads the sheet ${JSON.stringify(name)}; --sheet reads another: ${rest}\n`);
+/** Users have to know that a second sheet isn't read, and that rows which they don't see are. */
+function describeSheet({ terminal }: Session, { name, others, hiddenRows }: WrittenSheet, isChosen: boolean): void {
+  const sheet = JSON.stringify(name);
+  if (others.length > 0 && !isChosen) {
+    const rest = others.map((other) => JSON.stringify(other)).join(', ');
+    terminal.stderr.write(`ledger: reads the sheet ${sheet}; --sheet reads another: ${rest}\n`);
+  }
+  const { count, first } = hiddenRows;
+  if (count === 0) return;
+  const rows = count === 1 ? `row ${first} is` : `${count} rows, from row ${first} on, are`;
+  terminal.stderr.write(`ledger: ${rows} hidden or filtered out in the sheet ${sheet}; hidden rows are imported too\n`);
 }
 
 interface Prepared {
-  readonly input: ImportFile;
-  readonly reader: ReaderOptions;
+  readonly checked: CheckedFile;
   readonly refused: RefusedRows;
-  readonly check: FileCheck;
   /** What decides how rows are read. */
   readonly reading: string;
 }
 
 async function send(session: Session, file: string, options: ImportOptions, prepared: Prepared): Promise<void> {
-  const { input, reader, refused, check, reading } = prepared;
+  const { checked, refused, reading } = prepared;
   const isJson = options.json || session.output.json;
   const state = stateOf(file, options);
   const found = options.resume ? stateToResume(state, reading) : beginAnew(state);
@@ -102,27 +94,26 @@ async function send(session: Session, file: string, options: ImportOptions, prep
       throw new UsageError('import: the earlier import went to another cluster');
     if (found) refused.resume(found.refusedBytes);
     else refused.begin();
-    if (!found && !options.rowByRow) await session.waiting('checking the accounts', () => check.conclude(client));
-    const { stream, bytes } = input.open();
+    await session.waiting('checking the accounts', () => checked.prepare(client, found !== undefined));
+    const { stream, bytes } = checked.passes.file.open();
     const lines = isJson ? terminal.stdout : terminal.stderr;
     const line = new ImportProgressLine(terminal.stderr, lines, { isJson, isQuiet: session.isQuiet }, bytes);
     const run = new ImportRun({
-      ...{
-        taker: new RowSender(client),
-        reader,
-        skipped: check.skipped,
-        refused,
-        state,
-        from: found,
-        signal: terminal.signal,
-      },
+      taker: checked.taker(client, new RowSender(client)),
+      reader: checked.passes.reader,
+      skipped: checked.skipped,
+      refused,
+      state,
+      from: found,
+      signal: terminal.signal,
       progress: { clusterId, reading },
       onProgress: (done, tally) => line.show(done, tally),
     });
     try {
       const isDone = await run.run(stream);
       line.end();
-      conclude(session, run.tally, { isDone, isJson, refusedFile: refused.path, canResume: state?.exists === true });
+      const ending = { isDone, isJson, refusedFile: refused.path, canResume: state?.exists === true };
+      conclude(session, run.tally, await checked.report(client, isDone), ending);
     } finally {
       line.end();
       refused.close();
@@ -144,10 +135,14 @@ interface Ending {
   readonly canResume: boolean;
 }
 
-function conclude(session: Session, tally: ImportTally, { isDone, isJson, refusedFile, canResume }: Ending): void {
+function conclude(session: Session, tally: ImportTally, report: ImportReport, ending: Ending): void {
+  const { isDone, isJson, refusedFile, canResume } = ending;
   const file = tally.refused === 0 ? undefined : refusedFile;
-  if (isJson) session.output.document({ ...tally, done: isDone, refusedFile: file ?? null });
-  else printTally(session, tally);
+  if (isJson) session.output.document({ ...tally, done: isDone, refusedFile: file ?? null, ...report });
+  else {
+    printTally(session, tally);
+    printReport(session.output, report);
+  }
   if (!isDone) {
     const advice = canResume ? '; go on with --resume' : '';
     throw new Refused('interrupted', `stopped after ${tally.rows} rows${advice}`);

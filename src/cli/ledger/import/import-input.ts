@@ -1,17 +1,25 @@
 /** Opens the file of an import and finds out how it is written. */
-import { statSync } from 'node:fs';
+import { createReadStream, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { type Readable } from 'node:stream';
 import { UsageError } from '../terminal';
-import { type ImportProfile, refuseForJson } from './import-profile';
+import { type ImportProfile, profileForBankFile, refuseForJson, withFlags } from './import-profile';
 import { type RecordForm } from './input-records';
 import { type ImportFormat } from './row-reader';
+import {
+  BANK_TABLE_HEADER,
+  BANK_TABLE_PROFILE,
+  type BankFormat,
+  bankFormatOf,
+  writeBankTable,
+} from './sources/bank/bank-table';
 import { tableOptions } from './table-layout';
 import { type TableOptions } from './table-options';
 import { detectEncoding, headOf, openAsUtf8 } from './text-encoding';
 
 export interface ImportInput {
   readonly stream: Readable;
-  /** 0 where nobody knows. */
+  /** 0 if it is not known. */
   readonly bytes: number;
 }
 
@@ -23,25 +31,71 @@ export interface ImportFile {
   open(): ImportInput;
 }
 
+export interface GivenProfile {
+  /** The profile that `--profile` names. */
+  readonly named: ImportProfile;
+  readonly flags: ImportProfile;
+}
+
 export interface FileForm {
   /** The file was written from a sheet of a workbook. */
   readonly isSheet: boolean;
   /** The value of `--format`. */
   readonly format: string | undefined;
+  /** For temporary files. */
+  readonly folder: string;
+  readonly signal: AbortSignal;
 }
 
-export async function examine(path: string, profile: ImportProfile, form: FileForm): Promise<ImportFile> {
+export async function examine(path: string, given: GivenProfile, form: FileForm): Promise<ImportFile> {
   const { isSheet } = form;
+  const profile = withFlags(given.named, given.flags);
   const bytes = sizeOf(path);
   const encoding = await detectEncoding(path, profile.encoding);
   const head = isSheet ? withRowsAsLines(await headOf(path, encoding)) : await headOf(path, encoding);
   const hasMacLines = head.includes('\r') && !head.includes('\n');
+  const text = hasMacLines ? head.replaceAll('\r', '\n') : head;
   const open = (): ImportInput => ({ stream: openAsUtf8(path, encoding, hasMacLines), bytes });
+  const bankFormat = form.format === undefined ? bankFormatOf(text) : undefined;
+  if (bankFormat !== undefined) return bankFile(bankFormat, open, given, form);
   const format = formatOf(head, form.format);
   if (format === 'ndjson') refuseForJson(profile);
   if (format === 'ndjson') return { format, records: jsonFormOf(head), table: undefined, open };
-  const table = tableOptions(hasMacLines ? head.replaceAll('\r', '\n') : head, profile);
+  if (form.format === undefined) refuseOtherFormats(text);
+  // The refused rows of a bank file are imported with the same options as the file.
+  const isOfBank = /^\ufeff?line,result,message,/.test(text) && text.split('\n', 1)[0]?.includes(BANK_TABLE_HEADER);
+  const table = isOfBank
+    ? tableOptions(text, profileForBankFile(BANK_TABLE_PROFILE, given.named, given.flags), true)
+    : tableOptions(text, profile, false);
   return { format, records: isSheet ? 'sheet' : 'lines', table, open };
+}
+
+async function bankFile(
+  format: BankFormat,
+  open: () => ImportInput,
+  { named, flags }: GivenProfile,
+  { folder, signal }: FileForm,
+): Promise<ImportFile> {
+  const profile = profileForBankFile(BANK_TABLE_PROFILE, named, flags);
+  const table = tableOptions(BANK_TABLE_HEADER, profile, true);
+  if (!table.statement) {
+    const advice = 'add --own-account NAME, the account that it is of, and --set counter_account=NAME';
+    throw new UsageError(`import: the file is a statement in ${format}; ${advice}`);
+  }
+  const path = join(folder, 'statement');
+  const isDirectionDecided = [flags.map, flags.set, named.set].some((fields) => fields?.['direction'] !== undefined);
+  const checksSums = profile['ignore-balances'] !== true;
+  await writeBankTable(format, open().stream, path, { checksSums, isDirectionDecided, signal });
+  const bytes = sizeOf(path);
+  return { format: 'csv', records: 'numbered', table, open: () => ({ stream: createReadStream(path), bytes }) };
+}
+
+function refuseOtherFormats(head: string): void {
+  const advice = 'export CSV, .xlsx, CAMT.053, MT940 or OFX instead';
+  if (/^\ufeff?\s*!(?:Type|Account|Option)\b/i.test(head)) throw new UsageError(`import: the file is QIF; ${advice}`);
+  if (/^\ufeff?\s*<(?:\?xml|!doctype|html|table|Document)/i.test(head)) {
+    throw new UsageError(`import: the file is XML or HTML, but no statement; ${advice}`);
+  }
 }
 
 /** So that the n-th line is row n of the sheet. */

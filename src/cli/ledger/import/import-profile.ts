@@ -2,11 +2,14 @@
 import { z } from 'zod';
 import { UsageError } from '../terminal';
 import { type DecimalMark } from './amount-format';
-import { CHARGE_SIGNS } from './charge-sign';
 import { columnName, type MappingRules } from './column-mapping';
 import { DATE_ORDERS } from './date-format';
+import { SIGNS } from './statement/column-sign';
+import { ROW_ORDERS } from './statement/row-order';
+import { DIRECTIONS, STATUS_CHOICES } from './statement/words';
 
 const texts = z.record(z.string(), z.union([z.string(), z.array(z.string()).min(1)]));
+const flag = z.stringbool({ truthy: ['true'], falsy: ['false'] });
 
 /** The words of a profile are those of the flags. There is no `derive-ids`: a namespace belongs to one file. */
 export const PROFILE = z.strictObject({
@@ -18,38 +21,84 @@ export const PROFILE = z.strictObject({
   dates: z.enum(DATE_ORDERS).optional(),
   'time-zone': z.string().optional(),
   quotes: z.enum(['csv', 'none']).optional(),
-  charges: z.enum(CHARGE_SIGNS).optional(),
-  'ignore-columns': z.stringbool({ truthy: ['true'], falsy: ['false'] }).optional(),
+  charges: z.enum(SIGNS).optional(),
+  credits: z.enum(SIGNS).optional(),
+  order: z.enum(ROW_ORDERS).optional(),
+  columns: z.string().optional(),
+  'ignore-columns': flag.optional(),
+  'ignore-balances': flag.optional(),
   'own-account': z.string().optional(),
   map: texts.optional(),
   set: z.record(z.string(), z.string()).optional(),
   only: texts.optional(),
   skip: texts.optional(),
+  direction: z.record(z.string(), z.enum(DIRECTIONS)).optional(),
+  status: z.record(z.string(), z.enum(STATUS_CHOICES)).optional(),
 });
 
 export type ImportProfile = Readonly<z.infer<typeof PROFILE>>;
 type Texts = NonNullable<ImportProfile['map']>;
 
+/** A flag for one of these fields replaces the profile's columns for the others, which say the same in another way. */
+const ALTERNATIVES: Readonly<Record<string, readonly string[]>> = {
+  amount: ['debit', 'credit'],
+  debit: ['amount'],
+  credit: ['amount'],
+  balance: ['owed'],
+  owed: ['balance'],
+};
+
+/** The fields of the profile that the flags replace. */
+function replacedFields(profile: ImportProfile, flags: ImportProfile): ReadonlySet<string> {
+  const mapped = new Map(
+    Object.entries(flags.map ?? {}).map(([field, names]) => [columnName(field), listOf(names).map(columnName)]),
+  );
+  const replaced = [...mapped.keys()].flatMap((field) => [field, ...(ALTERNATIVES[field] ?? [])]);
+  // The fee has already been taken from a net amount.
+  const isNet = listOf(profile.map?.['net'] ?? []).some((name) => mapped.get('amount')?.includes(columnName(name)));
+  const own = flags['own-account'] === undefined ? [] : ['own_account'];
+  return new Set([...replaced, ...Object.keys(flags.set ?? {}).map(columnName), ...(isNet ? ['fee'] : []), ...own]);
+}
+
 /** Flags win over the profile: field by field in `map` and `set`, column by column in `only` and `skip`. */
 export function withFlags(profile: ImportProfile, flags: ImportProfile): ImportProfile {
-  const own = flags['own-account'] === undefined ? {} : { 'own-account': flags['own-account'] };
-  const isSaid = (field: string): boolean => {
-    const names = [...Object.keys(flags.map ?? {}), ...Object.keys(flags.set ?? {})].map(columnName);
-    return names.includes(columnName(field));
-  };
+  const replaced = replacedFields(profile, flags);
   const rest = <T>(record: Readonly<Record<string, T>> = {}): Record<string, T> =>
-    Object.fromEntries(Object.entries(record).filter(([field]) => !isSaid(field)));
+    Object.fromEntries(Object.entries(record).filter(([field]) => !replaced.has(columnName(field))));
+  // The debits can't also be the credits.
+  const claimed = ['debit', 'credit'].flatMap((field) => listOf(flags.map?.[field] ?? [])).map(columnName);
+  const map = Object.entries(rest(profile.map)).map(([field, names]) => {
+    const isShared = (field === 'debit' || field === 'credit') && claimed.length > 0;
+    return [field, isShared ? listOf(names).filter((name) => !claimed.includes(columnName(name))) : names] as const;
+  });
   const merged = {
     ...profile,
     ...flags,
-    ...own,
-    map: { ...rest(profile.map), ...flags.map },
+    'own-account': flags['own-account'] ?? (replaced.has('own_account') ? undefined : profile['own-account']),
+    map: { ...Object.fromEntries(map), ...flags.map },
     set: { ...rest(profile.set), ...flags.set },
+    direction: { ...profile.direction, ...flags.direction },
+    status: { ...profile.status, ...flags.status },
     only: { ...profile.only, ...flags.only },
     skip: { ...profile.skip, ...flags.skip },
   };
   const isEmpty = (value: unknown): boolean => typeof value === 'object' && Object.keys(value as object).length === 0;
-  return Object.fromEntries(Object.entries(merged).filter(([, value]) => !isEmpty(value)));
+  return Object.fromEntries(Object.entries(merged).filter(([, value]) => value !== undefined && !isEmpty(value)));
+}
+
+/**
+ * A profile describes the columns of a CSV export. For CAMT.053, MT940 and OFX only its accounts and its ledger count.
+ * @param table how the table is read that such a file is converted to
+ */
+export function profileForBankFile(table: ImportProfile, named: ImportProfile, flags: ImportProfile): ImportProfile {
+  const said = (['decimal', 'dates', 'quotes', 'columns', 'charges', 'credits'] as const).find((word) => flags[word]);
+  if (said !== undefined) throw new UsageError(`import: --${said} is for CSV; the format of this file decides that`);
+  const kept = Object.entries(named).filter(([word]) =>
+    ['ledger', 'time-zone', 'own-account', 'ignore-balances'].includes(word),
+  );
+  const counter = named.set?.['counter_account'];
+  const set = { ...table.set, ...(counter === undefined ? {} : { counter_account: counter }) };
+  return withFlags({ ...table, ...Object.fromEntries(kept), set }, flags);
 }
 
 export function mappingOf(profile: ImportProfile): MappingRules {
@@ -74,8 +123,19 @@ export function mappingOf(profile: ImportProfile): MappingRules {
 }
 
 const OF_TABLES = [
-  ...(['decimal', 'dates', 'time-zone', 'quotes', 'charges', 'ignore-columns', 'own-account'] as const),
-  ...(['map', 'set', 'only', 'skip'] as const),
+  'decimal',
+  'dates',
+  'time-zone',
+  'quotes',
+  'charges',
+  'columns',
+  'ignore-columns',
+  'ignore-balances',
+  'own-account',
+  'map',
+  'set',
+  'only',
+  'skip',
 ] satisfies (keyof ImportProfile)[];
 
 export function refuseForJson(profile: ImportProfile): void {

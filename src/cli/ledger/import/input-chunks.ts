@@ -2,8 +2,9 @@ import { createHash } from 'node:crypto';
 import { type Readable } from 'node:stream';
 import { UsageError } from '../terminal';
 import { type InputRecord } from './input-records';
-import { type ImportRow, RowReader, type ReaderOptions } from './row-reader';
-import { recordSource } from './sources/record-source';
+import { type ImportRow } from './import-row';
+import { RowReader, type ReaderOptions } from './row-reader';
+import { recordsOf } from './sources/record-source';
 
 /** What is sent together: the server takes 8,190 items, and text of this length fits its messages. */
 const MAX_ROWS = 8190;
@@ -117,18 +118,12 @@ export async function* chunksOf(
   options: ReaderOptions,
   reader = new RowReader(options),
 ): AsyncGenerator<Chunk> {
-  const records = recordSource(options);
   const builder = new ChunkBuilder();
-  for await (const part of input as AsyncIterable<Buffer | string>) {
-    const bytes = typeof part === 'string' ? Buffer.from(part, 'utf8') : part;
-    for (const record of records.push(bytes)) {
+  for await (const records of recordsOf(input, options)) {
+    for (const record of records) {
       const full = builder.add(record, reader.read(record));
       if (full) yield full;
     }
-  }
-  for (const record of records.end()) {
-    const full = builder.add(record, reader.read(record));
-    if (full) yield full;
   }
   yield builder.finish();
 }

@@ -17,8 +17,8 @@ export interface InputRecord {
   readonly raw: Buffer;
 }
 
-/** How an input is cut into records: by lines, as the objects of a JSON document, or as the rows of a sheet. */
-export type RecordForm = 'lines' | 'documents' | 'sheet';
+/** How an input is cut into records: by lines, as the objects of a JSON document, as the rows of a sheet, or by stated lengths. */
+export type RecordForm = 'lines' | 'documents' | 'sheet' | 'numbered';
 
 /** Cuts an input into records. Keeps at most one of them in memory. */
 export interface RecordSource {

@@ -2,7 +2,7 @@ import { closeSync, existsSync, ftruncateSync, fstatSync, openSync, writeSync } 
 import { csvCell } from '../../../api/csv-cell';
 import { escapeUnlessNumber, unescapeFormula } from '../../../api/spreadsheet-text';
 import { UsageError } from '../terminal';
-import { REFUSED } from './column-mapping';
+import { REFUSED, withOccurrence } from './column-mapping';
 import { csvFields } from './csv-fields';
 import { type RowResult } from './row-sender';
 import { type ImportFormat } from './row-reader';
@@ -97,7 +97,8 @@ export class RefusedRows {
     this.length += bytes.length;
   }
 
-  private lineOf({ row, result, message }: RowResult): string {
+  private lineOf({ row, result, message: reason }: RowResult): string {
+    const message = withOccurrence(reason, row.origin?.occurrence);
     const { line } = row;
     const { bytes } = row.record;
     const text = bytes.toString('utf8');

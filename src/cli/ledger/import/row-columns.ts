@@ -1,6 +1,5 @@
 /** What the columns of an import are, and how their values are read. The names are those of the HTTP interface. */
 import { readTime } from '../../../api/time-text';
-import { signOf } from './amount-format';
 import { type Columns, RowFault, text, type ValueReader, word } from './row-values';
 import { type TableOptions } from './table-options';
 
@@ -135,7 +134,7 @@ export function readValues(
 
 /** What a spreadsheet shows, and saves, for a formula that has no result. */
 const CELL_ERROR = /^#(?:N\/A|REF!|VALUE!|DIV\/0!|NAME\?|NUM!|NULL!|SPILL!|CALC!)$/;
-const MONEY = new Set(['amount', 'min_balance', 'max_balance', 'debit', 'credit', 'fee', 'net']);
+const MONEY = new Set(['amount', 'min_balance', 'max_balance']);
 
 function readFormatted(
   input: Record<string, unknown>,
@@ -144,7 +143,7 @@ function readFormatted(
   line: number,
   table: TableOptions,
 ): void {
-  const { amounts, dates, charges, isLearning } = table;
+  const { amounts, dates, isLearning } = table;
   if (field.endsWith('Time')) {
     if (isLearning) return dates.learn(value, line);
     const micros = dates.read(value);
@@ -157,12 +156,8 @@ function readFormatted(
     input[field] = null;
     return;
   }
-  if (isLearning) {
-    amounts.learn(value, line);
-    if (charges) input[field] = signOf(value);
-    return;
-  }
-  const { text: amount, currency } = charges || isLimit ? amounts.readSigned(value) : amounts.read(value);
+  if (isLearning) return amounts.learn(value, line);
+  const { text: amount, currency } = isLimit ? amounts.readSigned(value) : amounts.read(value);
   input[field] = amount;
   if (currency !== undefined && !isLimit) input['amountCurrency'] = currency;
 }

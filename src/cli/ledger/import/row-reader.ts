@@ -1,18 +1,21 @@
-import { createHash } from 'node:crypto';
 import { isUtf8 } from 'node:buffer';
-import { type AccountInput, type TransferInput } from '../../../client';
-import { memberIds } from '../../../client/transaction-ids';
-import { formatUuid } from '../../../ledger/commands/identifiers';
+import { type AccountInput } from '../../../client';
 import { UsageError } from '../terminal';
-import { currencyCode, isCurrencyOf } from './amount-format';
-import { type HeaderMapping, REFUSED } from './column-mapping';
+import { type AmountOwner } from './amount-format';
+import { type HeaderMapping, isBlank, REFUSED } from './column-mapping';
 import { csvFields } from './csv-fields';
+import { lineId } from './derived-ids';
 import { headerOf, MAPPED_COLUMNS } from './file-header';
+import { type ImportRow, type NamedTransfer, type VerbatimIds } from './import-row';
 import { type InputRecord, type RecordForm } from './input-records';
-import { type Movement, takeMovements } from './own-account';
 import { ACCOUNT_COLUMNS, type ImportKind, readValues, TRANSFER_COLUMNS } from './row-columns';
+import { ledgerOf } from './row-ledger';
 import { type Columns, RowFault } from './row-values';
+import { type EarlierImport } from './statement/earlier-import';
+import { type StatementObserver, StatementReader } from './statement/statement-reader';
 import { type TableOptions } from './table-options';
+import { hasTotalLabel, type TotalRow } from './table-totals';
+import { ID_COLUMNS, verbatimIdsIn } from './verbatim-ids';
 
 export type ImportFormat = 'csv' | 'ndjson';
 
@@ -28,22 +31,14 @@ export interface ReaderOptions {
   readonly namespace: string | undefined;
   /** Of CSV. */
   readonly table?: TableOptions;
+  /** Rows of the statement that were imported with the ids of their lines. */
+  readonly earlier?: EarlierImport;
 }
 
-export type NamedTransfer = TransferInput & { readonly id: string };
-
-/** One row as it is read: a transfer, an account, or what is wrong with it. */
-export interface ImportRow {
-  readonly record: InputRecord;
-  readonly transfer?: NamedTransfer;
-  /** Is done with the transfer or not at all. */
-  readonly fee?: NamedTransfer;
-  readonly account?: AccountInput;
-  readonly fault?: string;
-  /** The line that a file of refused rows says; else that of the record. */
-  readonly line: number;
-  /** Empty: none. Undefined: that cannot be known, because the row cannot be read. */
-  readonly transaction: string | undefined;
+/** They are told what the file has besides the rows that are imported. */
+export interface ReaderObservers {
+  readonly statement?: StatementObserver | undefined;
+  readonly total?: (row: TotalRow) => void;
 }
 
 const BYTE_ORDER_MARK = '\ufeff';
@@ -52,7 +47,15 @@ export class RowReader {
   private header: HeaderMapping | undefined;
   private known: ImportKind | undefined;
 
-  constructor(private readonly options: ReaderOptions) {
+  private statement: StatementReader | undefined;
+  /** The lines above the header of a statement. */
+  private readonly titles: { readonly cells: readonly string[]; readonly line: number }[] = [];
+  private hasRows = false;
+
+  constructor(
+    private readonly options: ReaderOptions,
+    private readonly observers: ReaderObservers = {},
+  ) {
     this.known = options.kind;
   }
 
@@ -64,6 +67,14 @@ export class RowReader {
   /** How many columns a table has; 0 before its header has been read. */
   get width(): number {
     return this.header?.width ?? 0;
+  }
+
+  get isOfRefusedRows(): boolean {
+    return this.header?.isOfRefusedRows === true;
+  }
+
+  has(field: string): boolean {
+    return this.header?.has(field) === true;
   }
 
   /** Rows that the mapping left out, or that move nothing. */
@@ -96,35 +107,58 @@ export class RowReader {
     const { line: said, row } = value as Readonly<Record<string, unknown>>;
     const isRefused = typeof said === 'number' && row !== undefined && REFUSED.every((name) => name in value);
     if (isRefused) return this.readJson(record, typeof row === 'string' ? parsed(row) : row, said);
-    return this.rowOf(record, line, Object.entries(value));
+    const entries = Object.entries(value);
+    return this.rowOf(record, line, entries, verbatimIdsIn(entries));
   }
 
   private readCsv(record: InputRecord, text: string): ImportRow | undefined {
     const { layout, hasQuotes = true } = this.options.table ?? {};
-    const { separator = ',', headerLine = 1 } = layout ?? {};
-    if (record.line < headerLine) return undefined;
+    const { separator = ',', headerLine = 1, names } = layout ?? {};
     const fields = hasQuotes ? csvFields(text, separator) : text.split(separator);
-    if (!this.header) {
-      if (typeof fields === 'string') throw new UsageError(`import: the header has ${fields}`);
-      const { kind, header } = headerOf(fields, this.options);
-      this.known = kind;
-      this.header = header;
-      this.headerBytes = Buffer.from(text, 'utf8');
+    if (!this.header && record.line < headerLine) {
+      if (typeof fields !== 'string') this.titles.push({ cells: fields, line: record.line });
       return undefined;
     }
+    if (!this.header && names === undefined) {
+      if (typeof fields === 'string') throw new UsageError(`import: the header has ${fields}`);
+      this.takeHeader(fields, text);
+      return undefined;
+    }
+    const header = this.header ?? this.takeHeader(names ?? [], (names ?? []).join(separator));
     if (typeof fields === 'string') throw new RowFault(`the row has ${fields}`);
     if (isBlank(fields)) return undefined;
-    const { header } = this;
-    if (!header.takes(fields)) {
-      this.skipped++;
-      return undefined;
+    const row = this.statement ? this.statement.read(record, fields) : this.tableRow(header, record, fields);
+    if (!row) this.skipped++;
+    return row;
+  }
+
+  private takeHeader(names: readonly string[], text: string): HeaderMapping {
+    const { table, ledger, namespace, earlier } = this.options;
+    const { kind, header } = headerOf(names, this.options);
+    this.known = kind;
+    this.headerBytes = Buffer.from(text, 'utf8');
+    if (table?.statement && kind === 'transfers') {
+      const observer = this.observers.statement;
+      const options = { table, rules: table.statement, ledger, namespace, observer, earlier: earlier?.matcher() };
+      this.statement = new StatementReader(header, options);
+      for (const { cells, line } of this.titles) this.statement.title(cells, line);
     }
-    if (fields.length < header.width || !isBlank(fields.slice(header.width))) {
-      throw new RowFault(`the row has ${fields.length} fields, the header ${header.width}`);
+    return (this.header = header);
+  }
+
+  private tableRow(header: HeaderMapping, record: InputRecord, cells: readonly string[]): ImportRow | undefined {
+    if (!header.takes(cells)) return undefined;
+    if (this.hasRows && hasTotalLabel(cells) && this.options.table?.dataLines?.has(record.line) !== true) {
+      const entries = header.entriesOf(cells);
+      if (!['from', 'to'].every((field) => header.cellOf(field, cells)?.trim())) {
+        this.observers.total?.({ line: record.line, entries });
+        return undefined;
+      }
     }
-    const strange = header.strangeColumn(fields);
-    if (strange !== undefined) throw new RowFault(`column ${strange} has no name`);
-    return this.rowOf(record, header.lineIn(fields) ?? record.line, header.entriesOf(fields));
+    this.hasRows = true;
+    header.checkShape(cells);
+    const verbatim = verbatimIdsIn(header.rawEntriesOf(cells, ID_COLUMNS));
+    return this.rowOf(record, header.lineIn(cells) ?? record.line, header.entriesOf(cells), verbatim);
   }
 
   private get columns(): Columns {
@@ -135,7 +169,8 @@ export class RowReader {
     record: InputRecord,
     line: number,
     entries: readonly (readonly [string, unknown])[],
-  ): ImportRow | undefined {
+    verbatim: VerbatimIds | undefined,
+  ): ImportRow {
     this.known ??= entries.some(([name]) => name === 'name') ? 'accounts' : 'transfers';
     const { table } = this.options;
     const said = entries.find(([name]) => name === 'transaction')?.[1] ?? '';
@@ -143,31 +178,14 @@ export class RowReader {
     try {
       const columns = table && this.kind === 'transfers' ? MAPPED_COLUMNS : this.columns;
       const values = readValues(columns, entries, record.line, table);
+      if (table?.isLearning) table.amounts.noteOwner(record.line, ownerOf(values, this.options.ledger));
       if (this.kind === 'accounts') return { record, line, account: this.accountOf(values), transaction: '' };
-      if (table?.charges) return this.statementRow(values, { record, line, transaction });
-      return { record, line, transfer: this.transferOf(values, line), transaction };
+      const row = { record, line, transfer: this.transferOf(values, line), transaction };
+      return verbatim ? { ...row, verbatim } : row;
     } catch (error) {
       if (error instanceof RowFault) return { record, line, fault: error.message, transaction };
       throw error;
     }
-  }
-
-  /** Undefined: the row moves nothing. */
-  private statementRow(
-    values: Record<string, unknown>,
-    row: Pick<ImportRow, 'record' | 'line' | 'transaction'>,
-  ): ImportRow | undefined {
-    const { charges, isLearning = false } = this.options.table ?? {};
-    if (!charges) throw new Error('The row is not of a statement.');
-    const { payment, fee } = takeMovements(values, charges, isLearning ? row.record.line : undefined);
-    const moved = payment ?? fee;
-    if (!moved) {
-      this.skipped++;
-      return undefined;
-    }
-    const transfer = this.transferOf({ ...values, ...moved }, row.line);
-    if (!payment || !fee) return { ...row, transfer };
-    return { ...row, transfer, fee: feeOf(transfer, fee), transaction: row.transaction || transfer.id };
   }
 
   private accountOf(values: Record<string, unknown>): AccountInput {
@@ -176,47 +194,25 @@ export class RowReader {
   }
 
   private transferOf(values: Record<string, unknown>, line: number): NamedTransfer {
-    const { ledger, namespace } = this.options;
+    const { namespace } = this.options;
     delete values['transaction'];
-    this.takeCurrencies(values);
+    const ledger = ledgerOf(values, this.options.ledger);
     if (values['id'] === undefined) {
       if (namespace === undefined) throw new RowFault('id is missing; --derive-ids makes ids of the line numbers');
-      values['id'] = derivedId(namespace, line);
+      values['id'] = lineId(namespace, line);
     }
-    if (ledger !== undefined) values['ledger'] ??= ledger;
+    if (ledger !== undefined) values['ledger'] = ledger;
     return values as unknown as NamedTransfer;
   }
-
-  /** The currency of a column or beside an amount says the ledger. Throws RowFault if it is another one. */
-  private takeCurrencies(values: Record<string, unknown>): void {
-    for (const field of ['currency', 'amountCurrency']) {
-      const currency = values[field] as string | undefined;
-      if (currency === undefined) continue;
-      delete values[field];
-      const ledger = (values['ledger'] as string | undefined) ?? this.options.ledger ?? currencyCode(currency);
-      if (!isCurrencyOf(ledger, currency)) {
-        throw new RowFault(`amount is in ${currencyCode(currency)}, the row in another ledger, ${ledger}`);
-      }
-      values['ledger'] = ledger;
-    }
-  }
 }
 
-/** Its id follows from that of the payment, so that importing the row again doesn't charge it again. */
-function feeOf(payment: NamedTransfer, fee: Movement): NamedTransfer {
-  const { id, ledger, effectiveTime, importedTime } = payment;
-  const [, feeId = ''] = memberIds(id, [{ id }, {}]);
+function ownerOf(values: Readonly<Record<string, unknown>>, ledger: string | undefined): AmountOwner {
+  const texts = values as Readonly<Record<string, string | undefined>>;
   return {
-    ...fee,
-    id: feeId,
-    ...(ledger === undefined ? {} : { ledger }),
-    ...(effectiveTime === undefined ? {} : { effectiveTime }),
-    ...(importedTime === undefined ? {} : { importedTime }),
+    account: texts['debitAccount'],
+    ledger: texts['ledger'] ?? texts['currency'] ?? ledger,
+    transfer: texts['pendingId'] ?? texts['reverses'],
   };
-}
-
-function isBlank(fields: readonly string[]): boolean {
-  return fields.every((field) => field.trim() === '');
 }
 
 function parsed(text: string): unknown {
@@ -225,16 +221,4 @@ function parsed(text: string): unknown {
   } catch {
     throw new RowFault('the row is not JSON');
   }
-}
-
-/**
- * The id of a row that has none: a UUID of version 8 (RFC 9562, 5.8) out of SHA-256 of the namespace, a line feed, and the number
- * of the line in decimal digits. The content is not in it: a row that was done and is then changed in the file is refused, not paid
- * again.
- */
-export function derivedId(namespace: string, line: number): string {
-  const bytes = createHash('sha256').update(`${namespace}\n${line}`).digest().subarray(0, 16);
-  bytes[6] = ((bytes[6] as number) & 0x0f) | 0x80;
-  bytes[8] = ((bytes[8] as number) & 0x3f) | 0x80;
-  return formatUuid(bytes);
 }

@@ -9,7 +9,9 @@ import {
 import { resultInfo } from '../../../ledger/commands/result-codes';
 import { type Unit } from './input-chunks';
 import { PackableRows } from './packable-rows';
-import { type ImportRow, type NamedTransfer } from './row-reader';
+import { PartitionOrder } from './partition-order';
+import { type ImportRow, type NamedTransfer } from './import-row';
+import { transferBytes } from './known-ids';
 
 /** What became of a row. */
 export interface RowResult {
@@ -33,9 +35,11 @@ export interface RowTaker {
 /** Sends rows in their order: nothing is sent before what stands before it is answered. */
 export class RowSender implements RowTaker {
   private readonly packable: PackableRows;
+  private readonly order: PartitionOrder;
 
   constructor(private readonly client: LedgerClient) {
     this.packable = new PackableRows(client);
+    this.order = new PartitionOrder(client);
   }
 
   /** In the order of the rows. Rejects with a LedgerError where it is not known what became of them. */
@@ -43,7 +47,9 @@ export class RowSender implements RowTaker {
     const results: RowResult[] = [];
     let single: ImportRow[] = [];
     const flush = async (): Promise<void> => {
-      for (const part of partsOf(single)) results.push(...(await this.sendSingle(part)));
+      for (const part of partsOf(single)) {
+        for await (const call of this.order.callsOf(part)) results.push(...(await this.sendSingle(call)));
+      }
       single = [];
     };
     for (const unit of units) {
@@ -130,6 +136,8 @@ export function resultsByRow(rows: readonly ImportRow[], answers: readonly Omit<
 
 /** What a row takes in a call, estimated from its text. */
 export function rowBytes(row: ImportRow): number {
+  // The accounts of a statement come from options, so its rows are shorter than their transfers.
+  if (row.origin) return transfersOf(row).reduce((sum, transfer) => sum + transferBytes(transfer), 0);
   return row.record.raw.length + BYTES_BESIDES;
 }
 

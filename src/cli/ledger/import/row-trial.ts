@@ -10,7 +10,7 @@ import {
 } from '../../../client';
 import { formatId, normaliseId } from '../../../ledger/commands/identifiers';
 import { type Unit } from './input-chunks';
-import { type ImportRow } from './row-reader';
+import { type ImportRow } from './import-row';
 import {
   linkedFailed,
   malformed,

@@ -1,24 +1,55 @@
+import { UsageError } from '../terminal';
+
 const HYPHEN = 0x2d;
 const OPENING = 0x7b;
 const CLOSING = 0x7d;
 const CAPITAL_A = 0x41;
 const CAPITAL_Z = 0x5a;
-const FIRST_SLOTS = 1 << 16;
+const FIRST_SLOTS = 1 << 10;
 /** 384 MiB of memory. */
-const MOST_TEXTS = 16_000_000;
+const MAX_TEXTS = 16_000_000;
 
-/** Remembers texts by a 64-bit hash, with the line that each was first seen in. Beyond 16 million it learns no new ones. */
+/** Remembers texts by a 64-bit hash, each with a number above zero. Beyond 16 million it learns no new ones. */
 export class SeenTexts {
   private high = new Uint32Array(FIRST_SLOTS);
   private low = new Uint32Array(FIRST_SLOTS);
   private lines = new Uint32Array(FIRST_SLOTS);
-  private count = 0;
+  private size = 0;
+  /** The hash of the text that was last looked for. */
+  private lastHigh = 0;
+  private lastLow = 0;
 
   /**
    * @param isUuid take two spellings of a UUID as the same
    * @returns the line in which the text was first seen, or undefined if it is new
    */
   add(text: string, line: number, isUuid = false): number | undefined {
+    const slot = this.find(text, isUuid);
+    if (this.lines[slot] !== 0) return this.lines[slot];
+    if (this.size < MAX_TEXTS) this.insert(slot, line);
+    return undefined;
+  }
+
+  get(text: string): number | undefined {
+    return this.lines[this.find(text, false)] || undefined;
+  }
+
+  /** How often the text has been counted, this time included. Throws a UsageError beyond the limit. */
+  count(text: string): number {
+    const slot = this.find(text, false);
+    if (this.lines[slot] !== 0) return ++(this.lines[slot] as number);
+    if (this.size >= MAX_TEXTS)
+      throw new UsageError(`import: a statement without ids has at most ${MAX_TEXTS} rows; split the file`);
+    this.insert(slot, 1);
+    return 1;
+  }
+
+  private insert(slot: number, value: number): void {
+    this.put(slot, this.lastHigh, this.lastLow, value);
+    if (++this.size * 2 > this.lines.length) this.grow();
+  }
+
+  private find(text: string, isUuid: boolean): number {
     let high = 0x811c9dc5;
     let low = 0x9e3779b9;
     for (let i = 0; i < text.length; i++) {
@@ -31,13 +62,9 @@ export class SeenTexts {
       low = Math.imul(low ^ unit, 0x85ebca6b);
       low ^= low >>> 13;
     }
-    high = Math.imul(high ^ (high >>> 16), 0xc2b2ae35);
-    const slot = this.slotOf(high >>> 0, low >>> 0);
-    if (this.lines[slot] !== 0) return this.lines[slot];
-    if (this.count >= MOST_TEXTS) return undefined;
-    this.put(slot, high >>> 0, low >>> 0, line);
-    if (++this.count * 2 > this.lines.length) this.grow();
-    return undefined;
+    this.lastHigh = Math.imul(high ^ (high >>> 16), 0xc2b2ae35) >>> 0;
+    this.lastLow = low >>> 0;
+    return this.slotOf(this.lastHigh, this.lastLow);
   }
 
   private slotOf(high: number, low: number): number {

@@ -1,13 +1,15 @@
 /** Finds out how a table is written: its separator and its header, below any title rows. */
 import { UsageError } from '../terminal';
 import { AmountFormat, type DecimalMark } from './amount-format';
-import { ChargeColumn } from './charge-sign';
 import { csvFields } from './csv-fields';
-import { columnName } from './column-mapping';
+import { columnName, splitCurrency } from './column-mapping';
 import { DateFormat, type DateOrder } from './date-format';
 import { type ImportProfile, mappingOf, namedColumns } from './import-profile';
 import { ACCOUNT_COLUMNS, TRANSFER_COLUMNS } from './row-columns';
-import { type TableLayout, type TableOptions } from './table-options';
+import { ColumnSurvey } from './statement/column-survey';
+import { StatementAmounts } from './statement/row-amounts';
+import { directionWords, statusWords } from './statement/words';
+import { type StatementRules, type TableLayout, type TableOptions } from './table-options';
 import { TimeZone } from './time-zone';
 
 const SEPARATORS = [',', ';', '\t', '|'];
@@ -25,48 +27,121 @@ export function readingLine({ amounts, dates }: TableOptions): string {
 }
 
 /** @param head the beginning of the file */
-export function tableOptions(head: string, profile: ImportProfile): TableOptions {
-  const mapping = mappingOf(profile);
+export function tableOptions(head: string, profile: ImportProfile, isBankFile: boolean): TableOptions {
+  const given = mappingOf(profile);
   const [, decimal, dates] = READING.exec(head.replace(/^\ufeff/, '')) ?? [];
-  const { charges, 'time-zone': zone } = profile;
+  const zone = profile['time-zone'];
+  const layout = layoutOf(head, namedColumns(given), profile.columns);
+  // Columns that have only a number can't be known to the import.
+  const isNumbered = layout.names !== undefined && profile.columns === undefined;
+  const mapping =
+    isNumbered || /^\ufeff?(?:.*\n)?line.result.message.1.2\b/.test(head) ? { ...given, ignoresColumns: true } : given;
   const isStatement = mapping.map.has('own_account') || mapping.set.has('own_account');
-  const columns = { debit: new ChargeColumn('debit', charges), fee: new ChargeColumn('fee', charges) };
+  const amounts = new AmountFormat(profile.decimal ?? (decimal as DecimalMark | undefined));
   return {
-    layout: layoutOf(head, namedColumns(mapping)),
-    amounts: new AmountFormat(profile.decimal ?? (decimal as DecimalMark | undefined)),
+    layout,
+    amounts,
     dates: new DateFormat(
       profile.dates ?? (dates as DateOrder | undefined),
       zone === undefined ? undefined : new TimeZone(zone),
+      isStatement,
     ),
     hasQuotes: profile.quotes !== 'none',
     mapping,
-    ...(isStatement ? { charges: columns } : {}),
+    ...(isStatement ? { statement: statementRules(amounts, profile, isBankFile) } : {}),
     isLearning: false,
   };
+}
+
+function statementRules(format: AmountFormat, profile: ImportProfile, isBankFile: boolean): StatementRules {
+  const directions = directionWords(profile.direction);
+  const statuses = statusWords(profile.status);
+  const amounts = new StatementAmounts(format, directions, profile);
+  return { amounts, directions, statuses, survey: new ColumnSurvey(directions, statuses), isBankFile };
 }
 
 /**
  * @param head the beginning of the file
  * @param named columns that the mapping names
+ * @param columns the value of `--columns`
  */
-export function layoutOf(head: string, named: ReadonlySet<string>): TableLayout {
+function layoutOf(head: string, named: ReadonlySet<string>, columns: string | undefined): TableLayout {
   const lines = head.replace(/^\ufeff/, '').split(/\r?\n/, MOST_TITLE_ROWS);
-  const hint = /^"?sep=(.)"?$/i.exec(lines[0] ?? '')?.[1];
-  let best: (TableLayout & { readonly known: number }) | undefined;
-  for (const [i, line] of lines.entries()) {
-    for (const separator of hint === undefined ? SEPARATORS : [hint]) {
-      const fields = csvFields(line, separator);
-      if (typeof fields === 'string') continue;
-      const known = fields.map(columnName).filter((name) => KNOWN.has(name) || named.has(name)).length;
-      if (known > (best?.known ?? 0)) best = { separator, headerLine: i + 1, known };
-    }
-  }
-  if (best) return best;
   const first = lines.findIndex((line) => line.trim() !== '');
   if (first < 0) throw new UsageError('import: the file is empty');
-  const columns = [...TRANSFER_COLUMNS.keys()].join(', ');
+  const refused = lines.slice(0, 2).findIndex((line) => /^line([,;\t|])result\1message\1/.test(line));
+  if (refused >= 0) return { separator: lines[refused]?.[4] ?? ',', headerLine: refused + 1 };
+  const hint = /^"?sep=(.)"?$/i.exec(lines[0] ?? '')?.[1];
+  const separators = hint === undefined ? SEPARATORS : [hint];
+  const header = headerIn(lines, separators, named);
+  const hasNumbers = [...named].some((name) => /^\d+$/.test(name));
+  if (columns !== undefined || (hasNumbers && (!header || header.isLikeRow))) {
+    return headerless(lines, hint === undefined ? first : 1, separators, columns?.split(','));
+  }
+  if (header && !(header.isLikeRow && header.known === 1)) return header;
   const shown = JSON.stringify((lines[first] ?? '').slice(0, 100));
-  throw new UsageError(
-    `import: no header found; line ${first + 1} is ${shown}. Columns of transfers: ${columns}. --map from=Sender renames one`,
-  );
+  const advice = 'If the file has none, name its columns, as with --columns Date,Description,Amount';
+  const other = `Columns of transfers: ${[...TRANSFER_COLUMNS.keys()].join(', ')}. --map from=Sender renames one`;
+  throw new UsageError(`import: no header found; line ${first + 1} is ${shown}. ${advice}. ${other}`);
+}
+
+interface Header extends TableLayout {
+  /** How many of its names mean something to the import. */
+  readonly known: number;
+  /** It has a date or an amount, so a word such as "Credit" in it may be a value. */
+  readonly isLikeRow: boolean;
+}
+
+function headerIn(
+  lines: readonly string[],
+  separators: readonly string[],
+  named: ReadonlySet<string>,
+): Header | undefined {
+  const isKnown = (name: string): boolean =>
+    KNOWN.has(name) || named.has(name) || named.has(splitCurrency(name)?.name ?? '');
+  let best: Header | undefined;
+  for (const [i, line] of lines.entries()) {
+    for (const separator of separators) {
+      const fields = csvFields(line, separator);
+      if (typeof fields === 'string') continue;
+      const known = fields.map(columnName).filter(isKnown).length;
+      if (known > (best?.known ?? 0)) best = { separator, headerLine: i + 1, known, isLikeRow: fields.some(isFigure) };
+    }
+  }
+  return best;
+}
+
+function isFigure(cell: string): boolean {
+  return /^[\s\d.,/:+()$€£-]*\d[\s\d.,/:+()$€£-]*$/.test(cell);
+}
+
+/** The separator is the one that cuts most lines into the same number of columns. */
+function headerless(
+  lines: readonly string[],
+  first: number,
+  separators: readonly string[],
+  names: string[] | undefined,
+): TableLayout {
+  // A comma may also be a decimal mark, so it loses a tie.
+  const cuts = [...separators].reverse().flatMap((separator) => {
+    const rows = lines
+      .map((line) => csvFields(line, separator))
+      .map((cells) => (typeof cells === 'string' ? [] : cells));
+    const widths = [...new Set(rows.map(({ length }) => length))].filter((width) => width >= (names?.length ?? 2));
+    return widths.map((width) => ({
+      separator,
+      rows,
+      width,
+      count: rows.filter(({ length }) => length === width).length,
+    }));
+  });
+  const [best] = cuts.sort((a, b) => b.count - a.count);
+  if (!best) throw new UsageError(`import: no line of the file has ${names?.length ?? 'several'} columns`);
+  const { separator, rows, width } = best;
+  const start = rows.findIndex((cells, i) => i >= first && (cells.length === width || cells.some(isFigure)));
+  // The numbers of columns may also be used with a header whose names the import doesn't know.
+  const hasHeader = !/\d/.test(lines[start] ?? '') && /\d/.test(lines[start + 1] ?? '');
+  if (hasHeader && names === undefined) return { separator, headerLine: start + 1 };
+  const numbers = Array.from({ length: width }, (_, i) => names?.[i] ?? String(i + 1));
+  return { separator, headerLine: start + 1, names: numbers };
 }

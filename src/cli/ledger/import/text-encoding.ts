@@ -45,7 +45,16 @@ export async function detectEncoding(file: string, asked: string | undefined): P
   if (asked !== undefined) return { isGzip, encoding: hex.startsWith('efbbbf') ? UTF8 : labelOf(asked) };
   const marked = utf16In(begin);
   if (marked !== undefined) return { isGzip, encoding: marked };
-  return { isGzip, encoding: await utf8OrWindows(file, isGzip) };
+  return { isGzip, encoding: await utf8OrWindows(file, isGzip, declaredIn(begin)) };
+}
+
+/** The encoding that an XML declaration or the header of OFX names, unless it is UTF-8. */
+function declaredIn(begin: Buffer): string | undefined {
+  const head = begin.subarray(0, 512).toString('latin1');
+  const [, xml, ofx] = /^<\?xml[^>]*encoding=["']([\w-]+)|^\s*OFXHEADER[^<]*CHARSET:\s*([\w-]+)/i.exec(head) ?? [];
+  const [, page, part] = /^(?:windows-|cp)?(125\d)$|8859-(\d+)$/i.exec(xml ?? ofx ?? '') ?? [];
+  if (page !== undefined) return labelOf(`windows-${page}`);
+  return part === undefined ? undefined : labelOf(`iso-8859-${part}`);
 }
 
 async function beginningOf(file: string, isGzip: boolean): Promise<Buffer> {
@@ -79,7 +88,7 @@ function utf16In(begin: Buffer): string | undefined {
  */
 const ALIKE = new Set([0xc4, 0xd6, 0xdc, 0xe4, 0xf6, 0xfc, 0xdf, 0xc9, 0xe9]);
 
-async function utf8OrWindows(file: string, isGzip: boolean): Promise<string> {
+async function utf8OrWindows(file: string, isGzip: boolean, declared: string | undefined): Promise<string> {
   const utf8 = new TextDecoder(UTF8, { fatal: true });
   let isUtf8 = true;
   let isAlike = true;
@@ -111,6 +120,7 @@ async function utf8OrWindows(file: string, isGzip: boolean): Promise<string> {
     isUtf8 = false;
   }
   if (isUtf8) return UTF8;
+  if (declared !== undefined) return declared;
   if (isAlike) return 'windows-1252';
   const advice = `if line ${strange?.line} has ${JSON.stringify(strange?.text)}, add --encoding windows-1252`;
   throw new UsageError(`import: the file is not UTF-8: save it as UTF-8, or name its encoding: ${advice}`);

@@ -5,7 +5,7 @@ import { UsageError } from '../terminal';
 const FIXED = /^(?:UTC|GMT)?([+-])(\d{1,2})(?::?(\d\d))?$/i;
 const MILLIS_PER_HOUR = 3_600_000;
 
-/** RFC 5322 defines the American ones; no other country uses the European ones. */
+/** RFC 5322 defines the American ones; the others mean one zone all over the world. */
 const ABBREVIATIONS: Readonly<Record<string, string>> = {
   EST: '-05:00',
   EDT: '-04:00',
@@ -21,14 +21,59 @@ const ABBREVIATIONS: Readonly<Record<string, string>> = {
   CEST: '+02:00',
   EET: '+02:00',
   EEST: '+03:00',
+  MEZ: '+01:00',
+  MESZ: '+02:00',
+  MSK: '+03:00',
+  SAST: '+02:00',
+  HKT: '+08:00',
+  SGT: '+08:00',
+  JST: '+09:00',
+  KST: '+09:00',
+  AWST: '+08:00',
+  ACST: '+09:30',
+  ACDT: '+10:30',
+  AEST: '+10:00',
+  AEDT: '+11:00',
+  NZST: '+12:00',
+  NZDT: '+13:00',
+  BRT: '-03:00',
+  AKST: '-09:00',
+  AKDT: '-08:00',
+  HST: '-10:00',
 };
 
-/** Writes `07:45 PST` as `07:45 -08:00`. */
-export function withNumericZone(text: string): string {
-  return text.replace(/ ([A-Z]{3,4})$/i, (whole, name: string) => {
-    const offset = ABBREVIATIONS[name.toUpperCase()];
-    return offset === undefined ? whole : ` ${offset}`;
-  });
+const ZONE_BEHIND = /(?<=[\dM]) +\(?((?:UTC|GMT)[+-][\d:]+|[A-Z]{3,4}|[A-Z]+(?:\/[\w+-]+){1,2})\)?$/i;
+/** There are about 600 names. */
+const MAX_ZONES = 1000;
+const zones = new Map<string, TimeZone | undefined>();
+
+export interface ZonedText {
+  /** Without the name of the zone. */
+  readonly text: string;
+  readonly name?: string;
+  /** Undefined if there is no name, or if it is unknown or, like BST and IST, stands for several zones. */
+  readonly zone?: TimeZone | undefined;
+}
+
+/** Splits `07:45 PST`, `07:45 GMT+1` and `07:45 America/Los_Angeles`. */
+export function splitZone(text: string): ZonedText {
+  const found = ZONE_BEHIND.exec(text);
+  const name = found?.[1];
+  if (!found || name === undefined) return { text };
+  if (!zones.has(name) && zones.size < MAX_ZONES) zones.set(name, zoneNamed(name));
+  return { text: text.slice(0, found.index), name, zone: zones.get(name) };
+}
+
+function zoneNamed(name: string): TimeZone | undefined {
+  const offset = /^(?:UTC|GMT)$/i.test(name) ? '+00:00' : ABBREVIATIONS[name.toUpperCase()];
+  // Intl would read BST as Bangladesh.
+  if (offset === undefined && /^[A-Z]+$/i.test(name)) return undefined;
+  try {
+    return new TimeZone(offset ?? name);
+  } catch (error) {
+    if (error instanceof UsageError) return undefined;
+    throw error;
+  }
 }
 
 /** The zone of `--time-zone`: `Europe/Paris`, `UTC` or `+02:00`. */

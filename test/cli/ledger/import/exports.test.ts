@@ -71,10 +71,10 @@ describe('stripe', () => {
 
   test('a fee that does not fit the net amount is refused', async () => {
     const path = file('wrong.csv', STRIPE[0]!, STRIPE[1]!.replace('96.80', '96.00'));
-    expect((await run('import', path, '--profile', 'stripe')).json().at(-1)).toMatchObject({
-      results: { malformed_row: 1 },
+    expect(await run('import', path, '--profile', 'stripe')).toMatchObject({
+      exitCode: 1,
+      stderr: matching(/line 2: net is 96.00, but the amount is 100.00 and the fee 3.20/),
     });
-    expect(readFileSync(`${path}.refused`, 'utf8')).toMatch(/net is 96, but the amount is 100 and the fee 3.2/);
     expect(posted('stripe:usd')).toBeUndefined();
   });
 
@@ -82,7 +82,7 @@ describe('stripe', () => {
     await run('account', 'open', 'stripe:usd', 'stripe:usd:charge', '--min-balance', 'none');
     await run('account', 'open', 'stripe:usd:fees', '--max-balance', '1');
     const path = file('january.csv', ...STRIPE.slice(0, 2));
-    expect((await run('import', path, '--profile', 'stripe')).json().at(-1)).toMatchObject({
+    expect((await run('import', path, '--profile', 'stripe', '--row-by-row')).json().at(-1)).toMatchObject({
       results: { exceeds_max_balance: 1 },
     });
     expect(posted('stripe:usd:charge')).toBe('0.00');
@@ -146,7 +146,7 @@ describe('a bank', () => {
       stderr: matching(/debit has a minus in line 7 and none in line 8: add --charges minus or plus/),
     });
     expect(records()).toBe(before);
-    await imported(path, ...BANK, '--charges', 'minus');
+    await imported(path, ...BANK, '--charges', 'minus', '--ignore-balances');
     expect(posted('bank:checking')).toBe('1195.25');
   });
 
@@ -207,7 +207,9 @@ test('a mended file of refused rows imports as it is', async () => {
   const path = file('s.csv', ...rows);
   const options = ['--own-account', 'own', '--map', 'counter_account=Message', '--map', 'effective_time=Date'];
   const all = [...options, '--ignore-columns', '--ledger', 'USD'];
-  expect((await run('import', path, ...all)).json().at(-1)).toMatchObject({ results: { ok: 1, malformed_row: 1 } });
+  expect((await run('import', path, ...all, '--row-by-row')).json().at(-1)).toMatchObject({
+    results: { ok: 1, malformed_row: 1 },
+  });
   const refused = readFileSync(`${path}.refused`, 'utf8');
   expect(refused).toMatch(/amount ""ten"" is no amount/);
   writeFileSync(`${path}.refused`, refused.replace(',ten,', ',5.00,'));

@@ -150,7 +150,7 @@ describe('JSON', () => {
 
 describe('a mistake in the file is found before money moves', () => {
   test.each<[string, string, RegExp]>([
-    ['a repeated id', 'id,from,to,amount\na,Zoë,Müller,1\na,Zoë,Müller,1\n', /line 3: the id a is also in line 2/],
+    ['a repeated id', 'id,from,to,amount\na,Zoë,Müller,1\na,Zoë,Müller,2\n', /line 3: the id a is also in line 2/],
     ['a shortened id', 'id,from,to,amount\n1.23457E+17,Zoë,Müller,1\n', /line 2: a spreadsheet has shortened the id/],
     ['a NUL', 'id,from,to,amount\na,Zoë,Müller,1\nb,Zo\0ë,Müller,1\n', /line 3: the row contains a NUL/],
     [

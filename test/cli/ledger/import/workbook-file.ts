@@ -11,10 +11,13 @@ export interface Workbook {
   readonly styles?: string;
   /** Attributes of `workbookPr`. */
   readonly properties?: string;
+  /** Attributes of `calcPr`. */
+  readonly calculation?: string;
 }
 
 /** Writes an .xlsx file with what these parts say. */
-export async function writeWorkbook(path: string, { sheets, texts, styles, properties }: Workbook): Promise<void> {
+export async function writeWorkbook(path: string, workbook: Workbook): Promise<void> {
+  const { sheets, texts, styles, properties, calculation } = workbook;
   const zip = new ZipFile();
   const add = (name: string, xml: string): void =>
     zip.addBuffer(Buffer.from(`<?xml version="1.0" encoding="UTF-8"?>\n${xml}`), name);
@@ -28,7 +31,10 @@ export async function writeWorkbook(path: string, { sheets, texts, styles, prope
       `${relation('t', 'sharedStrings', 'texts.xml')}${relation('f', 'styles', 'styles.xml')}</Relationships>`,
   );
   const entries = names.map((name, i) => `<sheet name="${name}" sheetId="${i + 1}" r:id="s${i}"/>`).join('');
-  add('xl/workbook.xml', `<workbook><workbookPr ${properties ?? ''}/><sheets>${entries}</sheets></workbook>`);
+  add(
+    'xl/workbook.xml',
+    `<workbook><workbookPr ${properties ?? ''}/><sheets>${entries}</sheets><calcPr ${calculation ?? ''}/></workbook>`,
+  );
   if (texts !== undefined) add('xl/texts.xml', `<sst>${texts}</sst>`);
   if (styles !== undefined) add('xl/styles.xml', `<styleSheet>${styles}</styleSheet>`);
   for (const [i, rows] of Object.values(sheets).entries()) {

@@ -10,13 +10,13 @@ import { writeSheetAsCsv, type WrittenSheet } from './workbook/sheet-as-csv';
 /**
  * @param file `-`: stdin
  * @param asked the value of `--sheet`
- * @param use gets the sheet if the file is a workbook; the path is then that of its CSV. Temporary files are gone when it ends
+ * @param use gets the sheet if the file is a workbook; the path is then that of its CSV. The folder for temporary files is gone when it ends
  */
 export async function withInput(
   { stdin, signal }: Terminal,
   file: string,
   asked: string | undefined,
-  use: (path: string, sheet: WrittenSheet | undefined) => Promise<void>,
+  use: (path: string, sheet: WrittenSheet | undefined, folder: string) => Promise<void>,
 ): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'ledger-import-'));
   try {
@@ -25,10 +25,10 @@ export async function withInput(
     if (await isZip(path)) {
       const csv = join(folder, 'sheet.csv');
       const sheet = await writeSheetAsCsv(path, asked, csv, signal);
-      return await use(csv, sheet);
+      return await use(csv, sheet, folder);
     }
     if (asked !== undefined) throw new UsageError(`--sheet: ${file} is no workbook (.xlsx); leave it out`);
-    await use(path, undefined);
+    await use(path, undefined, folder);
   } finally {
     rmSync(folder, { recursive: true });
   }

@@ -1,10 +1,19 @@
-import { type RecordSource, RecordSplitter } from '../input-records';
+import { type Readable } from 'node:stream';
+import { type InputRecord, type RecordSource, RecordSplitter } from '../input-records';
 import { type ReaderOptions } from '../row-reader';
 import { JsonDocuments } from './json-documents';
+import { NumberedRecords } from './numbered-records';
 
-/** What cuts the input into records. */
-export function recordSource({ format, records = 'lines', table }: ReaderOptions): RecordSource {
+function recordSource({ format, records = 'lines', table }: ReaderOptions): RecordSource {
   if (records === 'documents') return new JsonDocuments();
+  if (records === 'numbered') return new NumberedRecords();
   const hasQuotes = format === 'csv' && table?.hasQuotes !== false;
   return new RecordSplitter(hasQuotes, table?.layout.separator, records === 'sheet');
+}
+
+/** The records of an input, as many at a time as one read brings. */
+export async function* recordsOf(input: Readable, options: ReaderOptions): AsyncGenerator<InputRecord[]> {
+  const source = recordSource(options);
+  for await (const part of input as AsyncIterable<Buffer>) yield source.push(part);
+  yield source.end();
 }

@@ -14,6 +14,8 @@ export interface SheetEntry {
 export interface WorkbookParts {
   readonly sheets: readonly SheetEntry[];
   readonly since: 1900 | 1904;
+  /** Its formulas are to be calculated when it is opened or on request, so their results may be placeholders. */
+  readonly needsCalculation: boolean;
   readonly texts: readonly string[];
   /** By the style of a cell. */
   readonly forms: readonly NumberForm[];
@@ -58,12 +60,15 @@ async function readMain(
   archive: Archive,
   file: string,
   relations: ReadonlyMap<string, Relation>,
-): Promise<Pick<WorkbookParts, 'sheets' | 'since'>> {
+): Promise<Pick<WorkbookParts, 'sheets' | 'since' | 'needsCalculation'>> {
   const sheets: SheetEntry[] = [];
   let since: 1900 | 1904 = 1900;
+  let needsCalculation = false;
   await readXml(await archive.read(file), {
     open: (name, attributes) => {
       if (name === 'workbookPr' && isTrue(attributes['date1904'])) since = 1904;
+      if (name === 'calcPr')
+        needsCalculation = isTrue(attributes['fullCalcOnLoad']) || attributes['calcMode'] === 'manual';
       if (name !== 'sheet') return;
       const id = Object.entries(attributes).find(([key]) => key.endsWith(':id'))?.[1] ?? '';
       const relation = relations.get(id);
@@ -73,7 +78,7 @@ async function readMain(
       sheets.push({ name: attributes['name'] ?? '', isHidden, file: relation.file });
     },
   });
-  return { sheets, since };
+  return { sheets, since, needsCalculation };
 }
 
 async function readTexts(archive: Archive, file: string | undefined): Promise<string[]> {

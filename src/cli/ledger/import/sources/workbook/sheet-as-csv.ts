@@ -4,7 +4,7 @@ import { pipeline } from 'node:stream/promises';
 import { csvCell } from '../../../../../api/csv-cell';
 import { UsageError } from '../../../terminal';
 import { Archive, MOST_UNPACKED_BYTES, WorkbookFault } from './archive';
-import { readParts, type SheetEntry, type WorkbookParts } from './parts';
+import { readParts, type SheetEntry } from './parts';
 import { SheetRows } from './sheet-rows';
 import { visitXml } from './xml';
 
@@ -12,6 +12,7 @@ export interface WrittenSheet {
   readonly name: string;
   /** Those that people see in the workbook. */
   readonly others: readonly string[];
+  readonly hiddenRows: { readonly count: number; readonly first: number };
 }
 
 /** @param asked the name of the sheet; the first that is visible unless given */
@@ -26,9 +27,10 @@ export async function writeSheetAsCsv(
     archive = await Archive.open(workbook);
     const parts = await readParts(archive);
     const sheet = sheetNamed(parts.sheets, asked);
-    await pipeline(linesOf(archive, sheet, parts), createWriteStream(csv), { signal });
+    const rows = new SheetRows(parts);
+    await pipeline(linesOf(archive, sheet, rows), createWriteStream(csv), { signal });
     const others = parts.sheets.filter((other) => other !== sheet && !other.isHidden).map(({ name }) => name);
-    return { name: sheet.name, others };
+    return { name: sheet.name, others, hiddenRows: rows.hidden };
   } catch (error) {
     if (error instanceof UsageError || signal.aborted) throw error;
     throw new UsageError(`import: ${workbook} can't be read as a workbook: ${(error as Error).message}`);
@@ -47,8 +49,7 @@ function sheetNamed(sheets: readonly SheetEntry[], asked: string | undefined): S
   throw new UsageError(`--sheet: there is no ${JSON.stringify(asked)}; the workbook has ${names}`);
 }
 
-async function* linesOf(archive: Archive, sheet: SheetEntry, parts: WorkbookParts): AsyncGenerator<string> {
-  const rows = new SheetRows(parts);
+async function* linesOf(archive: Archive, sheet: SheetEntry, rows: SheetRows): AsyncGenerator<string> {
   let width = 0;
   let length = 0;
   const csvOf = (cells: readonly string[]): string => {

@@ -18,6 +18,9 @@ export class SheetRows implements XmlVisitor {
   private isValue = false;
   private hasFormula = false;
   private readonly inline = new CellText();
+  private isHidden = false;
+  /** Hidden rows that are not empty. */
+  readonly hidden = { count: 0, first: 0 };
 
   constructor(private readonly parts: WorkbookParts) {}
 
@@ -29,7 +32,7 @@ export class SheetRows implements XmlVisitor {
   }
 
   open(name: string, attributes: Readonly<Record<string, string>>): void {
-    if (name === 'row') this.openRow(attributes['r']);
+    if (name === 'row') this.openRow(attributes);
     else if (name === 'c') this.openCell(attributes);
     else if (name === 'v') this.isValue = true;
     else if (name === 'f') this.hasFormula = true;
@@ -44,12 +47,20 @@ export class SheetRows implements XmlVisitor {
   close(name: string): void {
     if (name === 'v') this.isValue = false;
     else if (name === 'c') this.cells[this.column - 1] = this.cellText();
-    else if (name === 'row') this.rows.push(Array.from(this.cells, (cell) => cell ?? ''));
+    else if (name === 'row') this.closeRow();
     else this.inline.close(name);
   }
 
+  private closeRow(): void {
+    this.rows.push(Array.from(this.cells, (cell) => cell ?? ''));
+    if (!this.isHidden || !this.cells.some((cell) => cell !== '')) return;
+    this.hidden.count++;
+    this.hidden.first ||= this.rowNumber;
+  }
+
   /** A row or cell without its place follows the one before. */
-  private openRow(place: string | undefined): void {
+  private openRow({ r: place, hidden }: Readonly<Record<string, string>>): void {
+    this.isHidden = isTrue(hidden);
     const number = place === undefined ? this.rowNumber + 1 : Number(place);
     if (!(number > this.rowNumber && number <= MOST_ROWS)) throw new WorkbookFault(`row ${place} is out of place`);
     while (++this.rowNumber < number) this.rows.push([]);
@@ -71,16 +82,23 @@ export class SheetRows implements XmlVisitor {
     const { forms, since, texts } = this.parts;
     const { value } = this;
     if (type === 'inlineStr') return this.inline.end();
-    if (value === undefined || value === '') {
-      if (!this.hasFormula || value === '' || type === 'str') return '';
-      const advice = 'open the workbook in a spreadsheet and save it';
+    if (this.hasFormula && this.isPlaceholder()) {
+      const advice = 'open the workbook in a spreadsheet, recalculate it and save it';
       throw new WorkbookFault(`the formula in row ${this.rowNumber} has not been calculated: ${advice}`);
     }
+    if (value === undefined || value === '') return '';
     if (type === 's') return texts[Number(value)] ?? this.refuse(value);
     if (type === 'b') return isTrue(value) ? 'TRUE' : 'FALSE';
     if (type !== 'n') return unescaped(value);
     if (!/^[+-]?(?:\d+\.?\d*|\.\d+)(?:E[+-]?\d{1,3})?$/i.test(value)) return this.refuse(value);
     return numberText(value, forms[style] ?? 'number', since);
+  }
+
+  /** Libraries that write workbooks calculate nothing. They leave the result out, or write 0 in its place. */
+  private isPlaceholder(): boolean {
+    const { value } = this;
+    if (this.parts.needsCalculation) return value === undefined || /^0?(?:\.0+)?$/.test(value);
+    return value === undefined && this.cell.type !== 'str';
   }
 
   private refuse(value: string): never {

@@ -3,7 +3,7 @@ import { SaxesParser } from 'saxes';
 
 /** Is told what an XML document has, in order. Names come without their prefixes. */
 export interface XmlVisitor {
-  open(name: string, attributes: Readonly<Record<string, string>>): void;
+  open(name: string, attributes: Readonly<Record<string, string>>, line: number): void;
   text?(text: string): void;
   close?(name: string): void;
 }
@@ -12,9 +12,9 @@ export interface XmlVisitor {
 export async function* visitXml(document: Readable, visitor: XmlVisitor): AsyncGenerator<void> {
   const parser = new SaxesParser({ position: false, xmlns: false } as const);
   parser.on('error', (error) => {
-    throw error;
+    throw new Error(`line ${parser.line}: ${error.message}`, { cause: error });
   });
-  parser.on('opentag', ({ name, attributes }) => visitor.open(withoutPrefix(name), attributes));
+  parser.on('opentag', ({ name, attributes }) => visitor.open(withoutPrefix(name), attributes, parser.line));
   parser.on('text', (text) => visitor.text?.(text));
   parser.on('cdata', (text) => visitor.text?.(text));
   parser.on('closetag', ({ name }) => visitor.close?.(withoutPrefix(name)));

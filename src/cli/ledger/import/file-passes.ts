@@ -1,0 +1,53 @@
+import { type Session } from '../session';
+import { Refused } from '../terminal';
+import { type ImportFile } from './import-input';
+import { type ImportRow } from './import-row';
+import { type InputRecord } from './input-records';
+import { type ReaderOptions, RowReader } from './row-reader';
+import { recordsOf } from './sources/record-source';
+import { type EarlierImport } from './statement/earlier-import';
+
+type Defaults = Pick<ReaderOptions, 'kind' | 'ledger' | 'namespace' | 'earlier'>;
+
+/** Reads a file from its beginning as often as the checks need it, and shows how far each pass is. */
+export class FilePasses {
+  readonly reader: ReaderOptions;
+
+  constructor(
+    private readonly session: Session,
+    readonly file: ImportFile,
+    private readonly defaults: Defaults,
+  ) {
+    const { format, records, table } = file;
+    this.reader = { ...defaults, format, records, ...(table ? { table } : {}) };
+  }
+
+  with(file: ImportFile, earlier?: EarlierImport): FilePasses {
+    return new FilePasses(this.session, file, earlier ? { ...this.defaults, earlier } : this.defaults);
+  }
+
+  async *records(): AsyncGenerator<readonly InputRecord[]> {
+    const { progress, terminal } = this.session;
+    const { stream, bytes } = this.file.open();
+    let done = 0;
+    try {
+      for await (const records of recordsOf(stream, this.reader)) {
+        if (terminal.signal.aborted) throw interrupted();
+        yield records;
+        for (const { raw } of records) done += raw.length;
+        progress.show(done, bytes, 'checked');
+      }
+    } finally {
+      progress.clear();
+    }
+  }
+
+  async *rows(): AsyncGenerator<readonly ImportRow[]> {
+    const reader = new RowReader(this.reader);
+    for await (const records of this.records()) yield records.flatMap((record) => reader.read(record) ?? []);
+  }
+}
+
+export function interrupted(): Refused {
+  return new Refused('interrupted', 'stopped while the file was checked; nothing was done');
+}

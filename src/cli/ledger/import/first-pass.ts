@@ -1,0 +1,86 @@
+/** The first look at a file: it decides how the file is written, and checks what can be checked without the cluster. */
+import { type LedgerClient } from '../../../client';
+import { type Session } from '../session';
+import { UsageError } from '../terminal';
+import { FileCheck } from './file-check';
+import { type FilePasses } from './file-passes';
+import { type ImportOptions } from './import-options';
+import { type ImportProfile } from './import-profile';
+import { haveThreeDecimals } from './ledger-scales';
+import { Mistakes } from './mistakes';
+import { RowReader } from './row-reader';
+import { type RowTaker } from './row-sender';
+import { checkStatement } from './statement/statement-import';
+import { type CheckedFile } from './checked-file';
+import { type TableOptions } from './table-options';
+import { TableTotals } from './table-totals';
+import { VerbatimRows } from './verbatim-rows';
+
+export interface CheckContext {
+  readonly session: Session;
+  readonly options: ImportOptions;
+  readonly profile: ImportProfile;
+  /** For temporary files. */
+  readonly folder: string;
+}
+
+/** Throws a UsageError if the file can be read in two ways. */
+export async function checkFile(first: FilePasses, context: CheckContext): Promise<CheckedFile> {
+  const { session, options, profile } = context;
+  const { table } = first.reader;
+  if (!table?.statement) refuseStatementOptions(context);
+  const mistakes = new Mistakes();
+  const check = new FileCheck(
+    table ? { ...first.reader, table: { ...table, isLearning: true } } : first.reader,
+    mistakes,
+  );
+  await check.read(first.records(), profile.quotes === undefined && !options.resume);
+  if (table) await decideFormats(session, table);
+  if (table?.statement) return checkStatement(first, { ...context, isOfRefusedRows: check.isOfRefusedRows });
+  const isWhole = profile['ignore-balances'] !== true && profile.only === undefined && profile.skip === undefined;
+  const totals = table && check.hasTotals ? await addUp(first, table, isWhole ? mistakes : undefined) : undefined;
+  return {
+    passes: table && totals ? first.with({ ...first.file, table: { ...table, dataLines: totals.dataLines } }) : first,
+    skipped: check.skipped - (totals?.dataLines.size ?? 0),
+    prepare: async (client: LedgerClient, isResumed: boolean) => {
+      if (!isResumed && !options.rowByRow) await check.conclude(client);
+    },
+    taker: (client: LedgerClient, last: RowTaker) => new VerbatimRows(client, last),
+    report: () => Promise.resolve({ notes: totals?.notes ?? [] }),
+  };
+}
+
+function refuseStatementOptions({ options, profile }: CheckContext): void {
+  const { credits, direction, status, order } = profile;
+  const given = {
+    credits,
+    direction,
+    status,
+    order,
+    'opening-balance': options.openingBalance,
+    'check-balance': options.checkBalance || undefined,
+  };
+  const [flag] = Object.entries(given).find(([, value]) => value !== undefined) ?? [];
+  if (flag === undefined) return;
+  throw new UsageError(`import: --${flag} is for statements; add --own-account NAME, the account that the file is of`);
+}
+
+async function decideFormats(session: Session, { amounts, dates, layout }: TableOptions): Promise<void> {
+  // A file with semicolons or tabs may come from a country where the point separates thousands.
+  const owners = layout.separator === ',' ? amounts.ownersInDoubt : [];
+  const isPoint = owners.length > 0 && (await session.connected((client) => haveThreeDecimals(client, owners)));
+  amounts.decide(isPoint ? 'point' : undefined);
+  dates.decide();
+}
+
+async function addUp(passes: FilePasses, table: TableOptions, mistakes: Mistakes | undefined): Promise<TableTotals> {
+  const totals = new TableTotals(table.amounts, mistakes);
+  const reader = new RowReader(passes.reader, { total: (row) => totals.total(row) });
+  for await (const records of passes.records()) {
+    for (const record of records) {
+      const row = reader.read(record);
+      if (row) totals.row(row);
+    }
+  }
+  return totals;
+}

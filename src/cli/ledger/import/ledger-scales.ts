@@ -1,0 +1,24 @@
+/** Asks the ledger how many decimals the amounts of some rows may have. */
+import { type LedgerClient, uuidV7 } from '../../../client';
+import { type AmountOwner } from './amount-format';
+import { lookUp } from './known-ids';
+
+/** Whether all these rows are in ledgers with three decimals or more, where `1.500` is how one and a half is written. */
+export async function haveThreeDecimals(client: LedgerClient, owners: readonly AmountOwner[]): Promise<boolean> {
+  const names = [...new Set(owners.flatMap(({ account }) => account ?? []))];
+  const handles = names.length === 0 ? [] : await client.accountHandles(names);
+  const scales = handles.map(({ scale }) => scale);
+  const rest = owners.filter(({ account }) => !handles.some(({ name }) => name === account));
+  const ledgers = [...new Set(rest.flatMap(({ ledger }) => ledger ?? []))];
+  if (ledgers.length > 0) {
+    const { balances } = await client.dryRun({ accounts: ledgers.map((ledger) => ({ name: uuidV7(), ledger })) });
+    scales.push(...balances.filter(({ ledger }) => ledger !== '').map(({ posted }) => decimalsOf(posted)));
+  }
+  const references = rest.flatMap(({ transfer }) => transfer ?? []);
+  for (const view of await lookUp(client, references)) if (view) scales.push(decimalsOf(view.amountMoved));
+  return scales.length > 0 && scales.every((scale) => scale >= 3);
+}
+
+function decimalsOf(amount: string): number {
+  return amount.split('.')[1]?.length ?? 0;
+}

@@ -1,0 +1,84 @@
+/**
+ * A ledger with several partitions applies the transfers of one call in order only if their payers share a partition. This
+ * ends a call before a row that needs an earlier row of it, which would otherwise be refused for good.
+ */
+import { type Decimal } from 'decimal.js';
+import { type LedgerClient, LedgerError } from '../../../client';
+import { type ImportRow } from './import-row';
+import { exactOf, ZERO } from './statement/exact';
+
+const NAMES_PER_CALL = 1000;
+
+export class PartitionOrder {
+  private isPartitioned: Promise<boolean> | undefined;
+
+  constructor(private readonly client: LedgerClient) {}
+
+  /** Cuts rows into calls. Each has to be answered before the next one is asked for. */
+  async *callsOf(rows: readonly ImportRow[]): AsyncGenerator<readonly ImportRow[]> {
+    if (rows.length < 2 || !(await (this.isPartitioned ??= this.hasPartitions()))) return yield rows;
+    const funds = await this.fundsOfPayers(rows);
+    const received = new Map<string, Decimal>();
+    const ids = new Set<string>();
+    let start = 0;
+    for (const [i, { transfer }] of rows.entries()) {
+      if (!transfer) continue;
+      const { id, debitAccount = '', creditAccount = '', pendingId, reverses, balancing, kind } = transfer;
+      const amount = exactOf(transfer.amount ?? '') ?? ZERO;
+      const needsFunds = received.has(debitAccount) && (balancing === true || funds.get(debitAccount)?.lt(amount));
+      // The accounts of a post, void or reversal are not known here, so what comes after one waits for it.
+      const previous = rows[i - 1]?.transfer;
+      const followsReference =
+        i > start && (previous?.pendingId ?? previous?.reverses) !== undefined && !pendingId && !reverses;
+      if (needsFunds || followsReference || ids.has(id) || ids.has(pendingId ?? reverses ?? '')) {
+        yield rows.slice(start, i);
+        start = i;
+        for (const [name, sum] of received) if (funds.has(name)) funds.set(name, sum.plus(funds.get(name) ?? 0));
+        received.clear();
+        ids.clear();
+      }
+      ids.add(id);
+      if (funds.has(debitAccount)) funds.set(debitAccount, (funds.get(debitAccount) ?? ZERO).minus(amount));
+      const isCertain = kind !== 'pending' && balancing !== true;
+      received.set(creditAccount, (received.get(creditAccount) ?? ZERO).plus(isCertain ? amount : 0));
+    }
+    yield rows.slice(start);
+  }
+
+  private async hasPartitions(): Promise<boolean> {
+    const servers = await this.client.status();
+    if (!servers.some(({ status }) => status && status.groups.length > 1)) return false;
+    // The further groups may belong to streams.
+    const stream = await unlessDenied(this.client.describeStream());
+    return stream === undefined || stream.partitions.length > 1;
+  }
+
+  /** What each account that both pays and is paid can spend. Accounts without a minimum are left out. */
+  private async fundsOfPayers(rows: readonly ImportRow[]): Promise<Map<string, Decimal>> {
+    const payees = new Set(rows.map(({ transfer }) => transfer?.creditAccount));
+    const names = [...new Set(rows.flatMap(({ transfer }) => transfer?.debitAccount ?? []))].filter((name) =>
+      payees.has(name),
+    );
+    const funds = new Map(names.map((name) => [name, ZERO]));
+    for (let i = 0; i < names.length; i += NAMES_PER_CALL) {
+      const part = names.slice(i, i + NAMES_PER_CALL);
+      const { balances = [] } = (await unlessDenied(this.client.balances(part))) ?? {};
+      for (const [n, { ledger, available }] of balances.entries()) {
+        if (available !== undefined) funds.set(part[n] ?? '', exactOf(available) ?? ZERO);
+        else if (ledger !== '') funds.delete(part[n] ?? '');
+      }
+    }
+    return funds;
+  }
+}
+
+/** Without the answer, the import assumes the worst and makes more calls. An invalid name is refused with its row. */
+async function unlessDenied<T>(answer: Promise<T>): Promise<T | undefined> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (error instanceof LedgerError && ['PERMISSION_DENIED', 'INVALID_ARGUMENT'].includes(error.code))
+      return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,23 @@
+import { currencyCode, isCurrencyOf } from './amount-format';
+import { RowFault } from './row-values';
+
+/**
+ * The ledger of a row. It takes the currency of a column, or the one beside an amount, out of the values. Throws RowFault if
+ * that is another one.
+ *
+ * @param fallback the value of `--ledger`
+ */
+export function ledgerOf(values: Record<string, unknown>, fallback: string | undefined): string | undefined {
+  let ledger = (values['ledger'] as string | undefined) ?? fallback;
+  for (const field of ['currency', 'amountCurrency']) {
+    if (!(field in values)) continue;
+    const currency = values[field] as string | undefined;
+    delete values[field];
+    if (currency === undefined) continue;
+    ledger ??= currencyCode(currency);
+    if (!isCurrencyOf(ledger, currency)) {
+      throw new RowFault(`amount is in ${currencyCode(currency)}, the row in another ledger, ${ledger}`);
+    }
+  }
+  return ledger;
+}

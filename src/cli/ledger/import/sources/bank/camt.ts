@@ -1,0 +1,233 @@
+/** Reads ISO 20022 bank-to-customer statements (camt.053), in all versions. */
+import { type Readable } from 'node:stream';
+import { type Decimal } from 'decimal.js';
+import { Exact, shown, ZERO } from '../../statement/exact';
+import { visitXml, type XmlVisitor } from '../workbook/xml';
+import { BankFileError, type BankOptions, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
+
+const MAX_DEPTH = 64;
+/** Of one entry or balance. The schema has fewer. */
+const MAX_PATHS = 5000;
+const MAX_BALANCES = 1000;
+const GROUPS = new Set(['Acct', 'Bal', 'TxsSummry', 'Ntry']);
+const OTHER_MESSAGES: Readonly<Record<string, string>> = {
+  BkToCstmrAcctRpt: 'a CAMT.052 interim report',
+  BkToCstmrDbtCdtNtfctn: 'a CAMT.054 notification',
+};
+
+/** A child of a statement, with the texts of its descendants by their path. */
+class Group {
+  private readonly texts = new Map<string, string>();
+
+  constructor(
+    readonly name: string,
+    readonly line: number,
+  ) {}
+
+  add(path: string, text: string): void {
+    const before = this.texts.get(path);
+    if (before !== undefined && before.length < MAX_TEXT_LENGTH) this.texts.set(path, `${before} ${text}`);
+    else if (before === undefined && this.texts.size < MAX_PATHS) this.texts.set(path, text);
+  }
+
+  /** The first of these paths that it has. */
+  get(...paths: readonly string[]): string | undefined {
+    return paths.map((path) => this.texts.get(path)).find((text) => text !== undefined);
+  }
+
+  /** The amount with the sign that its indicator gives. The indicator of a reversal already is the reversed one. */
+  signed(amountPath = 'Amt', indicatorPath = 'CdtDbtInd'): string {
+    const amount = this.get(amountPath) ?? '';
+    const indicator = this.get(indicatorPath);
+    if (!/^\+?(?:\d+\.?\d*|\.\d+)$/.test(amount)) throw new BankFileError(this.line, `"${amount}" is no amount`);
+    if (indicator !== 'CRDT' && indicator !== 'DBIT') {
+      throw new BankFileError(this.line, `${indicatorPath} is ${indicator ?? 'missing'}, but must be CRDT or DBIT`);
+    }
+    return `${indicator === 'DBIT' ? '-' : ''}${amount.replace('+', '')}`;
+  }
+}
+
+export async function* camtRows(input: Readable, options: BankOptions): AsyncGenerator<BankRow[]> {
+  const reader = new CamtReader(options);
+  for await (const _ of visitXml(input, reader)) yield reader.rows.splice(0);
+  if (!reader.hasStatement) throw new BankFileError(1, 'the file has no statement (Stmt)');
+  yield reader.rows;
+}
+
+class CamtReader implements XmlVisitor {
+  readonly rows: BankRow[] = [];
+  hasStatement = false;
+  private readonly path: string[] = [];
+  private statement: Statement | undefined;
+  private group: { readonly content: Group; readonly depth: number } | undefined;
+  private value = '';
+
+  constructor(private readonly options: BankOptions) {}
+
+  open(name: string, attributes: Readonly<Record<string, string>>, line: number): void {
+    const parent = this.path.at(-1);
+    if (this.path.push(name) > MAX_DEPTH) throw new BankFileError(line, 'the elements are nested too deeply');
+    this.value = '';
+    if (Object.hasOwn(OTHER_MESSAGES, name)) {
+      throw new BankFileError(
+        line,
+        `this is ${OTHER_MESSAGES[name]}, not a statement; import the CAMT.053 of that day`,
+      );
+    }
+    const currency = attributes['Ccy'];
+    if (this.group) {
+      if (currency !== undefined) this.group.content.add(`${this.pathInGroup()}@Ccy`, currency);
+    } else if (name === 'Stmt') this.statement = new Statement(this.rows, this.options);
+    else if (parent === 'Stmt' && GROUPS.has(name))
+      this.group = { content: new Group(name, line), depth: this.path.length };
+  }
+
+  text(text: string): void {
+    if (this.group && this.value.length < MAX_TEXT_LENGTH) this.value += text.slice(0, MAX_TEXT_LENGTH);
+  }
+
+  close(name: string): void {
+    const { group } = this;
+    const value = this.value.trim();
+    if (group?.depth === this.path.length) {
+      this.statement?.add(group.content);
+      this.group = undefined;
+    } else if (group && value !== '') group.content.add(this.pathInGroup(), value);
+    else if (!group && name === 'Stmt') {
+      this.statement?.end();
+      this.hasStatement = true;
+    }
+    this.value = '';
+    this.path.pop();
+  }
+
+  private pathInGroup(): string {
+    return this.path.slice(this.group?.depth).join('/');
+  }
+}
+
+interface Tally {
+  count: number;
+  sum: Decimal;
+}
+
+class Statement {
+  private account = '';
+  private currency: string | undefined;
+  private readonly balances: Group[] = [];
+  private summary: Group | undefined;
+  private readonly credits: Tally = { count: 0, sum: ZERO };
+  private readonly debits: Tally = { count: 0, sum: ZERO };
+  private hasMemos = false;
+  private isOpened = false;
+
+  constructor(
+    private readonly rows: BankRow[],
+    private readonly options: BankOptions,
+  ) {}
+
+  add(group: Group): void {
+    if (group.name === 'Ntry') this.entry(group);
+    else if (group.name === 'TxsSummry') this.summary = group;
+    else if (group.name === 'Acct') {
+      this.account = group.get('Id/IBAN', 'Id/Othr/Id', 'Id/PrtryAcct/Id', 'Id/BBAN') ?? '';
+      this.currency = group.get('Ccy');
+    } else if (this.balances.push(group) > MAX_BALANCES) {
+      throw new BankFileError(group.line, `the statement has more than ${MAX_BALANCES} balances`);
+    }
+  }
+
+  end(): void {
+    this.open();
+    // A statement that is split into pages has interim balances between them.
+    const interim = this.ofType('ITBD').slice(this.ofType('OPBD', 'PRCD').length > 0 ? 0 : 1);
+    this.balance('closing', this.ofType('CLBD').at(-1) ?? interim.at(-1));
+    if (this.summary && this.options.checksSums && !this.hasMemos) this.checkSummary(this.summary);
+  }
+
+  private open(): void {
+    if (!this.isOpened) this.balance('opening', this.ofType('OPBD', 'PRCD', 'ITBD')[0]);
+    this.isOpened = true;
+  }
+
+  private ofType(...types: readonly string[]): Group[] {
+    return types.flatMap((type) => this.balances.filter((each) => each.get('Tp/CdOrPrtry/Cd', 'Tp/Cd') === type));
+  }
+
+  private balance(type: 'opening' | 'closing', group: Group | undefined): void {
+    if (!group || (!this.options.checksSums && group.get('Amt@Ccy') !== this.currency)) return;
+    const currency = this.currencyOf(group, `the ${type} balance`);
+    this.rows.push({ line: group.line, type, account: this.account, currency, amount: group.signed() });
+  }
+
+  private currencyOf(group: Group, what: string): string {
+    const currency = group.get('Amt@Ccy') ?? this.currency ?? '';
+    if (currency === (this.currency ??= currency)) return currency;
+    throw new BankFileError(group.line, `${what} is in ${currency}, but the statement is in ${this.currency}`);
+  }
+
+  private entry(entry: Group): void {
+    this.open();
+    const amount = entry.signed();
+    const isDebit = amount.startsWith('-');
+    const status = entry.get('Sts/Cd', 'Sts', 'Sts/Prtry') ?? 'BOOK';
+    if (!['BOOK', 'PDNG', 'INFO', 'FUTR'].includes(status)) {
+      throw new BankFileError(entry.line, `the status ${status} does not say whether the entry is booked`);
+    }
+    const date = entry.get('BookgDt/Dt', 'BookgDt/DtTm', 'ValDt/Dt', 'ValDt/DtTm') ?? this.closingDate();
+    const tally = isDebit ? this.debits : this.credits;
+    tally.count++;
+    tally.sum = tally.sum.plus(new Exact(amount).abs());
+    this.hasMemos ||= status !== 'BOOK';
+    const details = (...paths: string[]): string | undefined =>
+      entry.get(...paths.map((path) => `NtryDtls/TxDtls/${path}`));
+    const party = `RltdPties/${isDebit === (entry.get('RvslInd') === 'true') ? 'Dbtr' : 'Cdtr'}`;
+    this.rows.push({
+      line: entry.line,
+      type: 'payment',
+      account: this.account,
+      currency: this.currencyOf(entry, 'the entry'),
+      amount,
+      // A day may have a zone, which says nothing about its time.
+      date: (date ?? '').replace(/^(\d{4}-\d\d-\d\d)(?:Z|[+-]\d\d:\d\d)$/, '$1'),
+      reference: entry.get('AcctSvcrRef')?.replace(/^(?:NOTPROVIDED|NONREF)$/, ''),
+      name: details(`${party}/Nm`, `${party}/Pty/Nm`),
+      counterAccount: details(`${party}Acct/Id/IBAN`, `${party}Acct/Id/Othr/Id`),
+      text: details('RmtInf/Ustrd', 'RmtInf/Strd/CdtrRefInf/Ref', 'AddtlTxInf') ?? entry.get('AddtlNtryInf'),
+      code: entry.get('BkTxCd/Domn/Fmly/SubFmlyCd', 'BkTxCd/Prtry/Cd'),
+      isMemo: status !== 'BOOK',
+    });
+  }
+
+  private closingDate(): string | undefined {
+    return this.ofType('CLBD', 'ITBD')[0]?.get('Dt/Dt', 'Dt/DtTm');
+  }
+
+  private checkSummary(summary: Group): void {
+    const { credits, debits } = this;
+    const all = { count: credits.count + debits.count, sum: credits.sum.plus(debits.sum) };
+    for (const [path, what, { count, sum }] of [
+      ['TtlNtries', 'entries', all],
+      ['TtlCdtNtries', 'credits', credits],
+      ['TtlDbtNtries', 'debits', debits],
+    ] as const) {
+      const number = summary.get(`${path}/NbOfNtries`);
+      const total = summary.get(`${path}/Sum`);
+      if (number !== undefined && Number(number) !== count) {
+        throw mismatch(summary, `${number} ${what}, but there are ${count}`);
+      }
+      // Some banks give the difference as the sum of all entries.
+      const sums = path === 'TtlNtries' ? [sum, credits.sum.minus(debits.sum).abs()] : [sum];
+      if (
+        total !== undefined &&
+        !(/^-?\d*\.?\d+$/.test(total) && sums.some((each) => each.equals(total.replace('-', ''))))
+      ) {
+        throw mismatch(summary, `${what} of ${total}, but they add up to ${shown(sum)}`);
+      }
+    }
+  }
+}
+
+function mismatch({ line }: Group, what: string): BankFileError {
+  return new BankFileError(line, `the summary has ${what}; --ignore-balances imports the file anyway`);
+}

@@ -1,0 +1,148 @@
+/** Reads SWIFT MT940 customer statements, with the envelopes and deviations that banks add. */
+import { type Readable } from 'node:stream';
+import { RecordSplitter } from '../../input-records';
+import { BankFileError, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
+
+const TAG = /^:(13D?|2[01]|25P?|28[CD]?|34F|6[02][FM]?|6[145]|86|90[CD]|NS):/;
+/** A text that is wrapped within a time, such as 13:20:11, can begin a line with one of these. */
+const LIKE_A_TIME = /^(?:13|2[0158])$/;
+/** Credit or debit, day, currency, amount. */
+const BALANCE = /^([CD])\d{6}([A-Z]{3})?(\d+(?:,\d*)?)$/;
+/** Value date, booking day, credit or debit, a letter of the currency, amount, type of payment, references. */
+const ENTRY = /^(\d\d)(\d\d)(\d\d)(?:(\d\d)(\d\d)| {4})?(R?[CD])[A-Z]?\n?(\d+(?:,\d*)?)([A-Z][^\n]{0,3})(.*)$/s;
+
+interface Field {
+  readonly tag: string;
+  readonly line: number;
+  text: string;
+}
+
+export async function* mt940Rows(input: Readable): AsyncGenerator<BankRow[]> {
+  const lines = new RecordSplitter(false);
+  const reader = new Mt940Reader();
+  for await (const part of input as AsyncIterable<Buffer>) {
+    for (const { line, bytes } of lines.push(part)) reader.line(bytes.toString('utf8'), line);
+    yield reader.rows.splice(0);
+  }
+  for (const { line, bytes } of lines.end()) reader.line(bytes.toString('utf8'), line);
+  reader.end();
+  yield reader.rows;
+}
+
+class Mt940Reader {
+  readonly rows: BankRow[] = [];
+  private field: Field | undefined;
+  private account = '';
+  /** The opening balance, until the closing balance has come. */
+  private opening: BankRow | undefined;
+  private entry: { readonly field: Field; details: string } | undefined;
+  private hasStatement = false;
+
+  line(given: string, line: number): void {
+    // Messages may be framed by control characters, or by the blocks of the SWIFT network.
+    const text = given.replace(/^[\p{Cc}\ufeff]+|\p{Cc}+$/gu, '').replace(/^.*\{4:(?=:|$)/, '');
+    const [prefix = '', tag] = TAG.exec(text) ?? [];
+    const { field } = this;
+    if (tag === undefined || (this.opening && field?.tag === '86' && LIKE_A_TIME.test(tag))) {
+      if (field && field.text.length < MAX_TEXT_LENGTH) field.text += `\n${text}`;
+      return;
+    }
+    if (field) this.take(field);
+    this.field = { tag, line, text: text.slice(prefix.length) };
+  }
+
+  end(): void {
+    if (this.field) this.take(this.field);
+    if (this.opening) throw unclosed(this.opening);
+    if (!this.hasStatement) throw new BankFileError(1, 'the file has no statement with an opening balance (:60F:)');
+  }
+
+  private take(field: Field): void {
+    const { tag, line, text } = field;
+    if (tag === '86' || tag === 'NS') {
+      if (this.entry && this.entry.details.length < MAX_TEXT_LENGTH) this.entry.details += `${text}\n`;
+      return;
+    }
+    if (this.entry && this.opening) this.rows.push(paymentOf(this.entry.field, this.entry.details, this.opening));
+    this.entry = undefined;
+    if (tag === '34F' || (tag.startsWith('90') && !this.hasStatement)) {
+      throw new BankFileError(line, 'this is an MT942 interim report, which has no balances; import the statement');
+    }
+    if (this.opening && /^(?:2|60)/.test(tag)) throw unclosed(this.opening);
+    if (!this.opening && /^6[12]/.test(tag)) throw new BankFileError(line, `:${tag}: has no opening balance before it`);
+    if (tag.startsWith('25')) this.account = firstLine(text);
+    else if (tag === '61') this.entry = { field, details: '' };
+    else if (tag.startsWith('60')) this.rows.push((this.opening = this.balance(field, 'opening')));
+    else if (tag.startsWith('62')) {
+      this.rows.push(this.balance(field, 'closing'));
+      this.opening = undefined;
+      this.hasStatement = true;
+    }
+  }
+
+  private balance({ line, text }: Field, type: 'opening' | 'closing'): BankRow {
+    const given = firstLine(text).replace(/-\}?.*$/, '');
+    const [, mark, currency = this.opening?.currency, amount] = BALANCE.exec(given) ?? [];
+    if (amount === undefined || currency === undefined) {
+      throw new BankFileError(line, `${JSON.stringify(given)} is no balance such as C250131EUR1234,56`);
+    }
+    if (this.opening && currency !== this.opening.currency) {
+      throw new BankFileError(line, `the closing balance is in ${currency}, the opening in ${this.opening.currency}`);
+    }
+    return { line, type, account: this.account, currency, amount: decimalOf(amount, mark === 'D') };
+  }
+}
+
+function unclosed({ line }: BankRow): BankFileError {
+  return new BankFileError(line, 'the statement that opens here has no closing balance (:62F:), so it is not complete');
+}
+
+function firstLine(text: string): string {
+  return (text.split('\n', 1)[0] ?? '').trim();
+}
+
+function decimalOf(amount: string, isNegative: boolean): string {
+  return `${isNegative ? '-' : ''}${amount.replace(/,$/, '').replace(',', '.')}`;
+}
+
+function paymentOf({ line, text }: Field, details: string, { account, currency }: BankRow): BankRow {
+  const [, year, month = '', day = '', bookingMonth = month, bookingDay = day, mark, amount = '', code, rest = ''] =
+    ENTRY.exec(text) ?? [];
+  if (year === undefined) {
+    throw new BankFileError(line, `${JSON.stringify(firstLine(text))} is no entry such as 2501310131D12,50NTRFNONREF`);
+  }
+  // The booking day has no year, and may be on the other side of New Year than the value date.
+  const shift = Math.round((Number(month) - Number(bookingMonth)) / 12.1);
+  const bookingYear = Number(year) + (Number(year) < 70 ? 2000 : 1900) + shift;
+  const date = dateOf(bookingYear, bookingMonth, bookingDay);
+  const parts = partsOf(details);
+  // RC reverses a credit, so the money goes out.
+  const signed = decimalOf(amount, mark === 'D' || mark === 'RC');
+  const fallback = rest.replace(/NONREF|\/\//g, ' ');
+  return {
+    line,
+    type: 'payment',
+    account,
+    currency,
+    amount: signed,
+    date,
+    code,
+    ...parts,
+    text: parts.text || fallback,
+  };
+}
+
+/** Banks that count 30 days in every month write 30 February. */
+function dateOf(year: number, month: string, day: string): string {
+  const last = new Date(Date.UTC(year, 2, 0)).getUTCDate();
+  return `${year}-${month}-${month === '02' && Number(day) <= 30 && Number(day) > last ? last : day}`;
+}
+
+/** German banks divide the details into subfields such as `?20`. Other details are free text. */
+function partsOf(details: string): Pick<BankRow, 'text' | 'name' | 'counterAccount'> {
+  if (!/^\d{3}\?\d\d/.test(details)) return { text: details.trim() };
+  const subfields = [...details.replaceAll('\n', '').matchAll(/\?(\d\d)((?:(?!\?\d\d).)*)/g)];
+  const joined = (numbers: RegExp): string =>
+    subfields.flatMap(([, number = '', text = '']) => (numbers.test(number) ? text : [])).join('');
+  return { text: joined(/^(?:2\d|6[0-5])/) || joined(/00/), name: joined(/3[23]/), counterAccount: joined(/31/) };
+}

@@ -1,0 +1,58 @@
+/** Cuts OFX into tags. Version 1 is SGML, whose values have no end tags, and many files of version 2 are no valid XML. */
+import { type Readable } from 'node:stream';
+import { BankFileError } from './bank-row';
+
+const MAX_TAG_LENGTH = 1024 * 1024;
+const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'", nbsp: ' ' };
+/** A comment, a section of character data, or a tag. A `<` that begins none of them is text. */
+const TOKEN = /<!--.*?(?:-->|$)|<!\[CDATA\[(.*?)(?:\]\]>|$)|<(\/?[A-Za-z][\w.:-]*)(?:\s[^<>]*)?\/?>/gs;
+
+export interface OfxTag {
+  /** In capitals. An end tag begins with a slash. */
+  readonly name: string;
+  readonly line: number;
+  /** The text up to the next tag. */
+  readonly value: string;
+}
+
+export async function* ofxTags(input: Readable): AsyncGenerator<OfxTag[]> {
+  const decoder = new TextDecoder();
+  let rest = { text: '', line: 1 };
+  for await (const part of input as AsyncIterable<Buffer>) {
+    const text = rest.text + decoder.decode(part, { stream: true });
+    const tags = tagsIn(text, rest.line);
+    // The value of the last tag may go on in the next part.
+    const last = tags.pop();
+    rest = last ? { text: text.slice(last.at), line: last.line } : { text, line: rest.line };
+    if (rest.text.length > MAX_TAG_LENGTH) throw new BankFileError(rest.line, 'a value has more than 1 MiB');
+    yield tags;
+  }
+  yield tagsIn(rest.text + decoder.decode(), rest.line);
+}
+
+function tagsIn(text: string, firstLine: number): (OfxTag & { readonly at: number })[] {
+  const tags: { name: string; line: number; value: string; at: number }[] = [];
+  let line = firstLine;
+  let nextBreak = text.indexOf('\n');
+  let end = 0;
+  for (const { 0: whole, 1: data = '', 2: name, index } of text.matchAll(TOKEN)) {
+    const open = tags.at(-1);
+    if (open) open.value += decoded(text.slice(end, index)) + data;
+    end = index + whole.length;
+    for (; nextBreak >= 0 && nextBreak < index; nextBreak = text.indexOf('\n', nextBreak + 1)) line++;
+    if (name !== undefined) tags.push({ name: name.toUpperCase(), line, value: '', at: index });
+  }
+  for (const tag of tags) tag.value = tag.value.trim();
+  return tags;
+}
+
+function decoded(text: string): string {
+  return text.replace(
+    /&(?:#(\d{1,6})|#x([\da-f]{1,5})|(amp|lt|gt|quot|apos|nbsp));/gi,
+    (_, ...groups: (string | undefined)[]) => {
+      const [decimal, hex = '', name] = groups;
+      if (name !== undefined) return ENTITIES[name.toLowerCase()] ?? '';
+      return String.fromCodePoint(decimal === undefined ? parseInt(hex, 16) : Number(decimal));
+    },
+  );
+}

@@ -1,0 +1,133 @@
+/** Reads the statements of bank accounts and credit cards in OFX 1 and 2, and in QFX. */
+import { type Readable } from 'node:stream';
+import { BankFileError, type BankOptions, type BankRow } from './bank-row';
+import { type OfxTag, ofxTags } from './ofx-tags';
+
+const STATEMENTS = new Set(['STMTRS', 'CCSTMTRS', 'INVSTMTRS']);
+const AGGREGATES = new Set(['STMTTRN', 'LEDGERBAL', 'STATUS']);
+/** The specification lets the sign decide, but some banks write these without one. */
+const OUTGOING = new Set(['ATM', 'POS', 'FEE', 'SRVCHG', 'CHECK', 'CASH', 'DIRECTDEBIT']);
+const TIME =
+  /^(\d{4})(\d\d)(\d\d)(?:(\d\d)(\d\d)(\d\d)?(?:[.:]\d+)?)? *(?:\[([+-]?)(\d{1,2})(?:[.:](\d\d?))?(?::[^\]]*)?\])?$/;
+const MAX_VALUES = 200;
+
+interface Aggregate {
+  readonly name: string;
+  readonly line: number;
+  readonly values: Map<string, string>;
+}
+
+export async function* ofxRows(input: Readable, options: BankOptions): AsyncGenerator<BankRow[]> {
+  const reader = new OfxReader(options);
+  for await (const tags of ofxTags(input)) {
+    for (const tag of tags) reader.tag(tag);
+    yield reader.rows.splice(0);
+  }
+  reader.end();
+}
+
+class OfxReader {
+  readonly rows: BankRow[] = [];
+  private statement: { account: string; currency: string } | undefined;
+  private open: Aggregate | undefined;
+  private last: OfxTag | undefined;
+  private hasStatement = false;
+  private hasMinus = false;
+  private unsigned: BankFileError | undefined;
+
+  constructor(private readonly options: BankOptions) {}
+
+  tag(tag: OfxTag): void {
+    const { name, line, value } = (this.last = tag);
+    const { open, statement } = this;
+    if (open && name === `/${open.name}`) return this.close(open);
+    if (AGGREGATES.has(name) || (open && name === '/BANKTRANLIST')) {
+      if (open) throw new BankFileError(open.line, `${open.name} has no end tag`);
+      this.open = { name, line, values: new Map() };
+    } else if (open) {
+      if (!open.values.has(name) && open.values.size < MAX_VALUES) open.values.set(name, value);
+    } else if (STATEMENTS.has(name)) {
+      this.statement = { account: '', currency: '' };
+      this.hasStatement = true;
+    } else if (name === 'INVTRAN') {
+      throw new BankFileError(line, 'the statement has trades or income of securities, which the import does not read');
+    } else if (statement && name === 'CURDEF') statement.currency = value;
+    else if (statement && name === 'ACCTID') statement.account ||= value;
+  }
+
+  end(): void {
+    const { line = 1, name } = this.last ?? {};
+    if (name !== '/OFX' || this.open)
+      throw new BankFileError(line, 'the file ends before </OFX>, so it is not complete');
+    if (!this.hasStatement) throw new BankFileError(line, 'the file has no statement of an account');
+    if (this.unsigned && !this.hasMinus) throw this.unsigned;
+  }
+
+  private close({ name, line, values }: Aggregate): void {
+    this.open = undefined;
+    if (name === 'STATUS') {
+      if (values.get('SEVERITY')?.toUpperCase() !== 'ERROR') return;
+      throw new BankFileError(line, `the bank reports error ${values.get('CODE')}: ${values.get('MESSAGE') ?? ''}`);
+    }
+    if (!this.statement) throw new BankFileError(line, `${name} is outside of a statement of a bank account or a card`);
+    if (name === 'STMTTRN') return this.payment(line, values, this.statement);
+    const balance = values.get('BALAMT');
+    if (balance) this.rows.push({ ...this.statement, line, type: 'closing', amount: decimalOf(balance, line) });
+  }
+
+  private payment(line: number, values: Aggregate['values'], statement: { account: string; currency: string }): void {
+    if (values.get('CORRECTFITID')) {
+      throw new BankFileError(line, 'the entry corrects an earlier one (CORRECTFITID); reverse that one by hand');
+    }
+    // Within CURRENCY the amount is in that currency. Within ORIGCURRENCY it has been converted.
+    const symbol = values.has('CURRENCY') ? values.get('CURSYM') : undefined;
+    statement.currency ||= symbol ?? '';
+    if (symbol && symbol !== statement.currency && !/^1(?:[.,]0*)?$/.test(values.get('CURRATE') ?? '')) {
+      throw new BankFileError(line, `the amount is in ${symbol}, but the statement is in ${statement.currency}`);
+    }
+    const amount = decimalOf(values.get('TRNAMT') ?? '', line);
+    const code = values.get('TRNTYPE')?.toUpperCase() ?? '';
+    this.checkSign(line, code, amount);
+    this.rows.push({
+      ...statement,
+      line,
+      type: 'payment',
+      amount,
+      date: dateOf(values.get('DTPOSTED') ?? '', line),
+      reference: values.get('FITID'),
+      name: values.get('NAME'),
+      counterAccount: values.get('ACCTID'),
+      text: values.get('MEMO'),
+      code,
+      isMemo: code === 'HOLD',
+    });
+  }
+
+  private checkSign(line: number, code: string, amount: string): void {
+    if (this.options.isDirectionDecided || !/[1-9]/.test(amount)) return;
+    const isNegative = amount.startsWith('-');
+    this.hasMinus ||= isNegative;
+    const isContradicted = code === (isNegative ? 'CREDIT' : 'DEBIT');
+    if (!isContradicted && (this.unsigned || this.hasMinus || !OUTGOING.has(code))) return;
+    const advice = 'add --map direction=Type if the type decides, or --set direction= if the signs are right';
+    this.unsigned = new BankFileError(line, `the type is ${code}, but the amount is ${amount}: ${advice}`);
+    if (isContradicted) throw this.unsigned;
+  }
+}
+
+/** OFX has no thousands separators, and allows a decimal comma. */
+function decimalOf(text: string, line: number): string {
+  const [, sign, whole = '', fraction = ''] = /^([+-]?) *(\d*)(?:[.,](\d*))?$/.exec(text) ?? [];
+  if (whole === '' && fraction === '') throw new BankFileError(line, `${JSON.stringify(text)} is no amount`);
+  return `${sign === '-' ? '-' : ''}${whole || '0'}${fraction === '' ? '' : `.${fraction}`}`;
+}
+
+function dateOf(text: string, line: number): string {
+  const [, year, month, day, hour, minute, second = '00', sign, hours, part = '0'] = TIME.exec(text) ?? [];
+  if (year === undefined) throw new BankFileError(line, `DTPOSTED ${JSON.stringify(text)} is no date such as 20250131`);
+  if (hour === undefined) return `${year}-${month}-${day}`;
+  // India is written as 5.30 or as 5.5.
+  const minutes = { '5': '30', '50': '30', '75': '45' }[part] ?? part.padStart(2, '0');
+  const zone = hours === undefined ? '' : `${sign || '+'}${hours.padStart(2, '0')}:${minutes}`;
+  return `${year}-${month}-${day} ${hour}:${minute}:${second}${zone}`;
+}

@@ -1,0 +1,36 @@
+/** A temporary file of records that keep the lines they had in the input. Each begins with its line and its length. */
+import { type InputRecord, type RecordSource } from '../input-records';
+
+const HEAD_BYTES = 8;
+
+export function numbered(line: number, bytes: Buffer): Buffer {
+  const framed = Buffer.allocUnsafe(HEAD_BYTES + bytes.length);
+  framed.writeUInt32LE(line, 0);
+  framed.writeUInt32LE(bytes.length, 4);
+  bytes.copy(framed, HEAD_BYTES);
+  return framed;
+}
+
+export class NumberedRecords implements RecordSource {
+  private rest: Buffer = Buffer.alloc(0);
+
+  push(part: Buffer): InputRecord[] {
+    const bytes = this.rest.length === 0 ? part : Buffer.concat([this.rest, part]);
+    const records: InputRecord[] = [];
+    let at = 0;
+    while (at + HEAD_BYTES <= bytes.length) {
+      const end = at + HEAD_BYTES + bytes.readUInt32LE(at + 4);
+      if (end > bytes.length) break;
+      const raw = bytes.subarray(at, end);
+      records.push({ line: raw.readUInt32LE(0), bytes: raw.subarray(HEAD_BYTES), raw });
+      at = end;
+    }
+    this.rest = bytes.subarray(at);
+    return records;
+  }
+
+  end(): InputRecord[] {
+    if (this.rest.length > 0) throw new Error('A temporary file of the import ends within a record.');
+    return [];
+  }
+}

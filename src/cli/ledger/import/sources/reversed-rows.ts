@@ -1,0 +1,60 @@
+/** Turns a table upside down through a temporary file, so that only one block of it is in memory. */
+import { open } from 'node:fs/promises';
+import { Readable } from 'node:stream';
+import { type ImportFile } from '../import-input';
+import { type InputRecord } from '../input-records';
+import { numbered } from './numbered-records';
+
+interface Block {
+  readonly position: number;
+  readonly length: number;
+}
+
+/**
+ * Titles and header stay on top, and every record keeps its line.
+ * @param path where the temporary file is written
+ */
+export async function withReversedRows(
+  file: ImportFile,
+  batches: AsyncIterable<readonly InputRecord[]>,
+  path: string,
+): Promise<ImportFile> {
+  const { headerLine = 1, names } = file.table?.layout ?? {};
+  const head: Buffer[] = [];
+  const blocks: Block[] = [];
+  let hasHeader = names !== undefined;
+  let bytes = 0;
+  const handle = await open(path, 'w');
+  try {
+    for await (const records of batches) {
+      const rows: Buffer[] = [];
+      for (const { line, bytes: text } of records) {
+        (line < headerLine || !hasHeader ? head : rows).push(numbered(line, text));
+        hasHeader ||= line >= headerLine;
+      }
+      const block = Buffer.concat(rows.reverse());
+      await handle.appendFile(block);
+      blocks.unshift({ position: bytes, length: block.length });
+      bytes += block.length;
+    }
+  } finally {
+    await handle.close();
+  }
+  const top = Buffer.concat(head);
+  const stream = (): Readable => Readable.from(blocksOf(path, top, blocks), { objectMode: false });
+  return { ...file, records: 'numbered', open: () => ({ stream: stream(), bytes: bytes + top.length }) };
+}
+
+async function* blocksOf(path: string, top: Buffer, blocks: readonly Block[]): AsyncGenerator<Buffer> {
+  yield top;
+  const handle = await open(path, 'r');
+  try {
+    for (const { position, length } of blocks) {
+      const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(length), 0, length, position);
+      if (bytesRead !== length) throw new Error(`The temporary file ${path} has become shorter.`);
+      yield buffer;
+    }
+  } finally {
+    await handle.close();
+  }
+}

@@ -1,0 +1,100 @@
+/** Checks the rows of one account against the balances that the statement states. */
+import { type Decimal } from 'decimal.js';
+import { shown, ZERO } from './exact';
+import { type StatementEntry } from './statement-reader';
+import { type SummaryKind } from './summary-labels';
+
+/** Balances above the first row. A statement has a few. */
+const MAX_DEFERRED = 100;
+
+interface Stated {
+  readonly line: number;
+  readonly kind: SummaryKind;
+  readonly value: Decimal;
+}
+
+/** Every stated balance implies an opening balance, and all have to imply the same one. Rows come oldest first. */
+export class BalanceCheck {
+  /** The sum of the rows so far. */
+  private sum = ZERO;
+  private rows = 0;
+  private base: Decimal | undefined;
+  /** Where the last balance was stated, and the sum at that point. */
+  private anchor = { line: 0, sum: ZERO };
+  /** Rows before the first running balance, which nothing checks unless there is an opening balance. */
+  private readonly unchecked = new Set<number>();
+  private hasOpening = false;
+  private readonly deferred: Stated[] = [];
+  /** The kinds of checks that were made. */
+  readonly checks = new Set<string>();
+
+  constructor(private readonly report: (line: number, message: string) => void) {}
+
+  get opening(): Decimal | undefined {
+    return this.base;
+  }
+
+  get closing(): Decimal | undefined {
+    return this.base?.plus(this.sum);
+  }
+
+  /** Whether a wrong amount in this line would have been noticed. */
+  covers(line: number): boolean {
+    return this.checks.size > 0 && (this.hasOpening || !this.unchecked.has(line));
+  }
+
+  entry({ line, net, balance, isCounted }: StatementEntry): void {
+    if (isCounted) this.sum = this.sum.plus(net);
+    this.rows++;
+    if (this.base === undefined && this.unchecked.size < MAX_DEFERRED) this.unchecked.add(line);
+    if (balance) this.compare(line, balance, 'running balance');
+  }
+
+  stated(stated: Stated): void {
+    const { line, kind, value } = stated;
+    const fitsHere = this.closing?.equals(value) === true;
+    if (kind === 'opening' && !this.hasOpening && !fitsHere) {
+      // Some banks write the opening balance below the rows.
+      this.hasOpening = true;
+      if (this.base) this.compare(line, value.plus(this.sum), 'opening and closing balance', stated);
+      else [this.base, this.anchor] = [value, { line, sum: ZERO }];
+    } else if (kind !== 'opening' && this.rows === 0 && this.deferred.length < MAX_DEFERRED && !fitsHere) {
+      this.deferred.push(stated);
+    } else {
+      this.hasOpening ||= kind === 'opening' && this.rows === 0;
+      this.compare(line, value, 'opening and closing balance');
+    }
+  }
+
+  finish(): void {
+    for (const { line, kind, value } of this.deferred) {
+      if (kind === 'balance' && this.base === undefined) continue;
+      if (kind === 'balance' && this.base?.equals(value)) {
+        this.hasOpening = true;
+        this.checks.add('opening and closing balance');
+      } else this.compare(line, value, 'opening and closing balance');
+    }
+  }
+
+  /** @param opening the row, if it states the opening balance and `value` is what follows from it */
+  private compare(line: number, value: Decimal, check: string, opening?: Stated): void {
+    const { base, sum, anchor } = this;
+    const implied = value.minus(sum);
+    this.base = implied;
+    this.anchor = { line, sum };
+    if (base === undefined) return;
+    this.checks.add(check);
+    if (implied.equals(base)) return;
+    if (opening) {
+      return this.report(line, `the opening balance is ${shown(opening.value)}, but the rows need ${shown(base)}`);
+    }
+    const before = base.plus(anchor.sum);
+    const moved = sum.minus(anchor.sum);
+    const sums = `${shown(before)} in line ${anchor.line} and ${shown(moved)} since then make ${shown(base.plus(sum))}`;
+    const isMirrored = value.equals(before.minus(moved));
+    const hint = isMirrored
+      ? '. Either the direction is wrong, or the column has what you owe (--map owed=COLUMN)'
+      : '';
+    this.report(line, `the balance is ${shown(value)}, but ${sums}${hint}`);
+  }
+}

@@ -1,0 +1,195 @@
+/** Looks at the columns that no field uses, and finds those that could change an amount, its direction or whether it counts. */
+import { type HeaderMapping } from '../column-mapping';
+import { type Sign } from './column-sign';
+import { signOf } from './row-amounts';
+import { type FieldTexts } from './statement-fields';
+import { type Direction, folded, type Status, type Vocabulary } from './words';
+
+/** A column with more different texts is free text. */
+const MAX_WORDS = 40;
+const MAX_WORD_LENGTH = 40;
+
+const DIRECTION_NAME = new RegExp(
+  '^(?:direction|sign|sens|signo|segno|richtung|[dc]r?\\W?[dc]r?|s\\W?h|in\\W+out|af\\W*bij|cdtdbtind)$|' +
+    'deb[ie]t.*[ck]redit|[ck]redit.*deb[ie]t|soll.*haben|dare.*avere|cargo.*abono|indicator|^debit|^withdrawal',
+);
+const TYPE_NAME = /\btype\b|typ$|\btipo\b|art$|soort$|^(?:transaction|kind|nature|operation)$/;
+const FEE_NAME =
+  /\b(?:fees?|charges?|commissions?|commission[ei]|comision(?:es)?|frais|kosten|spesen|withholding)\b|gebuhr|entgelt/;
+const FLAG_NAME =
+  /^(?:is )?(?:pending|void(?:ed)?|cancell?ed|reversed|reversal|deleted|failed|declined|storno|storniert)\??$/;
+const POSTED_NAME = /^(?:is )?(?:posted|booked|completed|settled|gebucht)\??$/;
+const STATUS_NAME = /status|^(?:state|info|result|etat)$/;
+const FOREIGN_NAME = /orig|foreign|local|fremd|ursprung|exchange|source|target|merchant/;
+const NO = /^(?:|no?|false|0|nein|non|nee|-)$/;
+
+/** A question that the user has to answer with an option. */
+export interface Doubt {
+  /** Rows that the column would change. If the balances cover one of them and add up, the column doesn't matter. */
+  readonly lines: readonly number[];
+  readonly message: string;
+}
+
+export interface SurveyResult {
+  /** Fields for which the content of a column leaves no doubt, with the column's number from 1. */
+  readonly adopted: ReadonlyMap<string, number>;
+  readonly doubts: readonly Doubt[];
+}
+
+interface Word {
+  readonly lines: number[];
+  /** Signs of the amounts beside it. */
+  readonly signs: Set<Sign>;
+}
+
+interface Column {
+  readonly index: number;
+  readonly name: string;
+  readonly title: string;
+  readonly words: Map<string, Word>;
+  isFreeText: boolean;
+  /** The first two lines with a number other than zero. */
+  readonly numbers: number[];
+}
+
+export class ColumnSurvey {
+  private header: HeaderMapping | undefined;
+  private columns: readonly Column[] = [];
+  private hasMinus = false;
+  /** The first line whose only debit or credit column has a zero. */
+  private zeroLine: number | undefined;
+
+  constructor(
+    private readonly directions: Vocabulary<Direction>,
+    private readonly statuses: Vocabulary<Status>,
+  ) {}
+
+  begin(header: HeaderMapping): void {
+    this.header = header;
+    this.columns = header.unusedColumns().map(({ index, title }) => {
+      return { index, title, name: folded(title), words: new Map(), isFreeText: false, numbers: [] };
+    });
+  }
+
+  learn(cells: readonly string[], texts: FieldTexts, line: number): void {
+    const sign = signOf(texts.get('amount'));
+    if (sign === 'minus') this.hasMinus = true;
+    if (!sign && !signOf(texts.get('debit')) && !signOf(texts.get('credit'))) this.zeroLine ??= line;
+    for (const column of this.columns) {
+      const text = (cells[column.index] ?? '').trim();
+      if (column.numbers.length < 2 && /^\D{0,5}[\d.,' ]*[1-9][\d.,' ]*\D{0,5}$/.test(text)) column.numbers.push(line);
+      let word = column.words.get(text);
+      if (!word) {
+        column.isFreeText ||= column.words.size >= MAX_WORDS || text.length > MAX_WORD_LENGTH;
+        if (column.words.size >= MAX_WORDS) continue;
+        column.words.set(text, (word = { lines: [], signs: new Set() }));
+      }
+      if (word.lines.length < 2) word.lines.push(line);
+      if (sign) word.signs.add(sign);
+    }
+  }
+
+  conclude(): SurveyResult {
+    const { header } = this;
+    const adopted = new Map<string, number>();
+    const doubts: Doubt[] = [];
+    if (!header) return { adopted, doubts };
+    if (header.has('amount') && !header.isDecided('direction') && !header.has('debit')) {
+      const column = this.directionColumn();
+      if (column) adopted.set('direction', header.numberOf(column.index));
+      else doubts.push(...this.columns.flatMap((each) => this.directionDoubt(each) ?? []));
+    }
+    if (!header.isDecided('status')) {
+      const column = this.columns.find((each) => STATUS_NAME.test(each.name) && this.unbooked(each));
+      if (column) adopted.set('status', header.numberOf(column.index));
+      doubts.push(...this.columns.flatMap((each) => (each === column ? [] : (this.statusDoubt(each) ?? []))));
+    }
+    if (!header.isDecided('fee') && !header.has('net')) doubts.push(...this.feeDoubts());
+    if (!header.isDecided('currency')) doubts.push(...this.currencyDoubts());
+    return { adopted, doubts: [...doubts, ...this.halfPairDoubts(header)] };
+  }
+
+  /** The one column that says the direction of amounts without a sign. */
+  private directionColumn(): Column | undefined {
+    if (this.hasMinus) return undefined;
+    const found = this.columns.filter(({ words, name, isFreeText }) => {
+      const texts = [...words].filter(([, { signs }]) => signs.size > 0).map(([text]) => text);
+      const meanings = texts.map((text) => this.directions.meaningOf(text));
+      if (isFreeText || meanings.includes(undefined)) return false;
+      if (texts.some((text) => this.directions.isOwn(text)) || DIRECTION_NAME.test(name)) return true;
+      // In a column of unknown meaning, "D" or "Deposit" alone could be anything.
+      return new Set(meanings).size === 2 || (TYPE_NAME.test(name) && texts.every((text) => text.length > 1));
+    });
+    const saysOut = found.filter(({ words }) => [...words.keys()].some((text) => this.isOut(text)));
+    if (saysOut.length > 0) return saysOut.length === 1 ? saysOut[0] : undefined;
+    const isDoubted = this.columns.some((column) => !found.includes(column) && this.directionDoubt(column));
+    return isDoubted ? undefined : found[0];
+  }
+
+  private isOut(text: string): boolean {
+    return this.directions.meaningOf(text) === 'out';
+  }
+
+  private directionDoubt({ name, title, words, isFreeText }: Column): Doubt | undefined {
+    const positive = [...words].filter(([text, { signs }]) => text !== '' && signs.has('plus'));
+    const isNamed = DIRECTION_NAME.test(name) || TYPE_NAME.test(name);
+    if (this.hasMinus) {
+      const isOfDirections = !isFreeText && [...words.keys()].every((text) => this.directions.meaningOf(text));
+      const [text, word] = positive.find(([each]) => this.isOut(each)) ?? [];
+      if (!word || !(isOfDirections || DIRECTION_NAME.test(name))) return undefined;
+      const advice = `add --map 'direction=${title}' if that column decides, --map debit=COLUMN --charges plus if amounts without a minus went out, or --set direction= if the signs are right`;
+      return { lines: word.lines, message: `column ${title} says ${text}, but the amount has no minus: ${advice}` };
+    }
+    const isPairOfMarks = words.size === 2 && [...words.keys()].every((text) => /^\D{1,2}$/.test(text));
+    const unknown = positive.find(([each]) => this.directions.meaningOf(each) !== 'in');
+    const suspect = positive.find(([each]) => each !== '-' && this.isOut(each));
+    const [text, word] = suspect ?? (isNamed || isPairOfMarks ? unknown : undefined) ?? [];
+    if (!word) return undefined;
+    const advice = `add --map 'direction=${title}', with --direction '${text}=out' or =in for each word, or --set direction=in if all money came in`;
+    return { lines: word.lines, message: `no amount has a minus, and column ${title} says ${text}: ${advice}` };
+  }
+
+  private unbooked({ words }: Column): readonly [string, Word] | undefined {
+    return [...words].find(([text]) => ['pending', 'failed', 'skip'].includes(this.statuses.meaningOf(text) ?? ''));
+  }
+
+  private statusDoubt(column: Column): Doubt | undefined {
+    const { name, title, words } = column;
+    const entries = [...words];
+    let found = column.isFreeText ? undefined : this.unbooked(column);
+    if (FLAG_NAME.test(name)) found = entries.find(([text]) => !NO.test(folded(text)));
+    else if (POSTED_NAME.test(name)) found = entries.find(([text]) => NO.test(folded(text)));
+    if (!found) return undefined;
+    const [text, { lines }] = found;
+    const advice = `add --skip '${title}=${text}' to leave such rows out, or --set status= if all rows count`;
+    return { lines, message: `column ${title} says ${JSON.stringify(text)}: ${advice}` };
+  }
+
+  private feeDoubts(): Doubt[] {
+    return this.columns
+      .filter(({ name, numbers }) => FEE_NAME.test(name) && numbers.length > 0)
+      .map(({ title, numbers }) => {
+        const advice = `add --map 'fee=${title}' --set fee_account=NAME, or --set fee= if the amount includes it`;
+        return { lines: numbers, message: `column ${title} has a fee: ${advice}` };
+      });
+  }
+
+  private currencyDoubts(): Doubt[] {
+    const codes = new Set(Intl.supportedValuesOf('currency'));
+    return this.columns.flatMap(({ name, title, words }) => {
+      const [first, second, ...others] = [...words].filter(([text]) => text !== '');
+      if (!first || !second || FOREIGN_NAME.test(name)) return [];
+      if (![first, second, ...others].every(([text]) => codes.has(text.toUpperCase()))) return [];
+      const advice = `add --map 'currency=${title}', or --set currency= if all amounts are in one currency`;
+      return { lines: second[1].lines, message: `column ${title} has ${first[0]} and ${second[0]}: ${advice}` };
+    });
+  }
+
+  /** With only one of the two columns, the rows of the other one seem to move nothing. */
+  private halfPairDoubts(header: HeaderMapping): Doubt[] {
+    const missing = ['debit', 'credit'].find((field) => !header.isDecided(field));
+    if (header.has('amount') || missing === undefined || this.zeroLine === undefined) return [];
+    const advice = `add --map ${missing}=COLUMN, or --set ${missing}= if there is none`;
+    return [{ lines: [this.zeroLine], message: `the row has no amount, and no column has the ${missing}s: ${advice}` }];
+  }
+}

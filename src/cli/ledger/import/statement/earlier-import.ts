@@ -1,0 +1,136 @@
+/** Finds the rows of a statement that were imported with ids made of a namespace and their line, as earlier releases did. */
+import { type LedgerClient, type TransferView } from '../../../../client';
+import { normaliseName } from '../../../../ledger/commands/identifiers';
+import { lineId } from '../derived-ids';
+import { type ImportRow, type NamedTransfer } from '../import-row';
+import { knownIds, lookUp } from '../known-ids';
+import { SeenTexts } from '../seen-texts';
+import { Exact } from './exact';
+import { comparableText } from './statement-ids';
+
+const LINES_PER_STEP = 1000;
+/** The earlier file may have been longer. It is taken to end after so many lines without a transfer. */
+const MAX_GAP = 200;
+const NEAR_MICROS = 36 * 3_600_000_000;
+
+/** What is known about the transfer that a line of the earlier file made. */
+const UNCLAIMED = 1;
+const CLAIMED = 2;
+/** The row in that line looks like it, but now reads differently. */
+const CONFLICT = 3;
+
+export interface EarlierMatcher {
+  /**
+   * The id with which the row was imported, if it was.
+   * @param keepsLine only the same line counts, since a file of refused rows lacks the rows that are like it
+   */
+  idOf(transfer: Partial<NamedTransfer>, line: number, keepsLine: boolean): string | undefined;
+}
+
+export class EarlierImport {
+  /** The line of each transfer, by its content and its occurrence. */
+  private readonly lines = new SeenTexts();
+  private states = new Uint8Array(LINES_PER_STEP);
+
+  private constructor(
+    private readonly client: LedgerClient,
+    private readonly namespace: string,
+  ) {}
+
+  /**
+   * Undefined if no line id of the namespace is in use.
+   * @param sample any transfer of the statement, with which dry runs ask for many ids at once
+   */
+  static async find(
+    client: LedgerClient,
+    namespace: string,
+    lastLine: number,
+    sample: NamedTransfer,
+  ): Promise<EarlierImport | undefined> {
+    const earlier = new EarlierImport(client, namespace);
+    const occurrences = new SeenTexts();
+    let lastFound = 0;
+    for (let from = 1, end = lastLine; from <= end;) {
+      const lines = Array.from({ length: Math.min(LINES_PER_STEP, end - from + 1) }, (_, i) => from + i);
+      const ids = lines.map((line) => lineId(namespace, line));
+      const isLikely = from - lastFound <= LINES_PER_STEP;
+      if (
+        isLikely ||
+        (
+          await knownIds(
+            client,
+            ids.map((id) => ({ ...sample, id })),
+          )
+        ).size > 0
+      ) {
+        for (const [i, view] of (await lookUp(client, ids)).entries()) {
+          if (!view) continue;
+          lastFound = from + i;
+          const key = keyOf(view, view.metadata);
+          earlier.lines.add(`${key}\n${occurrences.count(key)}`, lastFound);
+          earlier.setState(lastFound, UNCLAIMED);
+          end = Math.max(end, lastFound + MAX_GAP);
+        }
+      }
+      from += lines.length;
+    }
+    return lastFound === 0 ? undefined : earlier;
+  }
+
+  /** Makes the matcher for one pass over the file. */
+  matcher(): EarlierMatcher {
+    const occurrences = new SeenTexts();
+    const lineOf = (key: string): number | undefined => this.lines.get(`${key}\n${occurrences.count(key)}`);
+    return {
+      idOf: (transfer, line, keepsLine) => {
+        const { metadata } = transfer;
+        // The earlier import may not have known the column of the text.
+        const found = lineOf(keyOf(transfer, metadata)) ?? (metadata ? lineOf(keyOf(transfer, undefined)) : undefined);
+        if (found === undefined || (keepsLine && found !== line)) {
+          return this.states[line] === CONFLICT ? lineId(this.namespace, line) : undefined;
+        }
+        this.setState(found, CLAIMED);
+        return lineId(this.namespace, found);
+      },
+    };
+  }
+
+  /**
+   * Call this with all rows, after a pass has matched them. A row that was read differently then, for instance in the
+   * wrong direction, keeps the id of its line. The ledger then refuses it instead of paying it a second time.
+   */
+  async markConflicts(rows: readonly ImportRow[]): Promise<void> {
+    const open = rows.filter(({ line, origin }) => origin?.hasContentId === true && this.states[line] === UNCLAIMED);
+    const views = await lookUp(
+      this.client,
+      open.map(({ line }) => lineId(this.namespace, line)),
+    );
+    for (const [i, { line, transfer }] of open.entries()) {
+      const view = views[i];
+      if (view && transfer && resembles(view, transfer)) this.setState(line, CONFLICT);
+    }
+  }
+
+  private setState(line: number, state: number): void {
+    if (line >= this.states.length) {
+      const larger = new Uint8Array(line * 2);
+      larger.set(this.states);
+      this.states = larger;
+    }
+    this.states[line] = state;
+  }
+}
+
+type Content = Partial<Pick<NamedTransfer, 'debitAccount' | 'creditAccount' | 'amount' | 'effectiveTime'>>;
+
+function keyOf(transfer: Content, metadata: Uint8Array | undefined): string {
+  const { debitAccount = '', creditAccount = '', amount, effectiveTime = 0 } = transfer;
+  const text = comparableText(Buffer.from(metadata ?? []).toString('utf8'));
+  const accounts = [debitAccount, creditAccount].map(normaliseName);
+  return JSON.stringify([accounts, new Exact(amount || 0).toFixed(), effectiveTime, text]);
+}
+
+function resembles(view: TransferView, { amount = '0', effectiveTime }: NamedTransfer): boolean {
+  if (view.effectiveTime === 0 || effectiveTime === undefined) return true;
+  return Math.abs(view.effectiveTime - effectiveTime) <= NEAR_MICROS || new Exact(view.amount || 0).equals(amount);
+}

@@ -1,0 +1,96 @@
+/** Recognizes the rows of a statement that the ledger already has, and ids that another account's statement has used. */
+import { type LedgerClient, LedgerError, type TransferView } from '../../../../client';
+import { normaliseName } from '../../../../ledger/commands/identifiers';
+import { type ImportRow, type NamedTransfer } from '../import-row';
+import { type Unit } from '../input-chunks';
+import { knownIds, lookUp } from '../known-ids';
+import { type RowResult, type RowTaker, transfersOf } from '../row-sender';
+import { Exact } from './exact';
+import { scopedId } from './statement-ids';
+import { feeOf } from './statement-reader';
+
+type Verdict = 'new' | 'paid' | 'foreign';
+
+/** Passes on the rows that have not been paid. Banks edit the text of a payment, which doesn't make it another one. */
+export class ImportedRows implements RowTaker {
+  constructor(
+    private readonly client: LedgerClient,
+    private readonly next: RowTaker,
+  ) {}
+
+  async take(units: readonly Unit[], isAll: boolean): Promise<RowResult[]> {
+    const single = units.flatMap(({ rows }) => (rows.length === 1 ? rows : [])).filter(({ transfer }) => transfer);
+    const verdicts = await this.verdicts(single);
+    const scoped = new Map(single.filter((row) => verdicts.get(row) === 'foreign').map((row) => [row, rescoped(row)]));
+    const ofScoped = await this.verdicts([...scoped.values()]);
+    const planned = units.map((unit) => {
+      const [row] = unit.rows as [ImportRow];
+      const other = scoped.get(row);
+      if (!other) return { unit, isPaid: verdicts.get(row) === 'paid' };
+      return { unit: { transaction: other.transaction ?? '', rows: [other] }, isPaid: ofScoped.get(other) === 'paid' };
+    });
+    const unpaid = planned.filter(({ isPaid }) => !isPaid).map(({ unit }) => unit);
+    const results = await this.next.take(unpaid, isAll);
+    let next = 0;
+    return planned.flatMap(({ unit, isPaid }) =>
+      isPaid
+        ? unit.rows.map((row) => ({ row, result: 'ok', message: '', replayed: true }))
+        : results.slice(next, (next += unit.rows.length)),
+    );
+  }
+
+  private async verdicts(rows: readonly ImportRow[]): Promise<ReadonlyMap<ImportRow, Verdict>> {
+    const known = await this.known(rows.flatMap(transfersOf));
+    const differing = [...known].filter(([, state]) => state === 'different').map(([id]) => id);
+    const found = await lookUp(this.client, differing);
+    const views = new Map(differing.map((id, i) => [id, found[i]]));
+    const isPaid = (transfer: NamedTransfer): boolean =>
+      known.get(transfer.id) === 'done' || isSamePayment(views.get(transfer.id), transfer);
+    const verdictOf = (row: ImportRow): Verdict => {
+      if (transfersOf(row).every(isPaid)) return 'paid';
+      const { transfer, origin } = row;
+      if (!transfer || !origin?.hasBankId || !views.has(transfer.id)) return 'new';
+      return isForeign(views.get(transfer.id), transfer, origin.own) ? 'foreign' : 'new';
+    };
+    return new Map(rows.map((row) => [row, verdictOf(row)]));
+  }
+
+  private async known(transfers: readonly NamedTransfer[]): ReturnType<typeof knownIds> {
+    try {
+      return await knownIds(this.client, transfers);
+    } catch (error) {
+      // A caller who may write but not read sends every row. The ledger still pays no id twice.
+      if (error instanceof LedgerError && error.code === 'PERMISSION_DENIED') return new Map();
+      throw error;
+    }
+  }
+}
+
+function isSamePayment(view: TransferView | undefined, transfer: NamedTransfer): boolean {
+  if (view?.result !== 'ok' || view.kind !== (transfer.kind ?? 'plain')) return false;
+  const { debitAccount = '', creditAccount = '' } = transfer;
+  const hasSameAccounts =
+    view.debitAccount === normaliseName(debitAccount) && view.creditAccount === normaliseName(creditAccount);
+  return hasSameAccounts && hasSameAmountAndTime(view, transfer);
+}
+
+function hasSameAmountAndTime(view: TransferView, { amount = '0', effectiveTime }: NamedTransfer): boolean {
+  const hasSameTime = view.effectiveTime === 0 || effectiveTime === undefined || view.effectiveTime === effectiveTime;
+  return hasSameTime && new Exact(view.amount || 0).equals(amount);
+}
+
+/** @param view undefined if the caller may not read the transfer, which is then not of the own account */
+function isForeign(view: TransferView | undefined, transfer: NamedTransfer, own: string): boolean {
+  if (!view) return true;
+  if ([view.debitAccount, view.creditAccount].includes(normaliseName(own) ?? own)) return false;
+  // The same row under another name of the account is the same file again, and must not be paid twice.
+  return !hasSameAmountAndTime(view, transfer) || !view.metadata.equals(transfer.metadata ?? Buffer.alloc(0));
+}
+
+function rescoped(row: ImportRow): ImportRow {
+  const { transfer, fee, origin, transaction } = row;
+  if (!transfer || !origin) return row;
+  const payment = { ...transfer, id: scopedId(origin.own.normalize('NFC'), transfer.id) };
+  const moved = { ...row, transfer: payment, transaction: transaction === transfer.id ? payment.id : transaction };
+  return fee ? { ...moved, fee: feeOf(payment, fee) } : moved;
+}

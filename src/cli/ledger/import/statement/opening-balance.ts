@@ -1,0 +1,65 @@
+/** Books the opening balance of a statement into an account that has no transfers yet. */
+import { type LedgerClient } from '../../../../client';
+import { UsageError } from '../../terminal';
+import { type ImportRow, type NamedTransfer } from '../import-row';
+import { type Unit } from '../input-chunks';
+import { type RowResult, type RowTaker } from '../row-sender';
+import { shown } from './exact';
+import { type AccountFigures } from './statement-audit';
+import { openingId } from './statement-ids';
+import { balancesOf } from './statement-report';
+
+/**
+ * Throws a UsageError if it is unclear whether the opening balance is to be booked.
+ * @param source the value of `--opening-balance`
+ */
+export async function openingRows(
+  client: LedgerClient,
+  figures: readonly AccountFigures[],
+  firstTransferOf: (account: string) => NamedTransfer | undefined,
+  source: string | undefined,
+): Promise<ImportRow[]> {
+  if (source === 'none') return [];
+  if (source !== undefined && figures.length > 0 && figures.every(({ opening }) => opening === undefined)) {
+    throw new UsageError('--opening-balance: the file states no balance from which the opening balance follows');
+  }
+  const asked = figures.filter(({ openingRow }) => source !== undefined || openingRow !== undefined);
+  const balances = await balancesOf(client, asked);
+  return asked.flatMap(({ account, opening, openingRow }) => {
+    const { debitsPosted = '', creditsPosted = '' } = balances.get(account) ?? {};
+    if (!opening || opening.isZero() || /[1-9]/.test(debitsPosted + creditsPosted)) return [];
+    if (source === undefined) {
+      const advice = 'add --opening-balance ACCOUNT to book it from that account, or --opening-balance none';
+      throw new UsageError(
+        `import: line ${openingRow} opens with ${shown(opening)}, but ${account} is empty: ${advice}`,
+      );
+    }
+    const { ledger, effectiveTime } = firstTransferOf(account) ?? {};
+    const other = source.replace(/\{currency\}/gi, ledger ?? '');
+    const transfer = {
+      id: openingId(account.normalize('NFC')),
+      debitAccount: opening.isNegative() ? account : other,
+      creditAccount: opening.isNegative() ? other : account,
+      amount: opening.abs().toFixed(),
+      metadata: Buffer.from('Opening balance'),
+      ...(ledger === undefined ? {} : { ledger }),
+      ...(effectiveTime === undefined ? {} : { effectiveTime }),
+    };
+    const line = openingRow ?? 1;
+    return { record: { line, bytes: Buffer.alloc(0), raw: Buffer.alloc(0) }, line, transfer, transaction: '' };
+  });
+}
+
+/** Puts the opening balances before the first rows. */
+export class WithOpeningRows implements RowTaker {
+  constructor(
+    private openings: readonly ImportRow[],
+    private readonly next: RowTaker,
+  ) {}
+
+  take(units: readonly Unit[], isAll: boolean): Promise<RowResult[]> {
+    const first = this.openings.map((row) => ({ transaction: '', rows: [row] }));
+    this.openings = [];
+    return this.next.take([...first, ...units], isAll);
+  }
+}

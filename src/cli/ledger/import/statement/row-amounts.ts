@@ -1,0 +1,174 @@
+/** Reads the amounts in a row of a statement, as the own account sees them. */
+import { type Decimal } from 'decimal.js';
+import { type AmountFormat, currencyCode, splitSign } from '../amount-format';
+import { RowFault } from '../row-values';
+import { UsageError } from '../../terminal';
+import { ColumnSign, type Sign } from './column-sign';
+import { exactOf, shown, ZERO } from './exact';
+import { type FieldTexts, MONEY_FIELDS } from './statement-fields';
+import { type Direction, type Vocabulary } from './words';
+
+export interface RowAmounts {
+  /** What the account gets before the fee. Negative if money goes out. */
+  readonly gross: Decimal;
+  /** What the fee takes from the account. */
+  readonly fee: Decimal;
+  readonly net: Decimal;
+  /** A code or symbol beside the amount. */
+  readonly currency: string | undefined;
+}
+
+export interface SignOptions {
+  readonly charges?: Sign | undefined;
+  readonly credits?: Sign | undefined;
+}
+
+/** `80.00 DR` and `80,00 H`. OD means overdrawn. */
+const MARKER = /(?<=[\d\s])(CR|DR|OD|[CDSH])\.?$/i;
+const LEARNED_FIELDS = [...MONEY_FIELDS, 'balance', 'owed'];
+
+interface Figure {
+  readonly value: Decimal;
+  readonly marker: Direction | undefined;
+  readonly currency: string | undefined;
+}
+
+/** The sign of an amount, which is known before it is clear how decimals are written. Undefined for zero. */
+export function signOf(text: string | undefined): Sign | undefined {
+  if (text === undefined || !/[1-9]/.test(text)) return undefined;
+  const { number, marker } = splitMarker(text);
+  return marker === 'out' || splitSign(number).isNegative ? 'minus' : 'plus';
+}
+
+function splitMarker(text: string): { readonly number: string; readonly marker: Direction | undefined } {
+  const found = MARKER.exec(text);
+  if (!found) return { number: text, marker: undefined };
+  return { number: text.slice(0, found.index).trim(), marker: /^[CH]/i.test(found[0]) ? 'in' : 'out' };
+}
+
+/** Learns from the whole file how signs are written, and then reads rows. */
+export class StatementAmounts {
+  private readonly debits: ColumnSign;
+  private readonly credits: ColumnSign;
+  private readonly fees: ColumnSign;
+  /** The first line in which the amount is marked as a credit, is negative, or has neither mark nor direction. */
+  private readonly first: { marked?: number; negative?: number; bare?: number } = {};
+
+  constructor(
+    private readonly format: AmountFormat,
+    private readonly directions: Vocabulary<Direction>,
+    { charges, credits }: SignOptions,
+  ) {
+    this.debits = new ColumnSign('debit', charges);
+    this.credits = new ColumnSign('credit', credits);
+    this.fees = new ColumnSign('fee', charges);
+  }
+
+  learn(texts: FieldTexts, line: number): void {
+    for (const field of LEARNED_FIELDS) this.learnFigure(texts.get(field), line);
+    this.debits.learn(signOf(texts.get('debit')), line);
+    this.credits.learn(signOf(texts.get('credit')), line);
+    if (!texts.has('net')) this.fees.learn(signOf(texts.get('fee')), line);
+    const amount = texts.get('amount') ?? '';
+    const sign = signOf(amount);
+    if (sign === 'minus') this.first.negative ??= line;
+    else if (splitMarker(amount).marker === 'in') this.first.marked ??= line;
+    else if (sign === 'plus' && !texts.has('direction')) this.first.bare ??= line;
+  }
+
+  learnFigure(text: string | undefined, line: number): void {
+    if (text !== undefined) this.format.learn(splitMarker(text).number, line);
+  }
+
+  /** Throws a UsageError if the signs can be read in two ways. */
+  decide(): void {
+    for (const column of [this.debits, this.credits, this.fees]) column.decide();
+    const { marked, negative, bare } = this.first;
+    if (marked === undefined || bare === undefined || negative !== undefined) return;
+    const what = `the amount is marked as a credit in line ${marked} and has no mark in line ${bare}`;
+    throw new UsageError(`import: ${what}: add --set direction=out if amounts without a mark went out`);
+  }
+
+  /** Throws RowFault. */
+  read(texts: FieldTexts): RowAmounts {
+    const [amount, debit, credit, fee, net] = MONEY_FIELDS.map((field) => this.figure(field, texts.get(field)));
+    const currencies = [amount, debit, credit, fee, net].flatMap((figure) => figure?.currency ?? []);
+    if (new Set(currencies.map(currencyCode)).size > 1) throw new RowFault('the amounts are in different currencies');
+    const gross = this.grossOf(amount, this.ofColumns(debit, credit), texts.get('direction'));
+    const isUnsigned = amount !== undefined && gross.isNegative() && !amount.value.isNegative();
+    const taken = this.feeOf(gross, fee?.value, isUnsigned ? net?.value.abs().negated() : net?.value);
+    return { gross, fee: taken, net: gross.minus(taken), currency: currencies[0] };
+  }
+
+  /** The running balance. Throws RowFault. */
+  balance(texts: FieldTexts): Decimal | undefined {
+    const owed = this.figure('owed', texts.get('owed'));
+    if (owed) return owed.marker === undefined ? owed.value.negated() : owed.value;
+    return this.figure('balance', texts.get('balance'))?.value;
+  }
+
+  /** A signed number, or undefined if the text is none. */
+  number(text: string | undefined): Decimal | undefined {
+    return text === undefined ? undefined : this.parse(text)?.value;
+  }
+
+  private parse(text: string): Figure | undefined {
+    const { number, marker } = splitMarker(text);
+    const { text: plain, currency } = this.format.readSigned(number);
+    const value = exactOf(plain);
+    if (value === undefined || (marker === 'in' && value.lt(0))) return undefined;
+    return { value: marker === 'out' ? value.abs().negated() : value, marker, currency };
+  }
+
+  private figure(field: string, text: string | undefined): Figure | undefined {
+    // Accounting formats show a dash for nothing.
+    if (text === undefined || /^[-–—]+$/.test(text)) return undefined;
+    const figure = this.parse(text);
+    if (figure) return figure;
+    const advice = field === 'balance' ? '; --set balance= leaves the column out' : '';
+    throw new RowFault(`${field} ${JSON.stringify(text)} is no amount${advice}`);
+  }
+
+  private ofColumns(debit: Figure | undefined, credit: Figure | undefined): Decimal | undefined {
+    if (!debit && !credit) return undefined;
+    if (debit?.value.isZero() === false && credit?.value.isZero() === false) {
+      throw new RowFault('debit and credit both have an amount');
+    }
+    const received = credit?.marker ? credit.value : usual(credit?.value, this.credits);
+    return debit?.marker ? received.plus(debit.value) : received.minus(usual(debit?.value, this.debits));
+  }
+
+  private grossOf(amount: Figure | undefined, ofColumns: Decimal | undefined, word: string | undefined): Decimal {
+    if (!amount) {
+      if (ofColumns === undefined) throw new RowFault('amount is missing');
+      return ofColumns;
+    }
+    const { value, marker } = amount;
+    if (ofColumns !== undefined) {
+      if (value.equals(ofColumns) || value.equals(ofColumns.abs())) return ofColumns;
+      const what = `the amount is ${shown(value)}, but debit and credit say ${shown(ofColumns)}`;
+      throw new RowFault(`${what}; --map amount=COLUMN or --map debit=COLUMN says which counts`);
+    }
+    if (word === undefined || marker !== undefined || value.isZero()) return value;
+    const direction = this.directions.meaningOf(word);
+    if (direction === undefined) {
+      throw new RowFault(`the direction ${JSON.stringify(word)} is unknown; add --direction '${word}=in' or =out`);
+    }
+    if (direction === 'in' && value.isNegative()) throw new RowFault('amount is negative, but the direction is in');
+    return direction === 'in' ? value : value.abs().negated();
+  }
+
+  /** A net amount says with certainty whether the fee was taken or given back. */
+  private feeOf(gross: Decimal, fee: Decimal | undefined, net: Decimal | undefined): Decimal {
+    if (net === undefined) return usual(fee, this.fees);
+    const difference = gross.minus(net);
+    if (fee === undefined || fee.abs().equals(difference.abs())) return difference;
+    throw new RowFault(`net is ${shown(net)}, but the amount is ${shown(gross)} and the fee ${shown(fee)}`);
+  }
+}
+
+/** Positive if the amount went the way that the name of its column says. */
+function usual(amount: Decimal | undefined, column: ColumnSign): Decimal {
+  if (amount === undefined) return ZERO;
+  return column.isReturn(amount.isNegative()) ? amount.abs().negated() : amount.abs();
+}

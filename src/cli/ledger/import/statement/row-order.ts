@@ -1,0 +1,59 @@
+/** Finds out whether a statement lists its newest row first. */
+import { type Decimal } from 'decimal.js';
+import { type DateFormat } from '../date-format';
+import { ZERO } from './exact';
+import { type StatementEntry, type StatementObserver } from './statement-reader';
+import { type SummaryRow } from './summary-rows';
+
+export const ROW_ORDERS = ['oldest-first', 'newest-first'] as const;
+
+/** The last row of an account that had a running balance, and the sum of the rows after it. */
+interface Link {
+  readonly balance: Decimal;
+  readonly net: Decimal;
+  between: Decimal;
+}
+
+/** The running balance decides. Without one, the dates do. */
+export class RowOrder implements StatementObserver {
+  private readonly links = new Map<string, Link>();
+  /** Steps that speak for the oldest row first, minus those that speak against it. */
+  private byBalances = 0;
+  private byDates = 0;
+  /** Several statements in one file follow each other, whatever the order within each. */
+  private openings = 0;
+  private last: { readonly text: string; readonly time: number } | undefined;
+
+  constructor(private readonly dates: DateFormat) {}
+
+  get isNewestFirst(): boolean {
+    return (this.byBalances || (this.openings > 1 ? 0 : this.byDates)) < 0;
+  }
+
+  entry({ account, net, balance, isCounted, texts }: StatementEntry): void {
+    this.date(texts.get('effective_time'));
+    const link = this.links.get(account);
+    if (balance === undefined) {
+      if (link && isCounted) link.between = link.between.plus(net);
+      return;
+    }
+    if (link) {
+      const change = balance.minus(link.balance);
+      if (change.equals(link.between.plus(net))) this.byBalances++;
+      if (change.negated().equals(link.between.plus(link.net))) this.byBalances--;
+    }
+    this.links.set(account, { balance, net, between: ZERO });
+  }
+
+  summary({ kind }: SummaryRow): void {
+    if (kind === 'opening') this.openings++;
+  }
+
+  private date(text: string | undefined): void {
+    if (text === undefined || text === this.last?.text) return;
+    const time = this.dates.read(text);
+    if (typeof time === 'string') return;
+    if (this.last) this.byDates += Math.sign(time - this.last.time);
+    this.last = { text, time };
+  }
+}

@@ -1,0 +1,36 @@
+/** Decides whether a row of a statement has moved money. */
+import { type Decimal } from 'decimal.js';
+import { type FieldTexts } from './statement-fields';
+import { folded, type Status, type Vocabulary } from './words';
+
+export interface StatusEvidence {
+  readonly texts: FieldTexts;
+  readonly net: Decimal;
+  /** The running balance in this row and before it. */
+  readonly balance: Decimal | undefined;
+  readonly before: Decimal | undefined;
+  readonly hasBalances: boolean;
+}
+
+/** What the running balance says about a row, if it says anything. */
+export function isInBalance({ net, balance, before }: StatusEvidence): boolean | undefined {
+  if (balance === undefined) return undefined;
+  if (before === undefined) return balance.equals(net) ? true : undefined;
+  if (balance.equals(before.plus(net))) return true;
+  return balance.equals(before) ? false : undefined;
+}
+
+/** Whether the file counts the row. Undefined if only the user can say. */
+export function isBooked(evidence: StatusEvidence, statuses: Vocabulary<Status>): boolean | undefined {
+  const { texts, balance, hasBalances, net } = evidence;
+  const impact = texts.get('balance_impact');
+  if (impact !== undefined) return !/^(?:memo|promemoria|nota|none|no)\b/.test(folded(impact));
+  const word = texts.get('status');
+  const status = word === undefined ? 'booked' : statuses.meaningOf(word);
+  if (status === 'booked' || status === 'take' || net.isZero()) return true;
+  const shown = isInBalance(evidence);
+  if (shown !== undefined) return shown;
+  if (status === 'failed' || status === 'skip') return false;
+  // Banks leave the balance empty until they book a row.
+  return status === 'pending' && hasBalances && balance === undefined ? false : undefined;
+}

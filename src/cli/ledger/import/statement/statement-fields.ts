@@ -1,0 +1,51 @@
+/** The fields that only statements have, and the columns that have them in any statement. */
+import { currencyCode } from '../amount-format';
+import { columnName, type MappingRules } from '../column-mapping';
+import { type Columns, text, word } from '../row-values';
+
+/** The text of each field in a row. Blank ones are left out. */
+export type FieldTexts = ReadonlyMap<string, string>;
+
+export const MONEY_FIELDS = ['amount', 'debit', 'credit', 'fee', 'net'] as const;
+export type MoneyField = (typeof MONEY_FIELDS)[number];
+
+/** The statement reader interprets these itself. They don't become part of a transfer. */
+export const INTERPRETED_FIELDS: ReadonlySet<string> = new Set([
+  ...MONEY_FIELDS,
+  ...['own_account', 'counter_account', 'fee_account', 'direction', 'balance', 'owed', 'status', 'balance_impact'],
+  ...['reference', 'bank_account', 'row_type', 'transaction'],
+]);
+
+/** Fields that `--map` and `--set` can give besides those of a transfer. */
+export const STATEMENT_COLUMNS: Columns = new Map([
+  ['currency', ['currency', (value: unknown) => currencyCode(text(value))]],
+  ...[...INTERPRETED_FIELDS]
+    .filter((field) => field !== 'amount' && field !== 'transaction')
+    .map((field) => [field, [field, word]] as const),
+]);
+
+const USUAL_COLUMNS: Readonly<Record<string, readonly string[]>> = {
+  balance: [
+    ...['Balance', 'Running Balance', 'Running Bal.', 'Account Balance', 'Balance After', 'Closing Balance'],
+    ...['Ledger Balance', 'Saldo', 'Saldo nach Buchung', 'Kontostand', 'Guthaben', 'Solde', 'Solde comptable'],
+    ...['Saldo na mutatie', 'Saldo na trn', 'Saldo contabile', 'Saldo po operacji', 'Resulting balance'],
+  ],
+  status: ['Status', 'Transaction Status', 'Payment Status', 'Buchungsstatus', 'Statut', 'État', 'Estado', 'Stato'],
+  balance_impact: [
+    ...['Balance Impact', 'Auswirkung auf Guthaben', 'Impact sur le solde', 'Repercusiones en el saldo'],
+    ...['Impatto sul saldo', 'Effect op saldo', 'Impacto no saldo'],
+  ],
+};
+
+/** Adds the columns that check a statement or say whether a row counts, unless the rules decide about them. */
+export function withUsualColumns(rules: MappingRules): MappingRules {
+  const isSaid = (field: string): boolean => rules.map.has(field) || rules.set.has(field);
+  const added = Object.entries(USUAL_COLUMNS).filter(
+    ([field]) => !isSaid(field) && !(field === 'balance' && isSaid('owed')),
+  );
+  return {
+    ...rules,
+    map: new Map([...rules.map, ...added.map(([field, names]) => [field, names.map(columnName)] as const)]),
+    optional: new Set([...rules.optional, ...added.map(([field]) => field)]),
+  };
+}

@@ -1,0 +1,163 @@
+/** What an import does with a statement between the first look at the file and sending its rows. */
+import { join } from 'node:path';
+import { type LedgerClient, LedgerError } from '../../../../client';
+import { type Session } from '../../session';
+import { FileCheck } from '../file-check';
+import { type FilePasses, interrupted } from '../file-passes';
+import { type ImportOptions } from '../import-options';
+import { type ImportProfile } from '../import-profile';
+import { chunksOf } from '../input-chunks';
+import { Mistakes } from '../mistakes';
+import { RowReader } from '../row-reader';
+import { type RowTaker } from '../row-sender';
+import { RowTrial } from '../row-trial';
+import { withReversedRows } from '../sources/reversed-rows';
+import { type TableOptions } from '../table-options';
+import { type Doubt } from './column-survey';
+import { EarlierImport } from './earlier-import';
+import { ImportedRows } from './imported-rows';
+import { openingRows, WithOpeningRows } from './opening-balance';
+import { RowOrder } from './row-order';
+import { type AccountFigures, StatementAudit } from './statement-audit';
+import { type ImportReport, refuseOtherBalances, statementReport } from './statement-report';
+import { type CheckedFile } from '../checked-file';
+import { type ImportRow } from '../import-row';
+
+export interface StatementContext {
+  readonly session: Session;
+  readonly options: ImportOptions;
+  readonly profile: ImportProfile;
+  /** For temporary files. */
+  readonly folder: string;
+  readonly isOfRefusedRows: boolean;
+}
+
+/** Throws a UsageError if a column leaves a question open. */
+export async function checkStatement(first: FilePasses, context: StatementContext): Promise<CheckedFile> {
+  const { profile, folder, isOfRefusedRows } = context;
+  const { table } = first.reader;
+  if (!table?.statement) throw new Error('The file is no statement.');
+  table.statement.amounts.decide();
+  const { adopted, doubts } = table.statement.survey.conclude();
+  const columns = [...adopted].map(([field, number]) => [field, [`#${number}`]] as const);
+  const decided = { ...table, mapping: { ...table.mapping, map: new Map([...table.mapping.map, ...columns]) } };
+  let passes = first.with({ ...first.file, table: decided });
+  const isReversed = !isOfRefusedRows && (await isNewestFirst(passes, decided, profile));
+  if (isReversed) passes = passes.with(await withReversedRows(passes.file, passes.records(), join(folder, 'reversed')));
+  const statement = new CheckedStatement(passes, context);
+  await statement.audit(doubts, isReversed);
+  return statement;
+}
+
+async function isNewestFirst(passes: FilePasses, table: TableOptions, { order }: ImportProfile): Promise<boolean> {
+  if (order !== undefined) return order === 'newest-first';
+  const observer = new RowOrder(table.dates);
+  const reader = new RowReader(passes.reader, { statement: observer });
+  for await (const records of passes.records()) for (const record of records) reader.read(record);
+  // The rows of a transaction keep their order, since a repeat has to match it.
+  return observer.isNewestFirst && !reader.has('transaction');
+}
+
+class CheckedStatement implements CheckedFile {
+  private readonly mistakes = new Mistakes();
+  private readonly check: FileCheck;
+  private readonly notes: string[] = [];
+  private figures: readonly AccountFigures[] = [];
+  private openings: readonly ImportRow[] = [];
+
+  constructor(
+    public passes: FilePasses,
+    private readonly context: StatementContext,
+  ) {
+    this.check = new FileCheck(passes.reader, this.mistakes);
+  }
+
+  get skipped(): number {
+    return this.check.skipped;
+  }
+
+  async audit(doubts: readonly Doubt[], isReversed: boolean): Promise<void> {
+    const { profile, isOfRefusedRows } = this.context;
+    const audit = new StatementAudit(this.mistakes, profile['ignore-balances'] !== true && !isOfRefusedRows);
+    await this.check.read(this.passes.records(), false, audit);
+    audit.finish(doubts);
+    this.figures = audit.figures;
+    if (isReversed) this.notes.push('the newest row comes first, so the rows are imported from the last to the first');
+    this.notes.push(...audit.notes);
+  }
+
+  async prepare(client: LedgerClient, isResumed: boolean): Promise<void> {
+    const { options } = this.context;
+    const checksWhole = !isResumed && !options.rowByRow;
+    if (checksWhole) await this.check.conclude(client);
+    const mismatch = this.mistakes.firstMismatch;
+    if (mismatch !== undefined) this.notes.push(`the file does not add up: ${mismatch}`);
+    await this.findEarlierImport(client);
+    const firstRow = (account: string): ImportRow['transfer'] => this.check.firstTransferOf(account);
+    this.openings = await openingRows(client, this.figures, firstRow, options.openingBalance);
+    if (options.checkBalance || (checksWhole && !options.dryRun)) await this.tryAll(client);
+  }
+
+  taker(client: LedgerClient, last: RowTaker): RowTaker {
+    return new WithOpeningRows(this.openings, new ImportedRows(client, last));
+  }
+
+  report(client: LedgerClient, isDone: boolean): Promise<ImportReport> {
+    return statementReport(isDone ? client : undefined, this.figures, this.notes);
+  }
+
+  private async findEarlierImport(client: LedgerClient): Promise<void> {
+    const { namespace, table } = this.passes.reader;
+    const { contentIdSample, lastLine } = this.check;
+    if (namespace === undefined || !contentIdSample || table?.statement?.isBankFile === true) return;
+    const earlier = await EarlierImport.find(client, namespace, lastLine, contentIdSample);
+    if (!earlier) return;
+    this.passes = this.passes.with(this.passes.file, earlier);
+    // The first pass matches the rows, and the second finds those that are left over.
+    for (const isMatched of [false, true]) {
+      for await (const rows of this.passes.rows()) if (isMatched) await earlier.markConflicts(rows);
+    }
+    const advice = 'keep this namespace for every export that overlaps with it';
+    this.notes.push(`an earlier release imported a file with --derive-ids ${namespace}; ${advice}`);
+  }
+
+  /** A statement with a row missing has the wrong balance, so the ledger tries all rows before it does the first. */
+  private async tryAll(client: LedgerClient): Promise<void> {
+    const { options, session } = this.context;
+    const trial = new RowTrial(client);
+    const taker = this.taker(client, trial);
+    const refusals = new Mistakes();
+    try {
+      for await (const { units, isAll } of chunksOf(this.passes.file.open().stream, this.passes.reader)) {
+        if (session.terminal.signal.aborted) throw interrupted();
+        for (const { row, result, message } of await taker.take(units, isAll)) {
+          if (result !== 'ok' && !options.rowByRow)
+            refusals.note(row.record.line, `${result}: ${message}${this.adviceFor(result)}`);
+        }
+      }
+      refusals.throwIfAny();
+      if (options.checkBalance) await refuseOtherBalances(client, this.figures, trial.balances());
+    } catch (error) {
+      if (options.checkBalance || !isTrialUnavailable(error)) throw error;
+      refusals.throwIfAny();
+      this.notes.push(`the ledger could not try all rows first: ${error.message}`);
+    } finally {
+      trial.close();
+    }
+  }
+
+  private adviceFor(result: string): string {
+    if (result.startsWith('exists'))
+      return " If the row is another payment, give it another id, as with --set 'id=2026-{COLUMN}'.";
+    const lacksOpening = this.openings.length === 0 && this.figures.some(({ opening }) => opening?.gt(0));
+    return result === 'insufficient_funds' && lacksOpening
+      ? ' --opening-balance ACCOUNT books the opening balance.'
+      : '';
+  }
+}
+
+/** A dry run of more than one request needs wide permissions, and a node that can copy its state. */
+function isTrialUnavailable(error: unknown): error is LedgerError {
+  if (!(error instanceof LedgerError)) return false;
+  return error.code === 'PERMISSION_DENIED' || /^(?:DRY_RUN_|LEDGER_PARTITIONED)/.test(error.reason);
+}

@@ -1,0 +1,272 @@
+/** Reads the rows of a statement, whose amounts are seen from one's own account, as transfers. */
+import { type Decimal } from 'decimal.js';
+import { memberIds } from '../../../../client/transaction-ids';
+import { type HeaderMapping } from '../column-mapping';
+import { lineId } from '../derived-ids';
+import { MAPPED_COLUMNS } from '../file-header';
+import { type ImportRow, type NamedTransfer } from '../import-row';
+import { type InputRecord } from '../input-records';
+import { readValues } from '../row-columns';
+import { ledgerOf } from '../row-ledger';
+import { RowFault } from '../row-values';
+import { type StatementRules, type TableOptions } from '../table-options';
+import { type EarlierMatcher } from './earlier-import';
+import { type RowAmounts } from './row-amounts';
+import { isBooked, isInBalance } from './row-status';
+import { type FieldTexts, INTERPRETED_FIELDS, MONEY_FIELDS } from './statement-fields';
+import { ContentIds } from './statement-ids';
+import { labelOf, type SummaryKind } from './summary-labels';
+import { balanceIn, soleFigure, summaryKindOf, type SummaryRow, type TableRow, totalsIn } from './summary-rows';
+
+const MAX_METADATA_BYTES = 1024;
+/** The reader keeps a running balance for each. */
+const MAX_ACCOUNTS = 200_000;
+
+/** A row with an amount, whether it is imported or not. */
+export interface StatementEntry extends RowAmounts {
+  readonly line: number;
+  /** Rows with the same key share a running balance. */
+  readonly account: string;
+  readonly own: string;
+  readonly texts: FieldTexts;
+  readonly balance: Decimal | undefined;
+  /** Whether the balances and totals of the file include it. */
+  readonly isCounted: boolean;
+  /** Why it is not imported: the bank has not booked it, or the user leaves it out by its status or by another column. */
+  readonly omission: 'unbooked' | 'by-status' | 'by-filter' | undefined;
+}
+
+/** Is told what a statement has, in order. */
+export interface StatementObserver {
+  entry(entry: StatementEntry): void;
+  summary(summary: SummaryRow): void;
+}
+
+export interface StatementReaderOptions {
+  readonly table: TableOptions;
+  readonly rules: StatementRules;
+  readonly ledger: string | undefined;
+  readonly namespace: string | undefined;
+  readonly observer: StatementObserver | undefined;
+  readonly earlier: EarlierMatcher | undefined;
+}
+
+export class StatementReader {
+  private readonly ids = new ContentIds();
+  private readonly balances = new Map<string, Decimal>();
+  private readonly hasBalances: boolean;
+  private lastLocalTime = 0;
+
+  constructor(
+    private readonly header: HeaderMapping,
+    private readonly options: StatementReaderOptions,
+  ) {
+    this.hasBalances = header.has('balance') || header.has('owed');
+    if (options.table.isLearning) options.rules.survey.begin(header);
+  }
+
+  /** Reads a line above the header, where some banks put balances and totals. */
+  title(cells: readonly string[], line: number): void {
+    const { rules, table, observer } = this.options;
+    const kind = cells.map(labelOf).find((label) => label !== undefined)?.kind;
+    if (kind === undefined || !['opening', 'closing', 'total-in', 'total-out'].includes(kind)) return;
+    const figure = table.isLearning ? undefined : rules.amounts.number(soleFigure(cells));
+    if (figure === undefined) return;
+    const balance = this.header.has('owed') ? figure.negated() : figure;
+    observer?.summary({ line, kind, account: undefined, balance, totals: { amount: figure }, looksLikePayment: false });
+  }
+
+  /** Undefined: the row is no payment, is left out, or moves nothing. Throws RowFault. */
+  read(record: InputRecord, cells: readonly string[]): ImportRow | undefined {
+    const { header } = this;
+    const { table } = this.options;
+    const entries = header.entriesOf(cells).filter(([, text]) => text.trim() !== '');
+    const texts = new Map(entries.map(([field, text]) => [field, text.trim()]));
+    const row = { cells, texts, isFull: cells.length >= header.width };
+    const kind = summaryKindOf(row, header.has('effective_time') && (table.isLearning || table.dates.hasAny));
+    const isTaken = header.takes(cells);
+    if (kind !== undefined) {
+      if (isTaken || texts.has('row_type')) this.summary(kind, row, record.line);
+      return undefined;
+    }
+    if (isTaken) header.checkShape(cells);
+    if (table.isLearning) return isTaken ? this.learn(row, record.line) : undefined;
+    const entry = isTaken ? this.entryOf(row, record.line) : this.filteredEntry(row, record.line);
+    if (!entry || entry.omission || (entry.gross.isZero() && entry.fee.isZero())) return undefined;
+    const passed = entries.filter(([field]) => !INTERPRETED_FIELDS.has(field));
+    return this.rowOf(record, cells, entry, readValues(MAPPED_COLUMNS, passed, record.line, table));
+  }
+
+  private learn({ cells, texts }: TableRow, line: number): undefined {
+    const { table, rules, ledger } = this.options;
+    rules.amounts.learn(texts, line);
+    rules.survey.learn(cells, texts, line);
+    for (const field of ['effective_time', 'imported_time']) table.dates.learn(texts.get(field) ?? '', line);
+    table.amounts.noteOwner(line, { account: texts.get('own_account'), ledger: ledger ?? texts.get('currency') });
+  }
+
+  private summary(kind: SummaryKind, row: TableRow, line: number): void {
+    const { table, rules, observer } = this.options;
+    const { texts } = row;
+    if (table.isLearning) {
+      for (const field of [...MONEY_FIELDS, 'balance']) rules.amounts.learnFigure(texts.get(field), line);
+      return;
+    }
+    const isBalance = kind === 'opening' || kind === 'closing' || kind === 'balance';
+    const balance = isBalance ? balanceIn(row, rules.amounts, rules.directions) : undefined;
+    const totals = totalsIn(row, rules.amounts);
+    const account = texts.has('own_account') ? accountKey(texts) : undefined;
+    if (kind === 'opening' && balance && account !== undefined) this.setBalance(account, balance);
+    const hasAmount = Object.values(totals).some((figure) => !figure.isZero());
+    const looksLikePayment = hasAmount && /^\d/.test(texts.get('effective_time') ?? '');
+    observer?.summary({ line, kind, account, balance, totals, looksLikePayment });
+  }
+
+  /** A row that `--only` or `--skip` leaves out need not be readable. The balances show whether it mattered. */
+  private filteredEntry(row: TableRow, line: number): StatementEntry | undefined {
+    try {
+      return this.entryOf(row, line, this.header.filtersBy('status', row.cells) ? 'by-status' : 'by-filter');
+    } catch (error) {
+      if (error instanceof RowFault) return undefined;
+      throw error;
+    }
+  }
+
+  private entryOf({ texts }: TableRow, line: number, filter?: 'by-status' | 'by-filter'): StatementEntry {
+    const { rules, observer } = this.options;
+    const own = texts.get('own_account');
+    if (own === undefined) throw new RowFault('own_account is missing');
+    if (this.header.has('direction') && !texts.has('direction') && !texts.has('debit') && !texts.has('credit')) {
+      texts = rules.directions.isOwn('') ? new Map([...texts, ['direction', '']]) : this.signedOnly(texts);
+    }
+    const amounts = rules.amounts.read(texts);
+    const balance = rules.amounts.balance(texts);
+    const account = accountKey(texts);
+    const before = this.balances.get(account);
+    const evidence = { texts, net: amounts.net, balance, before, hasBalances: this.hasBalances };
+    const word = texts.get('status') ?? '';
+    const omission = filter ?? (rules.statuses.meaningOf(word) === 'skip' ? 'by-status' : undefined);
+    const isChosen = omission === undefined && this.header.isFiltered('status') && !texts.has('balance_impact');
+    const booked = isChosen || isBooked(evidence, rules.statuses);
+    const isCounted = omission
+      ? (isInBalance(evidence) ?? (omission === 'by-filter' && booked === true))
+      : booked !== false;
+    const after = balance ?? (isCounted ? before?.plus(amounts.net) : before);
+    if (after) this.setBalance(account, after);
+    const reason = omission ?? (isCounted ? undefined : 'unbooked');
+    const entry: StatementEntry = { ...amounts, line, account, own, texts, balance, isCounted, omission: reason };
+    observer?.entry(entry);
+    if (booked !== undefined || omission) return entry;
+    const advice = `add --status '${word}=take' or --status '${word}=skip'`;
+    throw new RowFault(`the status is ${word}, and no balance shows whether such a row counts; ${advice}`);
+  }
+
+  /** Where the direction is empty, only a minus or a zero leaves no doubt. */
+  private signedOnly(texts: FieldTexts): FieldTexts {
+    if (this.options.rules.amounts.number(texts.get('amount'))?.gt(0) !== true) return texts;
+    throw new RowFault('the direction is empty; add --direction =in or --direction =out');
+  }
+
+  private setBalance(account: string, balance: Decimal): void {
+    if (this.balances.size >= MAX_ACCOUNTS && !this.balances.has(account)) {
+      throw new RowFault(`the file has balances of more than ${MAX_ACCOUNTS} accounts; split it`);
+    }
+    this.balances.set(account, balance);
+  }
+
+  private rowOf(
+    record: InputRecord,
+    cells: readonly string[],
+    entry: StatementEntry,
+    values: Record<string, unknown>,
+  ): ImportRow {
+    const { header } = this;
+    const { texts, own, gross } = entry;
+    const line = header.lineIn(cells) ?? record.line;
+    const ledger = this.ledgerFor(values, entry);
+    const payment = movement(gross, own, texts, 'counter_account');
+    const fee = movement(entry.fee.negated(), own, texts, 'fee_account');
+    if (values['metadata'] && texts.has('metadata_text')) values['metadata'] = shortened(values['metadata'] as Buffer);
+    const fields = { ...values, ...(payment ?? fee), ...(ledger === undefined ? {} : { ledger }) } as NamedTransfer;
+    const { id, occurrence, hasContentId = false } = this.idOf(fields, entry, cells, line);
+    const transfer = { ...fields, id };
+    const origin = { own, occurrence, hasContentId, hasBankId: values['id'] !== undefined };
+    const transaction = texts.get('transaction') ?? '';
+    if (!payment || !fee) return { record, line, transfer, transaction, origin };
+    return { record, line, transfer, fee: feeOf(transfer, fee), transaction: transaction || id, origin };
+  }
+
+  private ledgerFor(values: Record<string, unknown>, { currency }: StatementEntry): string | undefined {
+    const { ledger, rules } = this.options;
+    if (currency !== undefined) values['amountCurrency'] = currency;
+    // A bank file or a header always names a currency, which a ledger such as "household" can't contradict.
+    const isCurrency = ledger === undefined || /^[A-Z]{3}$/.test(ledger);
+    if (rules.isBankFile && !isCurrency) delete values['currency'];
+    if (isCurrency && !this.header.isDecided('currency')) values['currency'] = this.header.currency;
+    return ledgerOf(values, ledger);
+  }
+
+  private idOf(
+    transfer: Partial<NamedTransfer>,
+    { texts, own, gross, balance }: StatementEntry,
+    cells: readonly string[],
+    line: number,
+  ): { readonly id: string; readonly occurrence?: number; readonly hasContentId?: boolean } {
+    const { table, rules, namespace, earlier } = this.options;
+    const date = texts.get('effective_time');
+    if (date === undefined && balance === undefined && this.header.has('effective_time') && table.dates.hasAny) {
+      throw new RowFault("the row has no date: give it one, or add --skip 'effective_time=' if it is no payment");
+    }
+    if (transfer.id !== undefined) return { id: transfer.id };
+    if (!rules.isBankFile) {
+      if (namespace === undefined) throw new RowFault('id is missing; --derive-ids makes ids');
+      // Without dates, the rent of May and that of June would look the same. The rows of a journal belong together.
+      if (!table.dates.hasAny || !this.header.has('effective_time') || this.header.has('transaction')) {
+        return { id: lineId(namespace, line) };
+      }
+    }
+    if (date !== undefined) this.lastLocalTime = table.dates.localTime(date);
+    const text = texts.get('reference') ?? texts.get('metadata_text') ?? '';
+    const content = { account: own.normalize('NFC'), localTime: this.lastLocalTime, amount: gross.toFixed(), text };
+    const derived = this.ids.next(content, this.header.occurrenceIn(cells));
+    const id = earlier?.idOf(transfer, line, this.header.isOfRefusedRows);
+    return { ...derived, id: id ?? derived.id, hasContentId: id === undefined };
+  }
+}
+
+function accountKey(texts: FieldTexts): string {
+  const number = texts.get('bank_account');
+  const own = texts.get('own_account') ?? '';
+  return number === undefined ? own : `${own}\n${number}\n${texts.get('currency') ?? ''}`;
+}
+
+type Movement = Required<Pick<NamedTransfer, 'debitAccount' | 'creditAccount' | 'amount'>>;
+
+/** @param amount what the own account gets */
+function movement(amount: Decimal, own: string, texts: FieldTexts, field: string): Movement | undefined {
+  if (amount.isZero()) return undefined;
+  const other = texts.get(field);
+  if (other === undefined) throw new RowFault(`${field} is missing`);
+  const [debitAccount, creditAccount] = amount.isNegative() ? [own, other] : [other, own];
+  return { debitAccount, creditAccount, amount: amount.abs().toFixed() };
+}
+
+/** Its id follows from that of the payment, so that importing the row again doesn't charge it again. */
+export function feeOf(payment: NamedTransfer, fee: Omit<NamedTransfer, 'id'>): NamedTransfer {
+  const { id, ledger, effectiveTime, importedTime } = payment;
+  const [, feeId = ''] = memberIds(id, [{ id }, {}]);
+  return {
+    ...fee,
+    id: feeId,
+    ...(ledger === undefined ? {} : { ledger }),
+    ...(effectiveTime === undefined ? {} : { effectiveTime }),
+    ...(importedTime === undefined ? {} : { importedTime }),
+  };
+}
+
+/** Cuts UTF-8 between two characters. */
+function shortened(text: Buffer): Buffer {
+  let end = MAX_METADATA_BYTES;
+  while (((text[end] ?? 0) & 0xc0) === 0x80) end--;
+  return text.subarray(0, end);
+}

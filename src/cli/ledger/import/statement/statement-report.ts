@@ -1,0 +1,111 @@
+/** Says what a statement has moved, how it was checked, and whether the account ends where the statement does. */
+import { type BalanceView, type LedgerClient, LedgerError } from '../../../../client';
+import { type Output } from '../../output';
+import { Refused } from '../../terminal';
+import { shown } from './exact';
+import { type AccountFigures } from './statement-audit';
+
+/** A journal names many accounts, and the report is for people. */
+const MAX_REPORTED = 100;
+const NAMES_PER_CALL = 1000;
+
+export interface AccountReport {
+  readonly account: string;
+  readonly moneyIn: string;
+  readonly moneyOut: string;
+  /** According to the file. */
+  readonly opening: string | null;
+  readonly closing: string | null;
+  /** In the ledger, after the import. */
+  readonly balance: string | null;
+  readonly checks: readonly string[];
+}
+
+export interface ImportReport {
+  readonly statements?: readonly AccountReport[];
+  readonly notes: readonly string[];
+}
+
+/** Has the accounts that exist. */
+export async function balancesOf(
+  client: LedgerClient,
+  figures: readonly AccountFigures[],
+): Promise<Map<string, BalanceView>> {
+  const found = new Map<string, BalanceView>();
+  for (let i = 0; i < figures.length; i += NAMES_PER_CALL) {
+    const names = figures.slice(i, i + NAMES_PER_CALL).map(({ account }) => account);
+    const { balances } = await client.balances(names);
+    for (const [n, balance] of balances.entries()) if (balance.ledger !== '') found.set(names[n] ?? '', balance);
+  }
+  return found;
+}
+
+/** @param client undefined if the rows were not done, so that the ledger's balances say nothing */
+export async function statementReport(
+  client: LedgerClient | undefined,
+  all: readonly AccountFigures[],
+  given: readonly string[],
+): Promise<ImportReport> {
+  const figures = all.slice(0, MAX_REPORTED);
+  const notes = [...given];
+  const balances = await (client && balancesOf(client, figures))?.catch((error: unknown) => {
+    if (!(error instanceof LedgerError)) throw error;
+    // The rows are done, and their results must not be lost.
+    notes.push(`the resulting balance could not be read: ${error.message}`);
+    return undefined;
+  });
+  if (figures.some(({ checks }) => checks.length === 0)) {
+    notes.push('the rows were not checked against a balance or a total in the file; compare the result with your bank');
+  }
+  const statements = figures.map(({ account, moneyIn, moneyOut, opening, closing, checks }) => {
+    const balance = balances?.get(account)?.posted;
+    if (closing && balance !== undefined && !closing.equals(balance)) {
+      const why = 'unless the account has later transfers, its opening balance or an earlier statement is missing';
+      notes.push(`warning: ${account} holds ${balance}, but the statement closes at ${shown(closing)}; ${why}`);
+    }
+    return {
+      account,
+      moneyIn: shown(moneyIn),
+      moneyOut: shown(moneyOut),
+      opening: opening ? shown(opening) : null,
+      closing: closing ? shown(closing) : null,
+      balance: balance ?? null,
+      checks,
+    };
+  });
+  return { statements, notes };
+}
+
+export function printReport(output: Output, { statements = [], notes }: ImportReport): void {
+  const rows = statements.map(({ account, moneyIn, moneyOut, closing, balance, checks }) => {
+    return [account, moneyIn, moneyOut, closing ?? undefined, balance ?? undefined, checks.join(', ') || 'nothing'];
+  });
+  if (rows.length > 0) {
+    output.line('');
+    output.list({}, ['statement of', 'money in', 'money out', 'closes at', 'balance now', 'checked by'], rows);
+  }
+  for (const note of notes) output.complain(note);
+}
+
+/**
+ * For `--check-balance`: throws Refused unless every account would end at its closing balance.
+ * @param tried the balances after a dry run of the rows that are new
+ */
+export async function refuseOtherBalances(
+  client: LedgerClient,
+  figures: readonly AccountFigures[],
+  tried: AsyncIterable<readonly BalanceView[]>,
+): Promise<void> {
+  const balances = await balancesOf(client, figures);
+  const names = new Set(figures.map(({ account }) => account));
+  for await (const page of tried)
+    for (const view of page) if (names.has(view.account)) balances.set(view.account, view);
+  for (const { account, closing } of figures) {
+    const posted = balances.get(account)?.posted || '0';
+    if (closing?.equals(posted)) continue;
+    const what = closing
+      ? `${account} would hold ${posted}, but the statement closes at ${shown(closing)}`
+      : `the file has no closing balance for the rows of ${account}`;
+    throw new Refused('file_has_mistakes', `${what}. Nothing was done and no id was used`);
+  }
+}

@@ -1,0 +1,64 @@
+/** Recognizes the labels of rows that hold a balance or a total instead of a payment. */
+import { folded } from './words';
+
+/** `balance` doesn't say of when it is. `other` is a figure that can't be checked, such as a count. */
+export type SummaryKind = 'opening' | 'closing' | 'balance' | 'total' | 'total-in' | 'total-out' | 'other';
+
+export interface SummaryLabel {
+  readonly kind: SummaryKind;
+  /** The cell has nothing but the label and perhaps a date. "Total Energies" only begins like one. */
+  readonly isWhole: boolean;
+}
+
+const OPENING = `(?:opening|beginning|starting|start|initial|previous|old) balance|(?:balance )?brought forward|balance b/f|
+  balance forward|anfangssaldo|anfangsbestand|eroffnungssaldo|startsaldo|saldovortrag|alter (?:saldo|kontostand)|
+  solde (?:initial|precedent|d.ouverture|(?:en |de )?debut(?: de periode)?)|ancien solde|
+  saldo (?:inicial|anterior|iniziale|precedente|contabile iniziale|poczatkowe)|beginsaldo|vorig saldo|ingaende saldo`;
+const CLOSING = `(?:closing|ending|end|final|new|daily|end of day) balance|(?:balance )?carried forward|balance c/f|
+  endsaldo|endbestand|schlusssaldo|tagessaldo|neuer (?:saldo|kontostand)|
+  solde (?:final|de cloture|(?:en |de )?fin(?: de periode)?)|nouveau solde|
+  saldo (?:finale?|contabile finale|do dia|koncowe)|eindsaldo|nieuw saldo|utgaende saldo`;
+const OTHER = 'available balance|solde disponible|saldo disponi[bv][a-z]+|number of|anzahl';
+const BALANCE = 'balance|saldo|solde|kontostand';
+const TOTAL = `(?:grand |sub-? ?|sous-|net )?totals?|sum|(?:gesamt|zwischen|end)?summen?|gesamt(?:betrag|ergebnis)?|
+  insgesamt|totaux|total general|totale?s?|totali|(?:sub|eind)?totaal|somme|suma|summa|soma|razem|итого|合计|合計`;
+
+const LABELS = (
+  [
+    ['opening', OPENING],
+    ['closing', CLOSING],
+    ['other', OTHER],
+    ['balance', BALANCE],
+    ['total', TOTAL],
+  ] as const
+).map(([kind, words]) => [kind, new RegExp(`^(?:${words.replace(/\n */g, '')})(?![\\p{L}])`, 'u')] as const);
+
+/** Most rows have none of these, which saves looking at each cell. */
+const HINT = /balance|sald|solde|stand|forward|tota|sum|som|gesamt|number of|anzahl|razem|итого|合/i;
+const ONLY_A_DATE = /^(?: (?:as of|as at|as on|at|on|per|am|vom|zum|au|al|a|em|op))?[\d .,/:*-]*$/;
+const OF_MONEY_IN = /\b(?:credit|deposit|in\b|income|haben|gutschrift|eingang|abono|ingreso|entra|accredit|bij\b)/;
+const OF_MONEY_OUT = /\b(?:debit|withdraw|out\b|expense|soll|belastung|ausgang|cargo|gasto|uscit|addebit|af\b)/;
+const OF_SOMETHING_ELSE = /\b(?:count|number|rows|records|fees?|interest|pending)\b/;
+
+export function mayHaveLabel(row: string): boolean {
+  return HINT.test(row);
+}
+
+export function labelOf(cell: string): SummaryLabel | undefined {
+  if (!HINT.test(cell)) return undefined;
+  const text = folded(cell).replace(/^[*#=\- ]+/, '');
+  for (const [kind, pattern] of LABELS) {
+    const found = pattern.exec(text);
+    if (!found) continue;
+    const rest = text.slice(found[0].length);
+    return { kind: kind === 'total' ? kindOfTotal(rest) : kind, isWhole: ONLY_A_DATE.test(rest) };
+  }
+  return undefined;
+}
+
+function kindOfTotal(rest: string): SummaryKind {
+  if (OF_SOMETHING_ELSE.test(rest)) return 'other';
+  const isIn = OF_MONEY_IN.test(rest);
+  if (isIn === OF_MONEY_OUT.test(rest)) return 'total';
+  return isIn ? 'total-in' : 'total-out';
+}

@@ -1,0 +1,80 @@
+/** Tells the balances, totals and remarks in a statement from its payments, and reads their figures. */
+import { type Decimal } from 'decimal.js';
+import { looksLikeDate } from '../date-format';
+import { type StatementAmounts } from './row-amounts';
+import { type FieldTexts, MONEY_FIELDS, type MoneyField } from './statement-fields';
+import { labelOf, mayHaveLabel, type SummaryKind } from './summary-labels';
+import { type Direction, type Vocabulary } from './words';
+
+export interface SummaryRow {
+  readonly line: number;
+  readonly kind: SummaryKind;
+  /** The key of the account, if the row names one. */
+  readonly account: string | undefined;
+  /** For a balance. */
+  readonly balance: Decimal | undefined;
+  /** For a total: the figure in each column. */
+  readonly totals: Readonly<Partial<Record<MoneyField, Decimal>>>;
+  /** It has a date and an amount, like a payment. */
+  readonly looksLikePayment: boolean;
+}
+
+export interface TableRow {
+  readonly cells: readonly string[];
+  readonly texts: FieldTexts;
+  /** It has all columns of the header. */
+  readonly isFull: boolean;
+}
+
+/** Undefined: the row is a payment. @param hasDates whether the statement has a column of dates */
+export function summaryKindOf({ cells, texts, isFull }: TableRow, hasDates: boolean): SummaryKind | undefined {
+  const type = texts.get('row_type');
+  if (type !== undefined) return type === 'opening' || type === 'closing' ? type : undefined;
+  const money = MONEY_FIELDS.flatMap((field) => texts.get(field) ?? []);
+  const labels = cells.some(mayHaveLabel) ? cells.flatMap((cell) => labelOf(cell) ?? []) : [];
+  const hasBalance = texts.has('balance') || texts.has('owed');
+  if (labels.length === 0 && money.length > 0 && /^\d/.test(texts.get('effective_time') ?? '')) return undefined;
+  const id = texts.get('id');
+  const hasId = id !== undefined && labelOf(id) === undefined;
+  const [label] = labels;
+  if (hasDates && !looksLikeDate(texts.get('effective_time') ?? '')) {
+    // "Total Energies" with an unreadable date is still a payment.
+    const isInDate = labelOf(texts.get('effective_time') ?? '') !== undefined;
+    const isPayment = !isInDate && label?.isWhole === false && (hasId || texts.has('effective_time'));
+    if (label && !isPayment) return label.kind;
+    if (money.length === 0 || (!isFull && !money.some((text) => /\d/.test(text)))) return 'other';
+    const hasOnlyNumbers = !texts.has('effective_time') && cells.every((cell) => !/\p{L}{4}/u.test(cell));
+    return hasOnlyNumbers && !hasId && !hasBalance && !texts.has('metadata_text') ? 'total' : undefined;
+  }
+  const whole = labels.find(({ isWhole }) => isWhole)?.kind;
+  if (money.length === 0 && isFull && hasBalance) return whole ?? 'balance';
+  if (hasId || whole === undefined) return undefined;
+  return !hasDates || whole === 'opening' || whole === 'closing' ? whole : undefined;
+}
+
+/** The only number among the cells, or the one behind the colon of a label. */
+export function soleFigure(cells: readonly string[]): string | undefined {
+  const texts = cells.map((cell) => cell.slice(cell.lastIndexOf(':') + 1).trim());
+  const figures = texts.filter((text) => /^\D{0,5}\d[\d.,'’\s]*\D{0,5}$/.test(text) && !/\.\d\d?\./.test(text));
+  return figures.length === 1 ? figures[0] : undefined;
+}
+
+export function balanceIn(
+  { cells, texts, isFull }: TableRow,
+  amounts: StatementAmounts,
+  directions: Vocabulary<Direction>,
+): Decimal | undefined {
+  const stated = amounts.number(texts.get('balance')) ?? amounts.number(texts.get('owed'))?.negated();
+  if (stated) return stated;
+  if (!isFull) return amounts.number(soleFigure(cells));
+  const amount = amounts.number(texts.get('amount'));
+  if (amount) return directions.meaningOf(texts.get('direction') ?? '') === 'out' ? amount.abs().negated() : amount;
+  const credit = amounts.number(texts.get('credit'));
+  if (credit && !credit.isZero()) return credit;
+  return amounts.number(texts.get('debit'))?.abs().negated() ?? credit ?? amounts.number(soleFigure(cells));
+}
+
+export function totalsIn({ texts }: TableRow, amounts: StatementAmounts): SummaryRow['totals'] {
+  const figures = MONEY_FIELDS.map((field) => [field, amounts.number(texts.get(field))] as const);
+  return Object.fromEntries(figures.filter(([, figure]) => figure !== undefined));
+}

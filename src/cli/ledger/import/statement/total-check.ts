@@ -1,0 +1,113 @@
+/** Checks the totals and subtotals of a statement against its rows. */
+import { type Decimal } from 'decimal.js';
+import { shown, ZERO } from './exact';
+import { type MoneyField } from './statement-fields';
+import { type StatementEntry } from './statement-reader';
+import { type SummaryRow } from './summary-rows';
+
+/** Totals that wait for the rows below them. */
+const MAX_WAITING = 1000;
+
+export class Sums {
+  received = ZERO;
+  paid = ZERO;
+  fees = ZERO;
+  /** By column, where refunds lower the sum of their own column. */
+  debits = ZERO;
+  rows = 0;
+
+  add({ gross, fee, texts }: StatementEntry): void {
+    if (gross.isNegative()) this.paid = this.paid.minus(gross);
+    else this.received = this.received.plus(gross);
+    if (!fee.isZero()) this.fees = this.fees.plus(fee);
+    if (/[1-9]/.test(texts.get('debit') ?? '')) this.debits = this.debits.minus(gross);
+    this.rows++;
+  }
+
+  get gross(): Decimal {
+    return this.received.minus(this.paid);
+  }
+}
+
+/** A total may be of the rows that count, or of all rows that are listed. */
+class Scope {
+  readonly counted = new Sums();
+  readonly listed = new Sums();
+
+  add(entry: StatementEntry): void {
+    if (entry.isCounted) this.counted.add(entry);
+    this.listed.add(entry);
+  }
+}
+
+export class TotalCheck {
+  private readonly whole = new Scope();
+  private section = new Scope();
+  private isSectionClosed = false;
+  private waiting: SummaryRow[] = [];
+  private isUnsigned = false;
+  isUsed = false;
+
+  constructor(private readonly report: (line: number, message: string) => void) {}
+
+  /** The sum of the rows so far. */
+  get sums(): Sums {
+    return this.whole.counted;
+  }
+
+  entry(entry: StatementEntry): void {
+    if (this.isSectionClosed) this.section = new Scope();
+    this.isSectionClosed = false;
+    this.isUnsigned ||= entry.texts.has('direction');
+    this.whole.add(entry);
+    this.section.add(entry);
+  }
+
+  total(total: SummaryRow): void {
+    if (Object.keys(total.totals).length === 0) return;
+    this.isUsed = true;
+    this.isSectionClosed = true;
+    this.waiting.push(total);
+    if (this.section.listed.rows > 0) this.settle([this.section, this.whole]);
+    if (this.waiting.length > MAX_WAITING) this.finish([]);
+  }
+
+  /** @param accounts the sums of each account, since a file with several currencies has a total for each */
+  finish(accounts: readonly Sums[]): void {
+    this.settle([this.section, this.whole]);
+    for (const total of this.waiting) {
+      if (accounts.some((sums) => this.mismatch(total, sums) === undefined)) continue;
+      this.report(total.line, this.mismatch(total, this.whole.counted) ?? '');
+    }
+    this.waiting = [];
+  }
+
+  private settle(scopes: readonly Scope[]): void {
+    const all = scopes.flatMap(({ counted, listed }) => [counted, listed]);
+    this.waiting = this.waiting.filter((total) => all.every((sums) => this.mismatch(total, sums) !== undefined));
+  }
+
+  private mismatch({ kind, totals }: SummaryRow, sums: Sums): string | undefined {
+    const figures = Object.entries(totals) as [MoneyField, Decimal][];
+    for (const [field, figure] of figures) {
+      const expected = this.expected(kind, field, sums, figures.length === 1);
+      const isSigned = kind === 'total' && !this.isUnsigned && (field === 'amount' || field === 'net');
+      if (expected.some((sum) => (isSigned ? sum.equals(figure) : sum.abs().equals(figure.abs())))) continue;
+      if (kind !== 'total' && figure.isZero() && figures.length > 1) continue;
+      return `the total is ${shown(figure)}, but the rows add up to ${shown(expected[0] ?? ZERO)}`;
+    }
+    return undefined;
+  }
+
+  /** What a total in this column may be. The usual meaning comes first. */
+  private expected(kind: SummaryRow['kind'], field: MoneyField, sums: Sums, isAlone: boolean): Decimal[] {
+    const { received, paid, fees, debits, gross } = sums;
+    if (field === 'fee') return [fees];
+    if (field === 'net') return [gross.minus(fees)];
+    if (kind === 'total-in') return [received, gross.plus(debits)];
+    if (kind === 'total-out') return [paid, debits];
+    if (field === 'amount') return this.isUnsigned ? [gross, received.plus(paid)] : [gross];
+    const ofColumn = field === 'debit' ? debits : gross.plus(debits);
+    return isAlone ? [ofColumn, gross] : [ofColumn];
+  }
+}

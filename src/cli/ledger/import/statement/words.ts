@@ -1,0 +1,78 @@
+/** Words that banks and payment providers use for the direction and the status of a row. */
+import { patternOf } from '../column-mapping';
+
+export const DIRECTIONS = ['in', 'out'] as const;
+export type Direction = (typeof DIRECTIONS)[number];
+
+export const STATUS_CHOICES = ['take', 'skip'] as const;
+/** `take` and `skip` are the user's decisions. The other values say what a word means. */
+export type Status = (typeof STATUS_CHOICES)[number] | 'booked' | 'pending' | 'failed';
+
+/** Lower case without accents, with single spaces instead of underscores and white space. */
+export function folded(text: string): string {
+  return text
+    .normalize('NFKD')
+    .replace(/\p{M}/gu, '')
+    .toLowerCase()
+    .replace(/[\s_]+/g, ' ')
+    .trim();
+}
+
+function wordsOf<T extends string>(lists: Readonly<Partial<Record<T, string>>>): ReadonlyMap<string, T> {
+  const entries = Object.entries(lists) as [T, string][];
+  return new Map(entries.flatMap(([meaning, list]) => list.split(',').map((word) => [folded(word), meaning] as const)));
+}
+
+const DIRECTION_WORDS = wordsOf<Direction>({
+  in: `in, +, c, cr, cr., crdt, credit, credits, received, deposit, income, incoming, inflow, money in, paid in,
+    h, haben, gutschrift, eingang, einnahme, bij, entrée, recette, abono, ingreso, haber, crédito, avere, accredito,
+    entrata, entrada, kredit, uznanie`,
+  out: `out, -, d, dr, dr., db, dbit, debit, debits, sent, withdrawal, expense, outgoing, outflow, money out, paid out,
+    s, soll, belastung, ausgang, ausgabe, af, debet, sortie, dépense, cargo, gasto, debe, débito, dare, addebito,
+    uscita, saída, obciążenie`,
+});
+
+const STATUS_WORDS = wordsOf<Status>({
+  booked: `completed, complete, cleared, posted, booked, book, settled, processed, executed, reconciled, paid, done, ok,
+    success, successful, succeeded, available, refunded, partially refunded, abgeschlossen, gebucht, umsatz gebucht,
+    ausgeführt, terminé, effectué, exécuté, comptabilisé, completado, completada, contabilizado, completato,
+    completata, eseguito, contabilizzato, voltooid, geboekt, concluído`,
+  pending: `pending, pdng, processing, authorized, authorised, authorization, reserved, scheduled, held, on hold,
+    uncleared, unclaimed, in progress, reversed, ausstehend, offen, vorgemerkt, umsatz vorgemerkt, en attente, en cours,
+    pendiente, in sospeso, in attesa, non contabilizzato, in behandeling, in afwachting, gereserveerd, pendente`,
+  failed: `failed, declined, denied, rejected, cancelled, canceled, void, voided, expired, reverted, removed, abgelehnt,
+    storniert, fehlgeschlagen, refusé, annulé, rejeté, échoué, rechazado, denegado, cancelado, anulado, rifiutato,
+    annullato, geweigerd, geannuleerd, mislukt, recusado`,
+});
+
+/** Looks a word up among those that the user has named, and then among the built-in ones. */
+export class Vocabulary<T extends string> {
+  private readonly own: readonly (readonly [RegExp, T])[];
+
+  constructor(
+    private readonly builtIn: ReadonlyMap<string, T>,
+    own: Readonly<Record<string, T>> = {},
+  ) {
+    // Flags come after the words of a profile, and win.
+    this.own = Object.entries(own)
+      .map(([word, meaning]) => [patternOf(word), meaning] as const)
+      .reverse();
+  }
+
+  meaningOf(text: string): T | undefined {
+    const word = text.trim();
+    return this.own.find(([pattern]) => pattern.test(word))?.[1] ?? this.builtIn.get(folded(word));
+  }
+
+  isOwn(text: string): boolean {
+    return this.own.some(([pattern]) => pattern.test(text.trim()));
+  }
+}
+
+export function directionWords(own?: Readonly<Record<string, Direction>>): Vocabulary<Direction> {
+  return new Vocabulary(DIRECTION_WORDS, own);
+}
+
+export function statusWords(own?: Readonly<Record<string, Status>>): Vocabulary<Status> {
+  return new Vocabulary(STATUS_WORDS, own);
+}

@@ -1,0 +1,76 @@
+/** Recognizes the row of sums below a list of accounts or transfers, and checks it. */
+import { type Decimal } from 'decimal.js';
+import { type AmountFormat } from './amount-format';
+import { type ImportRow } from './import-row';
+import { type Mistakes } from './mistakes';
+import { exactOf, shown, ZERO } from './statement/exact';
+import { labelOf } from './statement/summary-labels';
+
+export interface TotalRow {
+  readonly line: number;
+  /** Its texts by field. */
+  readonly entries: readonly (readonly [string, string])[];
+}
+
+/** Whether the first text in the row is a word like "Total", and it has only numbers besides. */
+export function hasTotalLabel(cells: readonly string[]): boolean {
+  const first = cells.find((cell) => cell !== '' && cell.trim() !== '') ?? '';
+  if (first.length > 30) return false;
+  const label = labelOf(first);
+  if (label?.kind !== 'total' || !label.isWhole) return false;
+  return cells.slice(cells.indexOf(first) + 1).every((cell) => /^\s*$|^\D{0,4}\d[\d.,'’\s]*\D{0,4}$/.test(cell));
+}
+
+const MAX_NOTES = 20;
+
+/** Gets the rows in their order. A total is of all rows above it, or of those since the last total. */
+export class TableTotals {
+  private readonly whole = new Map<string, Decimal>();
+  private readonly section = new Map<string, Decimal>();
+  /** Rows that are accounts with such a name, since their limits are not the sums. */
+  readonly dataLines = new Set<number>();
+  readonly notes: string[] = [];
+
+  /** @param mistakes undefined if the totals are not to be checked */
+  constructor(
+    private readonly amounts: AmountFormat,
+    private readonly mistakes: Mistakes | undefined,
+  ) {}
+
+  row({ transfer, account }: ImportRow): void {
+    const figures = { amount: transfer?.amount, min_balance: account?.minBalance, max_balance: account?.maxBalance };
+    for (const [field, text] of Object.entries(figures)) {
+      const figure = exactOf(text ?? '');
+      if (!figure) continue;
+      for (const sums of [this.whole, this.section]) sums.set(field, figure.plus(sums.get(field) ?? 0));
+    }
+  }
+
+  total({ line, entries }: TotalRow): void {
+    const mismatch = this.mismatch(entries, this.section) && this.mismatch(entries, this.whole);
+    this.section.clear();
+    const name = entries.find(([field]) => field === 'name')?.[1].trim();
+    if (mismatch !== undefined && name && this.mistakes) {
+      this.dataLines.add(line);
+      return this.note(
+        `line ${line} opens an account named ${name}, since its limits are not the totals of the others`,
+      );
+    }
+    if (mismatch !== undefined) this.mistakes?.noteMismatch(line, mismatch);
+    this.note(`line ${line} is a total, and is not imported`);
+  }
+
+  private note(text: string): void {
+    if (this.notes.length < MAX_NOTES) this.notes.push(text);
+  }
+
+  private mismatch(entries: TotalRow['entries'], sums: ReadonlyMap<string, Decimal>): string | undefined {
+    for (const [field, text] of entries) {
+      if (!['amount', 'min_balance', 'max_balance'].includes(field)) continue;
+      const figure = exactOf(this.amounts.readSigned(text).text);
+      const sum = sums.get(field) ?? ZERO;
+      if (figure && !figure.equals(sum)) return `the total is ${shown(figure)}, but the rows add up to ${shown(sum)}`;
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,48 @@
+/**
+ * An id is read without the blanks around it and without a spreadsheet's leading quote. Earlier releases sent it as it was
+ * written. Where the ledger knows that spelling, the row keeps it, so that it is not paid again.
+ */
+import { type LedgerClient } from '../../../client';
+import { type ImportRow, type NamedTransfer } from './import-row';
+import { type Unit } from './input-chunks';
+import { knownIds, lookUp } from './known-ids';
+import { type RowResult, type RowTaker } from './row-sender';
+
+export class VerbatimRows implements RowTaker {
+  constructor(
+    private readonly client: LedgerClient,
+    private readonly next: RowTaker,
+  ) {}
+
+  async take(units: readonly Unit[], isAll: boolean): Promise<RowResult[]> {
+    const rows = units.flatMap((unit) => unit.rows.filter(({ verbatim, transfer }) => verbatim && transfer));
+    if (rows.length === 0) return this.next.take(units, isAll);
+    const probes = rows.flatMap(({ transfer, verbatim }) =>
+      transfer && verbatim?.id !== undefined ? [{ ...transfer, id: verbatim.id }] : [],
+    );
+    const known = new Set((await knownIds(this.client, probes)).keys());
+    const references = [...new Set(rows.flatMap(({ verbatim }) => verbatim?.pendingId ?? verbatim?.reverses ?? []))];
+    for (const [i, view] of (await lookUp(this.client, references)).entries()) if (view) known.add(references[i] ?? '');
+    const respelled = units.map((unit) => ({ ...unit, rows: unit.rows.map((row) => withKnownIds(row, known)) }));
+    return this.next.take(await this.withKnownTransactions(respelled), isAll);
+  }
+
+  /** The first transfer of a transaction says how the id of the transaction was written. */
+  private async withKnownTransactions(units: readonly Unit[]): Promise<Unit[]> {
+    const asked = units.filter(({ rows: [first] }) => first?.transfer && first.verbatim?.transaction !== undefined);
+    const views = await lookUp(
+      this.client,
+      asked.map(({ rows }) => rows[0]?.transfer?.id ?? ''),
+    );
+    const verbatim = new Set(asked.filter(({ rows }, i) => views[i]?.transaction === rows[0]?.verbatim?.transaction));
+    return units.map((unit) =>
+      verbatim.has(unit) ? { ...unit, transaction: unit.rows[0]?.verbatim?.transaction ?? '' } : unit,
+    );
+  }
+}
+
+function withKnownIds(row: ImportRow, known: ReadonlySet<string>): ImportRow {
+  if (!row.transfer || !row.verbatim) return row;
+  const kept = Object.entries(row.verbatim).filter(([field, id]) => field !== 'transaction' && known.has(id));
+  return { ...row, transfer: { ...row.transfer, ...(Object.fromEntries(kept) as Partial<NamedTransfer>) } };
+}
