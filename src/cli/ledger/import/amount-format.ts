@@ -14,7 +14,8 @@ const PLAIN = /^(?:\d+|\d*\.\d+|\d+\.)$/;
 /** 1.500 or 1,500. */
 const EITHER = /^[1-9]\d{0,2}([.,])\d{3}$/;
 const POINT = new RegExp(`^(?:\\d{1,3}(?:(?:,\\d{2})*,\\d{3}|(?:${GROUP}\\d{3})+)|\\d*)(?:\\.\\d*)?$`);
-const COMMA = new RegExp(`^(?:\\d{1,3}(?:(?:\\.\\d{3})+|(?:${GROUP}\\d{3})+)|\\d*)(?:,\\d*)?$`);
+/** No number begins with a group of zeros, so 0.500 has a decimal point. */
+const COMMA = new RegExp(`^(?:[1-9]\\d{0,2}(?:(?:\\.\\d{3})+|(?:${GROUP}\\d{3})+)|\\d*)(?:,\\d*)?$`);
 const CURRENCY = /^(?:([A-Z]{3}|[$€£¥])\s*)?([\d.,\s'’]*\d[\d.,\s'’]*?)(?:\s*([A-Z]{3}|[$€£¥]))?$/;
 const SYMBOLS: Readonly<Record<string, string>> = { $: 'USD', '€': 'EUR', '£': 'GBP', '¥': 'JPY' };
 

@@ -232,6 +232,8 @@ export class HeaderMapping {
     for (const { parts } of this.templates) for (const part of parts) if (typeof part === 'number') used.add(part);
     for (const [column, name] of this.names.entries()) {
       if (column < this.begin || name === '') continue;
+      // Columns that were named for debits or credits win over one that is merely called Amount.
+      if (name === 'amount' && (this.has('debit') || this.has('credit'))) continue;
       if (this.implicit.has(name) && !map.has(name) && !set.has(name)) {
         if (this.names.indexOf(name, this.begin) !== column) {
           throw new UsageError('import: a name stands in the header twice');

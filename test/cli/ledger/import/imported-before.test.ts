@@ -112,9 +112,14 @@ describe('files of transfers that earlier releases took', () => {
   test('1.500 is one and a half in a ledger with three decimals', async () => {
     await node.client.createLedgers([{ code: 'KWD', scale: 3 }]);
     const accounts = 'name,ledger,min_balance\nf,KWD,-9.500\nt,KWD,\n';
-    for (const file of [accounts, 'id,from,to,amount\nk1,f,t,1.500\n', 'id,reverses,amount\nk2,k1,1.250\n']) {
+    for (const file of [
+      accounts,
+      'id,from,to,amount\nk1,f,t,1.500\n',
+      'id,reverses,amount\nk2,k1,1.250\n',
+      'id,from,to,amount\nk3,f,t,0.500\n',
+    ]) {
       expect(await node.run('import', node.file(file))).toMatchObject({ exitCode: 0 });
     }
-    expect(await node.client.balance('f')).toMatchObject({ posted: '-0.250', available: '9.250' });
+    expect(await node.client.balance('f')).toMatchObject({ posted: '-0.750', available: '8.750' });
   });
 });

@@ -125,7 +125,7 @@ test('says what moved, and whether the file offered a check', async () => {
   const own = node.newName();
   expect(await node.bank(own, text(PLAIN))).toMatchObject({
     stdout: matching(new RegExp(`${own} +1000.00 +400.00 +- +600.00 +nothing`)),
-    stderr: matching(/not checked against a balance or a total/),
+    stderr: matching(/the file offers no check/),
   });
   const later = 'Date,Amount,Balance|2025-03-01,-1.00,99.00|2025-03-02,-1.00,98.00';
   expect((await node.bank(own, text(later), '--json')).json().at(-1)).toMatchObject({

@@ -115,8 +115,9 @@ export class ColumnSurvey {
     const found = this.columns.filter(({ words, name, isFreeText }) => {
       const texts = [...words].filter(([, { signs }]) => signs.size > 0).map(([text]) => text);
       const meanings = texts.map((text) => this.directions.meaningOf(text));
+      if (texts.some((text) => this.directions.isOwn(text))) return true;
       if (isFreeText || meanings.includes(undefined)) return false;
-      if (texts.some((text) => this.directions.isOwn(text)) || DIRECTION_NAME.test(name)) return true;
+      if (DIRECTION_NAME.test(name)) return true;
       // In a column of unknown meaning, "D" or "Deposit" alone could be anything.
       return new Set(meanings).size === 2 || (TYPE_NAME.test(name) && texts.every((text) => text.length > 1));
     });

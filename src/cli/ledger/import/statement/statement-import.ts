@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { type LedgerClient, LedgerError } from '../../../../client';
 import { type Session } from '../../session';
+import { UsageError } from '../../terminal';
 import { FileCheck } from '../file-check';
 import { type FilePasses, interrupted } from '../file-passes';
 import { type ImportOptions } from '../import-options';
@@ -39,6 +40,11 @@ export async function checkStatement(first: FilePasses, context: StatementContex
   if (!table?.statement) throw new Error('The file is no statement.');
   table.statement.amounts.decide();
   const { adopted, doubts } = table.statement.survey.conclude();
+  if (profile.direction && !adopted.has('direction') && !table.mapping.map.has('direction')) {
+    throw new UsageError(
+      'import: it is not clear which column has the words of --direction; add --map direction=COLUMN',
+    );
+  }
   const columns = [...adopted].map(([field, number]) => [field, [`#${number}`]] as const);
   const decided = { ...table, mapping: { ...table.mapping, map: new Map([...table.mapping.map, ...columns]) } };
   let passes = first.with({ ...first.file, table: decided });

@@ -54,8 +54,15 @@ export async function statementReport(
     notes.push(`the resulting balance could not be read: ${error.message}`);
     return undefined;
   });
-  if (figures.some(({ checks }) => checks.length === 0)) {
-    notes.push('the rows were not checked against a balance or a total in the file; compare the result with your bank');
+  const unchecked = figures.filter(({ checks }) => checks.length === 0);
+  if (unchecked.some(({ closing }) => closing === undefined)) {
+    notes.push(
+      'the file offers no check (no balance or total was used), so it is not checked; compare the result with your bank',
+    );
+  } else if (unchecked.length > 0) {
+    notes.push(
+      'the file has only one balance, so it offers no check of its own; that balance is compared with the account',
+    );
   }
   const statements = figures.map(({ account, moneyIn, moneyOut, opening, closing, checks }) => {
     const balance = balances?.get(account)?.posted;

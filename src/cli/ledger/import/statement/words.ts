@@ -34,7 +34,7 @@ const DIRECTION_WORDS = wordsOf<Direction>({
 
 const STATUS_WORDS = wordsOf<Status>({
   booked: `completed, complete, cleared, posted, booked, book, settled, processed, executed, reconciled, paid, done, ok,
-    success, successful, succeeded, available, refunded, partially refunded, abgeschlossen, gebucht, umsatz gebucht,
+    approved, confirmed, success, successful, succeeded, available, refunded, partially refunded, abgeschlossen, gebucht, umsatz gebucht,
     ausgeführt, terminé, effectué, exécuté, comptabilisé, completado, completada, contabilizado, completato,
     completata, eseguito, contabilizzato, voltooid, geboekt, concluído`,
   pending: `pending, pdng, processing, authorized, authorised, authorization, reserved, scheduled, held, on hold,

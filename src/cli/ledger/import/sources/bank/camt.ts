@@ -11,6 +11,7 @@ const MAX_PATHS = 5000;
 const MAX_BALANCES = 1000;
 const GROUPS = new Set(['Acct', 'Bal', 'TxsSummry', 'Ntry']);
 const OTHER_MESSAGES: Readonly<Record<string, string>> = {
+  BkToCstmrAcctRptV01: 'a CAMT.052 interim report',
   BkToCstmrAcctRpt: 'a CAMT.052 interim report',
   BkToCstmrDbtCdtNtfctn: 'a CAMT.054 notification',
 };
