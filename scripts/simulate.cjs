@@ -1,86 +1,73 @@
 'use strict';
 
 /**
- * Loads test/simulator as it is: each source is compiled when it is needed, as jest does it for the tests. With `--mutate`
- * a bug of test/simulator/mutations is put into the text of the sources that it names; nothing else knows of it.
+ * Bundles test/simulator with the sources that it runs, in memory, and starts it. One file loads faster than hundreds, and calls
+ * between its modules cost less. With `--mutate`, a bug of test/simulator/mutations is put into the text of the sources first.
  */
 const { readFileSync } = require('node:fs');
 const Module = require('node:module');
-const { resolve } = require('node:path');
+const { dirname, join, resolve } = require('node:path');
 const { parseArgs } = require('node:util');
-const { transformSync } = require('@swc/core');
 
-/** @type {(path: string, text: string) => string} */
-let edit = (_path, text) => text;
+const SCRIPT = require.resolve('./simulate.cjs');
+const ROOT = resolve(SCRIPT, '..', '..');
+/** @typedef {(path: string, text: string) => string} Editor */
 
-/** @type {Record<string, (module: { _compile(code: string, path: string): void }, path: string) => void>} */
-const loaders = Reflect.get(Module, '_extensions');
-loaders['.ts'] = (module, path) => {
-  const { code } = transformSync(edit(path, readFileSync(path, 'utf8')), {
-    filename: path,
-    jsc: { target: 'es2022', parser: { syntax: 'typescript' }, keepClassNames: true },
-    module: { type: 'commonjs' },
-    sourceMaps: 'inline',
+/**
+ * @param {string} entry a source in test/simulator
+ * @param {{ edit?: Editor, hasSourceMap?: boolean }} options
+ * @returns {Promise<unknown>} its exports
+ */
+async function load(entry, { edit = (_path, text) => text, hasSourceMap = false } = {}) {
+  const { rolldown } = await import('rolldown');
+  const bundle = await rolldown({
+    input: join(ROOT, 'test', 'simulator', entry),
+    platform: 'node',
+    treeshake: false,
+    external: /^[^./\0](?!:\\)/,
+    resolve: { extensionAlias: { '.js': ['.ts', '.js'] } },
+    plugins: [
+      {
+        name: 'sources',
+        load(path) {
+          if (!path.endsWith('.ts')) return null;
+          return edit(path, readFileSync(path, 'utf8')).replaceAll('__dirname', JSON.stringify(dirname(path)));
+        },
+      },
+    ],
   });
-  module._compile(code, path);
-};
-
-/** @param {string} path relative to this file */
-function load(path) {
-  return Reflect.apply(require, undefined, [path]);
+  const file = join(ROOT, 'simulator-bundle.js');
+  const sourcemap = hasSourceMap && 'inline';
+  const { output } = await bundle.generate({ file, format: 'cjs', strict: true, codeSplitting: false, sourcemap });
+  await bundle.close();
+  process.setSourceMapsEnabled(hasSourceMap);
+  const loaded = new Module(file);
+  loaded.filename = file;
+  loaded.paths = [join(ROOT, 'node_modules')];
+  Reflect.apply(Reflect.get(loaded, '_compile'), loaded, [output[0].code, file]);
+  return loaded.exports;
 }
 
-process.setSourceMapsEnabled(true);
-const argv = process.argv.slice(2);
-const {
-  'list-mutations': list,
-  mutate,
-  prove,
-  worker,
-} = parseArgs({
-  args: argv,
-  strict: false,
-  options: {
-    'list-mutations': { type: 'boolean' },
-    mutate: { type: 'string' },
-    prove: { type: 'boolean' },
-    worker: { type: 'boolean' },
-  },
-}).values;
-
-/** @param {string} name */
-function putIn(name) {
-  /** @type {typeof import('../test/simulator/mutations/all-mutations')} */
-  const { mutationNamed } = load('../test/simulator/mutations/all-mutations.ts');
-  /** @type {typeof import('../test/simulator/mutations/mutation')} */
-  const { editorFor } = load('../test/simulator/mutations/mutation.ts');
-  edit = editorFor(mutationNamed(name), resolve(module.path, '..'));
+/** @returns {Promise<typeof import('../test/simulator/mutations/main')>} */
+function loadMutations() {
+  return /** @type {Promise<never>} */ (load('mutations/main.ts'));
 }
 
 /** @returns {Promise<number>} the exit status */
 async function run() {
+  const argv = process.argv.slice(2);
   /** @param {string} text */
   const print = (text) => process.stdout.write(text);
-  if (list) {
-    /** @type {typeof import('../test/simulator/mutations/all-mutations')} */
-    const { mutationList } = load('../test/simulator/mutations/all-mutations.ts');
-    print(mutationList());
-    return 0;
+  const { values } = parseArgs({ args: argv, strict: false, options: { mutate: { type: 'string' } } });
+  if (Object.keys(values).some((name) => name.includes('planted-bug') || name === 'list-mutations')) {
+    return (await loadMutations()).main(argv, print, SCRIPT);
   }
-  if (prove) {
-    /** @type {typeof import('../test/simulator/mutations/prove')} */
-    const { prove: proveAll } = load('../test/simulator/mutations/prove.ts');
-    return proveAll(argv, module.filename, print);
-  }
-  if (typeof mutate === 'string') putIn(mutate);
-  if (worker) {
-    /** @type {typeof import('../test/simulator/seed-workers')} */
-    const { serveSeeds } = load('../test/simulator/seed-workers.ts');
-    return serveSeeds();
-  }
-  /** @type {typeof import('../test/simulator/main')} */
-  const { main } = load('../test/simulator/main.ts');
-  return main(argv, print, module.filename);
+  const { mutate, worker, seeds } = values;
+  const edit = typeof mutate === 'string' ? (await loadMutations()).editorOf(mutate, ROOT) : undefined;
+  // A source map costs time at the start and for errors. It is needed when a single seed is repeated.
+  const options = { edit, hasSourceMap: seeds === undefined && !worker };
+  const simulator = /** @type {typeof import('../test/simulator/main')} */ (await load('main.ts', options));
+  return worker ? simulator.serveSeeds() : simulator.main(argv, print, SCRIPT);
 }
 
 run().then(

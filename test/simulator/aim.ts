@@ -52,13 +52,20 @@ export class Aim {
     return this.targets.nodes.filter((node) => node.life);
   }
 
+  /** Those of group 0. */
   protected leaders(): SimNode[] {
     return this.up.filter((node) => node.running?.replica.isLeader);
   }
 
-  /** The leader more often than its share, since most goes wrong there. */
+  /** One of the Raft groups, and the machines that take themselves for its leader. */
+  protected anyGroup(): { readonly group: number; readonly leaders: SimNode[] } {
+    const group = this.random.below(this.targets.nodes[0]!.members.length);
+    return { group, leaders: this.up.filter(({ members }) => members[group]!.running?.replica.isLeader) };
+  }
+
+  /** A leader more often than its share, since most goes wrong there. */
   protected victim(): SimNode | undefined {
-    const leaders = this.leaders();
+    const { leaders } = this.anyGroup();
     return leaders.length > 0 && this.random.chance(0.4) ? this.any(leaders) : this.any(this.up);
   }
 

@@ -81,8 +81,8 @@ export class Ambushes extends Aim {
       (operation, path) => operation === 'datasync' && path.endsWith('/vote'),
       (operation, path) => operation === 'unlink' && SEGMENT.test(path) && this.random.chance(0.5),
       (operation, path) => operation !== 'read' && path.includes('/snapshots') && this.random.chance(0.2),
-      (_operation, _path, { running }) =>
-        running?.replica.status().installingSnapshot === true && this.random.chance(0.1),
+      (_operation, _path, { members }) =>
+        members.some(({ running }) => running?.replica.status().installingSnapshot === true) && this.random.chance(0.1),
       () => (countdown -= 1) <= 0,
     ];
     return this.any(moments)!;

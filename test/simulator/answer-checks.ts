@@ -1,5 +1,5 @@
-import type { Message } from '../../src/raft/core';
-import type { SimNode } from './sim-node';
+import type { CoreStatus, Message } from '../../src/raft/core';
+import type { GroupMember } from './group-member';
 import { violated } from './violation';
 
 /** What a leader believes of its followers is what they have told it in its own term (dissertation 3.5). */
@@ -14,9 +14,8 @@ export class AnswerChecks {
   }
 
   /** Looks at a node after something happened in it. */
-  look({ name, running }: SimNode): void {
-    const status = running?.replica.status();
-    if (status?.role !== 'leader') return;
+  look({ name }: GroupMember, status: CoreStatus): void {
+    if (status.role !== 'leader') return;
     for (const { id, match } of status.peers) {
       const told = this.acknowledged.get(keyOf(id, status.id, status.term)) ?? 0;
       if (match <= told) continue;

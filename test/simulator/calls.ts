@@ -9,7 +9,8 @@ export interface Callee {
   readonly life: ProcessLife;
   readonly name: string;
   readonly id: NodeId;
-  readonly handlers: ReadonlyMap<number, CallHandler>;
+  /** Throws a CallError if there is none. */
+  readonly handlerOf: (group: number, method: number) => CallHandler;
 }
 
 export interface Caller {
@@ -22,6 +23,13 @@ export interface Caller {
 export interface Called {
   readonly address: string;
   readonly id: NodeId | undefined;
+  readonly group: number;
+}
+
+interface CallHead {
+  readonly from: NodeId;
+  readonly group: number;
+  readonly method: number;
 }
 
 const REFUSED_MICROS = 300;
@@ -40,9 +48,13 @@ export class Calls {
     const { life, name } = caller;
     return new Promise((resolve, reject) => {
       const copy = Buffer.from(body);
-      life.after(deadlineMs * MILLISECOND, () => reject(noAnswer()));
+      const cancelTimeout = life.after(deadlineMs * MILLISECOND, () => reject(noAnswer()));
+      const finish = (settle: () => void): void => {
+        cancelTimeout();
+        settle();
+      };
       if (!this.calleeFor(to) && this.network.passes(name, machine)) {
-        life.after(REFUSED_MICROS, () => reject(refused()));
+        life.after(REFUSED_MICROS, () => finish(() => reject(refused())));
         return;
       }
       const arrive = (): void => {
@@ -50,11 +62,11 @@ export class Calls {
         if (!callee) return;
         const back = (settle: () => void): void => {
           // A process that ended itself in this very step says nothing any more.
-          if (callee.life.isAlive) this.network.transmit(machine, name, () => life.run(settle), true);
+          if (callee.life.isAlive) this.network.transmit(machine, name, () => life.run(() => finish(settle)), true);
         };
         callee.life.run(() => {
           const peer = { clusterId: '', nodeId: callee.id, nodeName: callee.name };
-          this.serve(callee, caller.id, method, copy, deadlineMs).then(
+          this.serve(callee, { from: caller.id, group: to.group, method }, copy, deadlineMs).then(
             (answer) => back(() => resolve({ peer, body: Buffer.from(answer) })),
             (error: unknown) => back(() => reject(remote(error))),
           );
@@ -69,13 +81,19 @@ export class Calls {
     return id === undefined || callee?.id === id ? callee : undefined;
   }
 
-  private async serve(callee: Callee, from: NodeId, method: number, body: Buffer, deadlineMs: number): Promise<Buffer> {
-    const handler = callee.handlers.get(method);
-    if (!handler) throw new CallError('UNIMPLEMENTED', 'METHOD_UNKNOWN', `no method ${method}`, { sent: true });
-    return handler({
+  private async serve(
+    callee: Callee,
+    { from, group, method }: CallHead,
+    body: Buffer,
+    deadlineMs: number,
+  ): Promise<Buffer> {
+    return callee.handlerOf(
+      group,
+      method,
+    )({
       from,
       peer: { clusterId: '', nodeId: from, nodeName: '' },
-      group: 0,
+      group,
       body,
       deadline: this.time.now / MILLISECOND + deadlineMs,
     });

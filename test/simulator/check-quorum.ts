@@ -1,5 +1,5 @@
 import type { CoreStatus, Message, NodeId } from '../../src/raft/core';
-import type { SimNode } from './sim-node';
+import type { GroupMember } from './group-member';
 import type { NodeSettings } from './sim-world';
 import { MILLISECOND } from './virtual-time';
 import { violated } from './violation';
@@ -25,7 +25,7 @@ interface Leadership {
  * The program looks once per least election timeout whether it has heard enough since the last look, so it may take two.
  */
 export class CheckQuorum {
-  private readonly leaders = new Map<SimNode, Leadership>();
+  private readonly leaders = new Map<GroupMember, Leadership>();
 
   constructor(
     private readonly now: () => number,
@@ -33,7 +33,7 @@ export class CheckQuorum {
   ) {}
 
   /** A node has received a message. */
-  received(node: SimNode, { type, from, term }: Message): void {
+  received(node: GroupMember, { type, from, term }: Message): void {
     const leadership = this.leaders.get(node);
     if (leadership?.term !== term || (type !== 'appendResp' && type !== 'heartbeatResp')) return;
     this.countTime(leadership);
@@ -41,10 +41,9 @@ export class CheckQuorum {
   }
 
   /** Looks at a node after something happened in it. */
-  look(node: SimNode): void {
+  look(node: GroupMember, status: CoreStatus): void {
     const replica = node.running?.replica;
-    const status = replica?.status();
-    if (!replica || status?.role !== 'leader') {
+    if (!replica || status.role !== 'leader') {
       this.leaders.delete(node);
       return;
     }
@@ -67,7 +66,7 @@ export class CheckQuorum {
   }
 
   /** What is known of a leader. A new configuration gives it as much time as a new term. */
-  private leadership(node: SimNode, replica: object, { term, configurationIndex }: CoreStatus): Leadership {
+  private leadership(node: GroupMember, replica: object, { term, configurationIndex }: CoreStatus): Leadership {
     const known = this.leaders.get(node);
     const isSameTerm = known?.replica === replica && known.term === term;
     if (isSameTerm && known.configurationIndex === configurationIndex) return known;

@@ -1,15 +1,19 @@
 import { parseArgs } from 'node:util';
 import { FAULT_KINDS, type FaultKind } from './fault-plan';
 
-export const USAGE = `usage: ./scripts/simulate [--seed N] [--seeds COUNT] [--nodes 3|5] [--seconds S] [--jobs N] [--keep-going]
-                          [--without KIND,...] [--shrink] [--trace] [--mutate NAME]
-       ./scripts/simulate --prove [--only NAME] [--jobs N] [--seed N] [--seeds COUNT]
+const MAX_PARTITIONS = 4;
+
+export const USAGE = `usage: ./scripts/simulate [--seed N] [--seeds COUNT] [--nodes 3|5] [--partitions N] [--seconds S] [--jobs N]
+                          [--keep-going] [--minutes M] [--without KIND,...] [--shrink] [--trace] [--mutate NAME]
+       ./scripts/simulate --all-planted-bugs | --planted-bugs NAME,... | --planted-bug-sample KEY
        ./scripts/simulate --list-mutations
 
 Runs whole clusters of the real program on simulated machines, one a seed.
   --seed N       the first seed (default 1)
   --seeds COUNT  so many seeds from there on (default 1)
   --nodes 3|5    nodes in a cluster (default: 3 for odd seeds, 5 for even ones)
+  --partitions N partitions of the ledger, 1 to ${MAX_PARTITIONS} (default: 1 for two seeds, then several for two, and so on)
+  --minutes M    begin no further seed after this much real time
   --seconds S    simulated seconds with faults (default 20)
   --jobs N       so many processes (default 1); what is printed does not depend on it
   --keep-going   go on behind a seed that found something, instead of ending there
@@ -17,7 +21,8 @@ Runs whole clusters of the real program on simulated machines, one a seed.
   --shrink       look for a shorter run with fewer kinds of faults that still finds the same
   --trace        print every event
   --mutate NAME  with a known bug put into the sources while they are loaded
-  --prove        with one known bug after the other: is each of them found?
+  --all-planted-bugs
+                 with one known bug after the other: is each of them found? Add --help for more
   --list-mutations
                  list the known bugs
 `;
@@ -30,7 +35,11 @@ export interface Choice {
   readonly seeds: number;
   /** undefined: 3 for odd seeds, 5 for even ones. */
   readonly nodes: number | undefined;
+  /** undefined: it depends on the seed. */
+  readonly partitions: number | undefined;
   readonly seconds: number;
+  /** Real time after which no further seed begins. */
+  readonly minutes: number;
   readonly jobs: number;
   readonly keepGoing: boolean;
   readonly without: readonly FaultKind[];
@@ -49,7 +58,9 @@ export function chosen(argv: readonly string[]): Choice {
       seed: option,
       seeds: option,
       nodes: option,
+      partitions: option,
       seconds: option,
+      minutes: option,
       jobs: option,
       'keep-going': flag,
       without: option,
@@ -64,6 +75,8 @@ export function chosen(argv: readonly string[]): Choice {
     seed: Number(values.seed ?? 1),
     seeds: Number(values.seeds ?? 1),
     nodes: values.nodes === undefined ? undefined : Number(values.nodes),
+    partitions: values.partitions === undefined ? undefined : Number(values.partitions),
+    minutes: Number(values.minutes ?? Infinity),
     seconds: Number(values.seconds ?? 20),
     jobs: Number(values.jobs ?? 1),
     keepGoing: values['keep-going'] ?? false,
@@ -73,10 +86,13 @@ export function chosen(argv: readonly string[]): Choice {
     // The loader has put it in already (scripts/simulate.cjs).
     mutate: values.mutate,
   };
-  const { seed, seeds, nodes, seconds, jobs, trace } = choice;
+  const { seed, seeds, nodes, partitions = 1, minutes, seconds, jobs, trace } = choice;
   const whole = [seed, seeds, seconds, jobs].every((value) => Number.isSafeInteger(value) && value >= 0);
   if (!whole) throw new RangeError('Seeds, counts, jobs and seconds are whole numbers.');
   if (![undefined, 3, 5].includes(nodes)) throw new RangeError('A simulated cluster has 3 or 5 nodes.');
+  if (!Number.isInteger(partitions) || partitions < 1 || partitions > MAX_PARTITIONS)
+    throw new RangeError(`A simulated ledger has 1 to ${MAX_PARTITIONS} partitions.`);
+  if (!(minutes > 0)) throw new RangeError('The minutes are a number above 0.');
   if (jobs < 1 || jobs > MOST_JOBS) throw new RangeError(`There are 1 to ${MOST_JOBS} jobs.`);
   if (jobs > 1 && trace) throw new RangeError('The events of several jobs cannot be told apart: use --trace with one.');
   if (choice.shrink && seeds !== 1) throw new RangeError('One seed can be shrunk at a time.');
@@ -88,10 +104,16 @@ export function nodesOf(seed: number, { nodes }: Pick<Choice, 'nodes'>): number 
   return nodes ?? (seed % 2 === 1 ? 3 : 5);
 }
 
+/** How many partitions the ledger of a seed has. Twelve seeds in a row have every combination with 3 and 5 nodes. */
+export function partitionsOf(seed: number, { partitions }: Pick<Choice, 'partitions'>): number {
+  return partitions ?? [4, 1, 2, 1, 3, 1][Math.ceil(seed / 2) % 6]!;
+}
+
 /** The command that runs one seed again. */
 export function commandFor(seed: number, choice: Choice): string {
   const { seconds, without, mutate } = choice;
-  const parts = [`./scripts/simulate --seed ${seed} --nodes ${nodesOf(seed, choice)} --seconds ${seconds}`];
+  const cluster = `--nodes ${nodesOf(seed, choice)} --partitions ${partitionsOf(seed, choice)}`;
+  const parts = [`./scripts/simulate --seed ${seed} ${cluster} --seconds ${seconds}`];
   if (without.length > 0) parts.push(`--without ${without.join(',')}`);
   if (mutate !== undefined) parts.push(`--mutate ${mutate}`);
   return parts.join(' ');

@@ -2,6 +2,7 @@ import type { LedgerReader } from '../../src/ledger/reader';
 import type { OutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { ResultCode, burnsId, resultName } from '../../src/ledger/commands/result-codes';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
+import { isReservedName } from '../../src/partitions/ledger-places';
 import { checkAccount, type AccountOperation } from './linearizability';
 import { contentsOf } from './transfer-contents';
 import { violated } from './violation';
@@ -40,6 +41,8 @@ export interface HistoryReport {
 export interface RunReport extends HistoryReport {
   /** Transfers that were done by the client that makes holds, groups and reversals. */
   readonly kinds: number;
+  /** Transfers that were done by the clients of a ledger with several partitions. */
+  readonly crossings: number;
 }
 
 /** All that clients asked for and were told, in the order in which it happened. */
@@ -50,8 +53,11 @@ export class ClientHistory {
   private readonly reads: ReadOperation[] = [];
   private readonly opened: string[] = [];
   private moments = 0;
-  /** The highest index that was acknowledged up to a time, ascending in both. */
-  private readonly floors: { readonly at: number; readonly index: number }[] = [];
+  /** For each group, the highest index that was acknowledged up to a time, ascending in both. */
+  private readonly floors: { readonly at: number; readonly index: number }[][] = [];
+
+  /** @param isPartitioned whether the ledger has several partitions */
+  constructor(private readonly isPartitioned: boolean) {}
 
   /** Calls and answers in one order. */
   moment(): number {
@@ -76,15 +82,14 @@ export class ClientHistory {
   }
 
   /** Something at `index` was acknowledged at `time`: later reads must not miss it. */
-  acknowledged(time: number, index: number): void {
-    if (index > (this.floors.at(-1)?.index ?? 0)) this.floors.push({ at: time, index });
+  acknowledged(time: number, index: number, group = 0): void {
+    const floors = (this.floors[group] ??= []);
+    if (index > (floors.at(-1)?.index ?? 0)) floors.push({ at: time, index });
   }
 
   /** The index that every state reflects which knows all that was acknowledged up to `time`. */
-  floorAt(time: number): number {
-    for (let at = this.floors.length - 1; at >= 0; at -= 1)
-      if (this.floors[at]!.at <= time) return this.floors[at]!.index;
-    return 0;
+  floorAt(time: number, group = 0): number {
+    return this.floors[group]?.findLast(({ at }) => at <= time)?.index ?? 0;
   }
 
   /** Compares everything that clients were told with the state the cluster ended in. */
@@ -107,7 +112,7 @@ export class ClientHistory {
   private checkAccounts(reader: LedgerReader): number {
     let undecided = 0;
     for (const { name, handle, minBalance, maxBalance } of reader.accountsFrom(1, 1_000_000)) {
-      if (this.apart.has(name)) continue;
+      if (this.apart.has(name) || isReservedName(name)) continue;
       const operations: AccountOperation[] = [];
       let balance = 0n;
       for (const transfer of this.transfers) {
@@ -116,7 +121,11 @@ export class ClientHistory {
         if (!result) continue;
         const amount = side * transfer.amount;
         if (result.code === ResultCode.OK) balance += amount;
-        const operation = stepOf(transfer, result, amount, { min: minBalance, max: maxBalance });
+        // A transfer between partitions holds its amount for a while, so another one can be refused at any posted balance.
+        if (this.isPartitioned && result.code !== ResultCode.OK) continue;
+        // The offsets of different partitions say nothing about the order.
+        const placed = this.isPartitioned ? { ...result, offset: transfer.answered } : result;
+        const operation = stepOf(transfer, placed, amount, { min: minBalance, max: maxBalance });
         if (operation) operations.push(operation);
       }
       const last = reader.balance(handle)?.posted;

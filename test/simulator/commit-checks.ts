@@ -1,6 +1,6 @@
 import type { Configuration, CoreStatus, NodeId } from '../../src/raft/core';
 import type { SegmentedLog } from '../../src/log/segmented-log';
-import type { SimNode } from './sim-node';
+import type { GroupMember } from './group-member';
 import { violated } from './violation';
 
 /** What one process believed when it was looked at last. */
@@ -30,10 +30,10 @@ export class CommitChecks {
   private readonly durable = new Map<NodeId, number[]>();
   /** The term of every entry that some node took for committed, by index. */
   private readonly committed: number[] = [];
-  private readonly before = new Map<SimNode, Before>();
+  private readonly before = new Map<GroupMember, Before>();
 
   /** A node tells its leader what is on its disk. */
-  acknowledging(node: SimNode): void {
+  acknowledging(node: GroupMember): void {
     const { running } = node;
     if (!running) return;
     const before = this.before.get(node);
@@ -41,12 +41,11 @@ export class CommitChecks {
   }
 
   /** Looks at a node after something happened in it. */
-  look(node: SimNode): void {
+  look(node: GroupMember, status: CoreStatus): void {
     const { running, name } = node;
     if (!running) return;
     const { replica } = running;
     const { log } = running.storage;
-    const status = replica.status();
     const before = this.before.get(node);
     const sameProcess = before?.replica === replica;
     this.recordDurable(node.id, log, sameProcess ? before : undefined);

@@ -7,6 +7,7 @@ import type { LedgerMachine } from '../../src/group/ledger-machine';
 import { OutcomeDamageError } from '../../src/group/outcome-keeper';
 import { ModelOfLog } from '../ledger/model/model-of-log';
 import type { DamageLedger } from './damage-ledger';
+import type { GroupMember } from './group-member';
 import { expectBalanced } from './money-checks';
 import { PositionHistory } from './position-history';
 import { ProducedHistory } from './produced-history';
@@ -14,6 +15,11 @@ import { RecordHistory } from './record-history';
 import type { SimNode } from './sim-node';
 import { decidedAt } from './sim-rules';
 import { violated } from './violation';
+
+/** Checking all invariants of a state takes time in proportion to its transfers, so it is not done after every batch. */
+const INVARIANT_INTERVAL = 16;
+/** Hashing a state is costly, too. One that differs stays different, so it is found a few batches later. */
+const STATE_INTERVAL = 4;
 
 export interface CommittedEntry {
   readonly term: number;
@@ -38,7 +44,11 @@ export class CommittedHistory {
   readonly positions = new PositionHistory();
   private readonly entries: (CommittedEntry | undefined)[] = [];
   private readonly model = new ModelOfLog();
+  private newest: LedgerMachine | undefined;
   applied = 0;
+
+  /** @param isPartition of a ledger with several partitions, whose steps the model of the rules does not know */
+  constructor(private readonly isPartition: boolean) {}
 
   get lastIndex(): number {
     return this.entries.length - 1;
@@ -48,14 +58,22 @@ export class CommittedHistory {
     return this.entries[index];
   }
 
+  all(): readonly CommittedEntry[] {
+    return this.entries.filter((entry) => entry !== undefined);
+  }
+
+  /** The state of the node that was the first to apply the last entry. It stays readable after its process has ended. */
+  newestState(): LedgerReader {
+    return this.newest!.reader;
+  }
+
   /** A node has applied a batch, and `machine` is its state right after it. @returns whether it is the first */
-  take({ name, running }: SimNode, batch: Buffer, outcomes: Buffer, machine: LedgerMachine): boolean {
+  take({ name, running }: GroupMember, batch: Buffer, outcomes: Buffer, machine: LedgerMachine): boolean {
     const header = readHeader(batch);
     const { index, term } = header;
     const knownIn = running!.replica.status().term;
     this.applied += 1;
     const hash = header.hash.toString('latin1');
-    const state = machine.hash();
     const known = this.entries[index];
     if (!known) {
       if (index > 1 && !this.entries[index - 1])
@@ -65,20 +83,22 @@ export class CommittedHistory {
         term,
         knownIn,
         hash,
-        state,
+        state: machine.hash(),
         batch: Buffer.from(batch),
         outcomes: Buffer.from(outcomes),
         offset,
       };
       expectBalanced(name, index, machine.reader);
-      this.judge(batch, outcomes, machine);
+      this.newest = machine;
+      if (!this.isPartition) this.judge(batch, outcomes, machine);
+      else if (index % INVARIANT_INTERVAL === 0) machine.assertInvariants();
       return true;
     }
     if (known.term !== term || known.hash !== hash) {
       violated('state machine safety', `${name} applied another entry ${index} (term ${term}) than term ${known.term}`);
     }
     if (!known.outcomes.equals(outcomes)) violated('determinism', `${name} decided otherwise about entry ${index}`);
-    this.expectState(name, index, state);
+    if (index % STATE_INTERVAL === 0) this.expectState(name, index, machine.hash());
     return false;
   }
 
@@ -107,8 +127,14 @@ export class CommittedHistory {
    * damaged it has to say so, and to get it from a peer, as long as one holds the log so far back: those that got a snapshot do
    * not, and outcomes are no part of it. Then it has to go on saying so.
    */
-  async expectOutcomes(node: SimNode, peers: readonly SimNode[], damage: DamageLedger): Promise<true> {
-    const { storage, outcomes: kept } = node.running!;
+  async expectOutcomes(
+    node: SimNode,
+    group: number,
+    peers: readonly GroupMember[],
+    damage: DamageLedger,
+  ): Promise<true> {
+    const { storage } = node.members[group]!.running!;
+    const kept = node.runtimeOf(group)!.outcomes;
     for (let index = storage.log.firstIndex; index <= this.lastIndex; index += 1) {
       const { offset, batch, outcomes } = this.entries[index]!;
       if (offset === undefined) continue;

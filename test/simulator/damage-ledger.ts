@@ -9,8 +9,8 @@ export interface WrongByte {
 }
 
 interface Harm {
-  /** Up to this index everything may have been on its disk. */
-  readonly upTo: number;
+  /** For each group, the index up to which everything may have been on its disk. */
+  readonly upTo: readonly number[];
   readonly wrong: readonly WrongByte[];
 }
 
@@ -25,7 +25,7 @@ export class DamageLedger {
   constructor(
     private readonly world: {
       readonly nodes: readonly SimNode[];
-      /** Every configuration that may be in force somewhere. */
+      /** Every configuration that may be in force somewhere, in any group. */
       readonly configurations: () => readonly Configuration[];
     },
   ) {}
@@ -53,10 +53,12 @@ export class DamageLedger {
 
   /** To be called before anything is taken from it. @param wrong what is found on its disk until it is mended */
   hurts(node: SimNode, wrong: readonly WrongByte[] = []): void {
-    const ends = this.world.nodes.map(({ running }) => running?.storage.log.lastIndex ?? 0);
     this.everHurt.add(node);
     const before = this.hurt.get(node);
-    const upTo = Math.max(before?.upTo ?? 0, ...ends);
+    const upTo = node.members.map(({ group }) => {
+      const ends = this.world.nodes.map(({ members }) => members[group]!.running?.storage.log.lastIndex ?? 0);
+      return Math.max(before?.upTo[group] ?? 0, ...ends);
+    });
     this.hurt.set(node, { upTo, wrong: [...(before?.wrong ?? []), ...wrong] });
   }
 
@@ -66,9 +68,10 @@ export class DamageLedger {
   }
 
   private isBack(node: SimNode, { upTo, wrong }: Harm): boolean {
-    const { running } = node;
     if (node.duty === 'spare') return true;
-    if (!running || running.replica.appliedIndex < upTo || running.replica.status().mayHaveLost) return false;
+    for (const { group, running } of node.members) {
+      if (!running || running.replica.appliedIndex < upTo[group]! || running.replica.status().mayHaveLost) return false;
+    }
     if (wrong.some(({ path, position, value }) => node.disk.find(path)?.byteAt(position) === value)) return false;
     // A node may learn late that it is no member any more, but not that it is one again.
     return this.world.configurations().every(({ voters, servers }) => {

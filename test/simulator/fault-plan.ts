@@ -4,6 +4,7 @@ import { Ambushes } from './ambushes';
 import { DiskFaults } from './disk-faults';
 import { JointSplit } from './joint-split';
 import { LaggingReader } from './lagging-reader';
+import type { LateSteps } from './late-steps';
 import { LateWord } from './late-word';
 import { MachineFaults } from './machine-faults';
 import { MembershipOrders } from './membership-orders';
@@ -54,12 +55,21 @@ const RANDOM_KINDS = [
   'slow-look-up',
   'lagging-reader',
   'full-disk',
+  'late-steps',
 ] as const;
 type RandomKind = (typeof RANDOM_KINDS)[number];
 
 /** What a run can be told to leave out; the last three are phases of their own, after the others. */
 export const FAULT_KINDS = [...RANDOM_KINDS, 'half-connected', 'overslept', 'leaderless'] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
+
+/** These write to one log directly, without the routing that a ledger with several partitions needs. */
+const NEED_ONE_PARTITION: readonly FaultKind[] = ['overtaken', 'late-word', 'slow-look-up', 'lagging-reader'];
+
+/** The kinds of faults that make no sense with this number of partitions. */
+export function kindsNotFor(partitions: number): readonly FaultKind[] {
+  return partitions > 1 ? NEED_ONE_PARTITION : ['late-steps'];
+}
 
 type Action = readonly [weight: number, action: () => unknown];
 
@@ -87,6 +97,7 @@ export class FaultPlan extends Aim {
     targets: FaultTargets,
     random: SeededRandom,
     private readonly without: ReadonlySet<FaultKind>,
+    private readonly lateSteps: LateSteps,
   ) {
     super(targets, random);
     this.orders = new MembershipOrders(targets, random);
@@ -107,6 +118,7 @@ export class FaultPlan extends Aim {
     this.slowLookUp = new SlowLookUp(this.targets, this.random, client('repeater'));
     this.laggingReader = new LaggingReader(this.targets, this.random, client('payer'));
     if (!this.without.has('weather')) this.network.changeWeather();
+    if (!this.without.has('late-steps')) this.lateSteps.start();
     this.next();
   }
 
@@ -118,6 +130,7 @@ export class FaultPlan extends Aim {
     this.network.heal();
     this.machines.heal();
     this.ambushes.heal();
+    this.lateSteps.heal();
     for (const scene of this.scenes) scene.end();
     this.supervise();
   }
@@ -169,6 +182,7 @@ export class FaultPlan extends Aim {
       'slow-look-up': [6, () => this.slowLookUp?.start()],
       'lagging-reader': [4, () => this.laggingReader?.start()],
       'full-disk': [1.5, () => machines.fillDisk()],
+      'late-steps': [8, () => this.lateSteps.silenceOne()],
     };
     const drawn = RANDOM_KINDS.map((kind): Action => {
       const [weight, action] = usual[kind];

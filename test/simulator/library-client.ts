@@ -3,7 +3,8 @@ import type { ClientEnvironment } from '../../src/client/environment';
 import { LedgerError } from '../../src/client/errors';
 import type { TransferOutcome } from '../../src/client/types';
 import { resultCodeByName } from '../../src/ledger/commands/result-codes';
-import { decodeToken } from '../../src/group/token';
+import { decodePositions, decodeToken } from '../../src/group/token';
+import { partitionOfKey } from '../../src/partitions/key-partition';
 import type { SeededRandom } from '../support/seeded-random';
 import type { TransferOperation } from './client-history';
 import type { ClientWorld } from './sim-client';
@@ -73,9 +74,9 @@ export class LibraryClient {
     if (!answer) return;
     operation.answered = history.moment();
     operation.outcome = toldBy(answer);
-    const position = decodeToken(clusterId, answer.token);
-    if (typeof position === 'string') violated('token', `${position}: ${answer.token}`);
-    history.acknowledged(requests.time.now, position.index);
+    const positions = decodePositions(clusterId, answer.token);
+    if (typeof positions === 'string') violated('token', `${positions}: ${answer.token}`);
+    for (const { index, group } of positions) history.acknowledged(requests.time.now, index, group);
     trace.add(this.name, `${id} ${answer.result} at offset ${answer.offset}`);
   }
 
@@ -84,7 +85,7 @@ export class LibraryClient {
     const { history, accounts, requests, trace, clusterId } = this.world;
     const account = accounts[this.random.below(accounts.length)]!;
     const called = history.moment();
-    const floor = history.floorAt(requests.time.now);
+    const floor = history.floorAt(requests.time.now, partitionOfKey(account, this.world.partitions));
     const answer = await this.answered(this.client.balance(account));
     if (!answer) return;
     const position = decodeToken(clusterId, answer.position.token);

@@ -1,6 +1,7 @@
 import type { NodeId } from '../../src/raft/core';
 import type { SeededRandom } from '../support/seeded-random';
 import type { FaultCounts } from './fault-counts';
+import type { GroupMember } from './group-member';
 import type { Network } from './network';
 import type { ProcessLife } from './process-life';
 import type { SimNode } from './sim-node';
@@ -25,7 +26,7 @@ interface Link {
  */
 export class Links {
   private readonly links = new Map<string, Link>();
-  private readonly resting = new Set<ProcessLife>();
+  private readonly resting = new WeakSet<object>();
 
   constructor(
     private readonly time: VirtualTime,
@@ -38,7 +39,7 @@ export class Links {
     this.time.after(LOOK_MICROS, () => {
       for (const node of nodes) {
         if (node.running) for (const other of nodes) if (other !== node) this.review(node, other);
-        this.expectAwake(node);
+        for (const member of node.members) this.expectAwake(node, member);
       }
       this.start(nodes);
     });
@@ -78,17 +79,16 @@ export class Links {
   }
 
   /** A member that rests although it can't hear its leader would never notice that there is none. */
-  private expectAwake(node: SimNode): void {
-    const { life, running } = node;
-    if (!life || !running || life.isPaused) return;
+  private expectAwake(node: SimNode, { name, running }: GroupMember): void {
+    if (!node.running || !running || node.life?.isPaused) return;
     const { replica } = running;
     if (!replica.isResting) {
-      this.resting.delete(life);
+      this.resting.delete(replica);
       return;
     }
-    if (!this.resting.has(life)) this.counts.add('member rests');
-    this.resting.add(life);
+    if (!this.resting.has(replica)) this.counts.add('member rests');
+    this.resting.add(replica);
     if (!replica.isLeader && !this.isLinked(node, replica.leaderId))
-      violated('rest', `${node.name} rests without a connection to its leader`);
+      violated('rest', `${name} rests without a connection to its leader`);
   }
 }

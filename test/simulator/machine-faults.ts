@@ -112,17 +112,19 @@ export class MachineFaults extends Aim {
   }
 
   handOver(): void {
-    const leader = this.any(this.leaders());
+    const { group, leaders } = this.anyGroup();
+    const leader = this.any(leaders);
     const target = this.any(this.inService);
     if (!leader?.running || !target || leader === target || leader.life?.isPaused) return;
     this.report(leader.name, 'leadership handed over');
-    leader.running.replica.transferLeadership(target.id);
+    leader.runtimeOf(group)?.replica.transferLeadership(target.id);
   }
 
   takeSnapshot(): void {
     const node = this.any(this.up);
-    if (!node?.running || node.life?.isPaused || node.running.replica.appliedIndex === 0) return;
+    const running = node?.running && this.any(node.members)!.running;
+    if (!running || node.life?.isPaused || running.replica.appliedIndex === 0) return;
     this.report(node.name, 'snapshot taken');
-    node.running.storage.snapshotter.take().catch(() => undefined);
+    running.storage.snapshotter.take().catch(() => undefined);
   }
 }

@@ -4,6 +4,8 @@ import { inWorkers } from './seed-workers';
 import { shrunk } from './shrink';
 import { Summary } from './summary';
 
+export { serveSeeds } from './seed-workers';
+
 type Print = (text: string) => void;
 
 /**
@@ -20,18 +22,22 @@ export async function main(argv: readonly string[], print: Print, script = ''): 
     return 2;
   }
   const sum = new Summary();
+  const endsAt = performance.now() + choice.minutes * 60_000;
   let status = 0;
   for await (const result of choice.jobs > 1 ? inWorkers(choice, script) : inThisProcess(choice, print)) {
     if (result.kind === 'clean') {
       sum.add(result.report);
-      const { seed, nodes, hash } = result.report;
-      if (choice.seeds === 1) print(`seed ${seed}, ${nodes} nodes: trace ${hash}\n`);
-      continue;
+      const { seed, nodes, partitions, hash } = result.report;
+      print(
+        `seed ${seed}, ${nodes} nodes, ${partitions} ${partitions === 1 ? 'partition' : 'partitions'}: trace ${hash}\n`,
+      );
+    } else {
+      status = 1;
+      sum.addFailure();
+      await tell(result.seed, result.failure, choice, print);
+      if (!choice.keepGoing) break;
     }
-    status = 1;
-    sum.addFailure();
-    await tell(result.seed, result.failure, choice, print);
-    if (!choice.keepGoing) break;
+    if (performance.now() >= endsAt) break;
   }
   print(sum.text());
   return status;

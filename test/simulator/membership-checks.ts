@@ -1,5 +1,5 @@
 import type { Configuration, CoreStatus, NodeId } from '../../src/raft/core';
-import type { SimNode } from './sim-node';
+import type { GroupMember } from './group-member';
 import { violated } from './violation';
 
 interface ConfigurationEntry {
@@ -20,7 +20,7 @@ interface Led {
 export class MembershipChecks {
   /** Every configuration that was ever in a log, ascending by index. */
   private readonly entries: ConfigurationEntry[] = [];
-  private readonly led = new Map<SimNode, Led>();
+  private readonly led = new Map<GroupMember, Led>();
   changes = 0;
 
   /** A configuration was found in some log, or on its way to one. */
@@ -40,7 +40,7 @@ export class MembershipChecks {
     return this.entries.slice(Math.max(0, last)).map(({ configuration }) => configuration);
   }
 
-  look(node: SimNode, status: CoreStatus): void {
+  look(node: GroupMember, status: CoreStatus): void {
     const { replica, storage } = node.running!;
     const { role, term, configuration, configurationIndex: index } = status;
     if (role === 'leader') {
@@ -58,7 +58,7 @@ export class MembershipChecks {
   }
 
   /** The configuration in force is the newest in the log, committed or not, and none that is not there any more. */
-  private expectNewest(node: SimNode, { configuration, configurationIndex, lastIndex }: CoreStatus): void {
+  private expectNewest(node: GroupMember, { configuration, configurationIndex, lastIndex }: CoreStatus): void {
     const { log } = node.running!.storage;
     if (configurationIndex > lastIndex) {
       violated(
@@ -80,7 +80,7 @@ export class MembershipChecks {
     }
   }
 
-  private expectAllowed(node: SimNode, status: CoreStatus, before: Led): void {
+  private expectAllowed(node: GroupMember, status: CoreStatus, before: Led): void {
     const { commit, term, configurationIndex: index, configuration } = status;
     const what = `${node.name} changed the configuration of entry ${before.index} with entry ${index}`;
     if (before.index > commit) {
@@ -112,6 +112,11 @@ function difference(these: readonly NodeId[], those: readonly NodeId[]): number 
   return these.filter((id) => !those.includes(id)).length;
 }
 
+/** Configurations are compared after every event, and rarely change. */
+const TEXTS = new WeakMap<Configuration, string>();
+
 function text(configuration: Configuration): string {
-  return JSON.stringify(configuration);
+  let known = TEXTS.get(configuration);
+  if (known === undefined) TEXTS.set(configuration, (known = JSON.stringify(configuration)));
+  return known;
 }

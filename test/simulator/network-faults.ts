@@ -28,7 +28,7 @@ export class NetworkFaults extends Aim {
   }
 
   isolateLeader(): void {
-    const leader = this.any(this.leaders());
+    const leader = this.any(this.anyGroup().leaders);
     if (!leader) return;
     const both = this.random.chance(0.6);
     for (const peer of this.targets.nodes) {
@@ -43,7 +43,7 @@ export class NetworkFaults extends Aim {
   strandLeader(): void {
     const { network } = this.targets;
     const nodes = this.inService;
-    const leader = this.any(this.leaders());
+    const leader = this.any(this.anyGroup().leaders);
     if (!leader) return;
     const others = nodes.filter((node) => node !== leader);
     const kept = new Set<SimNode>([leader]);

@@ -76,20 +76,32 @@ export class ProcessLife {
     monotonicMillis: () => this.time.now / MILLISECOND,
   };
 
+  /** In milliseconds, as the program counts time. */
+  readonly timers = {
+    now: (): number => this.time.now / MILLISECOND,
+    after: (millis: number, task: () => void): (() => void) => this.after(millis * MILLISECOND, task),
+  };
+
   readonly scheduler: Scheduler = {
     defer: (task) => {
       this.after(5, task);
     },
     every: (millis, task) => {
       let cancel = (): void => undefined;
+      let isStopped = false;
       const next = (): void => {
         cancel = this.after(millis * MILLISECOND, () => {
+          // A paused process holds back a timer that has fired, which cancelling no longer reaches.
+          if (isStopped) return;
           next();
           task();
         });
       };
       next();
-      return () => cancel();
+      return () => {
+        isStopped = true;
+        cancel();
+      };
     },
   };
 

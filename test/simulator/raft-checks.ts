@@ -1,10 +1,10 @@
-import type { Configuration, Entry, HardState, LogPosition, Message, NodeId } from '../../src/raft/core';
+import type { Configuration, CoreStatus, Entry, HardState, LogPosition, Message, NodeId } from '../../src/raft/core';
 import { readHeader } from '../../src/log/batch';
 import type { SegmentedLog } from '../../src/log/segmented-log';
 import { AnswerChecks } from './answer-checks';
 import { CommitChecks } from './commit-checks';
 import type { CommittedHistory } from './committed-history';
-import type { SimNode } from './sim-node';
+import type { GroupMember } from './group-member';
 import type { MembershipChecks } from './membership-checks';
 import { violated } from './violation';
 
@@ -39,7 +39,7 @@ export class RaftChecks {
   /** Of each voter, the newest vote that has left it, in a request of its own or in an answer. */
   private readonly told = new Map<NodeId, HardState>();
   private readonly entries = new Map<string, string>();
-  private readonly seen = new Map<SimNode, Seen>();
+  private readonly seen = new Map<GroupMember, Seen>();
   /** Up to where a node has told a leader that its log is durable; less where its end was replaced since. */
   private readonly acknowledged = new Map<NodeId, { readonly index: number; readonly term: number | undefined }>();
   private readonly commits = new CommitChecks();
@@ -53,7 +53,7 @@ export class RaftChecks {
   ) {}
 
   /** Whatever leaves a node has to agree with all that ever left any node. */
-  sent(message: Message, sender: SimNode | undefined): void {
+  sent(message: Message, sender: GroupMember | undefined): void {
     this.answers.sent(message);
     // It may end in the same moment, and what it says now is heard all the same.
     if (message.type === 'appendResp' && sender) this.commits.acknowledging(sender);
@@ -73,7 +73,7 @@ export class RaftChecks {
    * acknowledged, nor how it has voted.
    * @param hurt its disk was made to lose something: that is not its fault, but it has to know
    */
-  opened(node: SimNode, { end, hardState: { term, vote }, mayHaveLost }: Opened, hurt: boolean): void {
+  opened(node: GroupMember, { end, hardState: { term, vote }, mayHaveLost }: Opened, hurt: boolean): void {
     const acknowledged = this.acknowledgedBy(node.id);
     if (hurt) {
       this.acknowledged.delete(node.id);
@@ -99,14 +99,18 @@ export class RaftChecks {
     );
   }
 
+  /** A node has closed the group because it is no member any more. It may remove its log now. */
+  closed({ id }: GroupMember): void {
+    this.acknowledged.delete(id);
+  }
+
   /** Looks at a node after something happened in it. */
-  look(node: SimNode): void {
+  look(node: GroupMember, status: CoreStatus): void {
     const { running } = node;
     if (!running) return;
-    this.commits.look(node);
-    this.answers.look(node);
+    this.commits.look(node, status);
+    this.answers.look(node, status);
     const { replica } = running;
-    const status = replica.status();
     const { term, commit, lastIndex, role } = status;
     const applied = replica.appliedIndex;
     this.forgetReplaced(node.id, running.storage.log);
@@ -144,7 +148,7 @@ export class RaftChecks {
     this.acknowledged.set(id, { index, term: log.termAt(index) });
   }
 
-  private lookAtLeader(node: SimNode, seen: Seen, term: number, lastIndex: number): void {
+  private lookAtLeader(node: GroupMember, seen: Seen, term: number, lastIndex: number): void {
     if (seen.leads?.term === term) {
       if (lastIndex < seen.leads.lastIndex) {
         violated('leader append-only', `the log of ${node.name} shrank from ${seen.leads.lastIndex} to ${lastIndex}`);
@@ -168,7 +172,7 @@ export class RaftChecks {
    * Leader completeness: what was committed in an earlier term is in the log of every later leader. (Not of the leader of a
    * term between that of an entry and that in which it was committed: a paused candidate may come to know its victory late.)
    */
-  private expectComplete(node: SimNode, term: number): void {
+  private expectComplete(node: GroupMember, term: number): void {
     const log = node.running!.storage.log;
     const end = this.committed.lastIndex;
     for (let index = end; index > Math.max(0, end - COMPARED_ENTRIES) && index >= log.firstIndex - 1; index -= 1) {
@@ -183,7 +187,7 @@ export class RaftChecks {
   }
 
   /** More than half of the voters, in a joint configuration of either half, have voted for it in this very term. */
-  private expectElected(node: SimNode, term: number): void {
+  private expectElected(node: GroupMember, term: number): void {
     const { voters, votersOutgoing }: Configuration = node.running!.replica.status().configuration;
     for (const half of [voters, votersOutgoing]) {
       const votes = half.filter((id) => this.votes.get(`${id} ${term}`) === node.id).length;

@@ -1,128 +1,67 @@
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import { LedgerError, type LedgerClient } from '../../src/client';
-import { KEEPS_STREAMS } from '../../src/ledger/tables/tables';
-import { encodeValues } from '../../src/log/chunk';
 import { MAX_VOTERS } from '../../src/node/membership/membership-policy';
 import type { Configuration } from '../../src/raft/core';
+import type { Replica } from '../../src/raft/replica/replica';
 import type { RunReport } from './client-history';
-import { BANK, RICH_ACCOUNTS } from './draw-transfer';
-import { type FaultKind } from './fault-plan';
-import { HalfConnected, SETTLING_SECONDS, STEADY_SECONDS } from './half-connected';
-import { KINDS_ACCOUNTS, KindsClient } from './kinds-client';
-import { Leaderless, LEADERLESS_SECONDS, OUTAGE_TIMEOUT_MILLIS, UNHEARD_SECONDS } from './leaderless';
 import { connectLibrary, LibraryClient } from './library-client';
-import { leaderThatRests, Overslept } from './overslept';
-import { RecordConsumer } from './record-consumer';
 import { SimClient, type ClientWorld } from './sim-client';
-import { SimMember } from './sim-member';
 import type { SimNode } from './sim-node';
-import { SimProducer } from './sim-producer';
 import type { Simulation } from './simulation';
 import { violated } from './violation';
 
-const CLIENTS = 4;
-const LIBRARY_CLIENTS = 2;
-const PRODUCERS = 2;
-const MEMBERS = 3;
-const FIRST_ACCOUNTS = 5;
-const SETUP_SECONDS = 20;
+export const SETUP_SECONDS = 20;
 /** An election takes some tenths of a second; a snapshot and a long log have to travel as well. */
-const RECOVERY_SECONDS = 60;
-/** A client that does not know where the leader is asks nodes that cannot tell. */
-const MOST_TRIES = 20;
-const PEACE_SECONDS = 2;
-const PROPOSAL_MILLIS = 500;
-const KINDS_CHANCE = 0.4;
+export const RECOVERY_SECONDS = 60;
+export const PEACE_SECONDS = 2;
 
 /** The course of a run: a calm start, a phase with faults in which nothing may go wrong, a healed one in which all must go right. */
-export class Scenario {
-  private readonly world: ClientWorld;
-  private readonly accounts: string[] = [];
-  /** In some runs there is a client that makes holds, groups and reversals, too. */
-  private kinds: KindsClient | undefined;
+export abstract class Scenario {
+  protected readonly world: ClientWorld;
 
-  constructor(private readonly sim: Simulation) {
-    const { clusterId, nodes, requests, history, trace } = sim;
-    this.world = { clusterId, nodes, requests, history, trace, accounts: this.accounts, handles: new Map() };
+  constructor(protected readonly sim: Simulation) {
+    const { clusterId, partitions, nodes, requests, history, trace } = sim;
+    this.world = { clusterId, partitions, nodes, requests, history, trace, accounts: [], handles: new Map() };
   }
 
   async run(): Promise<RunReport> {
     const { sim } = this;
     await sim.until('leader', SETUP_SECONDS, () => sim.nodes.some(({ running }) => running?.replica.isLeader));
     await this.prepare();
+    sim.trace.add('world', 'is prepared');
     sim.faults.start((name) => this.client(name));
     let stopping = false;
-    const clients = Array.from({ length: CLIENTS }, (_, at) => this.client(`c${at + 1}`).run(() => stopping));
-    const library = Array.from({ length: LIBRARY_CLIENTS }, (_, at) => this.useLibrary(`l${at + 1}`, () => stopping));
-    const consumer = this.consumeRecords('consumer', () => stopping);
-    const kinds = this.kinds ? [this.kinds.run(() => stopping)] : [];
-    const streams = this.useStreams(() => stopping);
-    const end = sim.time.now + sim.options.seconds * 1_000_000;
-    const working = this.watch(Promise.all([...clients, ...library, consumer, ...kinds, ...streams]));
-    await sim.until('end of the faults', sim.options.seconds + 1, () => sim.time.now >= end);
+    const working = this.watch(Promise.all(this.work(() => stopping)));
+    await this.pass(sim.options.seconds);
     sim.faults.heal();
     stopping = true;
     await sim.until('end of the clients', RECOVERY_SECONDS, working);
     await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
-    await this.serve();
-    await this.finish('consumer that has every partition', RECOVERY_SECONDS, this.consumeAlone());
-    await sim.until('end of the holds that expire', RECOVERY_SECONDS, () => this.hasNoHoldToExpire());
-    if (this.bears('half-connected', 'half connected', 0.5)) await this.bearHalfConnected();
-    await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
-    if (this.bears('overslept', 'overslept', 0.25)) await this.bearOversleeping();
-    if (this.bears('leaderless', 'leaderless', 0.25)) await this.bearLeaderless();
+    await this.recover();
     await this.expectPeace();
-    for (const node of this.serving) {
-      const peers = this.serving.filter((other) => other !== node);
-      await this.finish('outcome', RECOVERY_SECONDS, sim.committed.expectOutcomes(node, peers, sim.damage));
-    }
-    // A disk that was hurt may hold a row that cannot be read any more; that it says so is asked elsewhere.
-    const judge = this.serving.find((node) => !sim.damage.wasHurt(node)) ?? this.serving[0]!;
-    const { reader } = judge.running!.storage.machine;
-    sim.committed.expectModel(reader);
-    const done = this.kinds?.history.check(reader, KINDS_ACCOUNTS) ?? 0;
-    return { ...sim.history.check(reader), kinds: done };
+    await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
+    await this.expectOutcomes();
+    return this.check();
   }
 
-  private async useLibrary(name: string, stopped: () => boolean): Promise<void> {
+  /** Creates the ledger and the first accounts. */
+  protected abstract prepare(): Promise<void>;
+
+  /** Starts the clients that work while there are faults. */
+  protected abstract work(stopped: () => boolean): readonly Promise<void>[];
+
+  /** What the healed cluster has to do. */
+  protected abstract recover(): Promise<void>;
+
+  /** Compares what the clients were told with the final state. */
+  protected abstract check(): Promise<RunReport>;
+
+  protected async useLibrary(name: string, stopped: () => boolean): Promise<void> {
     const client = await this.connect(name, stopped);
     if (client) await new LibraryClient(this.world, name, this.sim.random(`library ${name}`), client).run(stopped);
   }
 
-  /** Programs that produce records they can tell apart, and the members of a consumer that share a stream. */
-  private useStreams(stopped: () => boolean): readonly Promise<void>[] {
-    const { sim } = this;
-    const { nodes, requests, trace, committed } = sim;
-    const world = { nodes, requests, trace, produced: committed.produced, positions: committed.positions };
-    const producers = Array.from({ length: PRODUCERS }, (_, at) => {
-      const name = `p${at + 1}`;
-      return new SimProducer(world, name, BigInt(at + 1), sim.random(`producer ${name}`)).run(stopped);
-    });
-    const members = Array.from({ length: MEMBERS }, (_, at) => {
-      const name = `m${at + 1}`;
-      return new SimMember(world, name, sim.random(`member ${name}`)).run(stopped);
-    });
-    return [...producers, ...members];
-  }
-
-  /** When the others have left or died, one member gets all partitions, each where the last one stopped. */
-  private consumeAlone(): Promise<boolean> {
-    const { nodes, requests, trace, committed } = this.sim;
-    const world = { nodes: this.serving, requests, trace, positions: committed.positions };
-    if (nodes.some(({ running }) => running && running.storage.machine.rulesVersion < KEEPS_STREAMS))
-      return Promise.resolve(true);
-    return new SimMember(world, 'last member', this.sim.random('last member')).haveAll();
-  }
-
-  private async consumeRecords(name: string, stopped: () => boolean): Promise<void> {
-    const { sim, accounts } = this;
-    const client = await this.connect(name, stopped);
-    const world = { time: sim.time, trace: sim.trace, records: sim.committed.records, accounts };
-    if (client) await new RecordConsumer(world, name, sim.random(`library ${name}`), client).run(stopped);
-  }
-
   /** A program that cannot connect tries again, as one that its supervisor starts again. */
-  private async connect(name: string, stopped: () => boolean, timeoutMs?: number): Promise<LedgerClient | undefined> {
+  protected async connect(name: string, stopped: () => boolean, timeoutMs?: number): Promise<LedgerClient | undefined> {
     const connections = this.sim.connections(name);
     while (!stopped()) {
       try {
@@ -134,185 +73,79 @@ export class Scenario {
     return undefined;
   }
 
-  private client(name: string): SimClient {
+  protected client(name: string): SimClient {
     return new SimClient(this.world, name, this.sim.random(`client ${name}`));
   }
 
-  /** For the calm phases. Whom it asks may be a machine that stands by, several times in a row: that refuses nothing. */
-  private patientClient(name: string): SimClient {
-    return new SimClient(this.world, name, this.sim.random(`client ${name}`), 0);
-  }
-
-  /** A ledger, and some accounts to begin with. */
-  private async prepare(): Promise<void> {
-    const { sim } = this;
-    await this.finish('first ledger', SETUP_SECONDS, this.createLedger());
-    const first = this.patientClient('first');
-    await this.finish('bank', SETUP_SECONDS, first.openAccount(BANK, undefined, undefined));
-    for (let at = 1; at <= FIRST_ACCOUNTS; at += 1) {
-      await this.finish('account', SETUP_SECONDS, first.openAccount(`a${at}`, 0n, at === 1 ? 9_000n : undefined));
-    }
-    for (const name of RICH_ACCOUNTS)
-      await this.finish('account', SETUP_SECONDS, first.openAccount(name, 0n, undefined));
-    if (sim.random('kinds of transfers').chance(KINDS_CHANCE)) {
-      const kinds = new KindsClient(this.client('kinds'), sim.random('client of all kinds'), sim.time);
-      await this.finish('account', SETUP_SECONDS, kinds.prepare());
-      this.kinds = kinds;
-    }
-    sim.trace.add('world', 'is prepared');
-  }
-
-  private async createLedger(): Promise<boolean> {
-    const { requests, nodes } = this.sim;
-    const command = encodeCommand({
-      kind: 'create_ledger',
-      code: 'USD',
-      scale: 2,
-      autoOpen: false,
-      rounding: 0,
-      defaultMinBalance: 0n,
-      defaultMaxBalance: undefined,
-    });
-    const request = { type: 1, kind: 'system', chunk: encodeValues(1, [command]), count: 1, subject: '' } as const;
-    for (const node of [...nodes, ...nodes, ...nodes]) {
-      const attempt = await requests.attempt(node, 1_000, ({ writes }) => writes.submit(request, 1_000));
-      if (attempt.kind === 'answer') return true;
-    }
-    return false;
-  }
-
-  /** The healed cluster takes a write, and shows it at every node. */
-  private async serve(): Promise<void> {
-    const client = this.patientClient('last');
-    await this.finish('write', RECOVERY_SECONDS, client.transfer(1));
-    for (const node of this.serving) await this.finish('read', RECOVERY_SECONDS, client.readBalance(node));
-  }
-
-  private bears(kind: FaultKind, drawnFrom: string, chance: number): boolean {
-    const { options } = this.sim;
-    return options.without?.includes(kind) !== true && this.sim.random(drawnFrom).chance(chance);
-  }
-
-  private async bearOversleeping(): Promise<void> {
-    const { sim } = this;
-    const nodes = this.voting;
-    await sim.until('leader that rests', RECOVERY_SECONDS, () => leaderThatRests(nodes) !== undefined);
-    sim.network.isHealed = false;
-    const overslept = new Overslept({ ...sim, nodes }, leaderThatRests(nodes)!);
-    await sim.until('next leader', RECOVERY_SECONDS, () => overslept.nextLeader !== undefined);
-    const client = this.client('early');
-    const write = async (): Promise<boolean> => {
-      for (let tries = 0; tries < MOST_TRIES; tries += 1) {
-        const leader = overslept.nextLeader;
-        if (leader && (await client.propose(leader, 1, PROPOSAL_MILLIS))) return true;
-      }
-      return false;
-    };
-    await this.finish('write', RECOVERY_SECONDS, write());
-    overslept.goOn();
-    // What it says is held against the history. It may also say nothing.
-    await this.finish(
-      'read',
-      RECOVERY_SECONDS,
-      client.readBalance(overslept.sleeper).then(() => true),
-    );
-    sim.network.mend();
-    sim.network.isHealed = true;
-    await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
-  }
-
-  private async bearLeaderless(): Promise<void> {
-    const { sim } = this;
-    let client: LedgerClient | undefined;
-    const connecting = this.connect('l3', () => false, OUTAGE_TIMEOUT_MILLIS).then((connected) => (client = connected));
-    await sim.until('connection', RECOVERY_SECONDS, this.watch(connecting));
-    sim.network.isHealed = false;
-    const leaderless = new Leaderless({ ...sim, nodes: this.serving });
-    let stopping = false;
-    const library = new LibraryClient(this.world, 'l3', sim.random('library l3'), client!);
-    const working = this.watch(library.run(() => stopping));
-    await this.pass(UNHEARD_SECONDS);
-    stopping = true;
-    leaderless.killLeaderAndCutLinks();
-    await this.pass(LEADERLESS_SECONDS);
-    sim.network.mend();
-    sim.network.isHealed = true;
-    await sim.until('end of the client', RECOVERY_SECONDS, working);
-    await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
-  }
-
-  /** A majority that hears each other keeps a leader and takes writes, whatever else is cut. */
-  private async bearHalfConnected(): Promise<void> {
-    const { sim } = this;
-    // The last consumer still writes for a moment. A node that missed that could not win, whatever the others do.
-    await this.pass(PEACE_SECONDS);
-    await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
-    sim.network.isHealed = false;
-    const half = new HalfConnected({ ...sim, nodes: this.voting }, sim.random('half connected nodes'));
-    await this.pass(SETTLING_SECONDS);
-    half.settled();
-    await this.pass(STEADY_SECONDS);
-    half.expectSteady();
-    const client = this.client('steady');
-    const write = async (): Promise<boolean> => {
-      for (let tries = 0; tries < MOST_TRIES; tries += 1) if (await client.transfer(1)) return true;
-      return false;
-    };
-    await this.finish('write', RECOVERY_SECONDS, write());
-    sim.network.mend();
-    sim.network.isHealed = true;
-  }
-
-  private async pass(seconds: number): Promise<void> {
+  protected async pass(seconds: number): Promise<void> {
     const end = this.sim.time.now + seconds * 1_000_000;
     await this.sim.until('event', seconds + 1, () => this.sim.time.now >= end);
   }
 
   /** With nothing broken there is no reason to elect: not for a node that was removed and does not know it, either. */
   private async expectPeace(): Promise<void> {
-    const { sim } = this;
-    const before = sim.elections;
+    // The other groups hand their leadership to the members that should have it, which may take until now.
+    const { raft } = this.sim.groups[0]!;
+    const before = raft.elections;
     await this.pass(PEACE_SECONDS);
-    if (sim.elections !== before) violated('stability', 'a leader was elected although nothing was broken');
+    if (raft.elections !== before) violated('stability', 'a leader was elected although nothing was broken');
   }
 
-  private get voting(): readonly SimNode[] {
-    const leader = this.serving.find(({ running }) => running?.replica.isLeader);
-    const voters = leader?.running?.replica.status().configuration.voters ?? [];
-    return this.serving.filter(({ id }) => voters.includes(id));
-  }
-
-  private get serving(): readonly SimNode[] {
+  protected get serving(): readonly SimNode[] {
     return this.sim.nodes.filter(({ duty }) => duty === 'serving');
   }
 
-  /** One leader, everyone who is to be a member is one, and has applied all that it has, with the same state. */
-  private agree(): boolean {
-    const { nodes, committed } = this.sim;
+  /** The node whose state is compared with the history. A disk that was hurt may hold a row that cannot be read any more. */
+  protected get judge(): SimNode {
+    return this.serving.find((node) => !this.sim.damage.wasHurt(node)) ?? this.serving[0]!;
+  }
+
+  /** Each group has one leader and the members that it should have, and these have applied its whole log, with the same state. */
+  protected agree(): boolean {
+    const { nodes, groups } = this.sim;
     if (nodes.some(({ duty }) => duty === 'leaving')) return false;
     const { serving } = this;
-    const leaders = nodes.filter(({ running }) => running?.replica.isLeader);
-    const status = leaders[0]?.running?.replica.status();
-    if (leaders.length !== 1 || !status || !isComplete(status.configuration, serving)) return false;
-    if (!serving.every(({ running }) => running?.replica.appliedIndex === status.lastIndex)) return false;
-    for (const { name, running } of serving) {
-      committed.expectState(name, status.lastIndex, running!.storage.machine.hash());
+    if (!groups.every((_, group) => this.agreeIn(group, serving))) return false;
+    for (const { members } of serving) {
+      for (const { name, group, running } of members) {
+        groups[group]!.committed.expectState(name, running!.replica.appliedIndex, running!.storage.machine.hash());
+      }
     }
     return true;
   }
 
-  private hasNoHoldToExpire(): boolean {
-    return this.serving.every(({ running }) => running?.storage.machine.reader.nextExpiry() === undefined);
+  private agreeIn(group: number, serving: readonly SimNode[]): boolean {
+    const replicaOf = (node: SimNode): Replica | undefined => node.runtimeOf(group)?.replica;
+    const leaders = this.sim.nodes.map(replicaOf).filter((replica) => replica?.isLeader);
+    const [leader] = leaders;
+    if (!leader || leaders.length > 1) return false;
+    if (!serving.every((node) => replicaOf(node)?.appliedIndex === leader.appliedIndex)) return false;
+    const { configuration, lastIndex } = leader.status();
+    return leader.appliedIndex === lastIndex && isComplete(configuration, serving);
   }
 
-  private async finish(what: string, seconds: number, work: Promise<boolean>): Promise<void> {
+  protected hasNoHoldToExpire(): boolean {
+    return this.serving.every(({ running }) => running?.service.ledger.nextExpiry() === undefined);
+  }
+
+  private async expectOutcomes(): Promise<void> {
+    const { serving, sim } = this;
+    for (const [group, { committed }] of sim.groups.entries()) {
+      for (const node of serving) {
+        const peers = serving.flatMap((other) => (other === node ? [] : other.members[group]!));
+        await this.finish('outcome', RECOVERY_SECONDS, committed.expectOutcomes(node, group, peers, sim.damage));
+      }
+    }
+  }
+
+  protected async finish(what: string, seconds: number, work: Promise<boolean>): Promise<void> {
     let succeeded = false;
     const done = this.watch(work.then((success) => (succeeded = success)));
     await this.sim.until(what, seconds, done);
     if (!succeeded) violated('liveness', `the ${what} was refused although nothing was broken`);
   }
 
-  private watch(work: Promise<unknown>): () => boolean {
+  protected watch(work: Promise<unknown>): () => boolean {
     let done = false;
     work.then(
       () => (done = true),

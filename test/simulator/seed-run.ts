@@ -1,9 +1,10 @@
-import { nodesOf, type Choice } from './choice';
+import { nodesOf, partitionsOf, type Choice } from './choice';
 import { Simulation, SimulationFailure, type SimulationReport } from './simulation';
 
 /** What a clean run did, as it travels between processes. */
 export interface SeedReport extends Omit<SimulationReport, 'faults'> {
   readonly nodes: number;
+  readonly partitions: number;
   readonly faults: readonly (readonly [kind: string, times: number])[];
 }
 
@@ -20,7 +21,7 @@ export type SeedResult =
   | { readonly kind: 'clean'; readonly report: SeedReport }
   | { readonly kind: 'failed'; readonly seed: number; readonly failure: SeedFailure };
 
-export type SeedChoice = Pick<Choice, 'nodes' | 'seconds' | 'without'>;
+export type SeedChoice = Pick<Choice, 'nodes' | 'partitions' | 'seconds' | 'without'>;
 
 /** Runs one seed from its beginning to its end. */
 export async function runSeed(
@@ -29,10 +30,11 @@ export async function runSeed(
   everyLine: (line: string) => void = () => undefined,
 ): Promise<SeedResult> {
   const nodes = nodesOf(seed, choice);
+  const partitions = partitionsOf(seed, choice);
   const { seconds, without } = choice;
   try {
-    const report = await new Simulation({ seed, nodes, seconds, without, everyLine }).run();
-    return { kind: 'clean', report: { ...report, nodes, faults: report.faults.entries() } };
+    const report = await new Simulation({ seed, nodes, partitions, seconds, without, everyLine }).run();
+    return { kind: 'clean', report: { ...report, nodes, partitions, faults: report.faults.entries() } };
   } catch (error) {
     if (!(error instanceof SimulationFailure)) throw error;
     const { message, cause, lastLines } = error;

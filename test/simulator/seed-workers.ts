@@ -13,7 +13,7 @@ export interface SeedRequest {
  * processes there are, and which is faster, shows nowhere.
  */
 export async function* inWorkers(choice: Choice, script: string): AsyncGenerator<SeedResult> {
-  const { seed: first, seeds, jobs, nodes, seconds, without, mutate } = choice;
+  const { seed: first, seeds, jobs, nodes, partitions, seconds, without, mutate } = choice;
   const results = new Map<number, SeedResult>();
   let next = first;
   let broken: Error | undefined;
@@ -23,7 +23,7 @@ export async function* inWorkers(choice: Choice, script: string): AsyncGenerator
     const worker = fork(script, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
     const ask = (): void => {
       if (next < first + seeds)
-        worker.send({ seed: next++, choice: { nodes, seconds, without } } satisfies SeedRequest);
+        worker.send({ seed: next++, choice: { nodes, partitions, seconds, without } } satisfies SeedRequest);
     };
     worker.on('message', (message) => {
       const result = message as SeedResult;

@@ -31,6 +31,7 @@ const NOTHING = Buffer.alloc(0);
 
 export interface ClientWorld {
   readonly clusterId: string;
+  readonly partitions: number;
   readonly nodes: readonly SimNode[];
   readonly requests: Requests;
   readonly history: ClientHistory;

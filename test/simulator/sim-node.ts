@@ -3,24 +3,24 @@ import { RulesVersionError } from '../../src/ledger/rules-versions';
 import { FileSystemError } from '../../src/platform/files';
 import { LogDamageError } from '../../src/log/log-errors';
 import { DiskFullError } from '../../src/platform/disk-space';
-import type { GroupStorage } from '../../src/group/group-storage';
+import type { GroupRuntime } from '../../src/group/group-runtime';
 import { IdFileDamageError } from '../../src/ids/run-format';
-import type { OutcomeKeeper } from '../../src/group/outcome-keeper';
 import type { ConsumerDesk } from '../../src/partitions/consumer-desk';
-import type { PeerAddresses } from '../../src/node/peers/peer-addresses';
+import type { NodeGroups } from '../../src/node/groups/node-groups';
+import type { NodeService } from '../../src/node/node-service';
 import { StartupError } from '../../src/platform/startup-error';
 import type { WriteForwarding } from '../../src/group/write-forwarding';
 import type { Configuration, Message, NodeId } from '../../src/raft/core';
-import type { Replica } from '../../src/raft/replica/replica';
 import { NoUsableSnapshotError } from '../../src/raft/replica/snapshotter';
 import { SnapshotError } from '../../src/raft/snapshot';
 import { StableStoreError } from '../../src/raft/stable';
-import type { CallHandler } from '../../src/raft/transport';
 import { FaultyFiles, type FileOperation } from '../support/faulty-files';
 import type { FaultyInode, Survival } from '../support/faulty-inode';
 import { SeededRandom } from '../support/seeded-random';
+import { GroupMember, type OpenGroup } from './group-member';
 import { ProcessLife } from './process-life';
 import { formatMember, SimProcess } from './sim-process';
+import type { SimTransport } from './sim-transport';
 import type { SimWorld } from './sim-world';
 import { Violation } from './violation';
 import type { SimDoor } from './sim-door';
@@ -46,14 +46,14 @@ const DAMAGE = [
   StartupError,
 ] as const;
 
-/** What a running process holds. */
-export interface Running {
-  readonly storage: GroupStorage;
-  readonly replica: Replica;
+/** What a running process holds. Its storage, replica and writes are those of group 0. */
+export interface Running extends OpenGroup {
+  readonly first: GroupRuntime;
+  /** Undefined if the ledger has one partition. */
+  readonly others: NodeGroups | undefined;
   readonly writes: WriteForwarding;
-  readonly addresses: PeerAddresses;
+  readonly service: NodeService;
   readonly door: SimDoor;
-  readonly outcomes: OutcomeKeeper;
   readonly consumers: ConsumerDesk;
 }
 
@@ -97,7 +97,9 @@ export class SimNode {
   lastWriteLost = false;
   life: ProcessLife | undefined;
   running: Running | undefined;
-  handlers = new Map<number, CallHandler>();
+  transport: SimTransport | undefined;
+  /** Its part in each partition of the ledger. */
+  readonly members: readonly GroupMember[];
   readonly random: SeededRandom;
   private bootedAt = 0;
   /** Peers whose machines refused a connection, and to which there was none since. */
@@ -109,6 +111,11 @@ export class SimNode {
     seed: number,
   ) {
     this.random = new SeededRandom(seed);
+    this.members = Array.from({ length: world.partitions }, (_, group) => new GroupMember(this, group));
+  }
+
+  runtimeOf(group: number): GroupRuntime | undefined {
+    return group === 0 ? this.running?.first : this.running?.others?.get(group);
   }
 
   get rpcAddr(): string {
@@ -138,7 +145,7 @@ export class SimNode {
   /** Makes the data directory of a member of a new cluster, before any fault. */
   async format(configuration: Configuration): Promise<void> {
     this.duty = 'serving';
-    await formatMember(this.world.clusterId, this, configuration);
+    await formatMember(this.world, this, configuration);
   }
 
   /** Starts the process; it is up when `running` is set. */
@@ -154,7 +161,9 @@ export class SimNode {
     this.ended.clear();
     this.disk.intercept = (operation, path, file) => this.operation(life, operation, path, file);
     trace.add(this.name, 'boot');
-    new SimProcess(this.world, this, life, (error) => this.fatal(life, error)).start().catch((error: unknown) => {
+    const started = new SimProcess(this.world, this, life, (error) => this.fatal(life, error));
+    this.transport = started.transport;
+    started.start().catch((error: unknown) => {
       if (life.isAlive) this.fatal(life, error);
     });
   }
@@ -169,7 +178,8 @@ export class SimNode {
     this.life?.kill();
     this.life = undefined;
     this.running = undefined;
-    this.handlers = new Map();
+    this.transport = undefined;
+    for (const member of this.members) member.running = undefined;
     // What this process still asks of the disk, in the very step in which it ends, is never done.
     this.disk.intercept = () => new Promise<never>(() => undefined);
     this.disk.astray = undefined;
@@ -188,7 +198,8 @@ export class SimNode {
     const { life } = this;
     this.ended.add(gone);
     life?.run(() => {
-      if (this.life === life) this.running?.replica.peerGone(gone);
+      this.running?.replica.peerGone(gone);
+      this.running?.others?.peerGone(gone);
     });
   }
 
@@ -201,7 +212,8 @@ export class SimNode {
     const { life } = this;
     if (this.world.isLinked(this, peer)) this.ended.delete(peer);
     life?.run(() => {
-      if (this.life === life) this.running?.replica.linkChanged(peer);
+      this.running?.replica.linkChanged(peer);
+      this.running?.others?.linkChanged(peer);
     });
   }
 
@@ -214,12 +226,12 @@ export class SimNode {
     this.clusterId = '';
   }
 
-  receive(message: Message): void {
+  receive(group: number, message: Message): void {
     const { life } = this;
     life?.run(() => {
       if (this.life !== life) return;
-      this.world.received(this, message);
-      this.running?.replica.receive(message);
+      this.world.received(this.members[group]!, message);
+      this.runtimeOf(group)?.replica.receive(message);
     });
   }
 
@@ -255,6 +267,16 @@ export class SimNode {
   unforeseen(error: unknown): void {
     this.world.trace.add(this.name, `answers with an internal error: ${String(error)}`);
     if (!isDiskFault(error) && !(this.world.isHurt(this) && isDamage(error))) this.world.fail(error);
+  }
+
+  /**
+   * The program could not open, create or place a group, and will try again. That helps after a failure of the disk. For damage
+   * or an outdated program, the operator has to do what a failed start would need.
+   */
+  groupFailed(life: ProcessLife, error: unknown): void {
+    if (isDiskFault(error) || isDiskFullError(error)) return;
+    this.running = undefined;
+    this.fatal(life, error);
   }
 
   /** The program ended itself: right where its disk failed, or is damaged, and a bug anywhere else. */

@@ -1,29 +1,30 @@
-import { FIRST_GROUP, joinCluster } from '../../src/node/data/data-directory';
-import { DiskSpace, reserveFor } from '../../src/platform/disk-space';
-import { ChangeSignal } from '../../src/group/change-signal';
-import { GroupStorage } from '../../src/group/group-storage';
-import { JoinDesk } from '../../src/node/membership/join-desk';
-import { serveEntries } from '../../src/group/peer-entries';
+import type { GroupEnvironment } from '../../src/group/group-environment';
+import { GroupRuntime, type GroupOptions } from '../../src/group/group-runtime';
+import type { GroupStorage } from '../../src/group/group-storage';
 import type { RepairPeers } from '../../src/group/log-repair';
-import { MembershipLoop, type MembershipLoopOptions } from '../../src/node/membership/membership-loop';
+import { PEER_CALLS } from '../../src/group/peer-calls';
+import { LedgerState } from '../../src/ledger/state';
+import { DataDirectory, FIRST_GROUP } from '../../src/node/data/data-directory';
+import { LedgerGroups } from '../../src/node/groups/ledger-groups';
+import { NodeGroups } from '../../src/node/groups/node-groups';
+import { ClusterView } from '../../src/node/membership/cluster-view';
+import { JoinDesk } from '../../src/node/membership/join-desk';
+import { MembershipLoop } from '../../src/node/membership/membership-loop';
+import { NodeService } from '../../src/node/node-service';
 import { PeerAddresses } from '../../src/node/peers/peer-addresses';
-import { type CallMember, PEER_CALLS } from '../../src/group/peer-calls';
-import { serveSnapshots, snapshotTransfer } from '../../src/group/snapshot-calls';
-import { ProducerCheck } from '../../src/group/producer-check';
 import { repairPeers } from '../../src/node/peers/repair-peers';
-import { RulesUpgrade } from '../../src/group/rules-upgrade';
-import { WriteForwarding } from '../../src/group/write-forwarding';
-import type { Configuration, Message, NodeId } from '../../src/raft/core';
-import { CatchUpPace } from '../../src/raft/replica/catch-up-pace';
+import type { EventLog } from '../../src/platform/environment';
+import type { Configuration, NodeId } from '../../src/raft/core';
 import { Replica } from '../../src/raft/replica/replica';
-import type { SnapshotTransfer } from '../../src/raft/replica/snapshot-transfer';
-import { LevelStableStore, type StableStore } from '../../src/raft/stable';
+import type { ReplicaOptions } from '../../src/raft/replica/replica-options';
+import { LevelStableStore } from '../../src/raft/stable';
 import { FileKeyValues } from '../raft/stable/file-key-values';
 import type { FaultyFiles } from '../support/faulty-files';
 import type { ProcessLife } from './process-life';
+import { simConsumerDesk } from './sim-consumer-desk';
+import { SimDoor } from './sim-door';
 import { SimGossip } from './sim-gossip';
 import type { SimNode } from './sim-node';
-import { SimService } from './sim-service';
 import { SimTransport } from './sim-transport';
 import { expectNewer } from './snapshot-checks';
 import type { SimWorld } from './sim-world';
@@ -32,16 +33,19 @@ import { MILLISECOND } from './virtual-time';
 const DATA_DIR = '/node';
 /** About as small as they can be, so that every simulated hour has some, of more sizes than one; no row stays in memory that is in one. */
 const SMALL_RUNS = { runRows: 128, keptRows: 0, runExtras: 3_000, keptExtras: 0 };
-const LEADER_POLL_MILLIS = 25;
-const PARTITIONS = 1;
-const ASK_MILLIS = 2_000;
-const UPKEEP_MILLIS = 1_000;
+/** Far less than the real 30 seconds, so that short runs cancel linked groups, too. */
+const SILENCE_MS = 700;
+const EMPTY_READER = new LedgerState().reader;
 
-/** One process of the real program on a simulated machine, wired as `ledger-node.ts` and `group-runtime.ts` do it. */
+/** One process of the real program on a simulated machine, put together as `ledger-node.ts` does it. */
 export class SimProcess {
-  private readonly transport: SimTransport;
+  readonly transport: SimTransport;
   private readonly gossip: SimGossip;
-  private readonly appliedSignal: ChangeSignal;
+  private readonly environment: GroupEnvironment;
+  private readonly service: NodeService;
+  private readonly cluster: ClusterView;
+  private first: GroupRuntime | undefined;
+  private others: NodeGroups | undefined;
 
   constructor(
     private readonly world: SimWorld,
@@ -49,266 +53,239 @@ export class SimProcess {
     private readonly life: ProcessLife,
     private readonly fatal: (error: unknown) => void,
   ) {
+    const { clock, scheduler, timers } = life;
+    this.environment = { clock, scheduler, upkeep: scheduler, after: timers.after, random: machine.random };
     this.gossip = new SimGossip(world, machine);
-    this.appliedSignal = new ChangeSignal((millis, task) => life.after(millis * MILLISECOND, task));
-    const self = { name: machine.name, id: () => machine.id };
-    this.transport = new SimTransport(life, world.calls, self, (message, address) => world.send(message, address));
+    this.transport = new SimTransport(world, machine, life);
+    this.cluster = new ClusterView({
+      configuration: () => this.first!.replica.status().configuration,
+      gossip: () => this.gossip.members(),
+      leaderId: () => this.first!.replica.leaderId,
+    });
+    this.service = new NodeService({
+      info: () => ({ clusterId: machine.clusterId, nodeId: machine.id, nodeName: machine.name, version: '0.0.0' }),
+      emptyReader: EMPTY_READER,
+      metricsText: () => Promise.resolve(''),
+      projection: () => ({ state: 'off', lagRecords: 0 }),
+    });
   }
 
   /** Resolves when the node takes part; a node without a cluster waits for one to take it in. */
   async start(): Promise<void> {
-    const { world, machine, life } = this;
-    const stable = await openStable(machine.disk);
-    await this.enterCluster(stable);
-    const addresses = new PeerAddresses(machine.id, this.transport);
-    const data = this.data(stable);
-    const space = await this.diskSpace();
-    const storage = await GroupStorage.open({
-      group: FIRST_GROUP,
-      config: { dataDir: DATA_DIR, ...world.settings.storage },
-      data,
-      space,
-      peers: this.repairPeers(data, addresses),
-      events: life.events,
-      fatal: this.fatal,
-      rules: machine.rules,
-      ids: SMALL_RUNS,
-      scheduler: life.scheduler,
+    const { machine, life, service, transport } = this;
+    const data = await openData(machine.disk);
+    await this.enterCluster(data);
+    const addresses = new PeerAddresses(machine.id, transport);
+    const ledgerGroups = data.partitions > 1 ? this.ledgerGroups(data.partitions) : undefined;
+    const optionsOf = (group: number): GroupOptions => ({
+      ...this.groupOptions(group, data, addresses),
+      crossings: ledgerGroups?.writes(group),
     });
-    const transfer = this.snapshotTransfer(storage);
-    const replica = this.replica(storage, stable, transfer, addresses);
-    const writes = this.writePath(replica, storage);
-    storage.snapshotter.attach(replica);
-    const call: CallMember = (to, method, body, deadlineMs) =>
-      this.transport.call(to, FIRST_GROUP, method, body, deadlineMs);
-    const service = new SimService({
-      machine,
-      life,
-      gossip: this.gossip,
-      space,
-      storage,
-      replica,
-      writes,
-      appliedSignal: this.appliedSignal,
-      call,
-      unforeseen: (error) => machine.unforeseen(error),
-    });
-    const { door, outcomes, consumers } = service;
-    machine.running = { storage, replica, writes, addresses, door, outcomes, consumers };
-    service.servePeers(machine.handlers);
-    life.scheduler.every(UPKEEP_MILLIS, () => service.upkeep());
-    this.serve(storage, replica, writes, transfer);
-    world.started(machine, storage);
-    replica.start();
-    const rulesUpgrade = this.rulesUpgrade(replica, storage);
-    this.membership(stable, { replica, rulesUpgrade }, addresses).start();
+    const first = await GroupRuntime.open(optionsOf(FIRST_GROUP));
+    this.first = first;
+    // With one partition, the other groups are those of streams, which are not simulated.
+    const others = ledgerGroups && this.otherGroups(first, data, optionsOf);
+    this.others = others;
+    others?.start();
+    service.attach(first, this.cluster, others);
+    if (ledgerGroups) service.servePartitions(data.partitions, life.timers);
+    ledgerGroups?.start();
+    const consumers = simConsumerDesk(first, machine, life, transport);
+    service.serveConsumers(consumers);
+    service.openDoors();
+    const door = new SimDoor(service, life.timers, (error) => machine.unforeseen(error));
+    const open = machine.members[FIRST_GROUP]!.running;
+    if (!open || !life.isAlive) return;
+    machine.running = { ...open, first, others, writes: first.writes, service, door, consumers };
+    this.membership(data, first, addresses).start();
   }
 
-  private diskSpace(): Promise<DiskSpace> {
-    const { machine, life, world } = this;
-    return DiskSpace.open({
-      files: machine.disk,
-      directory: DATA_DIR,
-      reserveBytes: reserveFor(world.settings.storage.segmentBytes),
-      every: (millis, task) => life.scheduler.every(millis, task),
-      onChange: (full) => life.events.info({}, full ? 'the disk is full' : 'the disk has room again'),
-      onUnknown: (error) => life.events.warn({ err: error }, 'the free space of the disk could not be read'),
-    });
-  }
-
-  private async enterCluster(stable: StableStore): Promise<void> {
-    const { machine, world, life } = this;
-    if (!stable.identity) {
-      const identity = { clusterId: '', nodeName: machine.name, nodeId: machine.newId(), createdAt: 0, partitions: 0 };
-      await stable.initialise(identity);
-    }
-    const { nodeId, clusterId } = stable.identity!;
-    machine.id = nodeId;
-    machine.clusterId = clusterId;
-    world.named(machine);
+  private async enterCluster(data: DataDirectory): Promise<void> {
+    const { machine, world, life, transport } = this;
     const { name } = machine;
+    if (!data.stable.identity) {
+      const identity = { clusterId: '', nodeName: name, nodeId: machine.newId(), createdAt: 0, partitions: 0 };
+      await data.stable.initialise(identity);
+    }
+    machine.id = data.nodeId;
+    machine.clusterId = data.clusterId;
+    world.named(machine);
     const desk = new JoinDesk({
       identity: () => ({
-        clusterId: stable.identity!.clusterId,
-        nodeId,
+        clusterId: data.clusterId,
+        nodeId: data.nodeId,
         name,
         rpcAddr: machine.rpcAddr,
         rulesVersion: machine.rules.newest,
       }),
-      save: (adoption) => joinCluster(stable, adoption),
+      save: (adoption) => data.joinCluster(adoption),
     });
-    machine.handlers.set(PEER_CALLS.identify, (call) => desk.identify(call));
-    machine.handlers.set(PEER_CALLS.adopt, (call) => desk.adopt(call));
-    machine.handlers.set(PEER_CALLS.refuse, (call) => desk.refuse(call));
-    if (clusterId !== '') return;
+    transport.handle(PEER_CALLS.identify, (call) => desk.identify(call));
+    transport.handle(PEER_CALLS.adopt, (call) => desk.adopt(call));
+    transport.handle(PEER_CALLS.refuse, (call) => desk.refuse(call));
+    if (data.clusterId !== '') return;
     life.events.info({}, 'waits to be taken in');
     machine.clusterId = (await desk.waitForAdoption()).clusterId;
   }
 
-  private membership(
-    stable: StableStore,
-    group: MembershipLoopOptions['group'],
-    addresses: PeerAddresses,
-  ): MembershipLoop {
-    const { machine, life, gossip, transport } = this;
-    return new MembershipLoop({
-      data: {
-        clusterId: machine.clusterId,
-        nodeId: machine.id,
-        saveKnownPeers: (peers) => stable.saveKnownPeers(peers),
+  private groupOptions(group: number, data: DataDirectory, addresses: PeerAddresses): GroupOptions {
+    const { world, machine, life, cluster } = this;
+    const { storage, limits, timing } = world.settings;
+    const millisOf = (ticks: number): number => ticks * timing.tickMillis;
+    return {
+      group,
+      config: {
+        ...storage,
+        dataDir: DATA_DIR,
+        catchUpBytes: limits.catchUpBytes,
+        heartbeatInterval: millisOf(timing.heartbeatTicks),
+        electionTimeout: [millisOf(timing.electionTicks[0]), millisOf(timing.electionTicks[1])],
       },
+      data,
+      transport: this.transport,
+      peers: this.repairPeers(group, data, addresses),
+      events: life.events,
+      fatal: this.fatal,
+      rules: machine.rules,
+      ids: SMALL_RUNS,
+      nameOf: (id) => world.nameOf(id),
+      onMember: (server) => addresses.named(server),
+      livePeers: () => cluster.livePeers(machine.id),
+      environment: this.environment,
+      createReplica: (options, opened) => this.observedReplica(options, opened),
+    };
+  }
+
+  /** A replica with the small limits of this run, which reports what it does to the checks and to the trace. */
+  private observedReplica(options: ReplicaOptions, storage: GroupStorage): Replica {
+    const { world } = this;
+    const { listener, snapshots, limits } = options;
+    const member = this.machine.members[options.group]!;
+    const replica: Replica = new Replica({
+      ...options,
+      machine: world.observed(member, storage.machine),
+      limits: { ...world.settings.limits, sharedQueue: limits.sharedQueue },
+      timing: world.settings.timing,
+      snapshots: {
+        ...snapshots,
+        install: (meta) => {
+          world.counts.add('snapshot installed');
+          expectNewer(member, meta, replica);
+          return snapshots.install(meta);
+        },
+      },
+      listener: {
+        ...listener,
+        leaderChanged: (leader, term) => {
+          world.trace.add(member.name, `leader of term ${term}: ${world.nameOf(leader)}`);
+          listener.leaderChanged(leader, term);
+        },
+        configurationChanged: (configuration) => {
+          world.trace.add(member.name, `configuration: ${describe(configuration, world)}`);
+          listener.configurationChanged(configuration);
+        },
+      },
+    });
+    member.running = { storage, replica };
+    world.started(this.machine, member, storage);
+    return replica;
+  }
+
+  private otherGroups(
+    first: GroupRuntime,
+    data: DataDirectory,
+    optionsOf: (group: number) => GroupOptions,
+  ): NodeGroups {
+    const { world, machine, cluster, service } = this;
+    return new NodeGroups({
+      first,
+      data,
+      optionsOf,
+      livePeers: () => cluster.livePeers(data.nodeId),
+      retentionBytes: world.settings.storage.retentionBytes,
+      alive: () => cluster.alive().add(data.nodeId),
+      mayHold: () => true,
+      assertRunning: () => service.assertRunning(),
+      emptyReader: EMPTY_READER,
+      onOpen: () => undefined,
+      events: this.eventsReporting((error) => machine.groupFailed(this.life, error)),
+      environment: this.environment,
+    });
+  }
+
+  private ledgerGroups(count: number): LedgerGroups {
+    const { world, machine, life, service } = this;
+    return new LedgerGroups({
+      count,
+      group: (partition) => (partition === FIRST_GROUP ? this.first : this.others?.get(partition)),
+      port: (partition) => world.lateSteps.around(service.partition(partition), partition, life),
+      emptyReader: EMPTY_READER,
+      scheduler: life.scheduler,
+      events: this.eventsReporting((error) => machine.unforeseen(error)),
+      time: life.timers,
+      silenceMillis: SILENCE_MS,
+    });
+  }
+
+  /** For parts of the program that log an error and try again, which would hide the error from the simulation. */
+  private eventsReporting(report: (error: unknown) => void): EventLog {
+    const { events } = this.life;
+    return {
+      ...events,
+      error: (fields, message) => {
+        events.error(fields, message);
+        if (this.life.isAlive) report(fields['err']);
+      },
+    };
+  }
+
+  private membership(data: DataDirectory, group: GroupRuntime, addresses: PeerAddresses): MembershipLoop {
+    const { life, gossip, transport } = this;
+    return new MembershipLoop({
+      data,
       group,
       addresses,
       gossip,
       transport,
       events: life.events,
-      partitions: PARTITIONS,
+      partitions: data.partitions,
+      otherServers: () => this.others?.servers ?? [],
       clock: life.clock,
       scheduler: life.scheduler,
     });
   }
 
-  private rulesUpgrade(replica: Replica, { machine }: GroupStorage): RulesUpgrade {
-    return new RulesUpgrade({
-      replica,
-      rules: machine.rules,
-      activeVersion: () => machine.rulesVersion,
-      call: (to, method, body) => this.transport.call(to, FIRST_GROUP, method, body, ASK_MILLIS),
-      events: this.life.events,
-    });
-  }
-
-  private replica(
-    storage: GroupStorage,
-    stable: StableStore,
-    transfer: SnapshotTransfer,
-    addresses: PeerAddresses,
-  ): Replica {
-    const { world, life, machine } = this;
-    const replica: Replica = new Replica({
-      group: FIRST_GROUP,
-      id: machine.id,
-      log: storage.log,
-      machine: world.observed(machine, storage.machine),
-      hardState: storage.hardState,
-      snapshotMeta: storage.snapshotMeta,
-      configurations: storage.configurations,
-      ...(storage.mayHaveLost && { mayHaveLost: storage.mayHaveLost }),
-      saveHardState: (hardState) => stable.saveHardState(FIRST_GROUP, hardState),
-      lossSettled: () => storage.settleLoss(),
-      send: (to, message) => this.transport.send(to, message),
-      isLinked: (peer) => world.isLinked(machine, peer),
-      diskFull: () => storage.space?.full ?? false,
-      appendCheck: new ProducerCheck(storage.machine, () => replica.logMicros()),
-      snapshots: {
-        send: (to, term) => transfer.send(to, term),
-        install: (meta) => {
-          world.counts.add('snapshot installed');
-          expectNewer(machine, meta, replica);
-          return storage.snapshotter.install(meta);
-        },
-      },
-      clock: life.clock,
-      scheduler: life.scheduler,
-      random: machine.random,
-      limits: world.settings.limits,
-      timing: world.settings.timing,
-      events: life.events,
-      listener: {
-        applied: (header, batch) => {
-          storage.snapshotter.applied(header, batch.length);
-          this.appliedSignal.notify();
-        },
-        leaderChanged: (leader, term) =>
-          world.trace.add(machine.name, `leader of term ${term}: ${world.nameOf(leader)}`),
-        configurationChanged: (configuration) => {
-          world.trace.add(machine.name, `configuration: ${describe(configuration, world)}`);
-          for (const server of configuration.servers) addresses.named(server);
-        },
-        fatal: this.fatal,
-      },
-    });
-    return replica;
-  }
-
-  private writePath(replica: Replica, { machine }: GroupStorage): WriteForwarding {
-    const { life, transport } = this;
-    return new WriteForwarding({
-      replica,
-      call: (to, method, body, deadlineMs) => transport.call(to, FIRST_GROUP, method, body, deadlineMs),
-      nameOf: (id) => id,
-      now: () => life.clock.monotonicMillis(),
-      rulesVersion: () => machine.rulesVersion,
-      leaderChange: (millis) => life.sleep(Math.min(millis, LEADER_POLL_MILLIS) * MILLISECOND),
-    });
-  }
-
-  private snapshotTransfer(storage: GroupStorage): SnapshotTransfer {
-    const { machine, life, transport } = this;
-    const receive = (message: Message): void => machine.receive(message);
-    const replica = {
-      receive,
-      status: () => machine.running!.replica.status(),
-      snapshotArriving: () => machine.running?.replica.snapshotArriving(),
-    };
-    return snapshotTransfer(storage, () => replica, {
-      id: machine.id,
-      group: FIRST_GROUP,
-      call: (to, group, method, body, deadlineMs) => transport.call(to, group, method, body, deadlineMs),
-      pace: new CatchUpPace(life.clock, life.scheduler, this.world.settings.limits.catchUpBytes),
-      events: life.events,
-    });
-  }
-
-  private data(stable: StableStore) {
-    const { machine } = this;
-    return {
-      files: machine.disk,
-      stable,
-      clusterId: machine.clusterId,
-      nodeId: machine.id,
-      knownPeers: stable.knownPeers(),
-      groupFolder: (group: number) => `${DATA_DIR}/groups/${group}`,
-    };
-  }
-
-  private repairPeers(data: ReturnType<SimProcess['data']>, addresses: PeerAddresses): RepairPeers {
+  private repairPeers(group: number, data: DataDirectory, addresses: PeerAddresses): RepairPeers {
     const { life, gossip, transport } = this;
     const peers = repairPeers({
-      group: FIRST_GROUP,
+      group,
       config: { startJoinAddrs: ['n1:2'] },
       data,
       gossip: () => gossip.members(),
       addresses,
-      transport: {
-        call: (to, group, method, body, { deadlineMs }) => transport.call(to, group, method, body, deadlineMs),
-      },
+      transport,
       stopAsked: new AbortController().signal,
     });
     return { ...peers, pause: (millis) => life.sleep(millis * MILLISECOND) };
   }
-
-  private serve(storage: GroupStorage, replica: Replica, writes: WriteForwarding, transfer: SnapshotTransfer): void {
-    const { handlers } = this.machine;
-    const left = (deadline: number): number => Math.max(1, deadline - this.life.clock.monotonicMillis());
-    handlers.set(PEER_CALLS.submit, (call) => writes.serve(call.body, left(call.deadline)));
-    serveSnapshots((method, answer) => handlers.set(method, answer), transfer);
-    handlers.set(PEER_CALLS.entries, (call) => serveEntries(storage.log, replica.status().commit, call.body));
-  }
 }
 
 /** Makes the data directory of a member of a new cluster. */
-export async function formatMember(clusterId: string, machine: SimNode, configuration: Configuration): Promise<void> {
-  const stable = await openStable(machine.disk);
-  const { name: nodeName, id: nodeId } = machine;
-  await stable.initialise({ clusterId, nodeName, nodeId, createdAt: 0, partitions: PARTITIONS });
-  await stable.createGroup(FIRST_GROUP);
-  await stable.saveSnapshot(FIRST_GROUP, { index: 0, term: 0, file: '', configuration });
-  await stable.close();
+export async function formatMember(world: SimWorld, machine: SimNode, configuration: Configuration): Promise<void> {
+  const { clusterId, partitions } = world;
+  const data = await openData(machine.disk);
+  await data.stable.initialise({ clusterId, nodeName: machine.name, nodeId: machine.id, createdAt: 0, partitions });
+  await data.createGroup(FIRST_GROUP, configuration);
+  await data.close();
 }
 
-function openStable(files: FaultyFiles): Promise<LevelStableStore> {
-  return LevelStableStore.open({ dataDir: DATA_DIR, files, openKeyValues: () => FileKeyValues.open(files) });
+async function openData(files: FaultyFiles): Promise<DataDirectory> {
+  const stable = await LevelStableStore.open({
+    dataDir: DATA_DIR,
+    files,
+    openKeyValues: () => FileKeyValues.open(files),
+  });
+  return DataDirectory.around(DATA_DIR, files, stable);
 }
 
 function describe({ voters, votersOutgoing, learners }: Configuration, world: SimWorld): string {

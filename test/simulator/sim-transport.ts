@@ -1,20 +1,22 @@
-import { CallError, type AddressAnswer, type AddressCallOptions } from '../../src/raft/transport';
+import { CallError, type AddressAnswer, type AddressCallOptions, type CallHandler } from '../../src/raft/transport';
 import type { Message, NodeId } from '../../src/raft/core';
-import type { Calls } from './calls';
 import type { ProcessLife } from './process-life';
+import type { SimNode } from './sim-node';
+import type { SimWorld } from './sim-world';
 
 /**
- * What one process knows of where its peers are, as PeerTransport does: to whom it has no address it cannot speak, and at
- * an address somebody else may be by now.
+ * Takes the place of PeerTransport in one process. The process cannot reach a peer whose address it does not know, and
+ * another node may be at a known address by now.
  */
 export class SimTransport {
   private readonly addresses = new Map<NodeId, string>();
+  private readonly handlers = new Map<number, CallHandler>();
+  private readonly groups = new Map<number, Map<number, CallHandler>>();
 
   constructor(
+    private readonly world: SimWorld,
+    private readonly machine: SimNode,
     private readonly life: ProcessLife,
-    private readonly calls: Calls,
-    private readonly self: { readonly name: string; readonly id: () => NodeId },
-    private readonly carry: (message: Message, address: string) => void,
   ) {}
 
   setAddress(id: NodeId, address: string): void {
@@ -25,17 +27,49 @@ export class SimTransport {
     this.addresses.delete(id);
   }
 
-  send(to: NodeId, message: Message): void {
-    const address = this.addresses.get(to);
-    if (address !== undefined && this.life.isAlive) this.carry(message, address);
+  isLinked(peer: NodeId): boolean {
+    return this.world.isLinked(this.machine, peer);
   }
 
-  async call(to: NodeId, _group: number, method: number, body: Buffer, deadlineMs: number): Promise<Buffer> {
+  handle(method: number, handler: CallHandler): void {
+    this.handlers.set(method, handler);
+  }
+
+  handleInGroup(group: number, method: number, handler: CallHandler): void {
+    this.groups.set(group, (this.groups.get(group) ?? new Map<number, CallHandler>()).set(method, handler));
+  }
+
+  closeGroup(group: number): void {
+    this.groups.delete(group);
+    this.world.closed(this.machine.members[group]!);
+  }
+
+  /** Throws the CallError with which a node refuses a call that it has no handler for. */
+  handlerOf(group: number, method: number): CallHandler {
+    const handler = this.handlers.get(method) ?? this.groups.get(group)?.get(method);
+    if (handler) return handler;
+    if ([...this.groups.values()].some((handlers) => handlers.has(method)))
+      throw new CallError('NOT_FOUND', 'GROUP_UNKNOWN', `this node does not hold group ${group}`, { sent: true });
+    throw new CallError('UNIMPLEMENTED', 'METHOD_UNKNOWN', `no method ${method}`, { sent: true });
+  }
+
+  send(to: NodeId, group: number, message: Message): void {
+    const address = this.addresses.get(to);
+    if (address !== undefined && this.life.isAlive) this.world.send(group, message, address);
+  }
+
+  async call(
+    to: NodeId,
+    group: number,
+    method: number,
+    body: Buffer,
+    { deadlineMs }: { readonly deadlineMs: number },
+  ): Promise<Buffer> {
     const address = this.addresses.get(to);
     if (address === undefined) {
       throw new CallError('UNAVAILABLE', 'PEER_UNREACHABLE', `no address is known of ${to}`, { sent: false });
     }
-    return (await this.calls.call(this.caller(), { address, id: to }, method, body, deadlineMs)).body;
+    return (await this.world.calls.call(this.caller(), { address, id: to, group }, method, body, deadlineMs)).body;
   }
 
   callAddress(
@@ -44,10 +78,10 @@ export class SimTransport {
     body: Buffer,
     { deadlineMs }: AddressCallOptions,
   ): Promise<AddressAnswer> {
-    return this.calls.call(this.caller(), { address, id: undefined }, method, body, deadlineMs);
+    return this.world.calls.call(this.caller(), { address, id: undefined, group: 0 }, method, body, deadlineMs);
   }
 
   private caller() {
-    return { life: this.life, name: this.self.name, id: this.self.id() };
+    return { life: this.life, name: this.machine.name, id: this.machine.id };
   }
 }

@@ -8,24 +8,25 @@ import { decodeMessage } from '../../src/raft/transport/message-decoder';
 import { encodeMessage } from '../../src/raft/transport/message-encoder';
 import { SeededRandom } from '../support/seeded-random';
 import { Calls, type Callee } from './calls';
-import { CheckQuorum } from './check-quorum';
 import { ClientHistory, type RunReport } from './client-history';
-import { CommittedHistory } from './committed-history';
+import type { CommittedHistory } from './committed-history';
 import { DamageLedger } from './damage-ledger';
 import { FaultCounts } from './fault-counts';
-import { FaultPlan, type FaultKind } from './fault-plan';
-import { MembershipChecks } from './membership-checks';
+import { FaultPlan, type FaultKind, kindsNotFor } from './fault-plan';
+import { GroupChecks } from './group-checks';
+import { type GroupMember, nameInGroup } from './group-member';
+import { LateSteps } from './late-steps';
 import { describeMessage, Network } from './network';
-import { RaftChecks } from './raft-checks';
+import { OnePartitionScenario } from './one-partition-scenario';
+import { PartitionedScenario } from './partitioned-scenario';
+import type { RecordHistory } from './record-history';
 import { Links } from './links';
 import { Redials } from './redials';
 import { Requests } from './requests';
-import { Scenario } from './scenario';
 import { drawSettings } from './settings';
 import { SimNode } from './sim-node';
 import type { ConnectionWorld } from './sim-connection';
 import type { NodeSettings, SimWorld } from './sim-world';
-import { expectBoundedTail } from './tail-checks';
 import { Trace } from './trace';
 import { VirtualTime } from './virtual-time';
 import { violated } from './violation';
@@ -33,6 +34,8 @@ import { violated } from './violation';
 export interface SimulationOptions {
   readonly seed: number;
   readonly nodes: number;
+  /** Of the ledger; 1 by default. */
+  readonly partitions?: number;
   /** Length of the phase with faults, in simulated seconds. */
   readonly seconds: number;
   /** Kinds of faults that are left out. */
@@ -88,48 +91,58 @@ export class Simulation implements SimWorld {
   readonly requests: Requests;
   private readonly redials: Redials;
   private readonly links: Links;
-  readonly history = new ClientHistory();
-  readonly committed = new CommittedHistory();
-  readonly records = this.committed.records;
+  readonly partitions: number;
+  readonly history: ClientHistory;
+  /** For each partition. */
+  readonly groups: readonly GroupChecks[];
+  /** Of group 0. */
+  readonly committed: CommittedHistory;
+  readonly records: RecordHistory;
   readonly faults: FaultPlan;
+  readonly lateSteps: LateSteps;
   readonly damage: DamageLedger;
-  private readonly membership = new MembershipChecks();
-  private readonly checks = new RaftChecks(this.committed, this.membership, (id) => this.nameOf(id));
-  private readonly checkQuorum: CheckQuorum;
   private readonly names = new Map<NodeId, string>();
   private failure: { readonly error: unknown } | undefined;
 
   constructor(readonly options: SimulationOptions) {
     this.trace = new Trace(() => this.time.now, options.everyLine);
     this.settings = drawSettings(this.random('settings'));
-    this.checkQuorum = new CheckQuorum(() => this.time.now, this.settings.timing);
+    this.partitions = options.partitions ?? 1;
+    this.history = new ClientHistory(this.partitions > 1);
+    this.groups = Array.from({ length: this.partitions }, () => new GroupChecks(this));
+    this.committed = this.groups[0]!.committed;
+    this.records = this.committed.records;
     this.network = new Network(this.time, this.random('network'), this.counts);
     this.nodes = Array.from({ length: options.nodes + SPARES }, (_, at) => {
       return new SimNode(this, `n${at + 1}`, this.random(`node ${at}`).below(0x1_0000_0000));
     });
     this.calls = new Calls(this.time, this.network, machineAt, (address) => this.calleeAt(address));
-    const configurations = (): Configuration[] => this.membership.inForceAbove(this.committed.lastIndex);
-    this.damage = new DamageLedger({ nodes: this.nodes, configurations });
+    this.damage = new DamageLedger({ nodes: this.nodes, configurations: () => this.configurations() });
     this.redials = new Redials(this.time, this.network, this.random('redials'), this.counts);
     this.links = new Links(this.time, this.network, this.random('links'), this.counts);
     this.requests = new Requests(this.time, this.random('requests'), (error) => this.fail(error));
-    this.faults = new FaultPlan(this, this.random('faults'), new Set(options.without));
+    this.lateSteps = new LateSteps(this, this.random('late steps'));
+    const without = new Set([...(options.without ?? []), ...kindsNotFor(this.partitions)]);
+    this.faults = new FaultPlan(this, this.random('faults'), without, this.lateSteps);
   }
 
   /** Rejects with SimulationFailure. */
   async run(): Promise<SimulationReport> {
     try {
       await this.format();
-      const history = await new Scenario(this).run();
+      const scenario = this.partitions > 1 ? new PartitionedScenario(this) : new OnePartitionScenario(this);
+      const history = await scenario.run();
+      const total = (count: (group: GroupChecks) => number): number =>
+        this.groups.reduce((sum, group) => sum + count(group), 0);
       return {
         seed: this.options.seed,
         hash: this.trace.hash(),
         events: this.time.events,
         seconds: this.time.now / 1_000_000,
         faults: this.counts,
-        elections: this.checks.elections,
-        membershipChanges: this.membership.changes,
-        committed: this.committed.lastIndex,
+        elections: total(({ raft }) => raft.elections),
+        membershipChanges: total(({ membership }) => membership.changes),
+        committed: total(({ committed }) => committed.lastIndex),
         history,
       };
     } catch (error) {
@@ -165,8 +178,7 @@ export class Simulation implements SimWorld {
   }
 
   isMember({ name }: SimNode): boolean {
-    const inForce = this.membership.inForceAbove(this.committed.lastIndex);
-    return inForce.some(({ servers }) => servers.some((server) => server.name === name));
+    return this.configurations().some(({ servers }) => servers.some((server) => server.name === name));
   }
 
   isHurt(node: SimNode): boolean {
@@ -186,16 +198,12 @@ export class Simulation implements SimWorld {
     };
   }
 
-  get elections(): number {
-    return this.checks.elections;
-  }
-
-  send(message: Message, address: string): void {
+  send(group: number, message: Message, address: string): void {
     const { from, to } = message;
-    const names = `${this.nameOf(from)}>${this.nameOf(to)}`;
+    const names = nameInGroup(`${this.nameOf(from)}>${this.nameOf(to)}`, group);
     const sender = this.nodes.find(({ id }) => id === from);
     const life = sender?.life;
-    this.checks.sent(message, sender);
+    this.groups[group]!.raft.sent(message, sender?.members[group]);
     const text = describeMessage(message);
     const body = Buffer.concat(encodeMessage(message).parts);
     this.network.transmit(this.machineOf(from), machineAt(address), () => {
@@ -205,18 +213,18 @@ export class Simulation implements SimWorld {
       if ('rest' in message && message.rest === true && sender?.life !== life) return;
       this.trace.add(names, text);
       // Each delivery has bytes of its own, as from a socket.
-      const frame = { type: FrameType.message, group: 0, body: Buffer.from(body) };
-      node.receive(decodeMessage(frame, from, to));
+      const frame = { type: FrameType.message, group, body: Buffer.from(body) };
+      node.receive(group, decodeMessage(frame, from, to));
     });
   }
 
-  observed(node: SimNode, machine: LedgerMachine): StateMachine {
+  observed(member: GroupMember, machine: LedgerMachine): StateMachine {
     return {
       prepare: (batch, header) => machine.prepare(batch, header),
       apply: (batch, header) => {
         const outcomes = machine.apply(batch, header);
-        this.trace.add(node.name, `applies ${header.index}.${header.term}`);
-        const isFirst = this.committed.take(node, batch, outcomes, machine);
+        this.trace.add(member.name, `applies ${header.index}.${header.term}`);
+        const isFirst = this.groups[member.group]!.committed.take(member, batch, outcomes, machine);
         if (isFirst && header.kind === BatchKind.Version) this.counts.add('rules switched on');
         return outcomes;
       },
@@ -227,23 +235,38 @@ export class Simulation implements SimWorld {
     };
   }
 
-  started(node: SimNode, { snapshotMeta, log, machine, hardState, mayHaveLost }: GroupStorage): void {
-    const { index } = snapshotMeta;
-    this.trace.add(node.name, `up: term ${hardState.term}, snapshot ${index}, log to ${log.lastIndex}.${log.lastTerm}`);
+  started(
+    node: SimNode,
+    member: GroupMember,
+    { snapshotMeta, log, machine, hardState, mayHaveLost }: GroupStorage,
+  ): void {
+    const { raft, committed, membership } = this.groups[member.group]!;
+    const { index, configuration } = snapshotMeta;
+    // The first members of a group begin with a configuration that is in no log entry.
+    if (index === 0 && configuration.voters.length > 0) membership.note(0, 0, configuration);
+    this.trace.add(
+      member.name,
+      `up: term ${hardState.term}, snapshot ${index}, log to ${log.lastIndex}.${log.lastTerm}`,
+    );
     const end = { index: log.lastIndex, term: log.lastTerm };
-    this.checks.opened(node, { end, hardState, mayHaveLost }, this.damage.isHurt(node));
-    if (index > 0) this.committed.expectState(node.name, index, machine.hash());
+    raft.opened(member, { end, hardState, mayHaveLost }, this.damage.isHurt(node));
+    if (index > 0) committed.expectState(member.name, index, machine.hash());
     // A crash alone must never look as if it could have taken something acknowledged.
     if (mayHaveLost && !this.damage.isHurt(node))
-      violated('durability', `${node.name} believes that it lost entry ${mayHaveLost.index}`);
+      violated('durability', `${member.name} believes that it lost entry ${mayHaveLost.index}`);
+  }
+
+  closed(member: GroupMember): void {
+    member.running = undefined;
+    this.groups[member.group]!.raft.closed(member);
   }
 
   isLinked(node: SimNode, peer: NodeId): boolean {
     return this.links.isLinked(node, peer);
   }
 
-  received(node: SimNode, message: Message): void {
-    this.checkQuorum.received(node, message);
+  received(member: GroupMember, message: Message): void {
+    this.groups[member.group]!.quorum.received(member, message);
   }
 
   processEnded(node: SimNode): void {
@@ -258,11 +281,13 @@ export class Simulation implements SimWorld {
     if (!(await this.time.step())) violated('liveness', 'nothing will ever happen again');
     if (this.failure) throw this.failure.error;
     for (const node of this.touched) {
-      this.checks.look(node);
-      this.checkQuorum.look(node);
-      expectBoundedTail(node, this.settings.limits.uncommittedBytes);
+      for (const member of node.members) this.groups[member.group]!.look(member);
     }
     this.touched.clear();
+  }
+
+  private configurations(): Configuration[] {
+    return this.groups.flatMap((group) => group.configurations());
   }
 
   private machineOf(id: NodeId): string {
@@ -271,7 +296,9 @@ export class Simulation implements SimWorld {
 
   private calleeAt(address: string): Callee | undefined {
     const node = this.nodes.find(({ rpcAddr }) => rpcAddr === address);
-    return node?.life && { life: node.life, name: node.name, id: node.id, handlers: node.handlers };
+    if (!node?.life) return undefined;
+    const { life, name, id, transport } = node;
+    return { life, name, id, handlerOf: (group, method) => transport!.handlerOf(group, method) };
   }
 
   /** Gives the first machines their data directories, and starts them. */
@@ -290,7 +317,6 @@ export class Simulation implements SimWorld {
       learners: [],
       servers,
     };
-    this.membership.note(0, 0, configuration);
     for (const node of first) await node.format(configuration);
     for (const node of first) node.boot();
     this.links.start(this.nodes);

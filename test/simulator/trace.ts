@@ -1,12 +1,15 @@
 import { createHash } from 'node:crypto';
 
 const KEPT = 60;
+/** Hashing many lines at once costs far less than hashing each. */
+const HASHED_CHARACTERS = 16_384;
 
 /** Everything that happened, as one line each: a digest of all, the text of the last ones. */
 export class Trace {
   private readonly digest = createHash('sha256');
   private readonly last: string[] = [];
   private next = 0;
+  private unhashed = '';
 
   /** @param all gets every line, where somebody wants to read them all */
   constructor(
@@ -16,7 +19,11 @@ export class Trace {
 
   add(who: string, what: string): void {
     const line = `${(this.now() / 1_000_000).toFixed(6)} ${who} ${what}`;
-    this.digest.update(line).update('\n');
+    this.unhashed += `${line}\n`;
+    if (this.unhashed.length >= HASHED_CHARACTERS) {
+      this.digest.update(this.unhashed);
+      this.unhashed = '';
+    }
     this.last[this.next % KEPT] = line;
     this.next += 1;
     this.all(line);
@@ -24,7 +31,7 @@ export class Trace {
 
   /** SHA-256 of all lines so far: two runs with the same one did the same. */
   hash(): string {
-    return this.digest.copy().digest('hex');
+    return this.digest.copy().update(this.unhashed).digest('hex');
   }
 
   lastLines(): string[] {

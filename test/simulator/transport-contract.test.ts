@@ -1,6 +1,6 @@
 import type { Message } from '../../src/raft/core';
 import { FrameType } from '../../src/raft/transport/frame';
-import type { CallHandler } from '../../src/raft/transport';
+import { CallError, type CallHandler } from '../../src/raft/transport';
 import { decodeMessage } from '../../src/raft/transport/message-decoder';
 import { encodeMessage } from '../../src/raft/transport/message-encoder';
 import { nodeId } from '../raft/transport/peer-kit';
@@ -48,11 +48,17 @@ class SimulatedEnd implements TransportEnd {
 
   async call(to: string, method: number, body: Buffer, deadlineMs: number): Promise<Buffer> {
     const caller = { life: this.life, name: this.id, id: this.id };
-    return (await this.calls.call(caller, { address: to, id: to }, method, body, deadlineMs)).body;
+    return (await this.calls.call(caller, { address: to, id: to, group: 0 }, method, body, deadlineMs)).body;
   }
 
   handle(method: number, handler: CallHandler): void {
     this.handlers.set(method, handler);
+  }
+
+  handlerOf(_group: number, method: number): CallHandler {
+    const handler = this.handlers.get(method);
+    if (!handler) throw new CallError('UNIMPLEMENTED', 'METHOD_UNKNOWN', `no method ${method}`, { sent: true });
+    return handler;
   }
 
   async kill(): Promise<void> {

@@ -1,5 +1,6 @@
 import { CLIENT_MUTATIONS } from './clients';
 import { COMMIT_MUTATIONS } from './commitment';
+import { CROSSING_MUTATIONS } from './crossings';
 import { DISK_MUTATIONS } from './disk';
 import { MEMBERSHIP_MUTATIONS } from './membership';
 import type { Mutation } from './mutation';
@@ -11,7 +12,7 @@ import { SNAPSHOT_MUTATIONS } from './snapshots';
 import { STREAM_MUTATIONS } from './streams';
 import { VOTE_MUTATIONS } from './votes';
 
-/** Every bug that the simulator has to find; `./scripts/simulate --prove` puts in one after the other. */
+/** Every bug that the simulator has to find; `./scripts/simulate --all-planted-bugs` puts in one after the other. */
 export const ALL_MUTATIONS: readonly Mutation[] = [
   ...VOTE_MUTATIONS,
   ...COMMIT_MUTATIONS,
@@ -24,6 +25,7 @@ export const ALL_MUTATIONS: readonly Mutation[] = [
   ...MEMBERSHIP_MUTATIONS,
   ...CLIENT_MUTATIONS,
   ...STREAM_MUTATIONS,
+  ...CROSSING_MUTATIONS,
 ];
 
 /** @throws RangeError where there is none of this name */

@@ -16,6 +16,8 @@ export interface Mutation {
   /** What the program does then. */
   readonly breaks: string;
   readonly edits: readonly Edit[];
+  /** Options of the runs that look for it. Without them, those have one partition and the usual length. */
+  readonly runs?: readonly string[];
 }
 
 /** An edit that fits its source no longer: the source has moved on, and the mutation has to follow. */

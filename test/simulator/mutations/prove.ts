@@ -2,14 +2,18 @@ import { spawn } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { ALL_MUTATIONS, mutationNamed } from './all-mutations';
 import type { Mutation } from './mutation';
+import { sampleFor } from './sample';
 
-const USAGE = `usage: ./scripts/simulate --prove [--only NAME] [--jobs N] [--seed N] [--seeds COUNT]
+const USAGE = `usage: ./scripts/simulate --all-planted-bugs | --planted-bugs NAME,... | --planted-bug-sample KEY
+                          [--jobs N] [--seed N] [--seeds COUNT]
 
 Puts known bugs into the sources, one after the other, and runs the simulator until it finds each of them.
-  --only NAME    one bug only
-  --jobs N       so many at a time (default 1)
-  --seed N       the first seed (default 1)
-  --seeds COUNT  at most so many seeds for each (default 200)
+  --all-planted-bugs        every bug of --list-mutations
+  --planted-bugs NAME,...   these bugs
+  --planted-bug-sample KEY  a few bugs that nearly every seed finds, chosen by any text, such as the hash of a commit
+  --jobs N                  so many bugs at a time (default 1)
+  --seed N                  the first seed (default 1)
+  --seeds COUNT             at most so many seeds for each bug (default 200)
 `;
 
 /** Nobody waits for a bug that makes the program run in circles. */
@@ -61,7 +65,15 @@ function chosen(argv: readonly string[]): Choice {
   const flag = { type: 'boolean' } as const;
   const { values } = parseArgs({
     args: [...argv],
-    options: { prove: flag, only: option, jobs: option, seed: option, seeds: option, help: flag },
+    options: {
+      'all-planted-bugs': flag,
+      'planted-bugs': option,
+      'planted-bug-sample': option,
+      jobs: option,
+      seed: option,
+      seeds: option,
+      help: flag,
+    },
   });
   if (values.help) throw new RangeError('');
   const whole = (text: string | undefined, usual: number): number => {
@@ -70,8 +82,12 @@ function chosen(argv: readonly string[]): Choice {
       throw new RangeError('Jobs, seeds and counts are whole numbers from 1 on.');
     return value;
   };
+  const { 'all-planted-bugs': all, 'planted-bugs': names, 'planted-bug-sample': key } = values;
+  if ([all, names, key].filter((given) => given !== undefined).length !== 1)
+    throw new RangeError('Give exactly one of the three options that choose the bugs.');
+  const some = key === undefined ? names?.split(',') : sampleFor(key);
   return {
-    mutations: values.only === undefined ? ALL_MUTATIONS : [mutationNamed(values.only)],
+    mutations: some?.map(mutationNamed) ?? ALL_MUTATIONS,
     jobs: whole(values.jobs, 1),
     seed: whole(values.seed, 1),
     seeds: whole(values.seeds, 200),
@@ -79,8 +95,13 @@ function chosen(argv: readonly string[]): Choice {
 }
 
 /** In a process of its own, since the sources are loaded once. */
-function verdictOn({ name }: Mutation, script: string, seed: number, seeds: number): Promise<Verdict> {
-  const args = [script, '--mutate', name, '--seed', String(seed), '--seeds', String(seeds)];
+function verdictOn(
+  { name, runs = ['--partitions', '1'] }: Mutation,
+  script: string,
+  seed: number,
+  seeds: number,
+): Promise<Verdict> {
+  const args = [script, '--mutate', name, ...runs, '--seed', String(seed), '--seeds', String(seeds)];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'], timeout: MOST_MINUTES * 60_000 });
   let text = '';
   const keep = (chunk: Buffer): void => {

@@ -1,0 +1,54 @@
+import type { Command } from '../../src/ledger/commands/command-codec';
+import { partitionOfKey } from '../../src/partitions/key-partition';
+import { createLedger, openAccount } from '../ledger/ledger-under-test';
+
+const ACCOUNTS_PER_PARTITION = 3;
+
+/** The names of the accounts that CrossingClient uses in one partition. */
+export interface PartitionAccounts {
+  /** May go below zero. */
+  readonly bank: string;
+  /** The second one has a maximum balance. */
+  readonly customers: readonly string[];
+  /** In the ledger EUR, which opens them with their first transfer. */
+  readonly euroPayer: string;
+  readonly euroPayee: string;
+  /** Never opened. */
+  readonly missing: string;
+}
+
+export const CROSSING_LEDGERS = ['USD', 'EUR'] as const;
+export const CREATE_LEDGERS: readonly Command[] = [
+  createLedger('USD'),
+  createLedger('EUR', { autoOpen: true, min: -1_000_000n }),
+];
+
+export function crossingAccounts(partitions: number): readonly PartitionAccounts[] {
+  return Array.from({ length: partitions }, (_, partition) => {
+    const named = (role: string): string => nameIn(partition, partitions, role);
+    return {
+      bank: named('bank'),
+      customers: Array.from({ length: ACCOUNTS_PER_PARTITION }, (_unused, at) => named(`customer${at + 1}`)),
+      euroPayer: named('euro-payer'),
+      euroPayee: named('euro-payee'),
+      missing: named('missing'),
+    };
+  });
+}
+
+export function namesOf({ bank, customers, euroPayer, euroPayee }: PartitionAccounts): readonly string[] {
+  return [bank, ...customers, euroPayer, euroPayee];
+}
+
+export function openingsOf({ bank, customers }: PartitionAccounts): readonly Command[] {
+  const limited = customers.map((name, at) => openAccount(name, at === 1 ? { max: '25' } : {}));
+  return [openAccount(bank, { min: 'none' }), ...limited];
+}
+
+/** The first name with this role whose hash leads to the partition. */
+function nameIn(partition: number, partitions: number, role: string): string {
+  for (let suffix = 0; ; suffix += 1) {
+    const name = `p${partition}-${role}-${suffix}`;
+    if (partitionOfKey(name, partitions) === partition) return name;
+  }
+}

@@ -1,0 +1,137 @@
+import type { Command } from '../../src/ledger/commands/command-codec';
+import type { OutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { burnsId, ResultCode, resultName } from '../../src/ledger/commands/result-codes';
+import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
+import type { BalanceView, LedgerReader } from '../../src/ledger/reader';
+import { violated } from './violation';
+
+export interface Payment {
+  readonly id: string;
+  readonly payer: string;
+  readonly payee: string;
+  readonly command: Command;
+}
+
+/** The outcomes of a request, or 'not logged' if a node refused it before it reached a log. */
+export type Reply = readonly OutcomeRow[] | 'not logged';
+
+/** One transfer, or a linked group, that a client repeats with the same ids. */
+export interface CrossingRequest {
+  readonly payments: readonly Payment[];
+  /** The last reply that had a result for every transfer. */
+  reply?: Reply;
+}
+
+interface Totals {
+  credits: bigint;
+  debits: bigint;
+}
+
+/** What clients have asked of a ledger with several partitions, and what they were told. */
+export class CrossingHistory {
+  readonly requests: CrossingRequest[] = [];
+  /** What each account has paid and received, according to the replies. */
+  private readonly totals = new Map<string, Totals>();
+  /** Transfers that were done. */
+  done = 0;
+
+  /** @param newest the state of the whole ledger, with everything that any node has applied */
+  constructor(
+    private readonly newest: () => LedgerReader,
+    accounts: readonly string[],
+  ) {
+    for (const name of accounts) this.totals.set(name, { credits: 0n, debits: 0n });
+  }
+
+  add(payments: readonly Payment[]): CrossingRequest {
+    const request = { payments };
+    this.requests.push(request);
+    return request;
+  }
+
+  /** Checks a reply against earlier replies to the same request, and against the accounts. */
+  replied(request: CrossingRequest, reply: Reply): void {
+    const { payments, reply: before } = request;
+    if (before !== undefined && isFinal(before)) return expectSame(payments, before, reply);
+    request.reply = reply;
+    if (reply === 'not logged') return;
+    expectPlausible(payments, reply);
+    if (!isDone(reply)) return;
+    for (const [i, payment] of payments.entries()) this.count(payment, reply[i]!.amountMoved);
+  }
+
+  /** Every account has paid and received what the replies say, and nothing else. */
+  expectBalances(reader: LedgerReader): void {
+    for (const [name, { credits, debits }] of this.totals) {
+      const { creditsPosted, debitsPosted } = balanceOf(reader, name);
+      if (creditsPosted === credits && debitsPosted === debits) continue;
+      violated(
+        'exactly once',
+        `${name} has received ${creditsPosted} and paid ${debitsPosted}; the replies say ${credits} and ${debits}`,
+      );
+    }
+  }
+
+  /** A transfer is acknowledged only when both accounts show it. */
+  private count({ id, payer, payee }: Payment, moved: bigint): void {
+    this.done += 1;
+    const [paying, paid] = [this.totals.get(payer), this.totals.get(payee)];
+    if (!paying || !paid) violated('results', `${id} was done, although one of its accounts does not exist`);
+    paying.debits += moved;
+    paid.credits += moved;
+    const reader = this.newest();
+    if (balanceOf(reader, payee).creditsPosted < paid.credits)
+      violated('acknowledged when posted', `${id} is acknowledged, and ${payee} has not received it`);
+    if (balanceOf(reader, payer).debitsPosted < paying.debits)
+      violated('acknowledged when posted', `${id} is acknowledged, and ${payer} has not paid it`);
+  }
+}
+
+export function isDone(reply: Reply | undefined): boolean {
+  return typeof reply === 'object' && reply.every(({ result }) => result === ResultCode.OK);
+}
+
+/** Whether every repeat must get this reply. A linked group that was refused may be decided again, so that is not final. */
+function isFinal(reply: Reply): reply is readonly OutcomeRow[] {
+  return typeof reply === 'object' && (isDone(reply) || (reply.length === 1 && burnsId(reply[0]!.result)));
+}
+
+function expectSame(payments: readonly Payment[], first: readonly OutcomeRow[], again: Reply): void {
+  if (shown(first) === shown(again)) return;
+  violated('idempotency', `${payments[0]!.id} was first ${shown(first)}, and then ${shown(again)}`);
+}
+
+function expectPlausible(payments: readonly Payment[], rows: readonly OutcomeRow[]): void {
+  const done = rows.filter(({ result }) => result === ResultCode.OK).length;
+  if (done > 0 && done < rows.length) violated('all or nothing', `the group of ${payments[0]!.id} is ${shown(rows)}`);
+  for (const [i, { id, command }] of payments.entries()) {
+    // These results belong to posts and voids, and to the steps between partitions.
+    const name = resultName(rows[i]!.result);
+    if (command.kind === 'transfer' && name.startsWith('pending_')) violated('results', `transfer ${id} is ${name}`);
+    const asked = done > 0 ? exactAmountOf(command) : undefined;
+    const { amountMoved } = rows[i]!;
+    if (asked !== undefined && asked !== amountMoved) violated('results', `${id} moved ${amountMoved}, not ${asked}`);
+  }
+}
+
+/** What a command must move if it is done. Undefined if that depends on the state. */
+function exactAmountOf(command: Command): bigint | undefined {
+  if (command.kind !== 'transfer' && command.kind !== 'refer') return undefined;
+  if (command.kind === 'transfer' && (command.flags & TransferFlag.PENDING) !== 0) return 0n;
+  if (command.kind === 'transfer' && (command.flags & TransferFlag.BALANCING) !== 0) return undefined;
+  return command.amount && 'minor' in command.amount ? command.amount.minor : undefined;
+}
+
+function shown(reply: Reply): string {
+  if (reply === 'not logged') return 'refused before it reached a log';
+  const rows = reply.map((row) => `${resultName(row.result)} of ${row.amountMoved} at ${row.offset}, ${row.timestamp}`);
+  return rows.join('; ');
+}
+
+const NOTHING = { posted: 0n, creditsPosted: 0n, debitsPosted: 0n, creditsPending: 0n, debitsPending: 0n };
+
+/** Zeros for an account that does not exist. */
+export function balanceOf(reader: LedgerReader, name: string): Pick<BalanceView, keyof typeof NOTHING> {
+  const account = reader.account(name);
+  return (account && reader.balance(account.handle)) ?? NOTHING;
+}

@@ -1,0 +1,32 @@
+import type { GroupStorage } from '../../src/group/group-storage';
+import type { NodeId } from '../../src/raft/core';
+import type { Replica } from '../../src/raft/replica/replica';
+
+/** What a process holds of a Raft group that it has opened. */
+export interface OpenGroup {
+  readonly storage: GroupStorage;
+  readonly replica: Replica;
+}
+
+/** One machine's part in one Raft group, across all of its processes and disks. */
+export class GroupMember {
+  readonly name: string;
+  /** Undefined while no process has the group open. */
+  running: OpenGroup | undefined;
+
+  constructor(
+    private readonly machine: { readonly name: string; readonly id: NodeId },
+    readonly group: number,
+  ) {
+    this.name = nameInGroup(machine.name, group);
+  }
+
+  get id(): NodeId {
+    return this.machine.id;
+  }
+}
+
+/** The trace calls a machine `n1` in group 0, and `n1/2` in group 2. */
+export function nameInGroup(name: string, group: number): string {
+  return group === 0 ? name : `${name}/${group}`;
+}

@@ -1,0 +1,62 @@
+import { type Committed, type GroupPort, NodeError, type SubmitRequest } from '../../src/group/node-port';
+import { Aim } from './aim';
+import type { ProcessLife } from './process-life';
+import { MILLISECOND, SECOND } from './virtual-time';
+
+const MAX_DELAY_MICROS = 2 * SECOND;
+const MAX_DURATION_MICROS = 3 * SECOND;
+const TIMEOUT_MICROS = 200 * MILLISECOND;
+const COPY_DEADLINE_MS = 1_000;
+const USUAL_CHANCES = [0, 0.05, 0.3] as const;
+
+export type StepPort = Pick<GroupPort, 'submit' | 'ledger'>;
+
+/**
+ * Makes the steps of cross-partition transfers arrive late, twice and out of order. A slow link or a paused former leader does
+ * the same, but too rarely to test the rule that such steps change nothing.
+ */
+export class LateSteps extends Aim {
+  private active = false;
+  private chance = 0;
+  /** Steps for these partitions arrive only after their sender has given up. */
+  private readonly silent = new Set<number>();
+
+  start(): void {
+    this.active = true;
+    this.chance = this.any(USUAL_CHANCES)!;
+  }
+
+  heal(): void {
+    this.active = false;
+  }
+
+  /** For a while, no step reaches one of the partitions in time. */
+  silenceOne(): void {
+    const { group: partition } = this.anyGroup();
+    this.silent.add(partition);
+    this.report(`partition ${partition}`, 'steps of transfers held back');
+    this.targets.time.after(this.random.below(MAX_DURATION_MICROS), () => this.silent.delete(partition));
+  }
+
+  /** The port through which a process sends steps to a partition. */
+  around(port: StepPort, partition: number, life: ProcessLife): StepPort {
+    const submit = async (request: SubmitRequest, deadlineMs: number): Promise<Committed> => {
+      const isSilent = this.silent.has(partition);
+      if (!this.active || !(isSilent || this.random.chance(this.chance))) return port.submit(request, deadlineMs);
+      this.targets.time.after(this.random.below(MAX_DELAY_MICROS), () => this.deliver(partition, request));
+      if (!isSilent && this.random.chance(0.5)) return port.submit(request, deadlineMs);
+      await life.sleep(TIMEOUT_MICROS);
+      throw new NodeError('UNAVAILABLE', 'OUTCOME_UNKNOWN', 'No answer came in time.');
+    };
+    return { ledger: port.ledger, submit };
+  }
+
+  private deliver(partition: number, request: SubmitRequest): void {
+    const node = this.any(this.up);
+    if (!this.active || !node) return;
+    this.targets.counts.add('steps of transfers late');
+    void this.targets.requests.attempt(node, COPY_DEADLINE_MS, async ({ service }) =>
+      service.partition(partition).submit(request, COPY_DEADLINE_MS),
+    );
+  }
+}

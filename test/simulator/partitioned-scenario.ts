@@ -1,0 +1,122 @@
+import type { Command } from '../../src/ledger/commands/command-codec';
+import { ResultCode } from '../../src/ledger/commands/result-codes';
+import type { LedgerReader } from '../../src/ledger/reader';
+import { PartitionedReader } from '../../src/partitions/ledger-reader';
+import { openAccount, transfer } from '../ledger/ledger-under-test';
+import type { RunReport } from './client-history';
+import { CREATE_LEDGERS, crossingAccounts, namesOf, openingsOf } from './crossing-accounts';
+import { areSettled, expectPartitionsAgree } from './crossing-checks';
+import { CrossingClient, isRow, type CrossingWorld } from './crossing-client';
+import { CrossingHistory, isDone } from './crossing-history';
+import { BANK, RICH_ACCOUNTS } from './draw-transfer';
+import { expectRestorable } from './restore-checks';
+import { expectProjectedBalances } from './row-checks';
+import { RECOVERY_SECONDS, Scenario, SETUP_SECONDS } from './scenario';
+import type { Simulation } from './simulation';
+
+const CLIENTS = 5;
+const LIBRARY_ACCOUNTS = ['a1', 'a2', 'a3', 'a4', 'a5'];
+const FUNDS = 1_000n;
+const SETUP_ATTEMPTS = 20;
+/** Longer than the network delays a message. Until then, a request that was refused may still arrive again and be done. */
+const LATE_MESSAGE_SECONDS = 3.5;
+const RESTORES = 3;
+
+/** A run of a ledger with several partitions, each of which is a Raft group on all machines. */
+export class PartitionedScenario extends Scenario {
+  private readonly crossing: CrossingWorld;
+
+  constructor(sim: Simulation) {
+    super(sim);
+    const { nodes, requests, trace, partitions, groups } = sim;
+    const accounts = crossingAccounts(partitions);
+    const newest = new PartitionedReader(partitions, (partition) => groups[partition]!.committed.newestState());
+    const names = accounts.flatMap(namesOf);
+    for (const name of names) sim.history.apart.add(name);
+    this.crossing = { nodes, requests, trace, accounts, history: new CrossingHistory(() => newest, names) };
+  }
+
+  protected override async prepare(): Promise<void> {
+    const { sim } = this;
+    const { accounts, history } = this.crossing;
+    await sim.until('leader in every partition', SETUP_SECONDS, () => this.agree());
+    await this.finish('first ledger', SETUP_SECONDS, this.setUp(CREATE_LEDGERS));
+    const shared = [...LIBRARY_ACCOUNTS, ...RICH_ACCOUNTS];
+    const openings = shared.map((name, at) => openAccount(name, at === 0 ? { max: '90' } : {}));
+    const all = [openAccount(BANK, { min: 'none' }), ...openings, ...accounts.flatMap(openingsOf)];
+    await this.finish('account', SETUP_SECONDS, this.setUp(all));
+    for (const name of [BANK, ...shared]) {
+      sim.history.accountOpened(name);
+      this.world.accounts.push(name);
+    }
+    const client = this.crossingClient('first');
+    const funding = accounts.flatMap(({ bank, customers }) =>
+      customers.map((payee) => {
+        const id = `fund ${payee}`;
+        const command = transfer({ id, from: bank, to: payee, amount: FUNDS });
+        return client.submit(history.add([{ id, payer: bank, payee, command }]), SETUP_ATTEMPTS);
+      }),
+    );
+    await this.finish('first transfer', SETUP_SECONDS, allOf(funding));
+  }
+
+  protected override work(stopped: () => boolean): readonly Promise<void>[] {
+    const clients = Array.from({ length: CLIENTS }, (_, at) => this.crossingClient(`x${at + 1}`).run(stopped));
+    return [...clients, this.useLibrary('l1', stopped)];
+  }
+
+  /** Every request gets a result in the end, and every transfer ends in all of its partitions. */
+  protected override async recover(): Promise<void> {
+    const { sim } = this;
+    await this.pass(LATE_MESSAGE_SECONDS);
+    await this.settle();
+    const client = this.crossingClient('last');
+    const random = sim.random('repeats');
+    const repeated = this.crossing.history.requests.filter(({ reply }) => !isDone(reply) || random.chance(0.2));
+    const results = allOf(repeated.map((request) => client.submit(request, Infinity)));
+    await this.finish('result of every transfer', RECOVERY_SECONDS, results);
+    await sim.until('end of the holds that expire', RECOVERY_SECONDS, () => this.hasNoHoldToExpire());
+    await this.settle();
+  }
+
+  protected override async check(): Promise<RunReport> {
+    const { sim, judge } = this;
+    const { history } = this.crossing;
+    const machines = judge.members.map(({ running }) => running!.storage.machine);
+    const readers = machines.map(({ reader }) => reader);
+    for (const machine of machines) machine.assertInvariants();
+    expectPartitionsAgree(readers, 'partition');
+    const ledger = judge.running!.service.ledger;
+    history.expectBalances(ledger);
+    const report = sim.history.check(ledger);
+    const logs = sim.groups.map(({ committed }) => committed.all());
+    for (const [partition, entries] of logs.entries()) expectProjectedBalances(partition, entries, readers[partition]!);
+    const batches = logs.map((entries) => entries.map(({ batch }) => batch));
+    const random = sim.random('restores');
+    for (let left = RESTORES; left > 0; left -= 1) await expectRestorable(batches, random);
+    return { ...report, kinds: 0, crossings: history.done };
+  }
+
+  private async settle(): Promise<void> {
+    const newest = (): LedgerReader[] => this.sim.groups.map(({ committed }) => committed.newestState());
+    const isSettled = (): boolean => areSettled(newest()) && this.agree();
+    await this.sim.until('end of the transfers between partitions', RECOVERY_SECONDS, isSettled);
+  }
+
+  private async setUp(commands: readonly Command[]): Promise<boolean> {
+    const client = this.crossingClient('setup');
+    for (let left = SETUP_ATTEMPTS; left > 0; left -= 1) {
+      const outcomes = await client.attempt(commands);
+      if (outcomes) return outcomes.every((outcome) => isRow(outcome) && outcome.result === ResultCode.OK);
+    }
+    return false;
+  }
+
+  private crossingClient(name: string): CrossingClient {
+    return new CrossingClient(this.crossing, name, this.sim.random(`client ${name}`));
+  }
+}
+
+async function allOf(successes: readonly Promise<boolean>[]): Promise<boolean> {
+  return (await Promise.all(successes)).every(Boolean);
+}

@@ -1,0 +1,82 @@
+import { firstRulesOf } from '../../src/group/ledger-machine';
+import { decodeRulesVersion } from '../../src/ledger/rules-versions';
+import { LedgerState } from '../../src/ledger/state';
+import { BatchKind, payloadOf, readHeader } from '../../src/log/batch';
+import { encodeValues, RecordType } from '../../src/log/chunk';
+import { consistentCut, followingEntry, type PartitionLog } from '../../src/partitions/consistent-cut';
+import type { CrossingPartition } from '../../src/partitions/crossing';
+import { CrossingDriver } from '../../src/partitions/crossing-driver';
+import type { SeededRandom } from '../support/seeded-random';
+import { areSettled, expectPartitionsAgree } from './crossing-checks';
+import { NEW_RULES } from './sim-rules';
+import { violated } from './violation';
+import { MILLISECOND, SECOND, VirtualTime } from './virtual-time';
+
+const SETTLING_MICROS = 10 * SECOND;
+
+/**
+ * A restore neither makes nor loses money. This ends the log of each partition at a random place, as on a node that lags, cuts
+ * the logs as a backup does, and lets the drivers of a new cluster finish the transfers that were in flight.
+ * @param logs all committed batches of each partition
+ */
+export async function expectRestorable(logs: readonly (readonly Buffer[])[], random: SeededRandom): Promise<void> {
+  const ends = consistentCut(logs.map((batches) => logOf(batches.slice(0, 1 + random.below(batches.length)))));
+  const partitions = logs.map(
+    (batches, number) => new RestoredPartition(number, batches.slice(0, ends[number]!.lastIndex)),
+  );
+  const readers = partitions.map(({ state }) => state.reader);
+  const time = new VirtualTime();
+  const errors: unknown[] = [];
+  const ignore = (): void => undefined;
+  for (const [partition, reader] of readers.entries()) {
+    new CrossingDriver({
+      partition,
+      ledger: () => reader,
+      partitionAt: (other) => partitions[other]!,
+      isLeader: () => true,
+      time: { now: () => time.now / MILLISECOND, after: (millis, task) => time.after(millis * MILLISECOND, task) },
+      events: { debug: ignore, info: ignore, warn: ignore, error: (fields) => void errors.push(fields['err']) },
+    }).start();
+  }
+  while (!areSettled(readers) && time.now < SETTLING_MICROS && errors.length === 0) await time.step();
+  if (errors.length > 0) violated('restore', `a restored partition cannot go on: ${String(errors[0])}`);
+  if (!areSettled(readers)) violated('restore', 'the restored partitions do not finish their transfers');
+  expectPartitionsAgree(readers, 'restored partition');
+}
+
+function logOf(batches: readonly Buffer[]): PartitionLog {
+  const headers = batches.map((batch) => readHeader(batch));
+  const last = headers.findLast(({ kind }) => kind === BatchKind.Records);
+  const following = batches.flatMap((batch) => followingEntry(batch) ?? []);
+  return { lastIndex: batches.length, nextOffset: last ? last.baseOffset + last.count : 0, following };
+}
+
+/** The state of a partition after a restore. It commits at once, since only the rules and the drivers matter here. */
+class RestoredPartition implements CrossingPartition {
+  readonly state = new LedgerState();
+  private index: number;
+  private time = 0;
+
+  constructor(number: number, batches: readonly Buffer[]) {
+    this.index = batches.length;
+    this.state.switchRules(firstRulesOf(number));
+    for (const batch of batches) {
+      const { kind, time, baseOffset, count } = readHeader(batch);
+      const payload = payloadOf(batch);
+      this.time = time;
+      if (kind === BatchKind.Version) this.state.switchRules(decodeRulesVersion(payload));
+      if (kind === BatchKind.System) NEW_RULES.apply(this.state, { time, baseOffset, kind: 'system' }, payload);
+      if (kind === BatchKind.Records)
+        NEW_RULES.apply(this.state, { time, baseOffset, kind: 'records', count }, payload);
+    }
+  }
+
+  submit(records: readonly Buffer[]): ReturnType<CrossingPartition['submit']> {
+    this.index += 1;
+    this.time += MILLISECOND;
+    const { index, time, state } = this;
+    const batch = { time, baseOffset: state.nextOffset, kind: 'records', count: records.length } as const;
+    const outcomes = Buffer.from(NEW_RULES.apply(state, batch, encodeValues(RecordType.Ledger, records)));
+    return Promise.resolve({ outcomes, index, baseOffset: batch.baseOffset });
+  }
+}
