@@ -4,7 +4,8 @@ import { FAULT_KINDS, type FaultKind } from './fault-plan';
 const MAX_PARTITIONS = 4;
 
 export const USAGE = `usage: ./scripts/simulate [--seed N] [--seeds COUNT] [--nodes 3|5] [--partitions N] [--seconds S] [--jobs N]
-                          [--keep-going] [--minutes M] [--without KIND,...] [--shrink] [--trace] [--mutate NAME]
+                          [--keep-going] [--minutes M] [--without KIND,...] [--only KIND,...] [--shrink] [--trace]
+                          [--mutate NAME]
        ./scripts/simulate --all-planted-bugs | --planted-bugs NAME,... | --planted-bug-sample KEY
        ./scripts/simulate --list-mutations
 
@@ -18,6 +19,7 @@ Runs whole clusters of the real program on simulated machines, one a seed.
   --jobs N       so many processes (default 1); what is printed does not depend on it
   --keep-going   go on behind a seed that found something, instead of ending there
   --without K,.. leave out kinds of faults: ${wrapped(FAULT_KINDS)}
+  --only K,..    leave out all other kinds
   --shrink       look for a shorter run with fewer kinds of faults that still finds the same
   --trace        print every event
   --mutate NAME  with a known bug put into the sources while they are loaded
@@ -64,6 +66,7 @@ export function chosen(argv: readonly string[]): Choice {
       jobs: option,
       'keep-going': flag,
       without: option,
+      only: option,
       shrink: flag,
       trace: flag,
       mutate: option,
@@ -80,7 +83,7 @@ export function chosen(argv: readonly string[]): Choice {
     seconds: Number(values.seconds ?? 20),
     jobs: Number(values.jobs ?? 1),
     keepGoing: values['keep-going'] ?? false,
-    without: kindsIn(values.without),
+    without: [...kindsIn(values.without), ...kindsBesides(values.only)],
     shrink: values.shrink ?? false,
     trace: values.trace ?? false,
     // The loader has put it in already (scripts/simulate.cjs).
@@ -128,6 +131,11 @@ function kindsIn(list: string | undefined): FaultKind[] {
       if (!kind) throw new RangeError(`There is no kind of fault "${name}".`);
       return kind;
     });
+}
+
+function kindsBesides(list: string | undefined): FaultKind[] {
+  const wanted = kindsIn(list);
+  return list === undefined ? [] : FAULT_KINDS.filter((kind) => !wanted.includes(kind));
 }
 
 function wrapped(kinds: readonly string[]): string {

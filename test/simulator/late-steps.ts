@@ -3,8 +3,8 @@ import { Aim } from './aim';
 import type { ProcessLife } from './process-life';
 import { MILLISECOND, SECOND } from './virtual-time';
 
-const MAX_DELAY_MICROS = 2 * SECOND;
-const MAX_DURATION_MICROS = 3 * SECOND;
+const MAX_DELAY_MICROS = SECOND;
+const MAX_DURATION_MICROS = 2 * SECOND;
 const TIMEOUT_MICROS = 200 * MILLISECOND;
 const COPY_DEADLINE_MS = 1_000;
 const USUAL_CHANCES = [0, 0.05, 0.3] as const;
@@ -18,8 +18,8 @@ export type StepPort = Pick<GroupPort, 'submit' | 'ledger'>;
 export class LateSteps extends Aim {
   private active = false;
   private chance = 0;
-  /** Steps for these partitions arrive only after their sender has given up. */
-  private readonly silent = new Set<number>();
+  /** Until then, the steps for a partition are lost or held back. */
+  private readonly silentUntil = new Map<number, number>();
 
   start(): void {
     this.active = true;
@@ -33,17 +33,19 @@ export class LateSteps extends Aim {
   /** For a while, no step reaches one of the partitions in time. */
   silenceOne(): void {
     const { group: partition } = this.anyGroup();
-    this.silent.add(partition);
+    this.silentUntil.set(partition, this.targets.time.now + this.random.below(MAX_DURATION_MICROS));
     this.report(`partition ${partition}`, 'steps of transfers held back');
-    this.targets.time.after(this.random.below(MAX_DURATION_MICROS), () => this.silent.delete(partition));
   }
 
   /** The port through which a process sends steps to a partition. */
   around(port: StepPort, partition: number, life: ProcessLife): StepPort {
     const submit = async (request: SubmitRequest, deadlineMs: number): Promise<Committed> => {
-      const isSilent = this.silent.has(partition);
+      const { time } = this.targets;
+      const silence = (this.silentUntil.get(partition) ?? 0) - time.now;
+      const isSilent = silence > 0;
       if (!this.active || !(isSilent || this.random.chance(this.chance))) return port.submit(request, deadlineMs);
-      this.targets.time.after(this.random.below(MAX_DELAY_MICROS), () => this.deliver(partition, request));
+      const delay = Math.max(0, silence) + this.random.below(MAX_DELAY_MICROS);
+      if (!isSilent || this.random.chance(0.5)) time.after(delay, () => this.deliver(partition, request));
       if (!isSilent && this.random.chance(0.5)) return port.submit(request, deadlineMs);
       await life.sleep(TIMEOUT_MICROS);
       throw new NodeError('UNAVAILABLE', 'OUTCOME_UNKNOWN', 'No answer came in time.');

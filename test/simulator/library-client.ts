@@ -122,11 +122,16 @@ export class LibraryClient {
     try {
       return await call;
     } catch (error) {
-      if (!(error instanceof LedgerError) || !GIVEN_UP.has(error.code)) throw error;
+      if (!(error instanceof LedgerError) || !this.isTemporary(error)) throw error;
       this.world.trace.add(this.name, `gives up: ${error.reason}`);
       gaveUp(error);
       return undefined;
     }
+  }
+
+  /** A node that has restarted says GROUP_NOT_FOUND for a partition until it has applied the entry that names the partition. */
+  private isTemporary({ code, reason }: LedgerError): boolean {
+    return GIVEN_UP.has(code) || (this.world.partitions > 1 && reason === 'GROUP_NOT_FOUND');
   }
 }
 

@@ -1,4 +1,4 @@
-import { chosen } from './choice';
+import { chosen, commandFor } from './choice';
 import type { FaultKind } from './fault-plan';
 import type { SeedChoice, SeedResult } from './seed-run';
 import { shrunk } from './shrink';
@@ -28,5 +28,24 @@ describe('a run that found something', () => {
     const result = await shrunk(given, failure, bug(1, [], 'Violation: durability: it is gone'));
     expect(result.choice).toEqual(given);
     expect(result.failure).toBe(failure);
+  });
+});
+
+describe('the arguments', () => {
+  test('are printed with everything that the seed has chosen, so that the run can be repeated', () => {
+    expect(commandFor(7, chosen(['--seed', '5', '--seeds', '9', '--without', 'rot']))).toBe(
+      './scripts/simulate --seed 7 --nodes 3 --partitions 3 --seconds 20 --without rot',
+    );
+  });
+
+  test.each([
+    [['--seed', 'x'], 'whole numbers'],
+    [['--partitions', '5'], '1 to 4 partitions'],
+    [['--minutes', '0'], 'above 0'],
+    [['--without', 'rain'], 'no kind of fault "rain"'],
+    [['--only', 'rain'], 'no kind of fault "rain"'],
+    [['--what'], '--what'],
+  ])('%j are refused', (argv, message) => {
+    expect(() => chosen(argv)).toThrow(message);
   });
 });

@@ -1,75 +1,53 @@
-import { join } from 'node:path';
-import { FAULT_KINDS } from './fault-plan';
-import { main } from './main';
-import { Simulation } from './simulation';
+import { simulate, simulateCleanly, totalOf } from './simulate-command';
 
-const SEEDS = 5;
-const SECONDS = 6;
+const SECONDS = 5;
 
-/** SIMULATE_SEED=N starts elsewhere; `./scripts/simulate` runs many more. */
-const first = Number(process.env.SIMULATE_SEED ?? 1);
+const tracesIn = (text: string): string[] => text.match(/^seed \d+, .*$/gm) ?? [];
+const faultsIn = (text: string): string[] => text.split('faults:\n')[1]!.match(/(?<=^ {2}\d+ ).*$/gm) ?? [];
 
-const run = (seed: number, seconds: number) => new Simulation({ seed, nodes: seed % 2 === 1 ? 3 : 5, seconds }).run();
+describe('simulated clusters of 3 and 5 nodes, with 1 to 3 partitions', () => {
+  let text: string;
 
-describe('a simulated cluster', () => {
-  test.each(Array.from({ length: SEEDS }, (_, at) => first + at))('keeps its promises with seed %i', async (seed) => {
-    const output: string[] = [];
-    const status = await main(['--seed', String(seed), '--seconds', String(SECONDS)], (text) => output.push(text));
-    expect(status === 0 ? '' : output.join('')).toBe('');
+  beforeAll(async () => {
+    text = await simulateCleanly('--seed', 4, '--seeds', 4, '--seconds', SECONDS);
   });
 
-  test('does the same again with the same seed, and something else with another', async () => {
-    const one = await run(first, 6);
-    const again = await run(first, 6);
-    const other = await run(first + 2, 6);
-    expect(again.hash).toBe(one.hash);
-    expect(again.events).toBe(one.events);
-    expect(other.hash).not.toBe(one.hash);
+  test('keep their guarantees', () => {
+    expect(tracesIn(text).map((line) => line.split(':')[0])).toEqual([
+      'seed 4, 5 nodes, 2 partitions',
+      'seed 5, 3 nodes, 1 partition',
+      'seed 6, 5 nodes, 1 partition',
+      'seed 7, 3 nodes, 3 partitions',
+    ]);
   });
 
-  test('is hurt in many ways, and gets something done', async () => {
-    const { faults, history, elections } = await run(first, 20);
-    expect(faults.entries().length).toBeGreaterThan(5);
-    expect(elections).toBeGreaterThan(1);
-    expect(history.acknowledged).toBeGreaterThan(20);
-    expect(history.reads).toBeGreaterThan(0);
+  test('meet many kinds of faults, and get work done', () => {
+    expect(faultsIn(text).length).toBeGreaterThan(10);
+    expect(totalOf(text, 'elections')).toBeGreaterThan(7);
+    expect(totalOf(text, 'acknowledged transfers')).toBeGreaterThan(20);
+    expect(totalOf(text, 'transfers done by the clients of partitions')).toBeGreaterThan(15);
+    expect(totalOf(text, 'linearizable reads')).toBeGreaterThan(0);
+  });
+
+  test('do the same again with the same seed, also in several processes, and something else with another', async () => {
+    const again = await simulateCleanly('--seed', 6, '--seeds', 2, '--seconds', SECONDS, '--jobs', 2);
+    expect(tracesIn(again)).toEqual(tracesIn(text).slice(2));
+    expect(new Set(tracesIn(text).map((line) => line.split('trace ')[1])).size).toBe(4);
   });
 });
 
 describe('the command', () => {
-  const script = join(__dirname, '../../scripts/simulate.cjs');
-  const output = async (...argv: string[]) => {
-    const printed: string[] = [];
-    const status = await main(argv, (text) => printed.push(text), script);
-    return { status, text: printed.join('') };
-  };
-
-  test('says how it is used where it is used otherwise', async () => {
-    expect(await output('--nodes', '4')).toEqual({
-      status: 2,
-      text: expect.stringContaining('3 or 5 nodes') as string,
-    });
-    expect(await output('--seed', 'x')).toMatchObject({ status: 2 });
-    expect((await output('--what')).text).toContain('usage: ./scripts/simulate');
-  });
-
-  test('prints the same, however many processes work for it', async () => {
-    const alone = await output('--seed', '2', '--seeds', '3', '--seconds', '1');
-    expect(await output('--seed', '2', '--seeds', '3', '--seconds', '1', '--jobs', '2')).toEqual(alone);
-    expect(alone.text).toContain('  3 seeds\n');
-  });
-
-  test('leaves out the kinds of faults that it is told to', async () => {
-    const { faults } = await new Simulation({ seed: first, nodes: 3, seconds: 8, without: FAULT_KINDS }).run();
+  test('leaves out the kinds of faults that it is told to, and begins no seed after its time', async () => {
+    const text = await simulateCleanly('--seeds', 9, '--minutes', 1e-9, '--seconds', 2, '--only', 'clock');
     // A simulated cluster begins under the first rules, and its members know newer ones: that is no fault. Nor is rest.
-    const usual = ['snapshot installed', 'rules switched on', 'member rests'];
-    expect(faults.entries().filter(([kind]) => !usual.includes(kind))).toEqual([]);
-    expect(await output('--without', 'rain')).toMatchObject({ status: 2 });
+    const allowed = ['clock set', 'snapshot installed', 'rules switched on', 'member rests'];
+    expect(faultsIn(text).filter((kind) => !allowed.includes(kind))).toEqual([]);
+    expect(totalOf(text, 'seeds')).toBe(1);
   });
 
-  test('prints the digest of one run', async () => {
-    const { status, text } = await output('--seed', '3', '--seconds', '1');
-    expect(status).toBe(0);
-    expect(text).toMatch(/^seed 3, 3 nodes: trace [0-9a-f]{64}\nclean/);
+  test('says what is wrong with its arguments, and how it is used', async () => {
+    const { status, text } = await simulate('--nodes', 4);
+    expect(text).toMatch(/^A simulated cluster has 3 or 5 nodes.\nusage: .\/scripts\/simulate/);
+    expect(status).toBe(2);
   });
 });

@@ -14,9 +14,13 @@ const ACKNOWLEDGE = `context.write(0, 0, 0, 0, undefined);
 /** These bugs need transfers more than they need failures, so small clusters and short runs find them soonest. */
 const RUNS = ['--partitions', '2', '--nodes', '3', '--seconds', '4'];
 
+/** For bugs that need a third partition, or steps that arrive out of order. */
+const LATE_RUNS = ['--partitions', '3', '--nodes', '3', '--seconds', '8', '--only', 'late-steps'];
+
 const BUGS: readonly Mutation[] = [
   {
     name: 'payee-knows-transfers-by-id',
+    runs: LATE_RUNS,
     source: EARLY_DESIGN,
     breaks: "The payee's partition knows a transfer by its id, which a payer in another partition may use too.",
     edits: [
@@ -33,6 +37,7 @@ const BUGS: readonly Mutation[] = [
   },
   {
     name: 'payee-knows-transfers-by-payer-and-id',
+    runs: LATE_RUNS,
     source: EARLY_DESIGN,
     breaks: "The payee's partition knows a transfer by its payer and id, so a cancelled attempt blocks the next one.",
     edits: [
@@ -134,6 +139,7 @@ const BUGS: readonly Mutation[] = [
   },
   {
     name: 'no-mark-of-an-early-cancellation',
+    runs: LATE_RUNS,
     source: STEPS,
     breaks: "The payee's partition does not remember a cancellation that overtook its reservation.",
     edits: [
@@ -177,6 +183,7 @@ const BUGS: readonly Mutation[] = [
   },
   {
     name: 'payer-forgets-its-vote',
+    runs: LATE_RUNS,
     source: 'two-phase commit',
     breaks: "A payer's partition forgets what it has answered about a group.",
     edits: [

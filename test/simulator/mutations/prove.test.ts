@@ -1,26 +1,45 @@
+import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
+import { simulateCleanly } from '../simulate-command';
+import { mutationNamed } from './all-mutations';
 import { prove, verdictIn } from './prove';
+import { FREQUENT_BUGS, sampleFor } from './sample';
 
 const script = resolve(__dirname, '../../../scripts/simulate.cjs');
 
 async function output(...argv: string[]): Promise<{ status: number; text: string }> {
   const printed: string[] = [];
-  const status = await prove(['--prove', ...argv], script, (text) => printed.push(text));
+  const status = await prove(argv, script, (text) => printed.push(text));
   return { status, text: printed.join('') };
 }
 
-describe('the proof', () => {
-  test('puts in a bug, in a process of its own, and says what found it', async () => {
-    const { status, text } = await output('--only', 'id-not-looked-for', '--seeds', '10');
-    expect(text).toMatch(/^\| id-not-looked-for \| [a-z ]+ \| \d+ \| \d+ \|$/m);
-    expect(text).toContain('1 of 1 mutations found');
-    expect(status).toBe(0);
-  }, 300_000);
+/** The hash of the commit, or the date in a copy of the sources without git. */
+function sampleKey(): string {
+  const { status, stdout } = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: __dirname, encoding: 'utf8' });
+  return status === 0 ? stdout.trim() : new Date().toISOString().slice(0, 10);
+}
+
+describe('the search for planted bugs', () => {
+  const key = sampleKey();
+
+  test(`finds the sample of this commit: ./scripts/simulate --planted-bug-sample ${key}`, async () => {
+    const text = await simulateCleanly('--planted-bug-sample', key);
+    expect(text.match(/(?<=^\| )[a-z-]+(?= \| [^|]+ \| \d+ \| \d+ \|$)/gm)).toEqual(sampleFor(key));
+    expect(text).toContain('3 of 3 mutations found');
+    process.stdout.write(`./scripts/simulate --planted-bug-sample ${key}\n${text}`);
+  });
+
+  test('has every frequent bug in the sample of some commit', () => {
+    const samples = Array.from({ length: 500 }, (_, commit) => sampleFor(String(commit)));
+    expect(new Set(samples.flat().map((name) => mutationNamed(name).name))).toEqual(new Set(FREQUENT_BUGS));
+    expect(sampleFor('0')).toEqual(samples[0]);
+  });
 
   test('says how it is used where it is used otherwise', async () => {
-    expect(await output('--only', 'no-such-bug')).toMatchObject({ status: 2 });
-    expect(await output('--jobs', '0')).toMatchObject({ status: 2 });
-    expect((await output('--what')).text).toContain('usage: ./scripts/simulate --prove');
+    expect(await output('--planted-bugs', 'no-such-bug')).toMatchObject({ status: 2 });
+    expect(await output('--all-planted-bugs', '--jobs', '0')).toMatchObject({ status: 2 });
+    expect(await output('--all-planted-bugs', '--planted-bug-sample', 'a')).toMatchObject({ status: 2 });
+    expect((await output('--what')).text).toContain('usage: ./scripts/simulate --all-planted-bugs');
   });
 });
 
