@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 const SAMPLE_SIZE = 3;
 
-export const FREQUENT_BUGS: readonly string[] = ['id-not-looked-for', 'payee-gets-more'];
+export const FREQUENT_BUGS: readonly string[] = ['id-not-looked-for', 'payment-only-acknowledged', 'money-appears-in-a-partition'];
 
 /** The same key gives the same bugs, and each bug is equally likely. */
 export function sampleFor(key: string): readonly string[] {
