@@ -250,7 +250,7 @@ const callback = plain<(nextOffset: number) => void>('a function', (value) => ty
 const consistencyName = oneOf('linearizable', 'at-least', 'stale');
 const consistencyObject = objectOf<{ readonly atLeast?: string; readonly maxStalenessMs?: number }>(
   'a consistency',
-  { atLeast: text, maxStalenessMs: wholeNumber },
+  { atLeast: text, maxStalenessMs: positive },
   { oneOf: ['atLeast', 'maxStalenessMs'] },
 );
 const consistency: Shape<ReadConsistency> = (value) =>

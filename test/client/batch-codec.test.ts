@@ -59,7 +59,12 @@ describe('the request of a batch of transfers', () => {
         expect(decoded['transfers']).toEqual(
           transfers.map((one) => ({
             ...{ id: one.id, debit_account: one.debitAccount, credit_account: one.creditAccount },
-            ...{ amount: one.amount, ledger: one.ledger, code: one.code, user_data: String(one.userData) },
+            ...{
+              amount: one.kind === 'void' && one.reverses === '' ? '' : one.amount,
+              ledger: one.ledger,
+              code: one.code,
+              user_data: String(one.userData),
+            },
             ...{ metadata: Buffer.from(one.metadata), debit_handle: String(one.debitHandle) },
             credit_handle: String(one.creditHandle),
             ...{ kind: ['plain', 'pending', 'post', 'void'].indexOf(one.kind), pending_id: one.pendingId },

@@ -190,3 +190,13 @@ test('a transfer that waits for room is sent as it was when it was given', async
   expect((await Promise.all(sent)).map(({ amountMoved }) => amountMoved)).toEqual(['1.00', '2.00', '3.00']);
   await small.close();
 });
+
+test('a full disk is DISK_FULL for a list and a transaction, since nothing of them was done', async () => {
+  cluster.door(0).beforeWrite = () => {
+    throw new NodeError('RESOURCE_EXHAUSTED', 'DISK_FULL', 'The disk is full.', { retryAfterMs: 60_000 });
+  };
+  const options = { timeoutMs: 60_000 };
+  const refused = { reason: 'DISK_FULL', outcomeUnknown: false };
+  expect(await errorOf(client.transfers(Array(100).fill(pay), options))).toMatchObject(refused);
+  expect(await errorOf(client.transaction({ transfers: [pay] }, options))).toMatchObject(refused);
+});

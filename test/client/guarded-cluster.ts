@@ -17,7 +17,7 @@ export interface GuardedCluster {
 }
 
 /** Doors that let nobody in without an access key, made as the first keys of a real cluster are. */
-export async function guardedCluster(): Promise<GuardedCluster> {
+export async function guardedCluster(moreLines: readonly string[] = []): Promise<GuardedCluster> {
   const policy: { rights?: Rights } = {};
   const doors = await ClusterOfDoors.start(1, (shared) => {
     const keys = new IssuedKeys(() => shared.ledger);
@@ -37,6 +37,6 @@ export async function guardedCluster(): Promise<GuardedCluster> {
   };
   await client.close();
   const lines = ['root', 'leaver'].flatMap((name) => ACTIONS.map((action) => `p, ${name}, *, ${action}`));
-  policy.rights = new Rights(await Policy.read(lines.join('\n')));
+  policy.rights = new Rights(await Policy.read([...lines, ...moreLines].join('\n')));
   return { doors, keys };
 }

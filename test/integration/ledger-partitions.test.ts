@@ -153,6 +153,13 @@ describe('a ledger of two partitions on three nodes', () => {
     expect(await get('accounts')).toMatchObject({ accounts: expect.arrayContaining([expect.anything()]) as unknown });
   });
 
+  test('takes a snapshot of every partition', async () => {
+    await ledger(0, 'snapshot');
+    const servers = await client.status();
+    const { groups = [] } = servers.find(({ address }) => address === cluster.addresses[0])?.status ?? {};
+    expect(groups.slice(0, PARTITIONS).map(({ snapshotIndex }) => snapshotIndex > 0)).toEqual([true, true]);
+  });
+
   test('shows the rows of all partitions to SQL', async () => {
     const id = randomUUID();
     const { token } = await client.transfer({ id, debitAccount: payerB, creditAccount: shopA, amount: '0.75' });

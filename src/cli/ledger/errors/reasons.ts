@@ -359,7 +359,11 @@ const HISTORY: Reasons = {
     'The statement is not accepted. The message says why.',
     'Only statements that read are allowed.',
   ],
-  SQL_TIMEOUT: ['DEADLINE_EXCEEDED', 'The statement took too long.', 'Ask for less, or use a longer --timeout.'],
+  SQL_TIMEOUT: [
+    'DEADLINE_EXCEEDED',
+    'The statement took too long and was cancelled.',
+    'Ask for less, or use a longer --timeout.',
+  ],
 };
 
 const DRY_RUNS: Reasons = {
@@ -579,10 +583,20 @@ const IMPORT: Reasons = {
     'The import finished, but some rows were refused (in a dry run: would be).',
     'Look at the file of refused rows, which gives the result of each.',
   ],
+  SCRIPT_FAILED: [
+    undefined,
+    'A script of `ledger shell` stopped at its first failure, or ended inside a transaction.',
+    'Correct the line that is named. The commands before it were done, except those of an open transaction.',
+  ],
+  RESULT_TOO_LARGE: [
+    undefined,
+    'The result of an SQL statement is larger than an answer, so the CSV is incomplete.',
+    'Read it in parts, or export it with `ledger transfers --output csv`.',
+  ],
   INTERRUPTED: [
     undefined,
-    'The import was stopped before its end.',
-    'Continue with --resume, or import the whole file again: nothing is done twice.',
+    'An import or a long list was stopped before its end.',
+    'Continue an import with --resume, or import the whole file again: nothing is done twice.',
   ],
 };
 
