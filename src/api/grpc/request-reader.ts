@@ -15,6 +15,7 @@ const REQUEST_BYTES = 512;
 const SCALAR_BYTES = 256;
 /** A stream reads no further ahead once it has more unanswered requests than both of these. */
 const READ_AHEAD = { requests: 10, bytes: 16 * 1024 * 1024 };
+const MAX_BACKOFF_MS = 1000;
 
 const DECOMPRESSORS = new Map([
   ['gzip', gunzipSync],
@@ -41,6 +42,7 @@ export class RequestReader {
   private unanswered: number[] = [];
   private answered = 0;
   private unansweredBytes = 0;
+  private backoffMs = 0;
   private isFirst = true;
   private isWanted = false;
   private isWaiting = false;
@@ -144,9 +146,12 @@ export class RequestReader {
     const delayMs = this.isFirst ? 0 : this.lease.takeRequest();
     if (delayMs > 0) {
       this.isWaiting = true;
-      setTimeout(() => this.goOn(), delayMs).unref();
+      // Many streams may compete for the next request. Backing off keeps them from polling for it.
+      this.backoffMs = Math.max(delayMs, Math.min(2 * this.backoffMs, MAX_BACKOFF_MS));
+      setTimeout(() => this.goOn(), this.backoffMs).unref();
       return false;
     }
+    this.backoffMs = 0;
     this.length = length;
     this.step = length > SMALL_MESSAGE_BYTES ? 'space' : 'body';
     return true;

@@ -20,8 +20,8 @@ export const DEFAULT_BUFFER_TIMES: BufferTimes = { maxWaitMs: 3000, stallMs: 10_
  * blame that time on its callers.
  */
 const SWEEP_INTERVAL_MS = 100;
-/** A call is aborted only after this many sweeps have found it without progress. */
-const MIN_STALLED_SWEEPS = 10;
+/** A call is aborted only after this many sweeps have found it without progress. Sweeps that ran late do not count. */
+const MIN_STALLED_SWEEPS = 20;
 /** The transport holds up to 64 KiB for each waiting call, so their number is limited too. */
 const MAX_WAITING = { caller: 1024, public: 1024, node: 4096 } as const;
 
@@ -80,9 +80,10 @@ export class BufferQueue {
   scheduleSweep(): void {
     if (this.isSweepScheduled) return;
     this.isSweepScheduled = true;
+    const scheduledAt = this.options.now();
     setTimeout(() => {
       this.isSweepScheduled = false;
-      this.sweep();
+      this.sweep(this.options.now() - scheduledAt < 1.5 * SWEEP_INTERVAL_MS);
     }, SWEEP_INTERVAL_MS).unref();
   }
 
@@ -101,10 +102,10 @@ export class BufferQueue {
     for (const usage of waiter.lease.usages) usage.waiting--;
   }
 
-  private sweep(): void {
+  private sweep(isPunctual: boolean): void {
     const now = ++this.sweeps;
     const maxWait = this.options.times.maxWaitMs / SWEEP_INTERVAL_MS;
-    const isOverdrawn = this.abortStalled();
+    const needsAnother = !isPunctual || this.abortStalled();
     this.wake();
     for (const waiter of [...this.waiters]) {
       const { lease, share, since, refuse } = waiter;
@@ -115,7 +116,7 @@ export class BufferQueue {
       this.remove(waiter);
       refuse(this.options.refuse(full.refusal('bufferBytes'), lease.owner));
     }
-    if (isOverdrawn || !this.isEmpty) this.scheduleSweep();
+    if (needsAnother || !this.isEmpty) this.scheduleSweep();
   }
 
   /**

@@ -4,7 +4,7 @@ import { type MessageTypeDefinition } from '@grpc/proto-loader';
 import { MAX_TEXT_BYTES, maxBytesOf } from '../../../src/proto/field-limits';
 import { publishedPackage } from '../../../src/proto/load';
 import { type MessageType } from '../../../src/proto/wire-check';
-import { LONG_TEXTS } from './long-texts';
+import { LONG_TEXTS, TEXT_BYTES } from './long-texts';
 
 type Field = MessageType['field'][number];
 type Definition = MessageTypeDefinition<object, object>;
@@ -22,7 +22,8 @@ export interface GrpcRow {
 const FIELD_BYTES = 1024 * 1024 + 64;
 /** A list of messages this long would decode into more than the heap holds. Texts and numbers take less. */
 const LIST_BYTES = { messages: 4_000_000, others: 100_000 };
-const TEXTS = Object.entries(LONG_TEXTS).map(([name, make]) => [name, Buffer.from(make(FIELD_BYTES))] as const);
+const TEXTS = Object.entries(LONG_TEXTS).map(([name, make]) => [name, Buffer.from(make(TEXT_BYTES))] as const);
+const LARGEST = ['more than a megabyte', Buffer.alloc(FIELD_BYTES, 'x')] as const;
 
 /** Valid items of batches, so that the oversized field is the only reason to refuse one. */
 export const VALID_ITEMS: Readonly<Record<string, object>> = {
@@ -60,10 +61,9 @@ function rowsOf(definition: Definition, scope: string, path: string, wrap: (fiel
       rows.push(...rowsOf(inner, scope, `${path}${field.name}.`, (fields) => request(delimited(field, fields))));
     } else if (isDelimited(field)) {
       // Fields of items reach their validators, so what they hold matters. Others are refused by their size alone.
-      const texts = valid && field.type === 'TYPE_STRING' ? TEXTS : TEXTS.slice(0, 1);
-      const bytes = maxBytesOf(type.name, field.name) > MAX_TEXT_BYTES ? FIELD_BYTES : 16 * MAX_TEXT_BYTES;
-      for (const [name, text] of texts)
-        add(name, valid ? 'item' : 'call', () => delimited(field, text.subarray(0, bytes)));
+      const isLarge = !valid && maxBytesOf(type.name, field.name) > MAX_TEXT_BYTES;
+      const texts = isLarge ? [LARGEST] : TEXTS.slice(0, valid && field.type === 'TYPE_STRING' ? undefined : 1);
+      for (const [name, text] of texts) add(name, valid ? 'item' : 'call', () => delimited(field, text));
     } else {
       add('a long number', 'malformed', () => Buffer.concat([varint(field.number * 8), Buffer.alloc(1000, 0xff)]));
     }

@@ -1,5 +1,5 @@
 /** One oversized request for every parameter and body field of every HTTP operation, derived from the OpenAPI document. */
-import { LONG_TEXTS } from './long-texts';
+import { LONG_TEXTS, TEXT_BYTES } from './long-texts';
 
 interface Schema {
   readonly $ref?: string;
@@ -39,14 +39,14 @@ export interface HttpRow {
   readonly code?: string;
 }
 
-/** Each of these is as large as can be without the transport refusing the whole request. */
-const FIELD_BYTES = 1_000_000;
+/** These two are small enough for the transport not to refuse the whole request. */
+const LIST_BYTES = 1_000_000;
 const PARAMETER_LENGTH = 12_000;
 /** Stands for the oversized value in the example, which then is not serialized again for each row. */
 const HOLE = '<hole>';
-const TEXTS = Object.entries(LONG_TEXTS).map(([name, make]) => [name, `"${make(FIELD_BYTES)}"`] as const);
+const TEXTS = Object.entries(LONG_TEXTS).map(([name, make]) => [name, `"${make(TEXT_BYTES)}"`] as const);
 const NUMBER = '9'.repeat(10_000);
-const LIST = `[${'{},'.repeat(FIELD_BYTES / 3)}{}]`;
+const LIST = `[${'{},'.repeat(LIST_BYTES / 3)}{}]`;
 const TOO_LARGE = `"${'A'.repeat(1024 * 1024 + 4)}"`;
 
 export function httpRowsOf(document: OpenApi): HttpRow[] {
