@@ -90,7 +90,9 @@ class KafkaBroker implements Broker {
       this.metadata = await withAdmin(this.kafka, (admin) => readMetadata(admin, this.topic));
     }
     const queues = this.groupByPartition(messages.filter((message) => !this.stored.has(message)));
-    for (let batches; (batches = this.sizes.nextRequest(queues)).length > 0;) {
+    for (;;) {
+      const batches = this.sizes.nextRequest(queues);
+      if (batches.length === 0) return;
       if (!(await this.sendRequest(batches))) continue;
       for (const batch of batches) {
         for (const message of queues.get(batch.partition)!.splice(0, batch.messages.length)) this.stored.add(message);

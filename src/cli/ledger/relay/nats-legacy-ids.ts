@@ -3,7 +3,8 @@
  * delivered again, and JetStream would not recognise them under today's message id. The relay looks them up instead.
  */
 import { type StoredMsg, type StreamAPI } from '@nats-io/jetstream';
-import { deniedOperation } from './nats-connection';
+import { errors } from '@nats-io/transport-node';
+import { causeOf, deniedOperation } from './nats-connection';
 
 /** A consumer commits its position every second. Each of these limits is well above what a relay sends in that time. */
 const MAX_MESSAGES = 50_000;
@@ -18,7 +19,8 @@ const CONCURRENT_READS = 32;
 export async function storedLegacyIds(streams: StreamAPI, stream: string, subject: string): Promise<Set<string>> {
   const ids = new Set<string>();
   const last = await streams.getMessage(stream, { last_by_subj: subject }).catch((error: unknown) => {
-    if (deniedOperation(error) === 'publish') return null;
+    // An account that imports only parts of the JetStream API gets no responders instead of a permission error.
+    if (deniedOperation(error) === 'publish' || causeOf(error, errors.NoRespondersError)) return null;
     throw error;
   });
   if (last === null || legacyIdOf(last) === undefined) return ids;
