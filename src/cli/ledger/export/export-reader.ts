@@ -19,6 +19,7 @@ const ACCOUNT_FIELDS = ['ledger', 'min_balance', 'max_balance', 'user_data', 'me
 const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(
   (name) => !['offset', 'time', 'result', 'balancing_limit'].includes(name),
 );
+const IN_TRANSIT = /^in-transit:\d+:\d+:[\w.-]+$/;
 /** The rows of a transaction over several partitions are at most seconds apart. */
 const MAX_REMEMBERED_TRANSACTIONS = 100_000;
 
@@ -101,8 +102,10 @@ class ExportConverter {
   }
 }
 
-function accountOf(row: Row): Row {
-  return { name: row['account'] ?? '', ...picked(row, ACCOUNT_FIELDS) };
+/** Undefined for the accounts between partitions, which every cluster opens for itself. */
+function accountOf(row: Row): Row | undefined {
+  const { account: name = '' } = row;
+  return IN_TRANSIT.test(name) ? undefined : { name, ...picked(row, ACCOUNT_FIELDS) };
 }
 
 function picked(row: Row, names: readonly string[]): Row {

@@ -18,8 +18,8 @@ export class FilePasses {
     readonly file: ImportFile,
     private readonly defaults: Defaults,
   ) {
-    const { format, records, table } = file;
-    this.reader = { ...defaults, format, records, ...(table ? { table } : {}) };
+    const { format, hasExactIds = false, records, table } = file;
+    this.reader = { ...defaults, format, hasExactIds, records, ...(table ? { table } : {}) };
   }
 
   with(file: ImportFile, earlier?: EarlierImport): FilePasses {

@@ -2,6 +2,7 @@
 import { createReadStream, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Readable } from 'node:stream';
+import { exportColumnsOf, writeExportAsJson } from '../export/export-reader';
 import { UsageError } from '../terminal';
 import { type ImportProfile, profileForBankFile, refuseForJson, withFlags } from './import-profile';
 import { type RecordForm } from './input-records';
@@ -28,6 +29,7 @@ export interface ImportFile {
   readonly format: ImportFormat;
   readonly records: RecordForm;
   readonly table: TableOptions | undefined;
+  readonly hasExactIds?: boolean;
   open(): ImportInput;
 }
 
@@ -58,6 +60,10 @@ export async function examine(path: string, given: GivenProfile, form: FileForm)
   const open = (): ImportInput => ({ stream: openAsUtf8(path, encoding, hasMacLines), bytes });
   const bankFormat = form.format === undefined ? bankFormatOf(text) : undefined;
   if (bankFormat !== undefined) return bankFile(bankFormat, open, given, form);
+  const exported = exportColumnsOf(text);
+  // With options that say how to read it, an export is a table like any other.
+  if (exported && Object.keys(profile).every((word) => FOR_EXPORTS.includes(word)))
+    return exportFile(exported, open, form);
   const format = formatOf(head, form.format);
   if (format === 'ndjson') refuseForJson(profile);
   if (format === 'ndjson') return { format, records: jsonFormOf(head), table: undefined, open };
@@ -68,6 +74,17 @@ export async function examine(path: string, given: GivenProfile, form: FileForm)
     ? tableOptions(text, profileForBankFile(BANK_TABLE_PROFILE, given.named, given.flags), true)
     : tableOptions(text, profile, false);
   return { format, records: isSheet ? 'sheet' : 'lines', table, open };
+}
+
+/** Options that don't change how the CSV of `ledger transfers` or `ledger account list` is read. */
+const FOR_EXPORTS = ['kind', 'ledger', 'encoding', 'ignore-columns'];
+
+async function exportFile(columns: readonly string[], open: () => ImportInput, form: FileForm): Promise<ImportFile> {
+  const path = join(form.folder, 'export');
+  await writeExportAsJson(columns, open().stream, path, form.signal);
+  const bytes = sizeOf(path);
+  const openJson = (): ImportInput => ({ stream: createReadStream(path), bytes });
+  return { format: 'ndjson', records: 'lines', table: undefined, hasExactIds: true, open: openJson };
 }
 
 async function bankFile(

@@ -29,6 +29,8 @@ export interface ReaderOptions {
   readonly ledger: string | undefined;
   /** Makes the ids of rows that have none; without it they are refused. */
   readonly namespace: string | undefined;
+  /** The ids come from a ledger, so blanks around them are part of them. */
+  readonly hasExactIds?: boolean;
   /** Of CSV. */
   readonly table?: TableOptions;
   /** Rows of the statement that were imported with the ids of their lines. */
@@ -181,7 +183,10 @@ export class RowReader {
       if (table?.isLearning) table.amounts.noteOwner(record.line, ownerOf(values, this.options.ledger));
       if (this.kind === 'accounts') return { record, line, account: this.accountOf(values), transaction: '' };
       const row = { record, line, transfer: this.transferOf(values, line), transaction };
-      return verbatim ? { ...row, verbatim } : row;
+      if (!verbatim) return row;
+      if (this.options.hasExactIds !== true) return { ...row, verbatim };
+      const { transaction: exactTransaction = transaction, ...ids } = verbatim;
+      return { ...row, transfer: { ...row.transfer, ...ids }, transaction: exactTransaction };
     } catch (error) {
       if (error instanceof RowFault) return { record, line, fault: error.message, transaction };
       throw error;
