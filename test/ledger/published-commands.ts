@@ -4,6 +4,7 @@ import {
   type AmountSpec,
   type Command,
   type CrossingCommand,
+  type DeleteConsumerCommand,
   type WebhookCommand,
 } from '../../src/ledger/commands/command-codec';
 import { type TransferId } from '../../src/ledger/commands/identifiers';
@@ -71,9 +72,6 @@ export function published(command: Command): object {
     }));
     return { commit_positions: { consumer, stream, positions } };
   }
-  if (command.kind === 'delete_consumer') {
-    return { delete_consumer: { consumer: command.consumer, stream: command.stream } };
-  }
   if (command.kind === 'create_access_key') {
     const { name, hash, createdBy: created_by } = command;
     return { create_access_key: { name, hash, created_by } };
@@ -83,12 +81,12 @@ export function published(command: Command): object {
 }
 
 /** The fields of these have nearly the names of the proto. */
-function publishedByName(command: CrossingCommand | WebhookCommand): object {
+function publishedByName(command: CrossingCommand | WebhookCommand | DeleteConsumerCommand): object {
   if (command.kind === 'create_webhook') {
     const { kind, createdBy: created_by, from, ...fields } = command;
     return { [kind]: { ...fields, created_by, from: from === undefined ? 0 : from + 1 } };
   }
-  if (command.kind === 'delete_webhook' || command.kind === 'report_webhook') {
+  if (command.kind === 'delete_webhook' || command.kind === 'report_webhook' || command.kind === 'delete_consumer') {
     const { kind, ...fields } = command;
     return { [kind]: fields };
   }
