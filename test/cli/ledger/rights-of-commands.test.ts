@@ -65,8 +65,10 @@ const WITH_RIGHTS: Readonly<Record<string, string>> = {
   statement: 'Alice',
   'stream create': 'orders',
   'stream delete': 'orders',
+  'stream delete-consumer': 'billing',
   'stream describe': 'orders',
   'stream list': '',
+  'stream reset-consumer': 'billing --to earliest',
   'token create': 'till',
   'token list': '',
   'token revoke': 'till',
@@ -81,6 +83,7 @@ const WITH_RIGHTS: Readonly<Record<string, string>> = {
   'webhook list': '',
   'webhook pause': 'shop',
   'webhook resume': 'shop',
+  'webhook rotate-secret': 'shop',
 };
 const COMMANDS = Object.entries({ ...FOR_ALL_KNOWN, ...WITH_RIGHTS });
 const REFUSED =
