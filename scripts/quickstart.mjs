@@ -24,6 +24,8 @@ const POLICY = `p, root, *, admin
 p, root, *, open
 p, root, *, transfer
 p, root, *, read
+p, root, *, consume
+p, root, *, produce
 p, bob, account/USD/Bob, read
 p, bob, debit/USD/Bob, transfer
 p, bob, credit/*, transfer
