@@ -70,6 +70,7 @@ export class DoorOfMany {
       ledger: shared.ledger,
       group: (number) => shared.group(number),
       joinConsumer: (consumer, stream, deadlineMs) => shared.joinConsumer(consumer, stream, deadlineMs),
+      changeConsumer: (change, deadlineMs) => shared.changeConsumer(change, deadlineMs),
       submit: async (request, deadlineMs) => {
         this.writes += 1;
         await this.beforeWrite();
