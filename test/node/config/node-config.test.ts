@@ -43,6 +43,10 @@ describe('the configuration of a node', () => {
       catchUpBytes: 32 << 20,
       dedupAge: undefined,
       refusalQuota: 1_000_000,
+      quotas: {
+        caller: { connections: 4096, calls: 10_000, streams: 2000, requestRate: 200_000 },
+        node: { connections: 8192, calls: 20_000, streams: 5000, requestRate: 400_000 },
+      },
       electionTimeout: [300, 600],
       heartbeatInterval: 75,
       encryptKeyFile: undefined,
