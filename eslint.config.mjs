@@ -91,7 +91,7 @@ export default defineConfig([
   },
   {
     files: ['**/*.cjs', '{vendor,examples}/**/*.js'],
-    languageOptions: { sourceType: 'commonjs' },
+    languageOptions: { sourceType: 'commonjs', globals: { __dirname: 'readonly' } },
   },
   {
     files: ['examples/**/*.test.js'],

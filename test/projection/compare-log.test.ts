@@ -10,7 +10,7 @@ import { Differences } from '../../src/projection/compare/differences';
 import { decodeRulesVersion } from '../../src/ledger/rules-versions';
 import { type LedgerState } from '../../src/ledger/state';
 import { KINDS, makeWarmPlace, type TestPlace } from './databases';
-import { eventsOf } from './expected-transfers';
+import { eventsOf, isTransferRow } from './expected-transfers';
 import { DatedHistory } from './history/dated-history';
 import { account, uuid } from './random-history';
 import { RunningProjector } from './running-projector';
@@ -20,7 +20,7 @@ import { isNightly, testSize } from '../support/test-size';
 const MINUTES = 600_000;
 const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/compare-log.test.ts`;
-const BATCHES = testSize(20, 40);
+const BATCHES = testSize(20, 80);
 
 interface Table {
   readonly name: string;
@@ -80,9 +80,10 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
 
   beforeAll(async () => {
     place = await makeWarmPlace(kind);
-    do history.grow(BATCHES);
-    while (!hasAllKinds(history));
+    history.expireOneHold();
+    history.grow(BATCHES);
     openAndChange(history);
+    while (!isEnough(history)) history.grow(1);
     history.switchRules();
     history.appendSigned(
       ['shop', [account('by the shop', 'USD', 'given')]],
@@ -281,10 +282,10 @@ function openAndChange(history: DatedHistory): void {
   }
 }
 
-function hasAllKinds(history: DatedHistory): boolean {
-  const kinds = new Set(eventsOf(history, history.lastIndex).map(({ kind }) => kind));
-  const ended = [1, 2, 3].some((number) => (history.state.reader.hold(number)?.status ?? 'pending') !== 'pending');
-  return ended && kinds.has('malformed') && kinds.has('update_account');
+/** One test needs more than 100 transfers, and another a malformed record. */
+function isEnough(history: DatedHistory): boolean {
+  const events = eventsOf(history, history.lastIndex);
+  return events.filter(isTransferRow).length > 110 && events.some(({ kind }) => kind === 'malformed');
 }
 
 /** @param begin the entry whose state is taken as given */

@@ -1,5 +1,6 @@
-import { type Command } from '../../../src/ledger/commands/command-codec';
+import { type TransferCommand } from '../../../src/ledger/commands/command-codec';
 import { type PackedTransfer } from '../../../src/ledger/commands/packed-rows';
+import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
 import { randomFrom, RandomHistory, uuid } from '../random-history';
 import { encodePackedRows } from '../../support/record-bytes';
 
@@ -27,7 +28,13 @@ export class DatedHistory extends RandomHistory {
     }
   }
 
-  private dated(): Command {
+  /** Adds a hold and its expiry, which chance can take many batches to produce. */
+  expireOneHold(): void {
+    this.appendCommands({ ...this.dated(), effectiveTime: undefined, flags: TransferFlag.PENDING, timeoutMs: 1 });
+    this.appendCommands({ kind: 'expire_hold' });
+  }
+
+  private dated(): TransferCommand {
     const id = uuid(this.nextDated++);
     const effectiveTime =
       START + STEP * (this.upTo(this.lastIndex * 2) - Math.floor(this.lastIndex / 4)) + this.upTo(2);

@@ -11,7 +11,6 @@ import { ServerHistory } from '../../../src/projection/history/server-history';
 import { type AccountView } from '../../../src/ledger/reader';
 import { KINDS, makePlace, type TestPlace } from '../databases';
 import { RunningProjector } from '../running-projector';
-import { type Event, eventsOf, isTransferRow } from '../expected-transfers';
 import { DatedHistory } from './dated-history';
 import { inOrder, type SlowEntry, SlowPast } from './slow-history';
 import { testSeed } from '../../support/test-seed';
@@ -21,7 +20,7 @@ const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/history/history.test.ts`;
 const MINUTES = 240_000;
 const PATIENCE = 60_000;
-const BATCHES = testSize(25, 60);
+const BATCHES = testSize(25, 100);
 /** Points in time that every account is asked about. */
 const ASKED = testSize(3, 12);
 
@@ -38,8 +37,10 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
     return desk.ask(question, { index, offset: -1 }, PATIENCE);
   }
 
-  const list = (question: Partial<TransfersQuestion>): Promise<TransfersAnswer> =>
-    ask({ kind: 'transfers', by: 'posting', limit: 1000, ...question });
+  // A page takes many times as long in the embedded database, so it gets fewer and larger pages, except at night.
+  const pageFactor = kind === 'embedded' ? testSize(3, 1) : 1;
+  const list = ({ limit, ...question }: Partial<TransfersQuestion>): Promise<TransfersAnswer> =>
+    ask({ kind: 'transfers', by: 'posting', limit: limit === undefined ? 1000 : limit * pageFactor, ...question });
 
   /** All pages, each asked for with the place where the one before ended. */
   async function pages(question: Partial<TransfersQuestion>, onPage?: () => void): Promise<PastTransfer[]> {
@@ -55,10 +56,8 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
 
   beforeAll(async () => {
     place = await makePlace(kind);
-    // Chance lets no hold expire in some histories, and expiries are to be looked for.
-    const isExpiry = (event: Event) => event.kind === 'expire_hold' && isTransferRow(event);
-    do history.grow(BATCHES);
-    while (!eventsOf(history, history.lastIndex).some(isExpiry) && history.lastIndex < 1200);
+    history.grow(BATCHES);
+    history.expireOneHold();
     past = new SlowPast(history);
     accounts = history.state.reader.accountsFrom(1, Number.MAX_SAFE_INTEGER);
     const embedded = new EmbeddedHistory();
