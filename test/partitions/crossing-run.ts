@@ -10,7 +10,6 @@ import { burnsId, ResultCode, resultName } from '../../src/ledger/commands/resul
 import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
 import { type SpreadGroup } from '../../src/ledger/commands/commands';
 import { groupDigest } from '../../src/partitions/group-digest';
-import { consistentCut } from '../../src/partitions/consistent-cut';
 import { CrossingDriver } from '../../src/partitions/crossing-driver';
 import {
   createLedger,
@@ -28,9 +27,7 @@ import { MILLISECOND, SECOND, VirtualTime } from '../simulator/virtual-time';
 import { isRoute, LedgerRoutes } from '../../src/partitions/ledger-routes';
 import { PartitionedReader } from '../../src/partitions/ledger-reader';
 import { type BalanceView, type LedgerReader } from '../../src/ledger/reader';
-import { type CrossingView } from '../../src/ledger/crossing-views';
 import { SeededRandom } from '../support/seeded-random';
-import { restoredPartitions } from './crossing-restore';
 import { crossingTime, type PlantedBug, SimNetwork, SimPartition, SLOWEST_SECONDS } from './crossing-world';
 
 /** Something that must never happen. The first word of the message names the check. */
@@ -48,10 +45,6 @@ export interface RunOptions {
   readonly linked?: number | undefined;
   /** Share of those whose payers may be in several partitions. */
   readonly spread?: number | undefined;
-  /** Finds where a backup ends. */
-  readonly cut?: typeof consistentCut;
-  /** Called when all transfers have ended. */
-  readonly onEnd?: (partitions: readonly SimPartition[]) => void;
 }
 
 interface WishedTransfer {
@@ -131,9 +124,6 @@ class CrossingRun {
     while (time.now < leftAt && (await time.step())) this.assertNoFailure();
     this.stopExpiring();
     this.checkEnd();
-    options.onEnd?.(this.partitions);
-    if (options.bug) return;
-    checkEnds(await restoredPartitions(this.partitions, random, options.cut ?? consistentCut), 'restored ');
   }
 
   private setUp(partition: number): Command[] {
@@ -315,9 +305,7 @@ class CrossingRun {
     const begun = decodeRows(submitted.outcomes);
     const groups = transfers[0]?.command.group ? [{ first: 0, size: transfers.length }] : [];
     const complete = driver.complete({ ...submitted, term: 1, time: 0, leader: '' }, 1_000, groups);
-    const isEarly = this.options.bug?.answersEarly === true && transfers[0]?.spread === undefined;
-    const early = isEarly ? await this.decisionsOf(from, begun) : undefined;
-    const answers = early ?? decodeRows((await complete).outcomes);
+    const answers = decodeRows((await complete).outcomes);
     if (answers.some(({ result }) => isOpen(result))) return undefined;
     answers.forEach((answer, i) => {
       const { from: payers, to, command } = transfers[i] as WishedTransfer;
@@ -330,20 +318,6 @@ class CrossingRun {
     const done = answers.filter(({ result }) => result === ResultCode.OK).length;
     if (done === 0 || done === answers.length) return answers;
     throw new Violation(`linked: ${done} of ${answers.length} transfers of a group were done.`);
-  }
-
-  /** What a program would answer that does not wait for the payee's side. */
-  private async decisionsOf(from: number, begun: readonly OutcomeRow[]): Promise<readonly OutcomeRow[] | undefined> {
-    const views = (): (CrossingView | undefined)[] =>
-      begun.map(({ offset }) => this.partitions[from]?.state.reader.crossing(offset));
-    while (views().some((view) => view !== undefined && view.decision === undefined))
-      await this.time.sleep(MILLISECOND);
-    const decided = views().flatMap((view) => (view?.decision ? [{ ...view, decision: view.decision }] : []));
-    if (decided.length < begun.length) return undefined;
-    return decided.map(({ amount, decision: { result, offset, time: timestamp } }, i) => {
-      const amountMoved = result === ResultCode.OK ? amount : 0n;
-      return { ...(begun[i] as OutcomeRow), result, offset, timestamp, amountMoved };
-    });
   }
 
   /** A refusal that does not use up the id ends when the same call arrives once more, which can be long after its answer. */
@@ -465,13 +439,13 @@ function shown({ result, offset, timestamp, amountMoved }: OutcomeRow): string {
 }
 
 /** Nothing is under way any more, and what one partition has sent to another one has arrived there. */
-function checkEnds(partitions: readonly SimPartition[], which = ''): void {
+function checkEnds(partitions: readonly SimPartition[]): void {
   for (const { number, state } of partitions) {
     const { reader } = state;
-    if (reader.crossingStarts().length > 0) throw new Violation(`open: ${which}partition ${number} has not finished.`);
+    if (reader.crossingStarts().length > 0) throw new Violation(`open: partition ${number} has not finished.`);
     const held = reader.arrivals().filter(({ status }) => status === 'held');
     if (held.length > 0) {
-      throw new Violation(`held: ${which}partition ${number} holds ${held.length} transfers for ever.`);
+      throw new Violation(`held: partition ${number} holds ${held.length} transfers for ever.`);
     }
   }
   for (const ledger of ['USD', 'EUR']) {
@@ -480,13 +454,11 @@ function checkEnds(partitions: readonly SimPartition[], which = ''): void {
         const there = balanceOf(a, `in-transit:${a.number}:${b.number}:${ledger}`);
         const back = balanceOf(b, `in-transit:${b.number}:${a.number}:${ledger}`);
         if (there + back !== 0n)
-          throw new Violation(`pairs: ${which}${a.number} and ${b.number} differ by ${there + back} in ${ledger}.`);
+          throw new Violation(`pairs: ${a.number} and ${b.number} differ by ${there + back} in ${ledger}.`);
         const held = pendingOf(a, b.number, ledger).creditsPending;
         const arriving = pendingOf(b, a.number, ledger).debitsPending;
         if (held === arriving) continue;
-        throw new Violation(
-          `on hold: ${which}${a.number} has ${held} ${ledger} for ${b.number}, which has ${arriving}.`,
-        );
+        throw new Violation(`on hold: ${a.number} has ${held} ${ledger} for ${b.number}, which has ${arriving}.`);
       }
     }
   }

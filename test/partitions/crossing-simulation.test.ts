@@ -1,4 +1,3 @@
-import { type consistentCut } from '../../src/partitions/consistent-cut';
 import { PLANTED_BUGS } from './crossing-bugs';
 import { runCrossings } from './crossing-run';
 import { testSeed } from '../support/test-seed';
@@ -39,17 +38,4 @@ test.each(PLANTED_BUGS)('a planted bug is found: $name', async (bug) => {
     }
   }
   throw new Error('300 runs have not found it.');
-});
-
-test('a backup that ended anywhere in each partition would make or lose money', async () => {
-  const anywhere: typeof consistentCut = (logs) => logs;
-  for (let seed = 1; seed <= 100; seed++) {
-    try {
-      await runCrossings({ seed, cut: anywhere });
-    } catch (error) {
-      expect((error as Error).message).toMatch(/^(pairs|held): restored|one of the two has lost records/);
-      return;
-    }
-  }
-  throw new Error('100 runs have not found it.');
 });

@@ -1,6 +1,5 @@
 import { type Committed, NodeError } from '../../src/group/node-port';
 import { type Command, decodeCommand, encodeCommand } from '../../src/ledger/commands/command-codec';
-import { type SeenOffset, seenIn } from '../../src/ledger/commands/seen-offsets';
 import { SnapshotReader } from '../../src/ledger/snapshot/snapshot-reader';
 import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
@@ -10,23 +9,16 @@ import { type CrossingTime } from '../../src/partitions/crossing-time';
 import { MILLISECOND, SECOND, type VirtualTime } from '../simulator/virtual-time';
 import { type SeededRandom } from '../support/seeded-random';
 
-/** What a planted bug does to the records of a partition, and to its state. */
+/** What a planted bug does to the records of a partition. */
 export interface PlantedBug {
   /** Returns what is applied instead; undefined to answer OK without applying anything. */
   readonly rewrite?: (command: Command, tables: Tables) => Command | undefined;
-  /** Runs before a record is applied, or after. */
-  readonly before?: (tables: Tables, command: Command) => void;
-  readonly after?: (tables: Tables, command: Command) => void;
-  /** Answers as soon as the payer's side has decided. */
-  readonly answersEarly?: boolean;
 }
 
 export interface AppliedBatch {
   readonly time: number;
   readonly baseOffset: number;
   readonly payload: Buffer;
-  /** What the sender of the record had seen. */
-  readonly seen: readonly SeenOffset[];
 }
 
 /** A message arrives after so long at most, or never. */
@@ -53,34 +45,24 @@ export class SimPartition {
     this.state.switchRules(3);
   }
 
-  /** What a backup brings back. */
-  replay(batches: readonly AppliedBatch[]): void {
-    for (const batch of batches) {
-      this.state.apply({ ...batch, kind: 'records' }, batch.payload);
-      [this.time, this.offset] = [batch.time, batch.baseOffset + 1];
-    }
-  }
-
   /** Commits records, and checks after each what must be true at every offset. */
-  commit(commands: readonly Command[], seen: readonly SeenOffset[] = []): Committed {
+  commit(commands: readonly Command[]): Committed {
     const { bug } = this;
     const baseOffset = this.offset;
     const rows = commands.map((command) => {
       const changed = bug.rewrite ? bug.rewrite(command, this.tables) : command;
-      return changed === undefined ? OK_ROW : this.apply(changed, seen);
+      return changed === undefined ? OK_ROW : this.apply(changed);
     });
     this.index += 1;
     const outcomes = Buffer.concat(rows);
     return { index: this.index, term: 1, baseOffset, time: this.time, outcomes, leader: `p${this.number}` };
   }
 
-  private apply(command: Command, seen: readonly SeenOffset[]): Buffer {
+  private apply(command: Command): Buffer {
     this.time = Math.max(this.time + 1, SECOND + this.clock.now);
     const payload = encodeValues(1, [encodeCommand(command)]);
-    const batch = { time: this.time, baseOffset: this.offset, payload, seen };
-    this.bug.before?.(this.tables, command);
+    const batch = { time: this.time, baseOffset: this.offset, payload };
     const row = this.state.apply({ ...batch, kind: 'records' }, batch.payload);
-    this.bug.after?.(this.tables, command);
     this.state.assertInvariants();
     this.batches.push(batch);
     this.offset += 1;
@@ -116,10 +98,10 @@ export class SimNetwork {
     const partition = this.partitions[number];
     if (partition === undefined)
       throw new NodeError('NOT_FOUND', 'GROUP_NOT_FOUND', `There is no partition ${number}.`);
-    return { submit: (records) => this.send(partition, records.map(commandOf), records.flatMap(seenIn)) };
+    return { submit: (records) => this.send(partition, records.map(commandOf)) };
   }
 
-  private send(partition: SimPartition, commands: readonly Command[], seen: readonly SeenOffset[]): Promise<Committed> {
+  private send(partition: SimPartition, commands: readonly Command[]): Promise<Committed> {
     this.beforeSend(this.sent++);
     return new Promise((resolve, reject) => {
       const { random, time } = this;
@@ -129,7 +111,7 @@ export class SimNetwork {
         const isSlow = this.faults && random.chance(0.1);
         time.after((1 + random.below(isSlow ? SLOWEST_SECONDS * 1_000 : 5)) * MILLISECOND, () => {
           if (this.silent.has(partition.number)) return;
-          const committed = partition.commit(commands, seen);
+          const committed = partition.commit(commands);
           const isHeard = !this.faults || !random.chance(0.1);
           if (isHeard) time.after((1 + random.below(5)) * MILLISECOND, () => resolve(committed));
         });

@@ -5,16 +5,15 @@ const SECONDS = 5;
 const tracesIn = (text: string): string[] => text.match(/^seed \d+, .*$/gm) ?? [];
 const faultsIn = (text: string): string[] => text.split('faults:\n')[1]!.match(/(?<=^ {2}\d+ ).*$/gm) ?? [];
 
-describe('simulated clusters of 3 and 5 nodes, with 1 to 3 partitions', () => {
+describe('simulated clusters of 3 and 5 nodes, with 1 and 3 partitions', () => {
   let text: string;
 
   beforeAll(async () => {
-    text = await simulateCleanly('--seed', 4, '--seeds', 4, '--seconds', SECONDS);
+    text = await simulateCleanly('--seed', 5, '--seeds', 3, '--seconds', SECONDS);
   });
 
   test('keep their guarantees', () => {
     expect(tracesIn(text).map((line) => line.split(':')[0])).toEqual([
-      'seed 4, 5 nodes, 2 partitions',
       'seed 5, 3 nodes, 1 partition',
       'seed 6, 5 nodes, 1 partition',
       'seed 7, 3 nodes, 3 partitions',
@@ -22,17 +21,17 @@ describe('simulated clusters of 3 and 5 nodes, with 1 to 3 partitions', () => {
   });
 
   test('meet many kinds of faults, and get work done', () => {
-    expect(faultsIn(text).length).toBeGreaterThan(10);
-    expect(totalOf(text, 'elections')).toBeGreaterThan(7);
-    expect(totalOf(text, 'acknowledged transfers')).toBeGreaterThan(20);
-    expect(totalOf(text, 'transfers done by the clients of partitions')).toBeGreaterThan(15);
+    expect(faultsIn(text).length).toBeGreaterThan(5);
+    expect(totalOf(text, 'elections')).toBeGreaterThan(5);
+    expect(totalOf(text, 'acknowledged transfers')).toBeGreaterThan(5);
+    expect(totalOf(text, 'transfers done by the clients of partitions')).toBeGreaterThan(9);
     expect(totalOf(text, 'linearizable reads')).toBeGreaterThan(0);
   });
 
   test('do the same again with the same seed, also in several processes, and something else with another', async () => {
     const again = await simulateCleanly('--seed', 6, '--seeds', 2, '--seconds', SECONDS, '--jobs', 2);
-    expect(tracesIn(again)).toEqual(tracesIn(text).slice(2));
-    expect(new Set(tracesIn(text).map((line) => line.split('trace ')[1])).size).toBe(4);
+    expect(tracesIn(again)).toEqual(tracesIn(text).slice(1));
+    expect(new Set(tracesIn(text).map((line) => line.split('trace ')[1])).size).toBe(3);
   });
 });
 

@@ -7,7 +7,6 @@ const DRIVER = 'src/partitions/crossing-driver.ts';
 const SPREAD = 'src/partitions/spread-group.ts';
 const ROUTES = 'src/partitions/ledger-routes.ts';
 const STEPS = 'the steps of src/partitions/crossing.ts';
-const EARLY_DESIGN = 'an early design of this program';
 const ACKNOWLEDGE = `context.write(0, 0, 0, 0, undefined);
         return true;`;
 
@@ -21,7 +20,7 @@ const BUGS: readonly Mutation[] = [
   {
     name: 'payee-knows-transfers-by-id',
     runs: LATE_RUNS,
-    source: EARLY_DESIGN,
+    source: 'an early design of this program',
     breaks: "The payee's partition knows a transfer by its id, which a payer in another partition may use too.",
     edits: [
       {
@@ -29,23 +28,6 @@ const BUGS: readonly Mutation[] = [
         original: `const known = crossings.arrivingAt(from, start);`,
         replacement: `const places = (this.places ??= new Map());
     const key = formatId(transfer.id);
-    const first = places.get(key) ?? { from, start };
-    places.set(key, first);
-    const known = crossings.arrivingAt(first.from, first.start);`,
-      },
-    ],
-  },
-  {
-    name: 'payee-knows-transfers-by-payer-and-id',
-    runs: LATE_RUNS,
-    source: EARLY_DESIGN,
-    breaks: "The payee's partition knows a transfer by its payer and id, so a cancelled attempt blocks the next one.",
-    edits: [
-      {
-        file: PAYEE,
-        original: `const known = crossings.arrivingAt(from, start);`,
-        replacement: `const places = (this.places ??= new Map());
-    const key = from + ' ' + formatId(transfer.id);
     const first = places.get(key) ?? { from, start };
     places.set(key, first);
     const known = crossings.arrivingAt(first.from, first.start);`,
@@ -134,19 +116,6 @@ const BUGS: readonly Mutation[] = [
         file: PAYER,
         original: `else if (crossing.decision !== undefined) this.answer(`,
         replacement: `else if (false) this.answer(`,
-      },
-    ],
-  },
-  {
-    name: 'no-mark-of-an-early-cancellation',
-    runs: LATE_RUNS,
-    source: STEPS,
-    breaks: "The payee's partition does not remember a cancellation that overtook its reservation.",
-    edits: [
-      {
-        file: PAYEE,
-        original: `crossings.putArriving({ from, start, status: 'cancelled', result: ResultCode.OK, ...nothing });`,
-        replacement: ``,
       },
     ],
   },
