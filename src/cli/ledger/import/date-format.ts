@@ -33,6 +33,9 @@ export class DateFormat {
   private unclear: Seen | undefined;
   /** Whether any row has a date. */
   hasAny = false;
+  /** Neighbouring rows often have the same date. */
+  private lastRead: { readonly given: string; readonly time: number | string } | undefined;
+  private lastLocal: { readonly given: string; readonly time: number } | undefined;
 
   /**
    * @param order the value of `--dates`
@@ -83,6 +86,11 @@ export class DateFormat {
 
   /** Returns microseconds since the Unix epoch, or the error message. */
   read(given: string): number | string {
+    if (this.lastRead?.given !== given) this.lastRead = { given, time: this.parse(given) };
+    return this.lastRead.time;
+  }
+
+  private parse(given: string): number | string {
     const { text, name, zone = this.zone } = splitZone(given.trim().replace(WEEKDAY, ''));
     if (name !== undefined && !zone) {
       return `${JSON.stringify(given)} has the zone ${name}, which is unknown or ambiguous: add --time-zone, such as Europe/London`;
@@ -93,9 +101,11 @@ export class DateFormat {
 
   /** The time that the text shows, whatever `--time-zone` says. 0 if it is none. */
   localTime(given: string): number {
+    if (this.lastLocal?.given === given) return this.lastLocal.time;
     const { text } = splitZone(given.trim().replace(WEEKDAY, ''));
     const micros = readTime(this.iso(text) ?? text);
-    return typeof micros === 'number' ? micros : 0;
+    this.lastLocal = { given, time: typeof micros === 'number' ? micros : 0 };
+    return this.lastLocal.time;
   }
 
   private iso(text: string): string | undefined {

@@ -94,7 +94,10 @@ function addStatementFlags(command: Command): Command {
       'default: by the balances or the dates',
       oneOf('--order', ROW_ORDERS),
     )
-    .option('--opening-balance <account|none>', 'book the opening balance from this account, if the own one is empty')
+    .option(
+      '--opening-balance <account|none>',
+      'book the opening balance from this account, unless the own one has earlier transfers',
+    )
     .option('--check-balance', 'do nothing unless the account would end at the closing balance', false)
     .option('--ignore-balances', 'import the file although its balances or totals do not add up');
 }

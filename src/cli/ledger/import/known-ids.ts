@@ -3,8 +3,8 @@ import { type LedgerClient, LedgerError, type TransferView, whyUnsendable } from
 import { normaliseId } from '../../../ledger/commands/identifiers';
 import { type NamedTransfer } from './import-row';
 
-/** A dry run takes 8,190 items and 1 MiB. */
-const MAX_ITEMS = 8190;
+/** A node does nothing else during a dry run, so the requests stay well below the 8,190 items and 1 MiB that it takes. */
+const MAX_ITEMS = 1000;
 const MAX_BYTES = 640 * 1024;
 const CONCURRENT_LOOKUPS = 100;
 
@@ -16,7 +16,7 @@ export function transferBytes({ id, debitAccount = '', creditAccount = '', metad
   return id.length + debitAccount.length + creditAccount.length + (metadata?.length ?? 0) + 60;
 }
 
-/** Has the ids that are known. One dry run answers for thousands. */
+/** Has the ids that are known. One dry run answers for many. */
 export async function knownIds(
   client: LedgerClient,
   all: readonly NamedTransfer[],

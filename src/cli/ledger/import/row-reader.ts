@@ -130,7 +130,8 @@ export class RowReader {
     if (typeof fields === 'string') throw new RowFault(`the row has ${fields}`);
     if (isBlank(fields)) return undefined;
     const row = this.statement ? this.statement.read(record, fields) : this.tableRow(header, record, fields);
-    if (!row) this.skipped++;
+    // The balances of a bank file are no rows to the user.
+    if (!row && (header.cellOf('row_type', fields) ?? 'payment') === 'payment') this.skipped++;
     return row;
   }
 

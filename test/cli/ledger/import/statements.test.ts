@@ -136,6 +136,14 @@ test('says what moved, and whether the file offered a check', async () => {
   });
 });
 
+test('the opening balance can be booked afterwards', async () => {
+  const own = node.newName();
+  const file = text('Date,Amount,Balance|2025-03-01,-1.00,99.00');
+  expect((await node.bank(own, file)).stderr).toMatch(/warning: .*--opening-balance/);
+  await node.bank(own, file, '--opening-balance', 'equity');
+  expect(node.posted(own)).toBe('99.00');
+});
+
 test('the oldest row is paid first, also across the blocks of a large file', async () => {
   const own = node.newName();
   await node.client.openAccounts([{ name: own, ledger: 'USD', minBalance: '0' }]);

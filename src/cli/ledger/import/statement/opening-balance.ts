@@ -1,5 +1,5 @@
-/** Books the opening balance of a statement into an account that has no transfers yet. */
-import { type LedgerClient } from '../../../../client';
+/** Books the opening balance of a statement into an account that has nothing from before it. */
+import { type BalanceView, type LedgerClient } from '../../../../client';
 import { UsageError } from '../../terminal';
 import { type ImportRow, type NamedTransfer } from '../import-row';
 import { type Unit } from '../input-chunks';
@@ -25,9 +25,12 @@ export async function openingRows(
   }
   const asked = figures.filter(({ openingRow }) => source !== undefined || openingRow !== undefined);
   const balances = await balancesOf(client, asked);
-  return asked.flatMap(({ account, opening, openingRow }) => {
-    const { debitsPosted = '', creditsPosted = '' } = balances.get(account) ?? {};
-    if (!opening || opening.isZero() || /[1-9]/.test(debitsPosted + creditsPosted)) return [];
+  return asked.flatMap((figure) => {
+    const { account, opening, openingRow } = figure;
+    const balance = balances.get(account);
+    const isEmpty = !balance || !/[1-9]/.test(balance.debitsPosted + balance.creditsPosted);
+    const isMissing = isEmpty || (source !== undefined && hasOnlyTheRows(balance, figure));
+    if (!opening || opening.isZero() || !isMissing) return [];
     if (source === undefined) {
       const advice = 'add --opening-balance ACCOUNT to book it from that account, or --opening-balance none';
       throw new UsageError(
@@ -48,6 +51,12 @@ export async function openingRows(
     const line = openingRow ?? 1;
     return { record: { line, bytes: Buffer.alloc(0), raw: Buffer.alloc(0) }, line, transfer, transaction: '' };
   });
+}
+
+/** Whether the statement has been imported into an empty account, without its opening balance. */
+function hasOnlyTheRows(balance: BalanceView, { moneyIn, moneyOut, opening }: AccountFigures): boolean {
+  const { creditsPosted, debitsPosted, posted } = balance;
+  return moneyIn.equals(creditsPosted) && moneyOut.equals(debitsPosted) && opening?.equals(posted) === false;
 }
 
 /** Puts the opening balances before the first rows. */

@@ -16,6 +16,7 @@ interface Link {
 
 /** The running balance decides. Without one, the dates do. */
 export class RowOrder implements StatementObserver {
+  readonly isAlone = true;
   private readonly links = new Map<string, Link>();
   /** Steps that speak for the oldest row first, minus those that speak against it. */
   private byBalances = 0;

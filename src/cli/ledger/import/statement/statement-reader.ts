@@ -40,6 +40,8 @@ export interface StatementEntry extends RowAmounts {
 export interface StatementObserver {
   entry(entry: StatementEntry): void;
   summary(summary: SummaryRow): void;
+  /** The pass is for this observer alone, so the reader makes no transfers. */
+  readonly isAlone?: boolean;
 }
 
 export interface StatementReaderOptions {
@@ -92,6 +94,7 @@ export class StatementReader {
     if (isTaken) header.checkShape(cells);
     if (table.isLearning) return isTaken ? this.learn(row, record.line) : undefined;
     const entry = isTaken ? this.entryOf(row, record.line) : this.filteredEntry(row, record.line);
+    if (this.options.observer?.isAlone) return undefined;
     if (!entry || entry.omission || (entry.gross.isZero() && entry.fee.isZero())) return undefined;
     const passed = entries.filter(([field]) => !INTERPRETED_FIELDS.has(field));
     return this.rowOf(record, cells, entry, readValues(MAPPED_COLUMNS, passed, record.line, table));
@@ -154,7 +157,21 @@ export class StatementReader {
     const after = balance ?? (isCounted ? before?.plus(amounts.net) : before);
     if (after) this.setBalance(account, after);
     const reason = omission ?? (isCounted ? undefined : 'unbooked');
-    const entry: StatementEntry = { ...amounts, line, account, own, texts, balance, isCounted, omission: reason };
+    // Spreading the amounts into the entry would make a large import several times slower.
+    const { gross, fee, net, currency } = amounts;
+    const entry: StatementEntry = {
+      gross,
+      fee,
+      net,
+      currency,
+      line,
+      account,
+      own,
+      texts,
+      balance,
+      isCounted,
+      omission: reason,
+    };
     observer?.entry(entry);
     if (booked !== undefined || omission) return entry;
     const advice = `add --status '${word}=take' or --status '${word}=skip'`;
@@ -187,10 +204,15 @@ export class StatementReader {
     const payment = movement(gross, own, texts, 'counter_account');
     const fee = movement(entry.fee.negated(), own, texts, 'fee_account');
     if (values['metadata'] && texts.has('metadata_text')) values['metadata'] = shortened(values['metadata'] as Buffer);
-    const fields = { ...values, ...(payment ?? fee), ...(ledger === undefined ? {} : { ledger }) } as NamedTransfer;
-    const { id, occurrence, hasContentId = false } = this.idOf(fields, entry, cells, line);
-    const transfer = { ...fields, id };
-    const origin = { own, occurrence, hasContentId, hasBankId: values['id'] !== undefined };
+    const transfer = Object.assign(
+      values,
+      payment ?? fee,
+      ledger === undefined ? {} : { ledger },
+    ) as unknown as NamedTransfer;
+    const hasBankId = values['id'] !== undefined;
+    const { id, occurrence, hasContentId = false } = this.idOf(transfer, entry, cells, line);
+    values['id'] = id;
+    const origin = { own, occurrence, hasContentId, hasBankId };
     const transaction = texts.get('transaction') ?? '';
     if (!payment || !fee) return { record, line, transfer, transaction, origin };
     return { record, line, transfer, fee: feeOf(transfer, fee), transaction: transaction || id, origin };
@@ -230,7 +252,7 @@ export class StatementReader {
     const content = { account: own.normalize('NFC'), localTime: this.lastLocalTime, amount: gross.toFixed(), text };
     const derived = this.ids.next(content, this.header.occurrenceIn(cells));
     const id = earlier?.idOf(transfer, line, this.header.isOfRefusedRows);
-    return { ...derived, id: id ?? derived.id, hasContentId: id === undefined };
+    return { id: id ?? derived.id, occurrence: derived.occurrence, hasContentId: id === undefined };
   }
 }
 

@@ -67,7 +67,8 @@ export async function statementReport(
   const statements = figures.map(({ account, moneyIn, moneyOut, opening, closing, checks }) => {
     const balance = balances?.get(account)?.posted;
     if (closing && balance !== undefined && !closing.equals(balance)) {
-      const why = 'unless the account has later transfers, its opening balance or an earlier statement is missing';
+      const why =
+        'unless the account has later transfers, an earlier statement or the opening balance (--opening-balance) is missing';
       notes.push(`warning: ${account} holds ${balance}, but the statement closes at ${shown(closing)}; ${why}`);
     }
     return {
