@@ -16,7 +16,10 @@ export class PartitionOrder {
 
   /** Cuts rows into calls. Each has to be answered before the next one is asked for. */
   async *callsOf(rows: readonly ImportRow[]): AsyncGenerator<readonly ImportRow[]> {
-    if (rows.length < 2 || !(await (this.isPartitioned ??= this.hasPartitions()))) return yield rows;
+    if (rows.length < 2 || !(await (this.isPartitioned ??= this.hasPartitions()))) {
+      yield rows;
+      return;
+    }
     const funds = await this.fundsOfPayers(rows);
     const received = new Map<string, Decimal>();
     const ids = new Set<string>();
