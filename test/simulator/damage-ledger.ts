@@ -8,6 +8,9 @@ export interface WrongByte {
   readonly value: number;
 }
 
+/** The program sets such a file aside when it finds damage, and then ends: only its next start does without the file. */
+const ROWS_FILE = /\.rows$/;
+
 interface Harm {
   /** For each group, the index up to which everything may have been on its disk. */
   readonly upTo: readonly number[];
@@ -62,6 +65,16 @@ export class DamageLedger {
     this.hurt.set(node, { upTo, wrong: [...(before?.wrong ?? []), ...wrong] });
   }
 
+  /** A process has opened a group, so it does not depend on the files of the group that are gone by now. */
+  opened(node: SimNode, group: number): void {
+    const harm = this.hurt.get(node);
+    if (!harm) return;
+    const wrong = harm.wrong.filter(
+      (byte) => !byte.path.includes(`/groups/${group}/`) || !ROWS_FILE.test(byte.path) || isOnDisk(node, byte),
+    );
+    this.hurt.set(node, { ...harm, wrong });
+  }
+
   /** Strikes off those that have everything again. */
   private look(): void {
     for (const [node, harm] of this.hurt) if (this.isBack(node, harm)) this.hurt.delete(node);
@@ -72,13 +85,17 @@ export class DamageLedger {
     for (const { group, running } of node.members) {
       if (!running || running.replica.appliedIndex < upTo[group]! || running.replica.status().mayHaveLost) return false;
     }
-    if (wrong.some(({ path, position, value }) => node.disk.find(path)?.byteAt(position) === value)) return false;
+    if (wrong.some((byte) => ROWS_FILE.test(byte.path) || isOnDisk(node, byte))) return false;
     // A node may learn late that it is no member any more, but not that it is one again.
     return this.world.configurations().every(({ voters, servers }) => {
       const namesakes = servers.filter(({ name }) => name === node.name);
       return voters.includes(node.id) && namesakes.length === 1;
     });
   }
+}
+
+function isOnDisk({ disk }: SimNode, { path, position, value }: WrongByte): boolean {
+  return disk.find(path)?.byteAt(position) === value;
 }
 
 /** So many voters can be done without. */

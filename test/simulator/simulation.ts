@@ -248,6 +248,7 @@ export class Simulation implements SimWorld {
       member.name,
       `up: term ${hardState.term}, snapshot ${index}, log to ${log.lastIndex}.${log.lastTerm}`,
     );
+    this.damage.opened(node, member.group);
     const end = { index: log.lastIndex, term: log.lastTerm };
     raft.opened(member, { end, hardState, mayHaveLost }, this.damage.isHurt(node));
     if (index > 0) committed.expectState(member.name, index, machine.hash());

@@ -23,8 +23,12 @@ const KEPT_CHARACTERS = 65_536;
 /** A fragment that names what its source does not have breaks the program at once, and proves nothing of the simulator. */
 const NO_PROGRAM = /^(ReferenceError|SyntaxError): /;
 
+const USUAL_RUNS = ['--partitions', '1'];
+
 interface Choice {
   readonly mutations: readonly Mutation[];
+  /** Whether a seed that finds a bug is run without the bug, too. The sample leaves that out to save time. */
+  readonly hasControls: boolean;
   readonly jobs: number;
   readonly seed: number;
   readonly seeds: number;
@@ -44,13 +48,16 @@ export async function prove(argv: readonly string[], script: string, print: (tex
     print(`${(error as Error).message}\n${USAGE}`);
     return 2;
   }
-  const { mutations, jobs, seed, seeds } = choice;
+  const { mutations, hasControls, jobs, seed, seeds } = choice;
   print(`| mutation | found by | at seed | after seeds |\n| --- | --- | --- | --- |\n`);
   const waiting = [...mutations];
+  const controls = new Map<string, Promise<Verdict>>();
   let missed = 0;
   const work = async (): Promise<void> => {
     for (let mutation = waiting.shift(); mutation; mutation = waiting.shift()) {
-      const verdict = await verdictOn(mutation, script, seed, seeds);
+      const { name, runs = USUAL_RUNS } = mutation;
+      let verdict = await verdictOn([script, '--mutate', name, ...runs], seed, seeds);
+      if (hasControls) verdict = await controlled(verdict, [script, ...runs], controls);
       if (verdict.kind === 'missed') missed += 1;
       print(rowOf(mutation, verdict, seed));
     }
@@ -88,20 +95,33 @@ function chosen(argv: readonly string[]): Choice {
   const some = key === undefined ? names?.split(',') : sampleFor(key);
   return {
     mutations: some?.map(mutationNamed) ?? ALL_MUTATIONS,
+    hasControls: key === undefined,
     jobs: whole(values.jobs, 1),
     seed: whole(values.seed, 1),
     seeds: whole(values.seeds, 200),
   };
 }
 
-/** In a process of its own, since the sources are loaded once. */
-function verdictOn(
-  { name, runs = ['--partitions', '1'] }: Mutation,
-  script: string,
-  seed: number,
-  seeds: number,
+/**
+ * A seed that fails anyway would seem to find every bug.
+ * @param controls the runs without a bug so far, which most bugs share
+ */
+async function controlled(
+  verdict: Verdict,
+  command: readonly string[],
+  controls: Map<string, Promise<Verdict>>,
 ): Promise<Verdict> {
-  const args = [script, '--mutate', name, ...runs, '--seed', String(seed), '--seeds', String(seeds)];
+  if (verdict.kind === 'missed') return verdict;
+  const key = [...command, verdict.seed].join(' ');
+  const control = controls.get(key) ?? verdictOn(command, verdict.seed, 1);
+  controls.set(key, control);
+  if ((await control).kind === 'missed') return verdict;
+  return { kind: 'missed', why: `seed ${verdict.seed} fails without the bug, too` };
+}
+
+/** In a process of its own, since the sources are loaded once. */
+function verdictOn(command: readonly string[], seed: number, seeds: number): Promise<Verdict> {
+  const args = [...command, '--seed', String(seed), '--seeds', String(seeds)];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'], timeout: MOST_MINUTES * 60_000 });
   let text = '';
   const keep = (chunk: Buffer): void => {

@@ -2,7 +2,32 @@ import { createHash } from 'node:crypto';
 
 const SAMPLE_SIZE = 3;
 
-export const FREQUENT_BUGS: readonly string[] = ['id-not-looked-for', 'payment-only-acknowledged', 'money-appears-in-a-partition'];
+/**
+ * Bugs that ordinary traffic shows, without a rare combination of faults. Whatever course a change to the program gives the
+ * seeds, one of the first few finds each of them. Add no bug that is found only now and then: it would make CI fail by chance.
+ */
+export const FREQUENT_BUGS: readonly string[] = [
+  'follower-acknowledges-before-the-sync',
+  'apply-ahead-of-the-own-disk',
+  'read-does-not-wait-for-apply',
+  'token-ignored',
+  'id-not-looked-for',
+  'apply-reads-the-clock',
+  'state-depends-on-the-node',
+  'answer-of-a-neighbour',
+  'limit-not-looked-at',
+  'one-side-of-a-transfer',
+  'settlement-only-acknowledged',
+  'payment-only-acknowledged',
+  'payee-gets-more',
+  'retry-pays-again',
+  'acknowledged-before-the-payee-has-it',
+  'hold-ends-only-at-the-payer',
+  'open-transfer-depends-on-the-node',
+  'amount-changed-by-the-routing',
+  'limit-lowered-below-a-reservation',
+  'money-appears-in-a-partition',
+];
 
 /** The same key gives the same bugs, and each bug is equally likely. */
 export function sampleFor(key: string): readonly string[] {
