@@ -6,7 +6,8 @@ export const APPEND = { atLeastOnce: true, timeoutMs: 60_000 };
 
 /** @param {string} [addresses] some nodes of the cluster, separated by commas */
 export function connectTo(addresses = 'localhost:8300') {
-  return LedgerClient.connect({ addresses: addresses.split(',') });
+  const timeoutMs = Number(process.env.EXAMPLE_TIMEOUT_MS ?? 10_000);
+  return LedgerClient.connect({ addresses: addresses.split(','), timeoutMs });
 }
 
 /** @type {(() => Promise<unknown>)[]} */

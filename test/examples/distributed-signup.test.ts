@@ -50,7 +50,7 @@ describe('while servers and nodes are killed', () => {
 
   /** Asks for names one after the other until `signal`, and returns the answers by name. */
   async function ask(person, signal) {
-    const environment = { ...process.env, LEDGER_ADDR: cluster.addresses.join(',') };
+    const environment = { ...process.env, LEDGER_ADDR: cluster.addresses.join(','), EXAMPLE_TIMEOUT_MS: '120000' };
     const child = spawn(join(EXAMPLE, 'signup-ctl'), { env: environment, stdio: ['pipe', 'pipe', 'inherit'] });
     const answers = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
     const won = [];
