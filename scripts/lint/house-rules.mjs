@@ -25,7 +25,8 @@ function rootName(callee) {
 function groupsTests(node) {
   /** @type {Node | null} */
   const parent = node.parent;
-  return parent?.type === 'CallExpression' && parent.callee !== node && rootName(parent.callee) === 'describe';
+  if (parent?.type !== 'CallExpression' || parent.callee === node) return false;
+  return ['describe', 'describeUnless', 'describeWith'].includes(rootName(parent.callee) ?? '');
 }
 
 /**
