@@ -109,7 +109,7 @@ class CrossingRun {
   }
 
   async toTheEnd(): Promise<void> {
-    const { network, options, random, time } = this;
+    const { network, options, time } = this;
     this.partitions.forEach((_, number) => this.elect(number));
     if (options.killAt === undefined) this.planFaults();
     network.beforeSend = (count) => {

@@ -77,7 +77,13 @@ async function open(chain: readonly Issued[], ca: readonly Issued[], nodeName = 
   const der = await webcrypto.subtle.exportKey('pkcs8', chain[0]!.key);
   writeFileSync(files.key, x509.PemConverter.encode(der, 'PRIVATE KEY'));
   const events = { info: () => undefined, warn: () => undefined };
-  return LiveCertificates.open({ use: nodeName === '' ? 'server' : 'peer', files, nodeName, events, now: () => Date.now() });
+  return LiveCertificates.open({
+    use: nodeName === '' ? 'server' : 'peer',
+    files,
+    nodeName,
+    events,
+    now: () => Date.now(),
+  });
 }
 
 /** Connects the two, and returns what `inspect` finds on the accepting side. */

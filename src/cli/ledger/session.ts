@@ -76,10 +76,18 @@ export class Session {
     return (this.terminal.stdout as Writable & { readonly isTTY?: boolean }).isTTY === true;
   }
 
-  /** Connects, runs `work`, and disconnects. For work that prints as it goes, or shows itself how far it is. */
-  async connected<T>(work: (client: LedgerClient) => Promise<T>): Promise<T> {
+  /**
+   * Connects, runs `work`, and disconnects. For work that prints as it goes, or shows itself how far it is.
+   * @param isBulk whether its calls are large. A busy node needs longer for those, and repeating them would only add load.
+   */
+  async connected<T>(work: (client: LedgerClient) => Promise<T>, { isBulk = false } = {}): Promise<T> {
+    const { timeoutMs } = this;
     const client = await this.waiting('connecting', () =>
-      LedgerClient.connect({ ...this.settings, timeoutMs: this.timeoutMs }),
+      LedgerClient.connect({
+        ...this.settings,
+        timeoutMs,
+        ...(isBulk && { attemptTimeoutMs: Math.ceil(timeoutMs / 2) }),
+      }),
     );
     try {
       return await work(client);

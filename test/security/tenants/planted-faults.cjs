@@ -20,6 +20,6 @@ const compile = Reflect.get(Module.prototype, '_compile');
 Reflect.set(Module.prototype, '_compile', function (code, path, ...rest) {
   if (!/[\\/]node[\\/]run\.js$/.test(path)) return compile.call(this, code, path, ...rest);
   const [pattern, replacement] = FAULTS[name];
-  if (!pattern.test(code)) throw new Error(`The fault "${name}" no longer fits the code. Update ${__filename}.`);
+  if (!pattern.test(code)) throw new Error(`The fault "${name}" no longer fits the code. Update planted-faults.cjs.`);
   return compile.call(this, code.replace(pattern, replacement), path, ...rest);
 });

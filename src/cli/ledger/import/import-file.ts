@@ -22,6 +22,8 @@ import { withInput } from './sources/opened-input';
 import { type WrittenSheet } from './sources/workbook/sheet-as-csv';
 import { type ImportReport, printReport } from './statement/statement-report';
 
+const BULK = { isBulk: true };
+
 export async function runImport(session: Session, file: string | undefined, options: ImportOptions): Promise<void> {
   if (options.listProfiles) return listProfiles(session);
   const given = profileIn(options);
@@ -58,7 +60,7 @@ async function importFile(session: Session, file: string, options: ImportOptions
     await session.connected(async (client) => {
       await session.waiting('checking the accounts', () => checked.prepare(client, false));
       await dryRunImport(client, session, checked, { refused, isJson });
-    });
+    }, BULK);
   });
 }
 
@@ -118,7 +120,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
       line.end();
       refused.close();
     }
-  });
+  }, BULK);
 }
 
 /** The first four are there since the first version, whose state files are taken up. */

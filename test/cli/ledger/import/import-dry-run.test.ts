@@ -22,7 +22,7 @@ afterEach(async () => {
 });
 
 const run = (args: string, options?: CommandOptions): Promise<CommandResult> =>
-  ledger(['--addr', cluster.addresses.join(','), ...args.split(' ')], options);
+  ledger(['--addr', cluster.addresses.join(','), '--timeout', '120s', ...args.split(' ')], options);
 const at = (name: string): string => join(folder, name);
 const hash = (): string => cluster.shared.status({ stateHash: true }).groups[0]!.stateHash!;
 

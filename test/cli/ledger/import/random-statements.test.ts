@@ -43,7 +43,7 @@ async function round(seed: number, onFile: (path: string) => void): Promise<void
   }
   for (const content of random.chance(0.4) ? [firstPart, statement] : [statement]) {
     const { exitCode, stderr } = await imported(content);
-    expect({ exitCode, stderr }).toMatchObject({ exitCode: 0, stderr: expect.not.stringMatching(/warning/) as string });
+    expect(`status ${exitCode}: ${stderr}`).toMatch(/^status 0: (?!.*warning)/s);
   }
   expect(node.posted(own)).toBe(decimal(closing));
 }
