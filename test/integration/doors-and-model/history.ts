@@ -76,7 +76,7 @@ export class DoorsHistory {
     const door = this.doorFor(units);
     const where = `call ${call} of seed ${this.seed}, ${door} of node ${node + 1}: ${text(units)}`;
     this.count(door);
-    const said = door === 'payment' ? [defaulted(units[0]!)] : units;
+    const said = door === 'payment' ? [defaulted(units[0]!, this.model)] : units;
     const rows = door === 'rows' ? this.rowsOf(units) : [];
     const answers = await this.ask(door, node, units, rows);
     const faults = said
@@ -209,11 +209,13 @@ export class DoorsHistory {
   }
 }
 
-/** What a payment over HTTP says where it says nothing. */
-function defaulted(unit: Unit): Unit {
+/** A payment over HTTP that names no ledger is in that of its accounts if both have the same one, and otherwise in USD. */
+function defaulted(unit: Unit, { facts }: Model): Unit {
   const [said] = unit.transfers as [Said];
   const isOfItsOwn = said.kind === 'plain' || said.kind === 'pending';
-  return isOfItsOwn && said.ledger === '' ? { ...unit, transfers: [{ ...said, ledger: 'USD' }] } : unit;
+  const [from, to] = [said.from, said.to].map((name) => facts.accounts.find((one) => one.name === name)?.ledger.code);
+  const ledger = from !== undefined && from === to ? from : 'USD';
+  return isOfItsOwn && said.ledger === '' ? { ...unit, transfers: [{ ...said, ledger }] } : unit;
 }
 
 /** What is refused before the log: of a group all of it. */
