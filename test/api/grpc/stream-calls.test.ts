@@ -166,7 +166,7 @@ describe('ProduceStream', () => {
       throw new NodeError('UNAVAILABLE', 'NO_LEADER', 'No leader.');
     };
     // Called for each message that the server receives.
-    const received = jest.spyOn(Access.prototype, 'renew');
+    const received = jest.spyOn(Access.prototype, 'demand');
     let release: (() => void) | undefined;
     port.beforeCommit = () => new Promise<void>((resolve) => (release = resolve));
     const stream = openStream(log, LOG.ProduceStream);
