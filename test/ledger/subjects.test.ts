@@ -60,7 +60,7 @@ test('the hash tells subjects apart, and is the same on every node', () => {
 });
 
 test('without subjects the state is what it was before there were any', () => {
-  const [older, newer] = [ledgerWithAccounts(2), ledgerWithAccounts()];
+  const [older, newer] = [ledgerWithAccounts(2), ledgerWithAccounts(3)];
   write(older, '', 1);
   write(newer, '', 1);
   older.state.switchRules(3);

@@ -1,9 +1,9 @@
 import { type Client } from '@grpc/grpc-js';
 import { clientDefinition } from '../../../src/proto/load';
-import { accessPolicy, setAccessPolicy } from '../../../src/api/access-changes';
+import { accessPolicy, createAccessKey, setAccessPolicy } from '../../../src/api/access-changes';
 import { NOBODY } from '../../../src/security/caller';
 import { IssuedKeys } from '../../../src/security/issued-keys';
-import { call, failureOf, GrpcDoor } from '../../support/doors';
+import { call, failureOf, GrpcDoor, withoutRights } from '../../support/doors';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { CreateAccessKey, ListAccessKeys, RevokeAccessKey } = clientDefinition('cluster.v1.Cluster');
@@ -56,10 +56,12 @@ test('refusals say why', async () => {
 test('the policy is kept as it was given', async () => {
   const budget = { workMs: 1000, patienceMs: 1000 };
   const context = { caller: NOBODY, quotaOwner: '', budget };
+  const admission = withoutRights();
+  await createAccessKey(port, 'root', context);
   expect(await accessPolicy(port, budget)).toBe('');
-  await setAccessPolicy(port, 'p, root, *, admin\n', context);
+  await setAccessPolicy(port, admission, 'p, root, *, admin\n', context);
   expect(await accessPolicy(port, budget)).toBe('p, root, *, admin\n');
-  await expect(setAccessPolicy(port, 'x'.repeat(262_145), context)).rejects.toMatchObject({
+  await expect(setAccessPolicy(port, admission, 'x'.repeat(262_145), context)).rejects.toMatchObject({
     reason: 'POLICY_TOO_LARGE',
   });
 });
