@@ -1,0 +1,55 @@
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { Readable, Writable } from 'node:stream';
+import { promisify } from 'node:util';
+import { runLedger } from '../../src/cli/ledger/program';
+
+type Help = (words: readonly string[]) => Promise<string>;
+
+/** Lists the commands, arguments and options that --help shows. Descriptions may change, so they are left out. */
+export async function commandFacts(root: string): Promise<string[]> {
+  const program = join(root, 'dist', 'cli', 'ledger-node.js');
+  const nodeHelp: Help = async (words) =>
+    (await promisify(execFile)(process.execPath, [program, ...words, '--help'])).stdout;
+  return [...(await factsOf('ledger', [], ledgerHelp)), ...(await factsOf('ledger-node', [], nodeHelp))];
+}
+
+async function ledgerHelp(words: readonly string[]): Promise<string> {
+  let text = '';
+  const stdout = new Writable({
+    write(chunk, _encoding, done) {
+      text += String(chunk);
+      done();
+    },
+  });
+  await runLedger([...words, '--help'], {
+    stdin: Readable.from([]),
+    stdout,
+    stderr: stdout,
+    environment: {},
+    colors: false,
+    signal: new AbortController().signal,
+    finishWithoutReader: () => undefined,
+  });
+  return text;
+}
+
+async function factsOf(program: string, words: readonly string[], help: Help): Promise<string[]> {
+  const text = await help(words);
+  const command = [program, ...words].join(' ');
+  const terms = (heading: string) => {
+    const section = text.split('\n\n').find((part) => part.startsWith(`${heading}:\n`)) ?? '';
+    return [...section.matchAll(/^ {2}(\S.*?)(?: {2}|$)/gm)].map(([, term]) => term!);
+  };
+  const usage = text.split('\n')[0]!.replaceAll(/ \[(options|command)\]/g, '');
+  const facts = [command, ...(usage.match(/[<[].*?[>\]]/g) ?? []).map((_, i) => `${command} takes argument ${i + 1}`)];
+  for (const term of terms('Options')) {
+    const value = /[<[]/.test(term) ? ' VALUE' : '';
+    for (const flag of term.replace(/ [<[].*/, '').split(', ')) facts.push(`${command} ${flag}${value}`);
+  }
+  for (const term of terms('Commands')) {
+    const name = term.split(/[ |]/)[0]!;
+    if (name !== 'help') facts.push(...(await factsOf(program, [...words, name], help)));
+  }
+  return facts;
+}
