@@ -1,18 +1,18 @@
 import { isIP, isIPv6 } from 'node:net';
 
-/** Written as `127.0.0.1:8301`, `node1:8301` or `[::1]:8301`. */
+/** A network address, written as `127.0.0.1:8301`, `node1:8301` or `[::1]:8301`. */
 export interface Address {
   readonly host: string;
   readonly port: number;
 }
 
-/** The length takes one byte in a datagram, which also needs room for other fields. */
+/** Maximum length of an address. A datagram stores the length in one byte and also needs space for other fields. */
 export const MAX_ADDRESS_BYTES = 255;
 
 const WRITTEN =
   /^(?:\[([0-9a-fA-F:.]+(?:%[0-9A-Za-z._-]+)?)\]|([A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?)):(0|[1-9]\d{0,4})$/;
 
-/** Parses an address; undefined if it is invalid. Port 0 takes a free port. */
+/** Parses an address. Returns undefined if it is invalid. Port 0 means that any free port is used. */
 export function parseAddress(text: string): Address | undefined {
   if (text.length > MAX_ADDRESS_BYTES) return undefined;
   const match = WRITTEN.exec(text);
@@ -27,13 +27,13 @@ export function formatAddress({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Whether others can send to this address: it has a port and is no wildcard. */
+/** Whether other nodes can send to this address: it has a non-zero port and its host is not a wildcard. */
 export function isReachable(text: string): boolean {
   const address = parseAddress(text);
   return address !== undefined && address.port > 0 && !isWildcard(address.host);
 }
 
-/** `0.0.0.0` and every spelling of `::`. */
+/** Returns true for `0.0.0.0` and for every spelling of `::`. */
 export function isWildcard(host: string): boolean {
   return isIP(host) !== 0 && /^[0:.]+$/.test(host);
 }

@@ -18,17 +18,23 @@ export interface ContactOptions {
 }
 
 const ASKED_AT_ONCE = 16;
-/** A member that has lost its disk waits only a few seconds for its cluster to find it. */
+/**
+ * Number of failed or silent hosts contacted per resync. There are several because a member that has lost its disk
+ * waits only a few seconds for its cluster to find it.
+ */
 const LOST_AT_ONCE = 4;
-/** News travels with the probes. A full exchange with a live member only makes sure, and so it is rare. */
+/**
+ * Updates are piggybacked on probes, so a full exchange with a live member is only a safeguard and can be infrequent.
+ */
 const RESYNCS_PER_EXCHANGE = 5;
-/** With more members, full exchanges become less frequent. Otherwise their traffic would grow quadratically. */
+/** Above this cluster size, full exchanges become less frequent. Otherwise their traffic would grow quadratically. */
 const MEMBERS_AT_FULL_RATE = 32;
 
 /**
- * Finds the cluster and stays in touch with all of it. It asks the seeds with growing pauses until a member answers. After
- * that it regularly exchanges everything with one member that failed or never answered, and now and then with a live one.
- * SWIM itself would never contact failed members again, so the two sides of a healed partition would not find each other.
+ * Finds the cluster and keeps this node connected to all of it. The seeds are contacted with exponential backoff until
+ * a member answers. In addition, the full member list is regularly exchanged with a few hosts that have failed or never
+ * answered, and occasionally with a live member. SWIM never contacts failed members again, so without this the two
+ * sides of a healed network partition would not find each other.
  */
 export class Contact {
   private readonly seeds: readonly string[];
@@ -44,19 +50,22 @@ export class Contact {
     this.nextResyncAt = options.clock.monotonicMillis() + options.resyncMs;
   }
 
-  /** True once a member of the cluster has answered, or if there is nobody to ask. */
+  /** True once a member of the cluster has answered, or if there are no seeds to contact. */
   get joined(): boolean {
     return this.found;
   }
 
-  /** Called when a member of the cluster answers that this node belongs to or was told to join. */
+  /** Called when an answer arrives from a member of the cluster that this node belongs to or is configured to join. */
   heardFromCluster(sender: string, clusterId: string): void {
     if (this.found) return;
     this.found = true;
     this.options.log.info({ sender, clusterId, attempts: this.attempts }, 'a member of the cluster answered');
   }
 
-  /** @param now milliseconds on a clock that never goes back */
+  /**
+   * Runs the join attempt and the resync if they are due.
+   * @param now milliseconds on the monotonic clock
+   */
   round(now: number): void {
     if (!this.found && now >= this.nextJoinAt) this.join(now);
     if (now >= this.nextResyncAt) this.resync(now);
@@ -91,7 +100,7 @@ export class Contact {
   }
 }
 
-/** Up to `count` random hosts (Fisher–Yates shuffle). */
+/** Returns up to `count` randomly chosen hosts (Fisher–Yates shuffle). */
 export function pickAtRandom(hosts: readonly string[], count: number, random: Random): string[] {
   const pool = [...hosts];
   const chosen = Math.min(count, pool.length);

@@ -7,20 +7,20 @@ import { SenderSessions } from './replay-window';
 
 export interface DatagramGuardOptions {
   readonly self: string;
-  /** The session of this node. A received datagram with this session is one that it sent to itself. */
+  /** Returns this node's session id. A received datagram with this id is one that the node sent to itself. */
   readonly ownSession: () => string;
   /** Called when this node pings itself, because its own address is among its join addresses. */
   readonly onOwnPing: (seq: number) => void;
   readonly clusterId: () => string;
-  /** Empty where this node has none. */
+  /** Empty if this node has no cluster name. */
   readonly clusterName: string;
   /**
-   * Called when a node with another cluster name expects an answer. It should get one. It will drop that answer, but then it
-   * logs both names too, and it is probably the node with the wrong address.
+   * Called when a node with a different cluster name expects a reply, so that one can be sent. That node drops the
+   * reply but logs both names as well, which helps because it is probably the node that was given the wrong address.
    */
   readonly onOtherName: (from: string) => void;
   readonly keyring: Keyring | undefined;
-  /** Number of senders for which repeated datagrams are detected. */
+  /** Maximum number of senders for which replayed datagrams are detected. */
   readonly senderLimit: number;
   readonly monotonicMillis: () => number;
   readonly drops: Drops;
@@ -30,14 +30,15 @@ export interface AcceptedDatagram {
   readonly sender: string;
   /** Empty while the sender is joining. */
   readonly clusterId: string;
-  /** Empty where the sender has none. */
+  /** Empty if the sender has no cluster name. */
   readonly clusterName: string;
   readonly messages: readonly GossipMessage[];
 }
 
 /**
- * Accepts a datagram, or counts why not. It must be encrypted as expected, come from a member of this cluster or from a node
- * that is joining, be no repetition, and contain only valid messages. Never throws, whatever the bytes.
+ * Validates incoming datagrams and counts the rejected ones by reason. A datagram must be encrypted as expected, come
+ * from a member of this cluster or from a joining node, not be a replay, and contain only valid messages. Never throws,
+ * whatever the input.
  */
 export class DatagramGuard {
   private readonly senders: SenderSessions;
@@ -82,7 +83,8 @@ export class DatagramGuard {
       this.refuseName(opened, from);
       return false;
     }
-    // Without a key, anyone could forge a later session and so make this node ignore the real sender.
+    // Skip replay detection for unencrypted gossip: anyone could forge a later session and make this node ignore the
+    // real sender.
     if (!authentic) return true;
     const verdict = this.senders.accept(sender, session, counter, this.options.monotonicMillis());
     if (verdict !== 'accepted') drops.count(verdict, { from, sender });
@@ -97,7 +99,7 @@ export class DatagramGuard {
     const { self, clusterName: ownName, drops, onOtherName } = this.options;
     const why = nameConflictText(`node ${self}`, ownName, `node ${sender}`, clusterName);
     drops.count('other_cluster_name', { from, sender, clusterName, ownClusterName: ownName }, `dropped gossip: ${why}`);
-    // Answers get no answer. Otherwise two nodes would answer each other for ever.
+    // Reply only to requests. Otherwise two nodes would keep replying to each other forever.
     if (parseMessages(message)?.some(({ type }) => type === 'ping' || type === 'sync')) onOtherName(from);
   }
 }

@@ -19,18 +19,21 @@ export type DropReason =
 
 const LOG_EVERY_MS = 10_000;
 
-/** Reasons that an operator can do something about are logged. The others are normal network noise and only counted. */
+/**
+ * Log messages for the reasons that an operator can act on. The other reasons are normal network noise and are only
+ * counted.
+ */
 const ADVICE: Partial<Record<DropReason, string>> = {
   malformed: 'dropped a datagram that is not valid gossip',
   plaintext_refused: 'dropped unencrypted gossip: this node has a gossip keyring, the sender has none',
   encrypted_refused: 'dropped encrypted gossip: this node has no gossip keyring; start it with --encrypt-key-file',
-  undecryptable: 'dropped gossip that no key of this keyring opens: the sender has another keyring, or it is forged',
+  undecryptable: 'dropped gossip that no key of this keyring can decrypt: the sender uses a different keyring, or the datagram is forged',
   address_conflict:
     'dropped gossip from another node that advertises the address of this one; give each node its own address',
   foreign_cluster:
     'dropped gossip from a node of another cluster; remove its address from this cluster, or ours from it',
-  foreign_record: 'dropped news about a node of another cluster',
-  too_many_members: 'dropped news about another node: the maximum number of members is reached',
+  foreign_record: 'dropped an update about a node of another cluster',
+  too_many_members: 'dropped an update about a new node: the maximum number of members is reached',
   undeliverable: 'a gossip datagram could not be sent',
 };
 
@@ -39,7 +42,10 @@ interface LogState {
   suppressed: number;
 }
 
-/** Counts what is dropped, and logs each reason at most once in ten seconds, so that junk cannot flood the log. */
+/**
+ * Counts dropped datagrams and messages. Logs each reason at most once every ten seconds, so that junk cannot flood the
+ * log.
+ */
 export class Drops {
   private readonly counts = new Map<DropReason, number>();
   private readonly logs = new Map<DropReason, LogState>();
@@ -49,7 +55,7 @@ export class Drops {
     private readonly clock: Clock,
   ) {}
 
-  /** @param advice logged instead of the usual message for this reason */
+  /** @param advice message to log instead of the default one for this reason */
   count(reason: DropReason, fields: Readonly<Record<string, unknown>>, advice = ADVICE[reason]): void {
     this.counts.set(reason, (this.counts.get(reason) ?? 0) + 1);
     if (advice === undefined) return;
@@ -65,7 +71,7 @@ export class Drops {
     state.suppressed = 0;
   }
 
-  /** Counts by reason; reasons that never occurred are missing. */
+  /** Returns the counts by reason. Reasons that never occurred are omitted. */
   snapshot(): ReadonlyMap<DropReason, number> {
     return new Map(this.counts);
   }

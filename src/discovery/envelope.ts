@@ -7,23 +7,24 @@ import { AUTH_TAG_BYTES, NONCE_BYTES, type Keyring } from './keyring';
 import { type Session } from './replay-window';
 
 /*
- * A datagram:
+ * Layout of a datagram:
  *
- *   0 u8 format   1 u8 sealing: 0 plain, 1 AES-256-GCM   2 the sender's session, 8 random bytes   10 u32 counter
- *  14 the body. Encrypted: the ciphertext and a tag of 16 bytes, which also authenticates bytes 0 to 13. Plain: the body and a
- *     CRC-32 of everything before it, since UDP's checksum of 16 bits misses some damage.
+ *   0 u8 format   1 u8 encryption: 0 none, 1 AES-256-GCM   2 the sender's session, 8 random bytes   10 u32 counter
+ *  14 the body. Encrypted: the ciphertext and a 16-byte tag, which also authenticates bytes 0 to 13. Unencrypted: the
+ *     body and a CRC-32 of everything before it, because UDP's 16-bit checksum misses some corruption.
  *
- * The body:
+ * Layout of the body:
  *
- *   0 u48 wall clock of the sender in ms when its session began   6 cluster id, 16 bytes, zero while joining
+ *   0 u48 sender's wall clock in ms at the start of its session   6 cluster id, 16 bytes, zero while joining
  *  22 u8 length of the sender's gossip address   23 the address in ASCII
- *     format 2 only: u8 length of the cluster's name, the name in ASCII
+ *     format 2 only: u8 length of the cluster name, the name in ASCII
  *     then the message
  *
- * Nodes without a cluster name use format 1, the only one that version 0.1.0 understands.
+ * Nodes without a cluster name use format 1, the only format that version 0.1.0 understands.
  *
- * Session and counter form the GCM nonce, which must never repeat: a session is 64 random bits, its counter only increases, and
- * a new session begins before it overflows. They also identify replayed datagrams.
+ * The session and the counter form the GCM nonce, which must never repeat: a session is 64 random bits, its counter
+ * only increases, and a new session begins before the counter overflows. The two are also used to detect replayed
+ * datagrams.
  */
 
 const NAMELESS = 1;
@@ -40,15 +41,15 @@ const SENDER_AT = SENDER_LENGTH_AT + 1;
 const MAX_COUNTER = 0xffff_ffff;
 const JOINING = '0'.repeat(CLUSTER_ID_BYTES * 2);
 
-/** Fits into an Ethernet frame without fragmentation, even with IPv6 and a tunnel. */
+/** Maximum size of a datagram. It fits into an Ethernet frame without fragmentation, even with IPv6 and a tunnel. */
 export const MAX_DATAGRAM_BYTES = 1_372;
 
 export interface OpenedEnvelope {
-  /** The sender's gossip address, as it says. */
+  /** The gossip address that the sender claims to have. */
   readonly sender: string;
   /** Empty while the sender is joining. */
   readonly clusterId: string;
-  /** Empty if the sender has none. */
+  /** Empty if the sender has no cluster name. */
   readonly clusterName: string;
   readonly session: Session;
   readonly counter: number;
@@ -57,13 +58,16 @@ export interface OpenedEnvelope {
   readonly message: Buffer;
 }
 
-/** Wraps outgoing messages. Each node needs exactly one, since it holds the session and its counter. */
+/**
+ * Wraps outgoing messages in envelopes. Each node must use exactly one instance, which holds the session and its
+ * counter.
+ */
 export class Sealer {
   private current: Session;
   private sessionBytes: Buffer;
   private counter = 0;
 
-  /** @param clusterName empty for none */
+  /** @param clusterName empty if the cluster has no name */
   constructor(
     private readonly sender: string,
     private readonly keyring: Keyring | undefined,
@@ -118,7 +122,7 @@ export class Sealer {
 
 type EnvelopeFault = 'malformed' | 'plaintext_refused' | 'encrypted_refused' | 'undecryptable';
 
-/** Unwraps a datagram, or returns what is wrong with it. Never throws, whatever the bytes. */
+/** Unwraps a datagram, or returns the reason why it is invalid. Never throws, whatever the input. */
 export function openEnvelope(datagram: Buffer, keyring: Keyring | undefined): OpenedEnvelope | EnvelopeFault {
   if (datagram.length < HEADER_BYTES || datagram.length > MAX_DATAGRAM_BYTES) return 'malformed';
   const format = datagram.readUInt8(0);
@@ -139,7 +143,7 @@ export function openEnvelope(datagram: Buffer, keyring: Keyring | undefined): Op
   return readBody(header, body, sealing === AES_256_GCM) ?? 'malformed';
 }
 
-/** The body of a plain datagram; undefined if it is damaged. */
+/** Returns the body of an unencrypted datagram, or undefined if its checksum does not match. */
 function withoutChecksum(datagram: Buffer): Buffer | undefined {
   const end = datagram.length - CHECKSUM_BYTES;
   if (end < HEADER_BYTES || datagram.readUInt32LE(end) !== crc32(datagram.subarray(0, end))) return undefined;

@@ -19,20 +19,21 @@ interface Queued {
 export interface UserEventsOptions {
   readonly self: string;
   readonly session: Session;
-  /** Number of origins for which repeated events are detected. */
+  /** Maximum number of origins for which duplicate events are detected. */
   readonly originLimit: number;
   /** False while this node is joining, so that it cannot carry events from one cluster to another. */
   readonly mayRelay: () => boolean;
-  /** Up to `count` other live members in random order. */
+  /** Returns up to `count` other live members in random order. */
   readonly pick: (count: number) => readonly string[];
   readonly send: (message: Buffer, to: string) => void;
   readonly deliver: (event: UserEvent) => void;
 }
 
 /**
- * Broadcasts events by rumour mongering (Demers et al., 1987). The origin sends an event to all live members. Each of them
- * passes it on to a few others, immediately and in the next rounds, to make up for lost datagrams. Session and number identify
- * an event, so each node delivers it once. Delivery is not guaranteed: a member that is cut off meanwhile misses the event.
+ * Broadcasts events by rumour mongering (Demers et al., 1987). The origin sends an event to all live members. Each of
+ * them forwards it to a few others, immediately and again in the following rounds, to make up for lost datagrams. An
+ * event is identified by its session and number, so each node delivers it only once. Delivery is not guaranteed: a
+ * member that is unreachable during that time misses the event.
  */
 export class UserEvents {
   private readonly seen: SenderSessions;
@@ -43,7 +44,10 @@ export class UserEvents {
     this.seen = new SenderSessions(options.originLimit);
   }
 
-  /** Also delivers the event on this node, before it returns. Throws `RangeError` for an invalid name or payload. */
+  /**
+   * Sends an event to all live members, and delivers it on this node before returning. Throws `RangeError` for an
+   * invalid name or payload.
+   */
   broadcast(name: string, payload: Buffer, now: number): void {
     if (!isEventName(name)) {
       throw new RangeError(
@@ -69,7 +73,7 @@ export class UserEvents {
     this.options.deliver(event);
   }
 
-  /** Sends recent events again; called in each gossip round. */
+  /** Retransmits recent events. Called once per gossip round. */
   round(): void {
     for (const queued of this.queue) {
       for (const to of this.options.pick(FANOUT)) {

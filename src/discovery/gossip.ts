@@ -26,7 +26,7 @@ import { Suspicions } from './suspicion';
 import { openUdpSocket, type DatagramSocket } from './udp-socket';
 
 interface GossipEvents {
-  /** Another member is new, or its tags or state changed. `previousState` is undefined for a new member. */
+  /** Emitted when another member appears or its tags or state change. `previousState` is undefined for a new member. */
   change: [member: GossipMember, previousState: MemberState | undefined];
   /** A user event, delivered once on each node including its sender. `from` is the sender's gossip address. */
   event: [name: string, payload: Buffer, from: string];
@@ -35,13 +35,16 @@ interface GossipEvents {
 const GOODBYES = 3;
 const GOODBYE_PAUSE_MS = 30;
 const ANNOUNCED_AT_ONCE = 16;
-/** A node does not learn from others about members that it would forget soon. Else they would never be forgotten everywhere. */
+/**
+ * Updates about an unknown member that has been gone for more than this fraction of `reapAfterMs` are ignored.
+ * Otherwise nodes would keep reintroducing the member to each other, and it would never be forgotten everywhere.
+ */
 const REAP_MARGIN = 0.9;
 
 /**
- * Tracks which nodes are alive and what they say about themselves. It uses npm `swim`, with the changes listed in
- * docs/internals/gossip.md. Gossip decides nothing: a node that appears here joins the Raft group only after it has
- * identified itself over RPC.
+ * Tracks which nodes are alive and which tags they advertise. Uses the npm package `swim`, with the changes listed in
+ * docs/internals/gossip.md. Gossip makes no membership decisions: a node that appears here joins the Raft group only
+ * after it has identified itself over RPC.
  */
 export class Gossip extends EventEmitter<GossipEvents> {
   private readonly intervals: GossipIntervals;
@@ -60,7 +63,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
   private stopRounds = (): void => undefined;
   private lastRoundAt: number;
   private ownNews = false;
-  /** Who has probed this node while it had no cluster, and got its record for that. */
+  /** Nodes that probed this node while it had no cluster, and that were sent its record in response. */
   private readonly greeted = new Set<string>();
   private departure: Promise<void> | undefined;
 
@@ -86,7 +89,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
 
   private constructor(
     private readonly options: GossipOptions,
-    /** The address that this node gossips under. */
+    /** The gossip address that this node advertises. */
     readonly gossipAddr: string,
     private readonly socket: DatagramSocket,
     private readonly drops: Drops,
@@ -141,7 +144,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
     this.guard = this.makeGuard();
   }
 
-  /** True once a member of the cluster has answered, or if there was nobody to ask. */
+  /** True once a member of the cluster has answered, or if there were no seeds to contact. */
   get joined(): boolean {
     return this.contact.joined;
   }
@@ -151,7 +154,10 @@ export class Gossip extends EventEmitter<GossipEvents> {
     if (!this.departure) this.addresses.ask();
   }
 
-  /** The last answer from each join address, possibly from this node itself. Addresses that never answered are missing. */
+  /**
+   * Returns the last answer from each join address, which may be this node's own. Addresses that never answered are
+   * omitted.
+   */
   joinAddresses(): readonly AddressAnswer[] {
     return this.addresses.answers();
   }
@@ -170,7 +176,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
     );
   }
 
-  /** A live member with this name but another node id, which means that two nodes have the same name. */
+  /** Finds a live member with this name but a different node id, which means that two nodes have the same name. */
   duplicateOf(name: string, nodeId: string = this.swim.tags.nodeId): GossipMember | undefined {
     return this.members().find(({ tags, state }) => tags.name === name && tags.nodeId !== nodeId && isLive(state));
   }
@@ -200,12 +206,14 @@ export class Gossip extends EventEmitter<GossipEvents> {
     this.events.broadcast(name, payload, this.options.clock.monotonicMillis());
   }
 
-  /** Leaves for good: the others list this node as `left`. */
+  /** Leaves the cluster permanently. The other members list this node as `left`. */
   leave(): Promise<void> {
     return (this.departure ??= this.depart(true));
   }
 
-  /** Stops, and tells the others, which list this node as `failed` right away. It may come back. */
+  /**
+   * Stops gossiping and notifies the other members, which immediately list this node as `failed`. It may rejoin later.
+   */
   stop(): Promise<void> {
     return (this.departure ??= this.depart(false));
   }
@@ -307,7 +315,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
     if (!accepted) return;
     const { sender, clusterId, clusterName, messages } = accepted;
     this.heardFrom(sender, from, clusterName);
-    // Any cluster may contact a node that is joining. That says nothing about its join addresses.
+    // Any cluster may contact a joining node, so only a datagram from this node's own cluster counts as contact here.
     if (clusterId !== '' && clusterId === this.swim.tags.clusterId) this.contact.heardFromCluster(sender, clusterId);
     for (const message of messages) {
       // A listener may have stopped this node while it handled the previous message.
@@ -326,12 +334,12 @@ export class Gossip extends EventEmitter<GossipEvents> {
         if (clusterId !== '') this.contact.heardFromCluster(sender, clusterId);
         return;
       case 'pingReq':
-        // In a cluster of two, the node that did not answer is asked to probe itself. It just answers.
+        // In a two-node cluster, the node that did not answer is asked to probe itself. Treat that as a direct ping.
         if (message.destination === gossipAddr) return swim.pinged(message.seq, sender, from);
         if (swim.isKnown(message.destination)) return swim.askedToProbe(message.seq, message.destination, from);
         return drops.count('unknown_destination', { sender, destination: message.destination });
       case 'sync':
-        // The answer goes to the address in the record, so only the node at that address may ask for it.
+        // The reply is sent to the address in the record, so only the node at that address may request it.
         if (message.record.gossipAddr !== sender) return drops.count('malformed', { from, sender });
         if (this.accepts(message.record, sender)) swim.synced(message.record);
         return;
@@ -344,8 +352,10 @@ export class Gossip extends EventEmitter<GossipEvents> {
   }
 
   /**
-   * A cluster may still probe a node that was here before. Whoever has come in its place and has no cluster learns of it this way,
-   * and tells the prober who it is. News that came earlier may have made the prober known already, so that does not count.
+   * Introduces this node, once per prober, while it has no cluster. A cluster may still be probing a node that
+   * previously had this address. Starting a full exchange lets the new node learn about that cluster and tells the
+   * prober who is here now. It does not matter whether the prober is already known, because an earlier update may have
+   * mentioned it.
    */
   private greet(sender: string, from: string): void {
     if (this.swim.tags.clusterId !== '' || this.greeted.has(sender) || this.greeted.size > this.maxMembers) return;
@@ -355,7 +365,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
 
   private accepts(record: MemberRecord, sender: string): boolean {
     const { gossipAddr, tags, state, goneForMs } = record;
-    // News about this node itself: SWIM objects to what is wrong, and ignores the rest.
+    // Always accept an update about this node itself: SWIM refutes it if it is wrong and ignores it otherwise.
     if (gossipAddr === this.gossipAddr) return true;
     if (!mayGossip(this.swim.tags.clusterId, tags.clusterId)) {
       this.drops.count('foreign_record', { sender, gossipAddr, clusterId: tags.clusterId });
@@ -363,7 +373,8 @@ export class Gossip extends EventEmitter<GossipEvents> {
     }
     if (this.swim.isKnown(gossipAddr)) return true;
     if (isLive(state)) return this.makeRoomFor(record, sender);
-    // A member that was gone before this node started. It never replaces another: two nodes would keep telling each other.
+    // This is an unknown member that has already failed or left. It must never evict another member from the table, or
+    // two nodes would keep sending each other the evicted records.
     return goneForMs < this.intervals.reapAfterMs * REAP_MARGIN && this.table.makeRoom()?.length === 0;
   }
 

@@ -5,15 +5,15 @@ import { type MemberState, type Tags } from './member';
 import { encodeRecord, SYNC, UPDATE, type MemberRecord } from './messages';
 
 /*
- * npm swim 0.6.0 implements the SWIM protocol: probing, indirect probing, suspicion and dissemination (Das, Gupta, Motivala:
- * SWIM, 2002). It does not handle untrusted input and has some bugs. So this class wraps one instance and replaces some of its
- * methods:
+ * The npm package swim 0.6.0 implements the SWIM protocol: probing, indirect probing, suspicion and dissemination (Das,
+ * Gupta, Motivala: SWIM, 2002). It does not handle untrusted input and has some bugs, so this class wraps one instance
+ * and replaces these parts:
  *
- *  net          no socket of its own: it sends through `send`, and only receives valid messages
- *  codec        uses the records of ./messages.ts
- *  suspicion    its timer may never end in a small cluster; ./suspicion.ts replaces it
- *  updateFaulty it ignores news about failed and unknown members, which leaving and joining nodes need
- *  sync         it sends its own record first, so a healed partition takes two rounds instead of one
+ *  net          The replacement has no socket of its own. It sends through `send` and receives only validated messages.
+ *  codec        The replacement uses the record format of ./messages.ts.
+ *  suspicion    The original timer may never expire in a small cluster. ./suspicion.ts replaces it.
+ *  updateFaulty The original ignores updates about failed and unknown members, which leaving and joining nodes need.
+ *  sync         The original sends the node's own record first, so healing a partition takes two rounds instead of one.
  */
 
 const ALIVE = 0;
@@ -23,7 +23,7 @@ const PROBE_RELAYS = 3;
 
 interface SwimMeta {
   readonly tags: Tags;
-  /** Set by a member that leaves for good. `swim` itself only knows "faulty". */
+  /** Set by a member that leaves permanently. `swim` itself has only the state "faulty". */
   readonly left: boolean;
 }
 
@@ -37,16 +37,18 @@ export interface HardenedSwimOptions {
   readonly indirectProbeTimeoutMs: number;
   readonly maxMessageBytes: number;
   readonly send: (message: Buffer, to: string) => void;
-  /** Called with accepted news about another member. */
+  /** Called with each accepted update about another member. */
   readonly onNews: (record: MemberRecord) => void;
-  /** Called when this node has new tags, or objects to a suspicion. */
+  /** Called when this node's tags change or when it refutes a suspicion. */
   readonly onOwnNews: () => void;
   readonly goneForMs: (host: string) => number;
 }
 
 export class HardenedSwim {
   private readonly swim: Swim<SwimMeta>;
-  /** From the record that is being processed. `swim` has no field for it. */
+  /**
+   * The `goneForMs` value of the record that is being processed. It is kept here because `swim` has no field for it.
+   */
   private goneForMs = 0;
 
   constructor(private readonly options: HardenedSwimOptions) {
@@ -62,7 +64,8 @@ export class HardenedSwim {
       udp: { type: options.ipv6 ? 'udp6' : 'udp4', maxDgramSize: options.maxMessageBytes },
       preferCurrentMeta: true,
     });
-    // Probe numbers start at random, so that a replayed answer from an earlier run matches no probe of this one.
+    // Probe sequence numbers start at a random value, so that a replayed ack from an earlier run cannot match a current
+    // probe.
     this.swim.failureDetector.seq = randomInt(2 ** 40);
     this.replaceNet();
     this.replaceCodec();
@@ -95,10 +98,14 @@ export class HardenedSwim {
     return hostToMember[host] !== undefined || hostToFaulty[host] !== undefined;
   }
 
-  /** @param replyTo source of the datagram; `sender` may be a host name or another address */
+  /**
+   * Handles a ping.
+   * @param replyTo source address of the datagram; `sender` may be a host name or a different address
+   */
   pinged(seq: number, sender: string, replyTo: string): void {
     const held = this.swim.membership.hostToFaulty[sender];
-    // The prober is alive, although this node lists it as failed. It is told, so that it objects right away.
+    // The prober is alive although this node lists it as failed. Send it that record, so that it can refute it
+    // immediately.
     if (held) this.swim.net.sendMessages([{ type: UPDATE, data: held.data() }], replyTo);
     this.swim.net.emit('ping', { seq }, replyTo);
   }
@@ -111,7 +118,7 @@ export class HardenedSwim {
     this.swim.net.emit('pingreq', { seq, destination }, replyTo);
   }
 
-  /** Answers a request for a full exchange with everything known, and stores the sender's own record. */
+  /** Answers a request for a full exchange with all known members, and stores the sender's own record. */
   synced(record: MemberRecord): void {
     this.swim.net.emit('sync', this.toSwim(record));
   }
@@ -122,7 +129,7 @@ export class HardenedSwim {
     this.goneForMs = 0;
   }
 
-  /** Declares a suspect failed, unless it has objected. */
+  /** Declares a suspected member failed, unless it has refuted the suspicion. */
   declareFailed(host: string, incarnation: number): void {
     const { membership } = this.swim;
     const member = membership.get(host);
@@ -134,7 +141,7 @@ export class HardenedSwim {
     this.swim.membership.sync([...hosts]);
   }
 
-  /** Sends this node's own record to these hosts. Gossip tells the others. */
+  /** Sends this node's own record to the given hosts. The other members learn of it through gossip. */
   announce(hosts: readonly string[]): void {
     for (const host of hosts) {
       this.swim.net.sendMessages([{ type: UPDATE, data: this.swim.membership.local.data() }], host);
@@ -149,12 +156,15 @@ export class HardenedSwim {
     this.swim.disseminator.removeUpdate({ host });
   }
 
-  /** Stops the protocol. Only `sayGoodbye` works after that. */
+  /** Stops the protocol. Only `announceDeparture` works after that. */
   stop(): void {
     this.swim.leave();
   }
 
-  /** Tells the hosts that this node has stopped, or `left` for good. Call `stop` first, or this node objects to it. */
+  /**
+   * Tells the hosts that this node has stopped or, if `left` is set, has left permanently. Call `stop` first, or this
+   * node will refute its own announcement.
+   */
   sayGoodbye(hosts: readonly string[], left: boolean): void {
     const own = this.swim.membership.local.data();
     const meta: SwimMeta = { tags: own.meta.tags, left };
@@ -182,7 +192,7 @@ export class HardenedSwim {
         ? encodeRecord(toRecord(data, this.options.goneForMs(data.host)))
         : Buffer.from(JSON.stringify(data));
     codec.decode = () => {
-      throw new Error('swim was to decode a message itself; every message is checked and parsed before it gets there');
+      throw new Error('swim must not decode messages itself: every message is validated and parsed before it is passed to swim');
     };
   }
 
@@ -190,7 +200,7 @@ export class HardenedSwim {
     const { membership, net } = this.swim;
     membership.suspectListener = (probed) => {
       const current = membership.get(probed.host);
-      // There is newer information about this member than the failed probe.
+      // Ignore the failed probe if there is newer information about this member.
       if (current?.state !== ALIVE || current.incarnation !== probed.incarnation) return;
       const data = { ...current.data(), state: SUSPECT } as const;
       membership.onUpdate(data);
@@ -217,7 +227,7 @@ export class HardenedSwim {
     const { membership, net } = this.swim;
     membership.sync = (hosts) => {
       const others = membership.all(false, true).map((data) => ({ type: UPDATE, data }) as const);
-      // The last message asks for an answer. By then the other side has read, and objected to, what is wrong about it.
+      // The request for a reply goes last, so that the peer has already read and refuted any wrong record about itself.
       const messages = [...others, { type: SYNC, data: membership.local.data() } as const];
       for (const host of hosts) net.sendMessages(messages, host);
     };

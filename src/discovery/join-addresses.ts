@@ -9,13 +9,13 @@ export interface AddressAnswer {
   readonly clusterId: string;
 }
 
-/** SWIM's own probes have smaller numbers. */
+/** Lowest sequence number used here. SWIM's own probes have smaller numbers, so the two cannot collide. */
 const FIRST_NUMBER = 2 ** 49;
 const NUMBERS = 2 ** 47;
 
 /**
- * Finds out which node and cluster is at each join address. The sender address in a datagram is no proof of that. So each
- * address gets a ping with a random number, which only the node that received it can answer.
+ * Determines which node and cluster is at each join address. The sender address in a datagram does not prove that, so
+ * each address is pinged with a random sequence number, which only the node that received the ping can return.
  */
 export class JoinAddresses {
   private readonly numbers = new Map<number, string>();
@@ -32,7 +32,10 @@ export class JoinAddresses {
     for (const [number, address] of this.numbers) this.ping(number, address);
   }
 
-  /** @returns false if the number belongs to one of SWIM's own probes */
+  /**
+   * Records an ack.
+   * @returns false if the number belongs to one of SWIM's own probes
+   */
   answered(number: number, gossipAddr: string, clusterId: string): boolean {
     const address = this.numbers.get(number);
     if (address === undefined) return false;
@@ -40,7 +43,7 @@ export class JoinAddresses {
     return true;
   }
 
-  /** The last answer from each address. Addresses that never answered are missing. */
+  /** Returns the last answer from each address. Addresses that never answered are omitted. */
   answers(): readonly AddressAnswer[] {
     return [...this.latest.values()];
   }

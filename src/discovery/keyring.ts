@@ -8,7 +8,7 @@ const MAX_KEYS = 16;
 export const NONCE_BYTES = 12;
 export const AUTH_TAG_BYTES = 16;
 
-/** An invalid key file. The message names the line, but never contains the key. */
+/** Thrown for an invalid key file. The message gives the line number but never contains the key. */
 export class KeyringError extends Error {
   override readonly name = 'KeyringError';
 }
@@ -76,7 +76,10 @@ export class Keyring {
     return Buffer.concat([cipher.update(plaintext), cipher.final(), cipher.getAuthTag()]);
   }
 
-  /** Returns the plaintext; undefined if no key fits, because the data is forged or damaged, or a key is missing. */
+  /**
+   * Returns the plaintext, or undefined if no key decrypts it because the data is forged or corrupt, or the key is
+   * missing.
+   */
   decrypt(nonce: Buffer, additional: Buffer, sealed: Buffer): Buffer | undefined {
     if (sealed.length < AUTH_TAG_BYTES) return undefined;
     const ciphertext = sealed.subarray(0, sealed.length - AUTH_TAG_BYTES);
@@ -89,7 +92,8 @@ export class Keyring {
       try {
         return Buffer.concat([plaintext, decipher.final()]);
       } catch {
-        // The tag does not match this key. If no other key fits either, the caller counts and logs the datagram.
+        // Authentication failed with this key. If it fails with all the others too, the caller counts and logs the
+        // datagram.
         continue;
       }
     }

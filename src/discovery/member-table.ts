@@ -41,7 +41,7 @@ export class MemberTable {
     if (news && !this.isSuperseded(member)) onChange(member, previous?.member.state);
   }
 
-  /** Without the old addresses of nodes that have moved. */
+  /** Returns the members, omitting the old addresses of nodes that have moved. */
   members(): GossipMember[] {
     return [...this.entries.values()].map((entry) => entry.member).filter((member) => !this.isSuperseded(member));
   }
@@ -68,8 +68,8 @@ export class MemberTable {
   }
 
   /**
-   * The hosts to forget so that another member fits: none, or the member that has been gone the longest. Undefined if all
-   * members are alive and there is no room.
+   * Returns the hosts to forget so that one more member fits: none if the table is not full, otherwise the member that
+   * has been gone the longest. Returns undefined if the table is full and all members are alive.
    */
   makeRoom(): readonly string[] | undefined {
     if (this.entries.size < this.options.maxMembers) return [];

@@ -1,34 +1,41 @@
 import { isReachable } from './address';
 
 /**
- * `alive`: answers probes. `suspect`: did not answer, and has a moment to object. `failed`: did not object, or announced that
- * it stops. `left`: announced that it leaves for good, and is never reported as failed.
+ * - `alive`: the member answers probes.
+ * - `suspect`: it missed a probe and has a short time to refute the suspicion.
+ * - `failed`: it did not refute the suspicion, or announced that it is stopping.
+ * - `left`: it announced that it is leaving permanently. Such a member is never reported as failed.
  */
 export type MemberState = 'alive' | 'suspect' | 'failed' | 'left';
 
 export type MemberRole = 'member' | 'joining';
 
-/** What a node says about itself. The size of every field is limited, so that all of them fit into one datagram. */
+/**
+ * The attributes that a node advertises. The size of every field is limited, so that all of them fit into one datagram.
+ */
 export interface Tags {
   /** 32 hex digits; empty while the node does not belong to a cluster yet. */
   readonly clusterId: string;
-  /** 16 hex digits; a new disk has a new id. */
+  /** 16 hex digits. A node that starts with a new disk gets a new id. */
   readonly nodeId: string;
   readonly name: string;
   readonly rpcAddr: string;
   readonly role: MemberRole;
   readonly nonVoter: boolean;
-  /** Highest version of the log's records that the node understands. */
+  /** Highest log record format version that the node understands. */
   readonly formatVersion: number;
   readonly partitions?: number;
 }
 
 export interface GossipMember {
-  /** The address that the node gossips under; it identifies the member. */
+  /** The gossip address that the node advertises. It identifies the member. */
   readonly gossipAddr: string;
   readonly tags: Tags;
   readonly state: MemberState;
-  /** SWIM's incarnation: the wall clock in milliseconds when the node started, plus one for each change or objection. */
+  /**
+   * SWIM incarnation number: the wall clock in milliseconds when the node started, plus one for each change or
+   * refutation.
+   */
   readonly incarnation: number;
   /** Start of the current state, in milliseconds since the Unix epoch by this node's clock. */
   readonly since: number;
@@ -40,7 +47,7 @@ const NODE_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 const MAX_FORMAT_VERSION = 65_535;
 const MAX_PARTITIONS = 65_536;
 
-/** What is wrong with these tags; undefined if they are valid. */
+/** Returns a description of what is invalid in the tags, or undefined if they are valid. */
 export function tagsFault(tags: Tags): string | undefined {
   if (!CLUSTER_ID.test(tags.clusterId)) return `the cluster id "${tags.clusterId}" is not empty and not 32 hex digits`;
   if (!NODE_ID.test(tags.nodeId)) return `the node id "${tags.nodeId}" is not 16 hex digits`;
@@ -71,7 +78,7 @@ export function sameTags(a: Tags, b: Tags): boolean {
   );
 }
 
-/** Includes suspects, which may still object. */
+/** Suspected members count as live, because they may still refute the suspicion. */
 export function isLive(state: MemberState): boolean {
   return state === 'alive' || state === 'suspect';
 }

@@ -3,14 +3,15 @@ import { tagsFault, type MemberState, type Tags } from './member';
 import { readUserEvent, USER_EVENT, type UserEvent } from './user-event';
 
 /*
- * The messages of npm swim 0.6.0, each a type byte followed by JSON. User events (./user-event.ts) are our addition.
+ * The messages of the npm package swim 0.6.0. Each is a type byte followed by JSON. User events (./user-event.ts) are
+ * our addition.
  *
- *   0 compound: u16 number of messages, then each with its u16 length before it
- *  10 ping {seq}   11 ping-req {seq, destination}   13 ack {seq}   12 sync and 14 update: a member's record
+ *   0 compound: u16 number of messages, then each message preceded by its u16 length
+ *  10 ping {seq}   11 ping-req {seq, destination}   13 ack {seq}   12 sync and 14 update: a member record
  *
- * A record: {h: gossip address, s: 0 alive | 1 suspect | 2 failed | 3 left, i: incarnation, a: for how many ms it has been
- * gone (only with s 2 and 3), t: {c: cluster id, i: node id, n: name, r: RPC address, j: 1 while joining, v: 1 for a non-voter,
- * f: format version, p: partitions (may be absent)}}.
+ * A member record is {h: gossip address, s: 0 alive | 1 suspect | 2 failed | 3 left, i: incarnation, a: ms since the
+ * member failed or left (only with s 2 and 3), t: {c: cluster id, i: node id, n: name, r: RPC address, j: 1 while
+ * joining, v: 1 for a non-voter, f: format version, p: partitions (may be absent)}}.
  */
 
 const COMPOUND = 0;
@@ -20,7 +21,7 @@ export const SYNC = 12;
 const ACK = 13;
 export const UPDATE = 14;
 
-/** Later than any clock, and small enough that increments stay exact. */
+/** Larger than any realistic clock value in milliseconds, and small enough that increments stay exact. */
 const MAX_INCARNATION = 2 ** 50;
 const MAX_AGE_MS = 2 ** 50;
 const STATES: readonly MemberState[] = ['alive', 'suspect', 'failed', 'left'];
@@ -30,7 +31,7 @@ export interface MemberRecord {
   readonly tags: Tags;
   readonly state: MemberState;
   readonly incarnation: number;
-  /** Milliseconds since it failed or left; 0 if it is alive. */
+  /** Milliseconds since the member failed or left; 0 if it is alive. */
   readonly goneForMs: number;
 }
 
@@ -67,7 +68,7 @@ export function encodeProbe(type: 'ping' | 'ack', seq: number): Buffer {
   return Buffer.concat([Buffer.of(type === 'ping' ? PING : ACK), Buffer.from(JSON.stringify({ seq }))]);
 }
 
-/** All messages of a datagram; undefined if any of them is invalid. Never throws, whatever the bytes. */
+/** Returns all messages of a datagram, or undefined if any of them is invalid. Never throws, whatever the input. */
 export function parseMessages(bytes: Buffer): GossipMessage[] | undefined {
   if (bytes.length === 0) return undefined;
   if (bytes.readUInt8(0) !== COMPOUND) {

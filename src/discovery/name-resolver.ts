@@ -5,7 +5,7 @@ const RETRY_MS = 2_000;
 const MAX_NAMES = 256;
 
 interface Name {
-  /** The last answer; undefined before the first one. */
+  /** The most recently resolved address; undefined until a lookup has succeeded. */
   address: string | undefined;
   askAgainAt: number;
 }
@@ -15,8 +15,9 @@ type Lookup = (name: string, family: 4 | 6) => Promise<string>;
 const systemLookup: Lookup = async (name, family) => (await lookup(name, { family })).address;
 
 /**
- * Resolves and caches host names. A lookup blocks a thread of the small pool that file writes also need, for seconds if a name
- * server is down. So only one lookup runs at a time, and the previous answer is used until it ends.
+ * Resolves and caches host names. A lookup blocks a thread of the small pool that file writes also use, for several
+ * seconds if a name server is down. Therefore only one lookup runs at a time, and the cached address is used until it
+ * completes.
  */
 export class NameResolver {
   private readonly names = new Map<string, Name>();
@@ -30,7 +31,10 @@ export class NameResolver {
     private readonly ask: Lookup = systemLookup,
   ) {}
 
-  /** The cached address. If it is undefined, drop the datagram: gossip repeats itself. */
+  /**
+   * Returns the cached address and refreshes it in the background if it is stale. If the result is undefined, the
+   * caller can drop the datagram, because gossip is retransmitted anyway.
+   */
   resolve(name: string): string | undefined {
     const known = this.names.get(name) ?? this.add(name);
     if (!this.busy && this.now() >= known.askAgainAt) {

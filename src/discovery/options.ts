@@ -5,19 +5,19 @@ import { type Keyring } from './keyring';
 import { tagsFault, type Tags } from './member';
 import { type OpenSocket } from './udp-socket';
 
-/** Milliseconds. */
+/** Gossip intervals and timeouts, all in milliseconds. */
 export interface GossipIntervals {
   /** Interval between probes; each goes to one member. */
   readonly probeMs: number;
   /** Time until an unanswered probe is repeated through other members. */
   readonly probeTimeoutMs: number;
-  /** Time until the member is suspected if these got no answer either. */
+  /** Time to wait for those indirect probes before the member becomes a suspect. */
   readonly indirectProbeTimeoutMs: number;
-  /** Time that a suspect has to object before it counts as failed. */
+  /** Time that a suspect has to refute the suspicion before it is declared failed. */
   readonly suspectMs: number;
-  /** Interval between full exchanges with a random member. */
+  /** Interval between attempts at a full exchange with unreachable hosts and, less often, with a random live member. */
   readonly resyncMs: number;
-  /** First and longest pause between two attempts to find the cluster. */
+  /** Initial and maximum backoff between attempts to find the cluster. */
   readonly joinRetryMinMs: number;
   readonly joinRetryMaxMs: number;
   /** Time until a member that failed or left is forgotten. */
@@ -38,9 +38,9 @@ const DEFAULT_INTERVALS: GossipIntervals = {
 export const DEFAULT_MAX_MEMBERS = 256;
 
 export interface GossipOptions {
-  /** `host:port` to bind to; port 0 takes a free one. */
+  /** `host:port` to bind to. Port 0 selects a free port. */
   readonly bindAddr: string;
-  /** Address that other nodes are told; by default the bound one. */
+  /** Address advertised to other nodes. Defaults to the bound address. */
   readonly advertiseAddr?: string | undefined;
   /** `tags.clusterId` is this node's cluster; empty while it is joining. */
   readonly tags: Tags;
@@ -58,7 +58,7 @@ export interface GossipOptions {
   readonly intervals?: Partial<GossipIntervals> | undefined;
   /** Maximum number of other members, including those that failed or left. */
   readonly maxMembers?: number | undefined;
-  /** The network; UDP by default. */
+  /** Opens the network socket. Defaults to UDP. */
   readonly openSocket?: OpenSocket | undefined;
 }
 
@@ -73,7 +73,7 @@ export function checkedBindAddress(options: GossipOptions): Address {
   }
   if (options.advertiseAddr === undefined && isWildcard(bind.host)) {
     throw new RangeError(
-      `Gossip binds to the wildcard ${formatAddress(bind)}, to which nobody can send; give an address to advertise as well.`,
+      `Gossip binds to the wildcard ${formatAddress(bind)}, which other nodes cannot send to; specify an address to advertise as well.`,
     );
   }
   for (const address of [...options.joinAddrs, ...(options.knownPeers ?? [])]) {
@@ -97,7 +97,7 @@ export function checkedIntervals(given: Partial<GossipIntervals> | undefined): G
   const intervals = { ...DEFAULT_INTERVALS, ...given };
   for (const [name, value] of Object.entries(intervals)) {
     if (!(value > 0 && Number.isFinite(value)))
-      throw new RangeError(`The gossip interval ${name} is ${value}, not above 0 ms.`);
+      throw new RangeError(`The gossip interval ${name} is ${value}, but must be finite and greater than 0 ms.`);
   }
   return intervals;
 }

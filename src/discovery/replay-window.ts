@@ -1,9 +1,12 @@
 const WORD_BITS = 32;
 const WORDS = 32;
-/** Older numbers cannot be checked any more. One word of the ring is always being refilled. */
+/**
+ * Numbers this far or further behind the highest one can no longer be checked. One word of the ring buffer is always
+ * being reused, so it does not count.
+ */
 const REACH = (WORDS - 1) * WORD_BITS;
 
-/** Detects repeated numbers of a counter in constant memory, with the sliding window of RFC 6479. */
+/** Detects replayed counter values in constant memory, using the sliding window of RFC 6479. */
 export class ReplayWindow {
   private readonly bits = new Uint32Array(WORDS);
   private highest = -1;
@@ -31,7 +34,10 @@ export class ReplayWindow {
   }
 }
 
-/** One run of a sender: eight random bytes in hex, and the wall clock in milliseconds at its start. */
+/**
+ * Identifies one run of a sender: eight random bytes in hex, and the wall clock in milliseconds at the start of the
+ * run.
+ */
 export interface Session {
   readonly id: string;
   readonly startedAt: number;
@@ -45,17 +51,21 @@ interface Heard {
   heardAt: number;
 }
 
-/** If a sender's clock was set back, its new session looks old. It is accepted after the old one was silent for this long. */
+/**
+ * If a sender's clock was set back, its new session looks older than the current one. The new session is accepted once
+ * the current one has been silent for this long.
+ */
 const TAKEOVER_SILENCE_MS = 10_000;
 
 /**
- * Rejects replayed datagrams: repeated numbers of a sender's current session, and older sessions. A replay from a sender that
- * is not remembered gets through. SWIM then ignores its contents, since their incarnations are old.
+ * Rejects replayed datagrams: those with a repeated number in the sender's current session, and those from older
+ * sessions. A replay from a sender that is not tracked is accepted, but SWIM then ignores its contents because their
+ * incarnation numbers are outdated.
  */
 export class SenderSessions {
   private readonly heard = new Map<string, Heard>();
 
-  /** @param limit number of remembered senders; the one that was silent the longest is forgotten first */
+  /** @param limit maximum number of tracked senders; the one that has been silent the longest is evicted first */
   constructor(private readonly limit: number) {}
 
   /** @param now milliseconds on the monotonic clock */

@@ -6,16 +6,19 @@ interface Suspicion {
 }
 
 /**
- * Decides when a suspect has failed. The timer of `swim` restarts with every missed probe, so in a small cluster, which probes
- * a dead member more often than the timeout, it never ends. This timer starts once for each incarnation, even if another
- * member reported the suspicion.
+ * Decides when a suspected member has failed. The timer of `swim` restarts with every missed probe, so it never expires
+ * in a small cluster, where a dead member is probed more than once per timeout. This timer starts only once per
+ * incarnation, even if another member reported the suspicion.
  */
 export class Suspicions {
   private readonly suspects = new Map<string, Suspicion>();
 
   constructor(private readonly timeoutMs: number) {}
 
-  /** @param now milliseconds on the monotonic clock, here and below */
+  /**
+   * Starts or cancels the member's timer.
+   * @param now milliseconds on the monotonic clock, as in the other methods
+   */
   observe(host: string, state: MemberState, incarnation: number, now: number): void {
     if (state !== 'suspect') {
       this.suspects.delete(host);
@@ -29,7 +32,9 @@ export class Suspicions {
     this.suspects.delete(host);
   }
 
-  /** Extends all deadlines after this process was paused, since it may not have read the objections yet. */
+  /**
+   * Extends all deadlines after this process was stalled, because it may not have read the suspects' refutations yet.
+   */
   postpone(byMs: number): void {
     for (const suspicion of this.suspects.values()) suspicion.deadline += byMs;
   }

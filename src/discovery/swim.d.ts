@@ -1,6 +1,7 @@
 /**
- * What discovery uses of npm `swim` 0.6.0, which has no types of its own. Some of these members are internal to it: they
- * are what ./hardened-swim.ts replaces on one instance, and the exact version is pinned for their sake.
+ * Types for the parts of the npm package `swim` 0.6.0 that discovery uses; the package ships none. Some of these
+ * members are internal to the package. ./hardened-swim.ts replaces them on one instance, which is why the exact version
+ * is pinned.
  */
 declare module 'swim' {
   import { type EventEmitter } from 'node:events';
@@ -40,7 +41,7 @@ declare module 'swim' {
       close(): void;
       /** Piggybacks pending updates on the message. */
       sendMessage(message: Message<Meta>, host: string): void;
-      /** Packs the messages into as few datagrams as they fit into. */
+      /** Packs the messages into as few datagrams as possible. */
       sendMessages(messages: Message<Meta>[], host: string): void;
       sendBuffer(buffer: Buffer, host: string): void;
     }
@@ -82,7 +83,7 @@ declare module 'swim' {
     readonly disseminator: Swim.Disseminator;
     readonly codec: Swim.Codec;
     bootstrap(hosts: string[], callback: (error?: Error) => void): void;
-    /** Stops everything and closes the socket; it tells nobody. */
+    /** Stops the protocol and closes the socket, without notifying other members. */
     leave(): void;
   }
 
@@ -98,7 +99,7 @@ declare module 'swim/lib/member' {
     readonly host: string;
     readonly state: 0 | 1 | 2;
     readonly incarnation: number;
-    /** A deep copy. */
+    /** Returns a deep copy of the member's data. */
     data(): Swim.MemberData<Meta>;
   }
 

@@ -5,7 +5,7 @@ import { formatAddress, parseAddress, type Address } from './address';
 import { messageOf } from './error-message';
 import { NameResolver } from './name-resolver';
 
-/** The network. Sending never throws; a datagram that cannot be sent is simply lost. */
+/** A socket for gossip datagrams. Sending never throws; a datagram that cannot be sent is simply lost. */
 export interface DatagramSocket {
   /** The bound address with its actual port. */
   readonly bound: Address;

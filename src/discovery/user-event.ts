@@ -2,14 +2,14 @@ import { isReachable } from './address';
 import { type Session } from './replay-window';
 
 /*
- * A user event. Nodes pass it on unchanged:
+ * Layout of a user event, which nodes forward unchanged:
  *
- *   0 u8 type (64)   1 u48 wall clock of the origin in ms when its session began   7 the origin's session, 8 bytes
+ *   0 u8 type (64)   1 u48 origin's wall clock in ms at the start of its session   7 the origin's session, 8 bytes
  *  15 u32 number of the event in that session   19 u8 length of the origin's address   20 u8 length of the name
  *  21 the address, the name, then the payload
  */
 
-/** Not used by `swim`. */
+/** Message type of user events. `swim` does not use this value. */
 export const USER_EVENT = 64;
 export const MAX_EVENT_NAME_BYTES = 64;
 export const MAX_EVENT_PAYLOAD_BYTES = 512;
@@ -20,7 +20,7 @@ const FIXED_BYTES = 21;
 const EVENT_NAME = /^[A-Za-z0-9._:-]{1,64}$/;
 
 export interface UserEvent {
-  /** Gossip address of the node that sent it first. */
+  /** Gossip address of the node that broadcast the event. */
   readonly origin: string;
   readonly session: Session;
   readonly number: number;
@@ -43,7 +43,7 @@ export function writeUserEvent(event: UserEvent): Buffer {
   return Buffer.concat([fixed, Buffer.from(event.origin, 'ascii'), Buffer.from(event.name, 'ascii'), event.payload]);
 }
 
-/** Undefined if the bytes are not a valid event. */
+/** Returns undefined if the bytes are not a valid event. */
 export function readUserEvent(bytes: Buffer): UserEvent | undefined {
   if (bytes.length < FIXED_BYTES || bytes.readUInt8(0) !== USER_EVENT) return undefined;
   const nameAt = FIXED_BYTES + bytes.readUInt8(19);

@@ -10,7 +10,7 @@ import { BLOCK_ROWS, IdFileDamageError, rowIn, type RunName } from './run-format
 
 const WORDS = 4;
 const NO_EXTRAS = new Uint8Array(0);
-/** Concurrent reads for one batch. */
+/** Maximum number of concurrent reads for one batch lookup. */
 const CONCURRENT_READS = 16;
 
 interface ReadBlock {
@@ -28,24 +28,24 @@ interface Candidate {
   readonly at: number;
 }
 
-/** Counts since the start, for benchmarks. */
+/** Counters since startup, for benchmarks. */
 interface ArchiveCounts {
   lookups: number;
   /** Ids that passed a filter. */
   candidates: number;
-  /** Candidates that were found in the row after the previous one, so that their index entry was not read. */
+  /** Candidates that were found in the row following the previous match, which saved reading their index entry. */
   next: number;
   found: number;
 }
 
-/** The transfer rows that are in runs, from row 0 on. */
+/** Gives access to the transfer rows that have been written to run files, starting with row 0. */
 export class IdArchive implements RowArchive {
   readonly counts: ArchiveCounts = { lookups: 0, candidates: 0, next: 0, found: 0 };
-  /** The last block of a synchronous read, which often continues in the same one. */
+  /** The block used by the last synchronous read. It is cached because the next read often needs the same block. */
   private last: { readonly run: IdRun; readonly block: number; readonly bytes: Buffer; extras?: Buffer } | undefined;
   /** Lookups in progress. */
   private readonly reading = new Set<Promise<unknown>>();
-  /** Reused for each lookup. */
+  /** Hash buffers that are reused for each lookup. */
   private readonly hashes: IdHashes;
   /** Replaced indexes that lookups in progress may still read. */
   private replaced: IdIndex[] = [];
@@ -54,9 +54,9 @@ export class IdArchive implements RowArchive {
   constructor(
     seed: number,
     readonly runs: IdRun[],
-    /** Each covers one or more whole runs; together they cover all rows. */
+    /** Each index covers one or more whole runs. Together they cover all rows. */
     private indexes: IdIndex[],
-    /** Called for damage that a synchronous read finds. Returns the error for its caller. */
+    /** Called when a synchronous read finds corruption. Returns the error to throw to the caller of that read. */
     private readonly onDamage: (error: IdFileDamageError) => Error = (error) => error,
   ) {
     assertContiguous(runs);
@@ -90,7 +90,7 @@ export class IdArchive implements RowArchive {
     this.indexes = [...this.indexes, index];
   }
 
-  /** Replaces neighbouring indexes with others for the same rows. */
+  /** Replaces adjacent indexes with new ones that cover the same rows. */
   async replace(some: readonly IdIndex[], others: readonly IdIndex[]): Promise<void> {
     const from = this.indexes.indexOf(some[0] as IdIndex);
     const changed = [...this.indexes.slice(0, from), ...others, ...this.indexes.slice(from + some.length)];
@@ -102,8 +102,8 @@ export class IdArchive implements RowArchive {
   }
 
   /**
-   * Finds the rows with these ids, which have four words each. Returns undefined, without any read, if the filters rule
-   * out that there are any. Rejects with IdFileDamageError.
+   * Finds the rows with these ids, which are four words each. Returns undefined without reading from disk if the
+   * filters rule out all of the ids. Rejects with IdFileDamageError if a file is corrupt.
    */
   lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]> | undefined {
     invariant(!this.isClosed, 'The archive is closed.');
@@ -132,7 +132,10 @@ export class IdArchive implements RowArchive {
     });
   }
 
-  /** Waits for lookups in progress, since the system could reuse their file descriptors for other files. */
+  /**
+   * Waits for lookups in progress before closing the files, because the OS could reuse their descriptors for other
+   * files.
+   */
   async close(): Promise<void> {
     this.isClosed = true;
     await Promise.all(this.reading);
@@ -188,8 +191,8 @@ export class IdArchive implements RowArchive {
       let next = this.rows;
       let wasNext = false;
       for (const candidate of mine) {
-        // Trying the next row costs no read within a block. A new block is only read if the previous row was the next
-        // one, too.
+        // Trying the next row is free within a block that is already loaded. Load a new block for it only if the
+        // previous id was also found in the next row.
         const tryNext: boolean = counts[candidate.at / WORDS] === 1 && (wasNext || next % BLOCK_ROWS !== 0);
         let row: ArchivedRow | undefined = tryNext ? await this.nextRow(blocks, next, ids, candidate.at) : undefined;
         wasNext = row !== undefined;
@@ -200,7 +203,7 @@ export class IdArchive implements RowArchive {
       }
     };
     const readers = Array.from({ length: Math.min(CONCURRENT_READS, candidates.length) }, reader);
-    // Wait for all of them even after an error, so that no file is closed that one of them still reads.
+    // Wait for all readers even after an error, so that no file is closed while one of them is still reading it.
     const reading = Promise.allSettled(readers);
     this.reading.add(reading);
     const ended = await reading;
@@ -211,7 +214,7 @@ export class IdArchive implements RowArchive {
     return found;
   }
 
-  /** The candidate's row by its index entry, if it has the id. */
+  /** Reads the row that the candidate's index entry points to. Returns undefined if that row has a different id. */
   private async indexedRow(
     blocks: Blocks,
     ids: Uint32Array,
@@ -221,9 +224,9 @@ export class IdArchive implements RowArchive {
   }
 
   /**
-   * Tries the row after the last one found. When a batch is sent again, its ids come in the same order, so this often
-   * saves a read of the index entry, which can be anywhere. It only works for ids with a single candidate, which then
-   * must be this row.
+   * Tries the row that follows the previous match. A resent batch has its ids in the original order, so this often
+   * saves a random read of the index entry. It is only valid for an id with a single candidate, because only then is a
+   * match known to be that candidate's row.
    */
   private async nextRow(blocks: Blocks, row: number, ids: Uint32Array, at: number): Promise<ArchivedRow | undefined> {
     if (row >= this.rows) return undefined;
@@ -234,7 +237,7 @@ export class IdArchive implements RowArchive {
 
   private async withId(blocks: Blocks, row: number, ids: Uint32Array, at: number): Promise<ArchivedRow | undefined> {
     const block = await this.blockOf(blocks, row);
-    // Runs begin with whole blocks.
+    // Runs begin at a block boundary, so the position in the block follows from the row number.
     const words = rowIn(block.bytes, row % BLOCK_ROWS);
     if (!hasId(words, ids, at)) return undefined;
     const { run, bytes } = block;
@@ -288,7 +291,7 @@ function hasId(row: Uint32Array, ids: Uint32Array, at: number): boolean {
   return true;
 }
 
-/** The number of candidates for each id; 2 stands for two or more. */
+/** Returns the number of candidates for each id, capped at 2. */
 function candidateCounts(ids: Uint32Array, candidates: readonly Candidate[]): Uint8Array {
   const counts = new Uint8Array(ids.length / WORDS);
   for (const { at } of candidates) counts[at / WORDS] = Math.min(2, (counts[at / WORDS] as number) + 1);

@@ -1,10 +1,11 @@
 import type { IdHashes } from './id-hashes';
 
-/** A bucket has about 2^3 ids. */
+/** A bucket holds about 2^3 ids. */
 const BUCKET_SHIFT = 3;
 
 /**
- * Ids are looked up in blocks of this size, so that their memory accesses overlap. Each has its bucket in these arrays.
+ * Ids are probed in blocks of this size, so that their memory accesses overlap. The scratch arrays below hold the ids
+ * of a block that passed the Bloom filter, and the entry range of each one's bucket.
  */
 const BLOCK = 64;
 const passed = new Uint32Array(BLOCK);
@@ -13,24 +14,24 @@ const ends = new Uint32Array(BLOCK);
 
 /** The data of a filter. */
 export interface FilterParts {
-  /** How many leading bits of an id's first hash give its bucket. */
+  /** Number of leading bits of an id's first hash that select its bucket. */
   readonly bits: number;
   /** The first entry of each bucket, followed by the total number of entries. */
   readonly starts: Uint32Array;
   /** For each entry, the lower 16 bits of the id's second hash. */
   readonly remainders: Uint16Array;
-  /** For each entry, the next 8 bits. */
+  /** For each entry, the next 8 bits of the second hash. */
   readonly more: Uint8Array;
-  /** The range of the ids' first six bytes. */
+  /** Minimum and maximum of the ids' first six bytes, read as a number. */
   readonly least: number;
   readonly greatest: number;
-  /** See IdFilter. Calculated from the other parts if missing. */
+  /** See {@link IdFilter.bloomBits}. Computed from the other parts if omitted. */
   readonly marks?: Uint32Array;
 }
 
 /**
- * Tells whether an index may contain an id, and at which entry. It is the sorted index without the row numbers. There
- * are no false negatives, and a false positive in 8 of 2^24 cases.
+ * Tells whether an index may contain an id, and at which entry. The filter is the sorted index without the row numbers.
+ * It has no false negatives, and its false positive rate is 8 in 2^24.
  */
 export class IdFilter implements FilterParts {
   readonly bits: number;
@@ -45,7 +46,7 @@ export class IdFilter implements FilterParts {
    */
   readonly marks: Uint32Array;
   private readonly shift: number;
-  /** Keeps the reads in `touch` from being optimised away. */
+  /** Stores the result of the reads in `prefetch`, so that they are not optimised away. */
   touched = 0;
 
   constructor(parts: FilterParts) {
@@ -59,7 +60,7 @@ export class IdFilter implements FilterParts {
     this.marks = parts.marks ?? marksOf(parts);
   }
 
-  /** The number of bits for the buckets of this many rows. */
+  /** Returns the number of hash bits that select a bucket in a filter for this many rows. */
   static bitsFor(rows: number): number {
     return Math.max(0, Math.ceil(Math.log2(rows)) - BUCKET_SHIFT);
   }
@@ -69,7 +70,10 @@ export class IdFilter implements FilterParts {
     return starts.byteLength + remainders.byteLength + more.byteLength + marks.byteLength;
   }
 
-  /** Calls `maybe` for each possible match, with the number of the id in `hashes` and the entry in the index. */
+  /**
+   * Calls `onCandidate` for each possible match, with the position of the id in `hashes` and the entry number in the
+   * index.
+   */
   probe(hashes: IdHashes, maybe: (id: number, place: number) => void): void {
     if (hashes.least > this.greatest || hashes.greatest < this.least) return;
     for (let from = 0; from < hashes.count; from += BLOCK) {
@@ -79,7 +83,10 @@ export class IdFilter implements FilterParts {
     }
   }
 
-  /** Puts the ids whose mark is set into `passed` and returns their number. Has no branches, so that reads overlap. */
+  /**
+   * Stores the ids that pass the Bloom filter in `passed` and returns their count. Branch-free, so that memory reads
+   * overlap.
+   */
   private pass(hashes: IdHashes, from: number, count: number): number {
     const { marks, shift } = this;
     const { first, second } = hashes;
@@ -94,8 +101,8 @@ export class IdFilter implements FilterParts {
   }
 
   /**
-   * Finds the buckets of the ids in `passed`. Short loops let cache misses overlap, since a filter does not fit in the
-   * cache.
+   * Looks up the buckets of the ids in `passed` and loads their first entries into the CPU cache. A filter does not fit
+   * in the cache, and short loops let the cache misses overlap.
    */
   private touch(hashes: IdHashes, left: number): void {
     const { starts, remainders, shift } = this;
@@ -138,7 +145,7 @@ function marksOf({ bits, starts, remainders }: FilterParts): Uint32Array {
 
 /** Sorts the ids of a run by bucket. */
 export class FilterBuilder {
-  /** For each entry, the first hash of its id and its row, counted from the first row of the run. */
+  /** Two words per entry: the first hash of its id, and its row number relative to the start of the run. */
   readonly entries: Int32Array;
   private readonly bits: number;
   private readonly shift: number;

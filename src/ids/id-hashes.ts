@@ -22,7 +22,7 @@ export class IdHashes {
     this.begin(capacity);
   }
 
-  /** Clears all hashes and makes room for `capacity` ids. */
+  /** Clears all hashes and ensures capacity for `capacity` ids. */
   begin(capacity: number): this {
     this.count = 0;
     this.least = Infinity;

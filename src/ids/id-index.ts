@@ -18,7 +18,10 @@ import {
 import { IdFileDamageError, type RunName } from './run-format';
 import type { RunFolder } from './run-writer';
 
-/** Finds the rows of one or more runs by their ids. Methods reject with, or throw, IdFileDamageError. */
+/**
+ * Finds the rows of one or more runs by their ids. The methods throw or reject with IdFileDamageError if a file is
+ * corrupt.
+ */
 export interface IdIndex {
   readonly name: RunName;
   readonly filter: IdFilter;
@@ -28,7 +31,7 @@ export interface IdIndex {
   close(): Promise<void>;
 }
 
-/** An index that is only in memory, for offline tools, which must not write. */
+/** Builds an index in memory only, for offline tools, which must not write to disk. */
 export function indexInMemory(name: RunName, hashes: IdHashes): IdIndex {
   const builder = new FilterBuilder(hashes);
   const rowOf = (entry: number): number => name.first + (builder.entries[2 * entry + 1] as number);
@@ -41,7 +44,7 @@ export function indexInMemory(name: RunName, hashes: IdHashes): IdIndex {
   };
 }
 
-/** An index in a file. */
+/** An index that is stored in a file. */
 export class FiledIndex implements IdIndex {
   private constructor(
     private readonly files: FileSystem,
@@ -51,8 +54,8 @@ export class FiledIndex implements IdIndex {
   ) {}
 
   /**
-   * Returns undefined if there is no usable file.
-   * @param known the filter, if it need not be read
+   * Opens an index file. Returns undefined if the file is missing or unusable.
+   * @param knownFilter the index's filter, if the caller already has it; otherwise it is read from the file
    */
   static async open(
     { files, directory, seed }: RunFolder,
@@ -83,8 +86,8 @@ export class FiledIndex implements IdIndex {
   }
 
   /**
-   * Reads and verifies as many blocks from `number` on as there are and as fit into `into`.
-   * @returns the number of blocks
+   * Reads and verifies blocks starting at block `number`, until `into` is full or the index ends.
+   * @returns the number of blocks read
    */
   async readBlocks(number: number, into: Buffer): Promise<number> {
     const left = Math.ceil(this.name.count / BLOCK_ENTRIES) - number;

@@ -26,7 +26,7 @@ import type { RunFolder } from './run-writer';
 
 const NO_BYTES = new Uint8Array(0);
 
-/** Location of the extras of a block's rows. */
+/** Location of the extras (text ids, metadata and references) of a block's rows. */
 interface ExtrasPlace {
   /** Number of the block's first row. */
   readonly first: number;
@@ -44,7 +44,7 @@ export class IdRun {
     private readonly file: RandomAccessFile,
   ) {}
 
-  /** Checks only the header and the length. Rejects with IdFileDamageError or FileSystemError. */
+  /** Opens a run and checks only its header and length. Rejects with IdFileDamageError or FileSystemError. */
   static async open({ files, directory }: RunFolder, name: RunName): Promise<IdRun> {
     const file = await files.open(join(directory, runFile(name)), 'read');
     try {
@@ -87,7 +87,7 @@ export class IdRun {
     return checkedExtras(this.file.path, place, read.subarray(0, this.filledSync(read, place.position)));
   }
 
-  /** The extras of one row, out of what `readExtras` returned. */
+  /** Returns the extras of one row, given its block and the result of `readExtras` for that block. */
   entryOf(row: number, block: Buffer, extras: Buffer): Uint8Array {
     const inBlock = row % BLOCK_ROWS;
     const { lengthsFrom } = this.header;
@@ -95,7 +95,7 @@ export class IdRun {
     return extras.subarray(from, extrasBefore(block, inBlock + 1, row - inBlock, lengthsFrom));
   }
 
-  /** The hashes for an index. Reads all rows. */
+  /** Reads all rows and returns the hashes of their ids, for building an index. */
   async hashes(seed: number): Promise<IdHashes> {
     const hashes = new IdHashes(this.name.count, seed);
     for await (const { words } of unitsOf(this.file, this.name)) addAll(hashes, words);
@@ -113,7 +113,7 @@ export class IdRun {
     await this.file.close();
   }
 
-  /** Opens the file by name, so it fails if the file was set aside as damaged in the meantime. */
+  /** Reads by path, so it fails if the file has been quarantined as corrupt since it was opened. */
   private filledSync(block: Buffer, position: number): number {
     const { path } = this.file;
     try {
@@ -132,8 +132,8 @@ export class IdRun {
 }
 
 /**
- * Verifies all checksums of a run, and that its rows match its name. Rejects with IdFileDamageError.
- * @param onUnit gets the words of CHAIN_ROWS rows at a time, which are valid until the next call
+ * Verifies all checksums of a run, and that the hash of its rows matches its name. Rejects with IdFileDamageError.
+ * @param onUnit called with the words of CHAIN_ROWS rows at a time; they are valid only until the next call
  */
 export async function verifyRun(
   file: RandomAccessFile,
@@ -194,7 +194,7 @@ function addAll(hashes: IdHashes, unit: Uint32Array): void {
 const READ_BLOCKS = 64;
 
 interface ReadUnit {
-  /** Valid until the next unit. */
+  /** The words of CHAIN_ROWS rows. Valid only until the next unit is read. */
   readonly words: Uint32Array;
   /** Position of the extras; see `sealBlock`. */
   readonly at: number;

@@ -17,30 +17,30 @@ import { DAMAGED, RunReceiver } from './run-receiver';
 import { TEMPORARY, type RunFolder, type RunSource, type RunUnit } from './run-writer';
 import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 
-/** The folder with a group's runs. */
+/** Name of the folder that holds a group's runs. */
 export const IDS = 'ids';
 /** Rows per run; a multiple of CHAIN_ROWS. */
 export const RUN_ROWS = 1 << 20;
-/** The newest rows, which stay in memory. */
+/** Number of most recent rows that stay in memory. */
 const KEPT_ROWS = 1 << 21;
 /** A run ends early once its extras have this many bytes. */
 const RUN_EXTRAS = 64 << 20;
-/** Approximate limit for extras that stay in memory although they are in runs. */
+/** Approximate limit in bytes for extras that stay in memory after they have been written to runs. */
 const KEPT_EXTRAS = 64 << 20;
-/** After a failure, writing is retried when this fraction of a run has been added. */
+/** After a failure, writing is retried once another 1/16 of a run's rows has been added. */
 const RETRY_FRACTION = 16;
 
 export interface IdStoreOptions extends RunFolder {
   readonly events: EventLog;
-  /** Called when rows are damaged that a synchronous read needed. The file has been set aside by then. */
+  /** Called when a synchronous read or a query needs rows that are corrupt. Their file has already been quarantined. */
   readonly fatal: (error: unknown) => void;
-  /** The error for a query that finds damage. By default the damage itself. */
+  /** Creates the error for a query that finds corruption. By default, the IdFileDamageError itself is used. */
   readonly queryError?: ((damage: IdFileDamageError) => Error) | undefined;
   readonly runRows?: number | undefined;
   readonly keptRows?: number | undefined;
   readonly runExtras?: number | undefined;
   readonly keptExtras?: number | undefined;
-  /** Writes runs and indexes. By default this thread does. */
+  /** Creates the object that writes runs and indexes. By default, they are written in the calling thread. */
   readonly maker?: ((folder: RunFolder) => RunMaker) | undefined;
 }
 
@@ -80,7 +80,7 @@ export class IdStore {
     return new IdStore(options);
   }
 
-  /** Opens the store for offline tools: it writes nothing, and verifies every run that it opens. */
+  /** Opens the store for offline tools. It writes nothing and verifies every run that it opens. */
   static readOnly(options: Omit<IdStoreOptions, 'fatal'>): IdStore {
     const fatal = (error: unknown): never => {
       throw error;
@@ -126,14 +126,16 @@ export class IdStore {
   }
 
   /**
-   * Like IdArchive.lookUp, but rebuilds a damaged index. A file with damaged rows is set aside, and the promise rejects
-   * with IdFileDamageError.
+   * Like IdArchive.lookUp, but rebuilds a corrupt index and retries. If the rows are corrupt, their file is quarantined
+   * and the promise rejects with IdFileDamageError.
    */
   lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]> | undefined {
     return this.archived.lookUp(ids)?.catch((error: unknown) => this.lookUpAgain(ids, error));
   }
 
-  /** Like `lookUp`, but for queries: on damaged rows, the query gets its own error, and the process ends. */
+  /**
+   * Like `lookUp`, but for queries: if the rows are corrupt, the query fails with `queryError` and the process exits.
+   */
   async lookUpToRead(ids: Uint32Array): Promise<readonly ArchivedRow[]> {
     try {
       return (await this.lookUp(ids)) ?? [];
@@ -150,7 +152,7 @@ export class IdStore {
     return (await this.archived.lookUp(ids)) ?? [];
   }
 
-  /** Rebuilds a damaged index, one at a time. Rejects with the error if rows are damaged. */
+  /** Rebuilds a corrupt index. Repairs run one at a time. Rejects with the error if the rows themselves are corrupt. */
   private repair(error: IdFileDamageError): Promise<void> {
     const before = this.repairing ?? Promise.resolve();
     const repairing = before
@@ -167,7 +169,7 @@ export class IdStore {
     // A merge in progress may repair or replace the index.
     await this.idle();
     const isRepaired = await this.indexes.repair(this.archived, error).catch(async (failure: unknown) => {
-      // The rows are damaged as well. If their file stayed, the process would end here after every start.
+      // The rows are corrupt as well. Quarantine their file, or the process would exit here after every restart.
       if (failure instanceof IdFileDamageError) await this.setAside(failure);
       throw failure;
     });
@@ -184,7 +186,7 @@ export class IdStore {
   /** Starts a repair in the background, and returns the error for the synchronous read that found the damage. */
   private onDamage(error: IdFileDamageError): Error {
     if (this.isReadOnly) return error;
-    // Many reads may find the damage before it is repaired.
+    // Many reads may hit the same corruption before it is repaired, so start only one repair.
     if (!this.repairing) this.repair(error).catch(this.options.fatal);
     return this.queryError(error);
   }
@@ -193,7 +195,7 @@ export class IdStore {
     return this.options.queryError?.(damage) ?? damage;
   }
 
-  /** Call it after each applied batch. */
+  /** Evicts archived rows from memory and starts writing a run if one is full. Call this after each applied batch. */
   afterBatch(table: TransferTable): void {
     const { keptRows = KEPT_ROWS, keptExtras = KEPT_EXTRAS } = this.options;
     table.dropArchived(keptRows, keptExtras);
@@ -208,7 +210,7 @@ export class IdStore {
     this.mergeInBackground(this.archived);
   }
 
-  /** Merges neighbouring indexes of similar size until there are none. This also happens after each new run. */
+  /** Merges adjacent indexes of similar size until none are left to merge. This also happens after each new run. */
   async mergeIndexes(): Promise<void> {
     await this.idle();
     await this.indexes.mergeAll(this.archived, () => this.stopped);
@@ -227,7 +229,7 @@ export class IdStore {
     await this.archived.close();
   }
 
-  /** Renames a damaged file, so that the next start does not use it. */
+  /** Renames a corrupt file, so that it is not used after the next start. */
   async setAside({ file }: IdFileDamageError): Promise<void> {
     const { files, directory } = this.options;
     if (!(await files.exists(file))) return;
@@ -249,7 +251,9 @@ export class IdStore {
     }
   }
 
-  /** Runs that were received, or whose indexes were rebuilt, have one index each. */
+  /**
+   * Starts a merge pass. It is needed because received runs and runs with rebuilt indexes each have their own index.
+   */
   private mergeInBackground(archived: IdArchive): void {
     if (this.isReadOnly || this.writing) return;
     this.writing = this.indexes
@@ -272,7 +276,7 @@ export class IdStore {
     throw new IdFileDamageError(path, 0, `it does not continue the rows before row ${row}`);
   }
 
-  /** If a run cannot be written, its rows stay in memory, and it is retried later. */
+  /** Writes all full runs. If a run cannot be written, its rows stay in memory and the write is retried later. */
   private async write(table: TransferTable): Promise<void> {
     const { events, directory } = this.options;
     const { archived } = this;
@@ -286,15 +290,15 @@ export class IdStore {
       }
     } catch (error) {
       this.retryAt = table.count + Math.ceil(rows / RETRY_FRACTION);
-      const what = isDiskFull(error) ? 'the disk has no room for a run of ids' : 'could not write a run of ids';
-      events.error({ err: error, directory }, `${what}; they stay in memory, and writing is retried later`);
+      const what = isDiskFull(error) ? 'the disk has no space for a run of ids' : 'could not write a run of ids';
+      events.error({ err: error, directory }, `${what}; the rows stay in memory, and writing is retried later`);
     }
   }
 }
 
-/** When a run is full. This depends on the rows alone, so that all nodes have the same runs. */
+/** The limits at which a run is full. They depend only on the rows, so that all nodes produce the same runs. */
 interface RunSize {
-  /** Rows; a multiple of CHAIN_ROWS. */
+  /** Maximum number of rows; a multiple of CHAIN_ROWS. */
   readonly rows: number;
   /** Bytes of extras after which a run ends early. */
   readonly extras: number;
@@ -308,7 +312,7 @@ export class RunPlan {
 
   constructor(private readonly size: RunSize) {}
 
-  /** The number of rows in the run that begins with `first`; 0 if it is not full yet. */
+  /** Returns the number of rows in the run that starts at row `first`, or 0 if that run is not full yet. */
   next(table: TransferTable, first: number): number {
     if (first !== this.first || table.count < this.end) this.begin(first);
     while (!this.isFull && this.end + CHAIN_ROWS <= table.count) {
@@ -329,8 +333,8 @@ export class RunPlan {
 }
 
 /**
- * Reads the rows of a run from the table. They never change. A class, because V8 drops optimised code that has met a function
- * object when that is collected.
+ * Reads the rows of a run from the table, where they never change. This is a class rather than a closure, because V8
+ * discards optimised code that refers to a function object when that object is garbage collected.
  */
 class TableRows implements RunSource {
   readonly lengthsFrom: number;

@@ -1,6 +1,6 @@
 /**
- * The format of an index of one or more runs. It is derived from them and hashed with the node's own seed. See
- * docs/internals/on-disk-layout.md.
+ * The file format of an index over one or more runs. An index is derived from its runs and uses the node's own hash
+ * seed. See docs/internals/on-disk-layout.md.
  */
 import { crc32 } from 'node:zlib';
 import { type FilterParts, IdFilter } from './id-filter';
@@ -28,7 +28,7 @@ interface IndexHeader {
 const ROWS = '.rows';
 export const INDEX = '.index';
 
-/** An index of several runs is named like a run with all their rows. */
+/** Returns the file name of an index. An index of several runs is named as if a single run held all their rows. */
 export function indexFile(name: RunName): string {
   return runFile({ ...name, extras: 0 }).slice(0, -ROWS.length) + INDEX;
 }
@@ -72,7 +72,7 @@ export function decodeIndexHeader(header: Buffer): IndexHeader | undefined {
   };
 }
 
-/** The filter's memory, as views without a copy. */
+/** Returns the filter's arrays as byte views, without copying. */
 export function filterBytes({ starts, remainders, more }: FilterParts): Buffer[] {
   return [starts, remainders, more].map((part) => Buffer.from(part.buffer, part.byteOffset, part.byteLength));
 }
@@ -110,14 +110,14 @@ export function placeAt(block: Buffer, inBlock: number): number {
 
 /**
  * Writes the checksum of a block.
- * @param number of the block, from 0
+ * @param number zero-based number of the block
  */
 export function sealEntries(block: Buffer, number: number): void {
   block.writeUInt32LE(entriesChecksum(block, number), ENTRY_BYTES * BLOCK_ENTRIES);
   block.writeUInt32LE(0, ENTRY_BYTES * BLOCK_ENTRIES + 4);
 }
 
-/** Whether this is the intact block with this number. */
+/** Whether the block has a valid checksum for this block number. */
 export function holdsEntries(block: Buffer, number: number): boolean {
   if (block.length !== INDEX_BLOCK_BYTES || block.readUInt32LE(ENTRY_BYTES * BLOCK_ENTRIES + 4) !== 0) return false;
   return block.readUInt32LE(ENTRY_BYTES * BLOCK_ENTRIES) === entriesChecksum(block, number);
@@ -125,7 +125,7 @@ export function holdsEntries(block: Buffer, number: number): boolean {
 
 const place = Buffer.alloc(4);
 
-/** Includes the block's number, so that a misplaced block is detected. */
+/** The checksum includes the block number, so that a block at the wrong position is detected. */
 function entriesChecksum(block: Buffer, number: number): number {
   place.writeUInt32LE(number, 0);
   return crc32(block.subarray(0, ENTRY_BYTES * BLOCK_ENTRIES), crc32(place));

@@ -19,7 +19,10 @@ export class IndexKeeper {
     private readonly maker: RunMaker,
   ) {}
 
-  /** Opens the widest indexes for these runs. Missing ones are rebuilt from the rows. */
+  /**
+   * Opens the indexes for these runs, preferring those that cover the most rows. Missing indexes are rebuilt from the
+   * rows.
+   */
   async open(runs: readonly IdRun[]): Promise<IdIndex[]> {
     const indexes: IdIndex[] = [];
     const { files, directory } = this.folder;
@@ -37,7 +40,7 @@ export class IndexKeeper {
     }
   }
 
-  /** For offline tools, which must not write. Verifies every run. */
+  /** Builds the indexes in memory and verifies every run. For offline tools, which must not write to disk. */
   async openInMemory(runs: readonly IdRun[]): Promise<IdIndex[]> {
     const indexes: IdIndex[] = [];
     for (const run of runs) indexes.push(indexInMemory(run.name, await run.verifiedHashes(this.folder.seed)));
@@ -55,7 +58,7 @@ export class IndexKeeper {
     return index;
   }
 
-  /** Merges neighbouring indexes of similar size until there are none, and repairs damaged ones. */
+  /** Merges adjacent indexes of similar size until none are left to merge, and repairs any that are corrupt. */
   async mergeAll(archive: IdArchive, stopped: () => boolean): Promise<void> {
     for (let some = nextMerge(filed(archive)); some && !stopped(); some = nextMerge(filed(archive))) {
       try {
@@ -113,7 +116,7 @@ function endOf({ first, count }: RunName): number {
   return first + count;
 }
 
-/** Equal chains mean that all rows up to the last one are the same. */
+/** Whether the index ends with this run. Equal chain hashes mean that all rows up to the last one are identical. */
 function endsWith(index: RunName, run: RunName): boolean {
   return endOf(index) === endOf(run) && index.chain === run.chain;
 }

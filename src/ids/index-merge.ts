@@ -8,7 +8,9 @@ import { BLOCK_ENTRIES, INDEX_BLOCK_BYTES } from './index-format';
 
 /** How many neighbouring indexes of similar size are merged. */
 const MERGED_AT_ONCE = 4;
-/** Most rows of a merged index, so that its filter fits into one array and a merge does not take too long. */
+/**
+ * Maximum number of rows in a merged index, so that its filter fits into one array and a merge does not take too long.
+ */
 export const MOST_INDEXED_ROWS = 1 << 26;
 
 interface Named {
@@ -16,9 +18,9 @@ interface Named {
 }
 
 /**
- * The next indexes to merge, as in a log-structured merge tree: four of the smallest size that has that many, with any
- * smaller ones between them. This keeps the number of indexes low however many runs there are. Returns undefined if
- * there is nothing to merge.
+ * Selects the next indexes to merge, as in a log-structured merge tree: four indexes of the lowest level that has four,
+ * together with any smaller indexes between them. This keeps the number of indexes low however many runs there are.
+ * Returns undefined if there is nothing to merge.
  */
 export function nextMerge<T extends Named>(indexes: readonly T[]): readonly T[] | undefined {
   const levels = [...new Set(indexes.map(levelOf))].sort((a, b) => a - b);
@@ -48,8 +50,8 @@ function levelOf({ name }: Named): number {
 }
 
 /**
- * Merges neighbouring indexes into a new one, in one pass over their entries, which are sorted by bucket. Other work
- * gets a turn after each piece that is read or written.
+ * Merges adjacent indexes into a new one, in a single pass over their entries, which are sorted by bucket. Yields to
+ * the event loop after each chunk that is read or written.
  */
 export async function mergeIndexes(
   folder: RunFolder,
@@ -67,19 +69,22 @@ export async function mergeIndexes(
   }
 }
 
-/** Entries that are written at once. */
+/** Number of entries per write. */
 const PIECE_ENTRIES = 1 << 15;
 
 class IndexMerge {
   readonly name: RunName;
   private readonly bits: number;
-  /** The bits of the widest buckets among the indexes. Each step of the merge handles one bucket of this width. */
+  /**
+   * The fewest bucket bits of any source index, which gives the widest buckets. Each merge step handles one such wide
+   * bucket.
+   */
   private readonly wideBits: number;
   private readonly streams: readonly EntryStream[];
   private readonly starts: Uint32Array;
   private readonly remainders: Uint16Array;
   private readonly more: Uint8Array;
-  /** The position of the next entry in each bucket that a wide one is split into. */
+  /** For each output bucket within the current wide bucket, the position of its next entry. */
   private readonly next: Uint32Array;
   private merged = 0;
   /** Merged entries that are not written yet, two words each. */
@@ -127,14 +132,17 @@ class IndexMerge {
     return new IdFilter({ bits, starts, remainders, more, least, greatest });
   }
 
-  /** Writes the merged entries and makes room for `room` more. */
+  /** Writes the merged entries and ensures that the buffer has capacity for `capacity` more. */
   private async writePiece(writer: IndexWriter, room: number): Promise<void> {
     await writer.add(this.piece.subarray(0, 2 * (this.merged - this.written)));
     this.written = this.merged;
     if (2 * room > this.piece.length) this.piece = new Int32Array(2 * room);
   }
 
-  /** Counts the entries in each bucket that a wide one is split into, and thus finds their positions. */
+  /**
+   * Counts the entries of each output bucket within a wide bucket, and derives the buckets' start positions from the
+   * counts.
+   */
   private begin(wide: number): void {
     const { next, starts, streams } = this;
     const [shift, mask] = [31 - this.bits, next.length - 1];
@@ -182,11 +190,11 @@ class EntryStream {
   from = 0;
   to = 0;
   /**
-   * The entries from `firstRead` on, two words each: the first hash of an id, and its row, counted from the first of
-   * the index.
+   * The entries from `firstRead` on, two words each: the first hash of an id, and its row number relative to the start
+   * of the index.
    */
   readonly words = new Int32Array(READ_BLOCKS * BLOCK_WORDS);
-  /** A multiple of BLOCK_ENTRIES. */
+  /** Number of the first entry in `words`; a multiple of BLOCK_ENTRIES. */
   firstRead = 0;
   private read = 0;
   private readonly buffer = Buffer.from(this.words.buffer);
@@ -194,8 +202,8 @@ class EntryStream {
   constructor(readonly index: FiledIndex) {}
 
   /**
-   * Moves to a bucket whose width is given by `bits`. Call it in ascending order. Returns undefined if the entries are
-   * already in memory.
+   * Moves to a bucket whose width is given by `bits`. Buckets must be visited in ascending order. Returns a promise if
+   * the entries have to be read from disk, otherwise undefined.
    */
   begin(bucket: number, bits: number): Promise<void> | undefined {
     const { filter } = this.index;
@@ -205,7 +213,7 @@ class EntryStream {
     return this.to === this.from || this.to <= this.firstRead + this.read ? undefined : this.load();
   }
 
-  /** Reads from the block in which the bucket begins. */
+  /** Fills the buffer, starting with the block in which the current bucket begins. */
   private async load(): Promise<void> {
     const first = Math.floor(this.from / BLOCK_ENTRIES);
     const blocks = await this.index.readBlocks(first, this.buffer);

@@ -15,7 +15,7 @@ import {
 import type { RunName } from './run-format';
 import { createReplacing, TEMPORARY, type RunFolder } from './run-writer';
 
-/** Blocks per write. Other work gets a turn after each. */
+/** Number of blocks per write. Other work can run between writes. */
 const PIECE_BLOCKS = 64;
 const BLOCK_WORDS = INDEX_BLOCK_BYTES / 4;
 const SYNC_EVERY_BYTES = 8 * 1024 * 1024;
@@ -39,7 +39,7 @@ export class IndexWriter {
     return new IndexWriter(folder, name, IdFilter.bitsFor(name.count), file);
   }
 
-  /** @param entries two words each: the first hash of an id, and its row, counted from the first of the index */
+  /** @param entries two words each: the first hash of an id, and its row number relative to the start of the index */
   async add(entries: Int32Array): Promise<void> {
     for (let at = 0; at < entries.length;) {
       const inPiece = Math.floor(this.entries / BLOCK_ENTRIES) % PIECE_BLOCKS;
@@ -65,7 +65,7 @@ export class IndexWriter {
     await files.syncDirectory(directory);
   }
 
-  /** Can be called again, also after `finish`. */
+  /** Safe to call more than once, and after `finish`. */
   async close(): Promise<void> {
     if (!this.isOpen) return;
     this.isOpen = false;
@@ -90,7 +90,7 @@ export class IndexWriter {
   }
 }
 
-/** Writes the index of a run and replaces an existing one. */
+/** Writes the index of a run, replacing any existing index file. */
 export async function writeIndex(folder: RunFolder, name: RunName, hashes: IdHashes): Promise<IdFilter> {
   const writer = await IndexWriter.create(folder, name);
   try {

@@ -1,4 +1,7 @@
-/** The format of a run: an immutable file with consecutive transfer rows. See docs/internals/on-disk-layout.md. */
+/**
+ * The file format of a run: an immutable file of consecutive transfer rows, followed by their extras (text ids,
+ * metadata and references). See docs/internals/on-disk-layout.md.
+ */
 import { crc32 } from 'node:zlib';
 import { readU64, writeU64 } from '../platform/u64';
 import { CHAIN_BYTES, CHAIN_ROWS } from '../ledger/tables/row-chain';
@@ -6,25 +9,25 @@ import { EXTRAS_LENGTH_MASK, Row, TRANSFER_WORDS } from '../ledger/tables/transf
 
 export const RUN_HEADER_BYTES = 128;
 export const ROW_BYTES = TRANSFER_WORDS * 4;
-/** Rows that share a checksum, so that reading one means reading them all. */
+/** Number of rows per block. They share a checksum, so reading one row means reading the whole block. */
 export const BLOCK_ROWS = CHAIN_ROWS;
 const ROWS_IN_BLOCK_BYTES = BLOCK_ROWS * ROW_BYTES;
 export const BLOCK_BYTES = ROWS_IN_BLOCK_BYTES + 8;
 
 const MAGIC = 0x52494e4c;
 const VERSION = 2;
-/** The version of runs without extras. */
+/** Format version of runs without extras. */
 const WITHOUT_EXTRAS = 1;
 const CRC_AT = 8;
-/** Position in a block, after its checksum. */
+/** Position within a block of the field that locates its extras. The field follows the block's checksum. */
 const EXTRAS_AT = ROWS_IN_BLOCK_BYTES + 4;
-/** The checksum after the extras of a block. */
+/** Size of the checksum that follows the extras of a block. */
 export const EXTRAS_CRC_BYTES = 4;
 
 /** Identifies a run by its row numbers and its content: `chain` is the hash of all rows up to its last one. */
 export interface RunName {
   readonly first: number;
-  /** A multiple of CHAIN_ROWS, as `first` is. */
+  /** Number of rows. Both `count` and `first` are multiples of CHAIN_ROWS. */
   readonly count: number;
   /** 64 hexadecimal digits. */
   readonly chain: string;
@@ -37,7 +40,7 @@ export interface RunHeader {
   readonly count: number;
   readonly chainBefore: Buffer;
   readonly chainBehind: Buffer;
-  /** The same as in the name. */
+  /** Same as {@link RunName.extras}. */
   readonly extras: number;
   /** The first row that contains the length of its extras. Earlier rows have no extras in the run. */
   readonly lengthsFrom: number;
@@ -57,7 +60,10 @@ export class IdFileDamageError extends Error {
   }
 }
 
-/** Not an IdFileDamageError, since the file must not be set aside: the program that wrote it can read it. */
+/**
+ * Creates the error for a run in a newer format. It is not an IdFileDamageError, because the file must not be
+ * quarantined: the program that wrote it can still read it.
+ */
 export function newerRun(file: string): Error {
   return new Error(`${file} was written by a newer program. Use that program with this data directory.`);
 }
@@ -137,9 +143,9 @@ export function blockPosition(inRun: number): number {
 }
 
 /**
- * Writes what follows the rows of a block.
- * @param first number of its first row
- * @param extrasAt position of their extras among those of the run; 0 if they have none
+ * Writes the trailer of a block: its checksum and the position of its extras.
+ * @param first number of the block's first row
+ * @param extrasAt position of the block's extras within the run's extras; 0 if it has none
  */
 export function sealBlock(block: Buffer, first: number, extrasAt: number): void {
   block.writeUInt32LE(extrasAt, EXTRAS_AT);
@@ -179,7 +185,7 @@ export function checkBlock(file: string, position: number, block: Buffer, first:
   throw new IdFileDamageError(file, position, `the checksum of the rows from ${first} on does not match`);
 }
 
-/** Copies one row. */
+/** Returns a copy of one row of a block. */
 export function rowIn(block: Buffer, inBlock: number): Uint32Array {
   const row = new Uint32Array(TRANSFER_WORDS);
   const at = inBlock * ROW_BYTES;

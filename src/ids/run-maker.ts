@@ -5,7 +5,7 @@ import { writeIndex } from './index-writer';
 import type { RunName } from './run-format';
 import { type RunFolder, type RunSource, writeRun } from './run-writer';
 
-/** An index that was written, with its filter, so that it need not be read back. */
+/** A newly written index. It includes the filter, so that the filter does not have to be read back from disk. */
 export interface MadeIndex {
   readonly name: RunName;
   readonly filter: IdFilter;
@@ -15,12 +15,15 @@ export interface MadeIndex {
 export interface RunMaker {
   /** Writes a run and its index. */
   write(source: RunSource): Promise<MadeIndex>;
-  /** Writes one index for all rows of neighbouring ones, which it leaves in place. Rejects with IdFileDamageError. */
+  /**
+   * Writes one index that covers all rows of the given adjacent indexes, without deleting them. Rejects with
+   * IdFileDamageError.
+   */
   merge(indexes: readonly FiledIndex[]): Promise<MadeIndex>;
   close(): Promise<void>;
 }
 
-/** Does the work in the calling thread. */
+/** Writes runs and indexes in the calling thread. */
 export class RunsInPlace implements RunMaker {
   constructor(private readonly folder: RunFolder) {}
 

@@ -7,19 +7,19 @@ import { verifyRun } from './id-run';
 import { IdFileDamageError, runBytes, runOf, type RunName } from './run-format';
 
 const PARTIAL = '.part';
-/** Added to the name of a damaged file. */
+/** Suffix that is added to the name of a corrupt file to quarantine it. */
 export const DAMAGED = '.damaged';
 
 /**
- * Sends and receives runs as attachments of snapshots. A run that is being received has another name until it is
- * complete. Calls are done one after the other, so that a late one cannot begin another run in the middle of a write.
+ * Sends and receives runs as attachments of snapshots. An incoming run has a temporary name until it is complete. Calls
+ * are serialized, so that a late call cannot begin another run in the middle of a write.
  */
 export class RunReceiver implements AttachmentStore {
-  /** Undefined if this node already has the run that was begun. */
+  /** The run that is being received. Undefined if this node already has that run. */
   private incoming: IncomingSnapshot<void> | undefined;
-  /** Length of the run that was begun, if this node already has it; otherwise 0. */
+  /** Length of the current run if this node already has it; otherwise 0. */
   private whole = 0;
-  /** Name of the run that was begun last. */
+  /** Name of the run whose transfer was started most recently. */
   private begun = '';
   private turn: Promise<unknown> = Promise.resolve();
 
@@ -157,7 +157,7 @@ export class RunReceiver implements AttachmentStore {
 
   private inTurn<T>(work: () => Promise<T>): Promise<T> {
     const done = this.turn.then(work);
-    // The caller handles the error; the next call must go on regardless.
+    // The caller handles the error. The next call must run regardless.
     this.turn = done.catch(() => undefined);
     return done;
   }

@@ -1,4 +1,4 @@
-/** The program of the thread that writes runs and indexes. See RunThread. */
+/** Entry point of the worker thread that writes runs and indexes. See RunThread. */
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { join } from 'node:path';
 import { NodeFiles } from '../platform/node-files';
@@ -12,11 +12,11 @@ import { type MadeIndex, RunsInPlace } from './run-maker';
 import type { RunSource, RunUnit } from './run-writer';
 import { failureOf, type FromThread, type RunThreadData, type ToThread } from './run-thread-protocol';
 
-/** How many pieces are requested ahead. */
+/** Number of chunks of rows that are requested in advance. */
 const REQUESTED_AHEAD = 2;
 const UNIT_WORDS = CHAIN_ROWS * TRANSFER_WORDS;
 
-/** Asks the main thread for more rows. They may be put into memory that is no longer used. */
+/** Requests more rows from the main thread. `used` is a buffer that is no longer needed and can be reused for them. */
 interface RowsDesk {
   request(used?: Uint32Array): void;
 }
@@ -30,7 +30,7 @@ class ArrivingRows implements RunSource {
   private readonly pieces: RunUnit[] = [];
   private at = 0;
   private extrasAt = 0;
-  /** The memory of a piece whose last unit was returned. It can be reused once the next unit is requested. */
+  /** The buffer of a chunk whose last unit has been returned. It can be reused once the next unit is requested. */
   private used: Uint32Array | undefined;
   private wanted: ((unit: RunUnit) => void) | undefined;
   private row: number;
@@ -53,7 +53,7 @@ class ArrivingRows implements RunSource {
     wanted?.(this.next());
   }
 
-  /** Returns the next unit. Don't call it again before the last one has arrived. */
+  /** Returns the next unit. Must not be called again until the previous result has resolved. */
   unit(): RunUnit | Promise<RunUnit> {
     if (this.used) this.desk.request(this.used);
     this.used = undefined;

@@ -15,12 +15,18 @@ export type ToThread =
   | { readonly type: 'merge'; readonly names: readonly RunName[] };
 
 export type FromThread =
-  /** Requests the next rows. `used` is memory to reuse for them, since allocating it costs as much as the copy. */
+  /**
+   * Requests the next rows. `used` is a buffer to reuse for them, because allocating one costs as much as copying the
+   * rows.
+   */
   | { readonly type: 'more'; readonly used?: Uint32Array }
   | { readonly type: 'done'; readonly name: RunName; readonly filter: FilterParts }
   | { readonly type: 'failed'; readonly failure: Failure };
 
-/** Errors lose their class between threads, but their handling depends on it. */
+/**
+ * A serialized error. Errors lose their class when they are sent between threads, but their handling depends on the
+ * class.
+ */
 type Failure =
   | { readonly kind: 'damage'; readonly file: string; readonly position: number; readonly what: string }
   | { readonly kind: 'files'; readonly operation: string; readonly path: string; readonly code: string }

@@ -8,13 +8,13 @@ import type { MadeIndex, RunMaker } from './run-maker';
 import { errorOf, type FromThread, type RunThreadData, type ToThread } from './run-thread-protocol';
 import type { RunSource } from './run-writer';
 
-/** Rows that are sent to the thread at once. Copying them takes a quarter of a millisecond. */
+/** Number of rows per chunk that is sent to the thread. Copying them takes a quarter of a millisecond. */
 const PIECE_ROWS = 128 * CHAIN_ROWS;
-/** A piece ends early after about this many bytes of extras. */
+/** A chunk ends early after about this many bytes of extras. */
 const PIECE_EXTRAS = 512 << 10;
 /**
- * The thread's JavaScript heap in MiB. Rows, hashes and filters are outside of it and take about 60 bytes per row of a
- * run.
+ * Limit of the thread's JavaScript heap in MiB. Rows, hashes and filters are stored off-heap and take about 60 bytes
+ * per row of a run.
  */
 const HEAP_LIMIT = 128;
 
@@ -23,7 +23,7 @@ interface Job {
   readonly source: RunSource | undefined;
   /** The next row to send. */
   next: number;
-  /** Sends one piece after the other. */
+  /** Promise chain that ensures that chunks are sent one at a time. */
   sending: Promise<void>;
   readonly resolve: (made: MadeIndex) => void;
   readonly reject: (error: Error) => void;
@@ -39,7 +39,7 @@ export class RunThread implements RunMaker {
 
   constructor(
     private readonly data: RunThreadData,
-    /** The thread's program; by default the one next to this file. */
+    /** Path of the thread's entry point. Defaults to the one next to this file. */
     private readonly entry = join(__dirname, 'run-thread-main.js'),
   ) {}
 
@@ -93,7 +93,7 @@ export class RunThread implements RunMaker {
       case 'more':
         job.sending = job.sending.then(() => this.sendRows(worker, job, message.used));
         job.sending.catch((error: unknown) => {
-          // The thread would wait for these rows forever.
+          // Terminate the thread, because it would otherwise wait for these rows forever.
           this.handleEnd(worker, error as Error);
           void worker.terminate();
         });

@@ -16,11 +16,13 @@ import {
   type RunName,
 } from './run-format';
 
-/** How many units are hashed and written before other work gets a turn. */
+/** Number of units (of CHAIN_ROWS rows each) that are hashed and written before yielding to the event loop. */
 const PIECE_UNITS = 128;
-/** A piece ends early after about this many bytes of extras. */
+/** A write ends early after about this many bytes of extras. */
 const PIECE_EXTRAS = 512 * 1024;
-/** Sync a growing file this often: a large one that is synced only at its end would delay the log's own syncs. */
+/**
+ * A growing file is synced after this many bytes. Syncing a large file only at the end would delay the log's own syncs.
+ */
 const SYNC_EVERY_BYTES = 8 * 1024 * 1024;
 export const TEMPORARY = '.tmp';
 
@@ -30,9 +32,9 @@ export interface RunSource {
   readonly count: number;
   /** The hash of all rows before the first one; see RowChain. */
   readonly chainBefore: Buffer;
-  /** The first row that contains the length of its extras; Infinity if none does. */
+  /** The first row that stores the length of its extras; Infinity if no row does. */
   readonly lengthsFrom: number;
-  /** CHAIN_ROWS rows from `row` on, valid until the next call. */
+  /** Returns CHAIN_ROWS rows starting at `row`. They are valid only until the next call. */
   unit(row: number): RunUnit | Promise<RunUnit>;
 }
 
@@ -55,7 +57,7 @@ export interface RunFolder {
   readonly seed: number;
 }
 
-/** The run is complete and durable when this resolves. */
+/** Writes a run. The file is complete and durable when the promise resolves. */
 export async function writeRun({ files, directory, seed }: RunFolder, source: RunSource): Promise<WrittenRun> {
   const temporary = join(directory, `${source.first}-${source.count}.rows${TEMPORARY}`);
   const hashes = new IdHashes(source.count, seed);
@@ -124,7 +126,7 @@ function sealedExtras(extras: Uint8Array, first: number): Buffer {
   return sealed;
 }
 
-/** Creates a file in place of one that an earlier attempt may have left. */
+/** Creates a file, first deleting any file that an earlier attempt left at that path. */
 export async function createReplacing(files: FileSystem, path: string): Promise<RandomAccessFile> {
   try {
     await files.unlink(path);

@@ -29,16 +29,16 @@ export const BATCH_MAGIC = 0x424e4c31;
 const BATCH_FORMAT_VERSION = 1;
 export const HASH_BYTES = 32;
 
-/** The previous hash of the very first batch. */
+/** The value of `previousHash` in the very first batch. */
 export const NO_HASH: Buffer = Buffer.alloc(HASH_BYTES);
 
 export const BatchKind = {
-  /** Records that take offsets. */
+  /** Contains records that are assigned offsets. */
   Records: 0,
-  /** Empty. The first entry of a leader's term. */
+  /** An empty batch, written as the first entry of a leader's term. */
   NoOp: 1,
   Configuration: 2,
-  /** Chunks as in `Records`, but their records take no offsets. */
+  /** Contains chunks like `Records`, but their records are not assigned offsets. */
   System: 3,
   Version: 4,
 } as const;
@@ -63,7 +63,7 @@ export interface BatchHeader {
   readonly term: number;
   /** Offset of the first record, or of the next record if the batch has none. */
   readonly baseOffset: number;
-  /** Number of records that take offsets. */
+  /** Number of records that are assigned offsets. */
   readonly count: number;
   /** Size of the payload without padding. */
   readonly payloadLength: number;
@@ -75,7 +75,7 @@ export interface BatchHeader {
   readonly hash: Buffer;
 }
 
-/** The fields that the caller of {@link sealBatch} gives. Lengths, CRC and hash are computed. */
+/** The fields that the caller of {@link sealBatch} supplies. Lengths, CRC and hash are computed. */
 export type BatchFields = Pick<
   BatchHeader,
   'kind' | 'index' | 'term' | 'baseOffset' | 'count' | 'time' | 'commitIndex' | 'group' | 'previousHash'
@@ -83,7 +83,7 @@ export type BatchFields = Pick<
 
 /**
  * Encodes a batch with one allocation.
- * @param payload in parts of together at most {@link MAX_PAYLOAD_BYTES}
+ * @param payload the parts of the payload, at most {@link MAX_PAYLOAD_BYTES} in total
  * @throws RangeError if a field or the payload violates the format, which is a bug in the caller
  */
 export function sealBatch(fields: BatchFields, payload: readonly Buffer[]): Buffer {
@@ -200,12 +200,12 @@ export function checkBatch(buf: Buffer): BatchHeader {
   return header;
 }
 
-/** Checks the CRC of a batch of any version, with `length` bytes at `at`. */
+/** Checks the CRC of the batch of `length` bytes that starts at `at`. Works for any format version. */
 export function hasValidCrc(buf: Buffer, at: number, length: number): boolean {
   return crcOf(buf, at, length) === buf.readUInt32LE(at + CRC_AT);
 }
 
-/** The length in the header of a batch of any version, unchecked. */
+/** Returns the length field of a batch header without validating it. Works for any format version. */
 export function statedLength(buf: Buffer, at: number): number {
   return buf.readUInt32LE(at + LENGTH_AT);
 }
@@ -215,7 +215,10 @@ export function payloadOf(batch: Buffer): Buffer {
   return batch.subarray(BATCH_HEADER_BYTES, BATCH_HEADER_BYTES + batch.readUInt32LE(44));
 }
 
-/** Where the hashed parts of a small batch are joined: one call for all takes half the time of a hash object. */
+/**
+ * Scratch buffer in which the hashed parts of a small batch are concatenated. Hashing them in one call takes half as
+ * long as using a hash object.
+ */
 const joined = Buffer.alloc(4_096);
 
 function hashOf(batch: Buffer): Buffer {
@@ -275,7 +278,10 @@ function assertSealable(fields: BatchFields, payloadLength: number): void {
   if (fault) throw new RangeError(fault);
 }
 
-/** Checks that apply to encoding and decoding. Decoded numbers that are not safe integers are -1. */
+/**
+ * Validates the fields for both encoding and decoding, and returns an error message if one is invalid. A decoded number
+ * that is not a safe integer arrives here as -1.
+ */
 function faultOf(fields: BatchFields, payloadLength: number): string | undefined {
   const { kind, index, term, baseOffset, count, time, commitIndex } = fields;
   if (index < 1) return `The index of a batch must be at least 1, not ${index}.`;

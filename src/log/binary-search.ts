@@ -1,5 +1,6 @@
 /**
- * @param test true for the first elements, false for all others
+ * Binary search for the last element that passes a test.
+ * @param test must be true for a prefix of the elements and false for the rest
  * @returns index of the last element for which `test` is true; -1 if there is none
  */
 export function lastIndexWhere<T>(elements: readonly T[], test: (element: T) => boolean): number {

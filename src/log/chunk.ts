@@ -8,7 +8,8 @@
  *    width 0: the body has `count` records, each preceded by its length as a u32
  *    width w: the body is `count` rows of w bytes
  * ```
- * The subject follows the body: the name of whoever wrote the records, in UTF-8. Without credentials there is none.
+ * The subject follows the body. It is the name of the authenticated caller that wrote the records, in UTF-8, and is
+ * empty if the caller had no credentials.
  */
 import { copyInto, rarelyCountedBuffer } from '../platform/rarely-counted-memory';
 
@@ -18,15 +19,15 @@ export const CHUNK_HEADER_BYTES = 16;
 export const LEDGER_ROW_BYTES = 64;
 
 export const RecordType = {
-  /** What a producer wrote. */
+  /** A plain value written by a producer. */
   Value: 0,
-  /** A command of the ledger. */
+  /** A ledger command. */
   Ledger: 1,
-  /** What a producer wrote with a key or an id, see produced-record.ts. */
+  /** A producer's record with a key or deduplication data; see produced-record.ts. */
   Produced: 2,
 } as const;
 
-/** Length limit of a subject. */
+/** Maximum length of a subject in bytes. */
 export const SUBJECT_MAX_BYTES = 255;
 
 const ALIGNMENT = 8;
@@ -47,7 +48,7 @@ export class ChunkFormatError extends Error {
 
 /** One chunk of a valid payload. Its buffers are views of the payload. */
 export class Chunk {
-  /** The last record that was read, so that reading records in order takes constant time. */
+  /** Position of the last record that was read, so that reading records in order takes constant time per record. */
   private cursorOrdinal = 0;
   private cursorAt = 0;
 
@@ -58,12 +59,12 @@ export class Chunk {
     /** 0 if each record has its own length. */
     readonly width: number,
     readonly body: Buffer,
-    /** Who wrote the records; empty if nobody was authenticated. */
+    /** Name of the caller that wrote the records; empty if the caller was not authenticated. */
     readonly subject = '',
   ) {}
 
   /**
-   * Takes constant time for rows, and if records are read in order.
+   * Returns one record. Takes constant time for fixed-width rows, and for other records if they are read in order.
    * @param ordinal from 0 to `count - 1`
    */
   record(ordinal: number): Buffer {

@@ -5,7 +5,9 @@ import type { LogBoundary } from './log-store';
 /** The boundary before the very first entry of a log. */
 export const NOTHING_BEFORE: LogBoundary = { index: 0, term: 0, nextOffset: 0, hash: NO_HASH, time: 0 };
 
-/** The end of a log after this batch. The hash is copied, because a view would keep the whole batch in memory. */
+/**
+ * Returns the log boundary after this batch. The hash is copied, because a view would keep the whole batch in memory.
+ */
 export function endAfter(header: BatchHeader): LogBoundary {
   return {
     index: header.index,
@@ -16,7 +18,9 @@ export function endAfter(header: BatchHeader): LogBoundary {
   };
 }
 
-/** @returns why a batch cannot follow `end`, as part of a sentence; undefined if it can */
+/**
+ * @returns the reason why the batch cannot follow `end`, as a clause for an error message; undefined if it can follow
+ */
 export function breakOfContinuity(end: LogBoundary, header: BatchHeader, group: number): string | undefined {
   if (header.group !== group) return `it belongs to group ${header.group}, the log to group ${group}`;
   if (header.index !== end.index + 1) return `its index should be ${end.index + 1}`;
@@ -33,7 +37,7 @@ export function assertContinues(end: LogBoundary, header: BatchHeader, group: nu
   if (fault) throw new LogContinuityError(`Batch ${header.index} does not continue the log: ${fault}.`);
 }
 
-/** @throws LogContinuityError if no log can begin after `at` */
+/** @throws LogContinuityError if `at` is not a valid boundary for the start of a log */
 export function assertBoundary(at: LogBoundary): void {
   for (const [name, value] of [
     ['index', at.index],

@@ -8,10 +8,10 @@ import { type Scan, scanSegment } from './segment-scan';
 
 const MAX_OPEN_FILES = 16;
 
-/** Limits a single read. */
+/** Maximum size of a single read. */
 const MAX_READ_BYTES = 16 * 1024 * 1024;
 
-/** What was dropped from the log while a read is in progress. */
+/** Tracks which entries are dropped from the log while a read is in progress. */
 interface Ticket {
   /** Entries after this index were truncated. */
   lastIndex: number;
@@ -20,14 +20,14 @@ interface Ticket {
 }
 
 /**
- * Reads from segment files, which can be truncated or removed at the same time. A read returns what was in the log when
- * it began, or fails.
+ * Reads from segment files, which may be truncated or removed concurrently. A read either returns entries that were in
+ * the log when the read began, or fails.
  */
 export class DiskReads {
   private readonly opened: OpenFiles;
   private readonly tickets = new Set<Ticket>();
 
-  /** @param onDamage called for all damage that is found, in addition to the error */
+  /** @param onDamage called whenever corruption is found, in addition to the error being thrown */
   constructor(
     files: FileSystem,
     private readonly onDamage: (error: LogDamageError) => void = () => undefined,
@@ -67,9 +67,9 @@ export class DiskReads {
   }
 
   /**
-   * Verifies all marks and checksums and the hash chain of a complete segment. Does nothing if the segment has been
-   * dropped.
-   * @param turn awaited before each step, which reads 1 MiB or one larger batch
+   * Verifies all flush marks, all checksums and the hash chain of a complete segment. Does nothing if the segment has
+   * been dropped.
+   * @param throttle awaited before each step; a step reads 1 MiB, or one batch if that is larger
    * @throws LogDamageError
    */
   async verify(segment: Segment, turn: () => Promise<void>): Promise<void> {
@@ -94,12 +94,12 @@ export class DiskReads {
     return this.opened.use(segment, (file) => new SegmentReader(segment, file, 0).endOf(index));
   }
 
-  /** Entries after `lastIndex` were truncated. New ones may have taken their place. */
+  /** Tells reads in progress that the entries after `lastIndex` were truncated. New entries may have replaced them. */
   truncatedTo(lastIndex: number): void {
     for (const ticket of this.tickets) ticket.lastIndex = Math.min(ticket.lastIndex, lastIndex);
   }
 
-  /** The log now begins with `firstIndex`. */
+  /** Tells reads in progress that the log now begins with `firstIndex`. */
   compactedTo(firstIndex: number): void {
     for (const ticket of this.tickets) ticket.firstIndex = Math.max(ticket.firstIndex, firstIndex);
   }
@@ -132,7 +132,9 @@ export class DiskReads {
   }
 }
 
-/** A sector that the disk can no longer read is as lost as one with wrong contents. */
+/**
+ * Converts a read I/O error to a LogDamageError, because an unreadable sector loses data just as a corrupt one does.
+ */
 function asDamage(error: unknown, segment: Segment, from: number): unknown {
   if (!(error instanceof FileSystemError) || error.code !== 'EIO' || error.operation !== 'read') return error;
   const position = segment.index.positionOfIndex(from) ?? SEGMENT_HEADER_BYTES;
@@ -172,7 +174,7 @@ interface Opened {
  * read is closed when the last read has finished.
  */
 export class OpenFiles {
-  /** In the order of their last use. */
+  /** The open files, least recently used first. */
   private readonly opened = new Map<Segment, Opened>();
 
   constructor(
@@ -180,7 +182,10 @@ export class OpenFiles {
     private readonly maxIdle: number,
   ) {}
 
-  /** Calls `use` with the segment's file. @throws FileSystemError with code ENOENT if the file does not exist */
+  /**
+   * Calls `use` with the segment's file.
+   * @throws FileSystemError with code ENOENT if the file does not exist
+   */
   async use<T>(segment: Segment, use: (file: RandomAccessFile) => Promise<T>): Promise<T> {
     const entry = this.opened.get(segment) ?? { file: this.files.open(segment.path, 'read'), users: 0, dropped: false };
     this.opened.delete(segment);
@@ -199,7 +204,7 @@ export class OpenFiles {
     }
   }
 
-  /** Closes the file as soon as nobody reads it. */
+  /** Closes the segment's file as soon as no read is using it. */
   async drop(segment: Segment): Promise<void> {
     const entry = this.opened.get(segment);
     if (!entry) return;
@@ -225,29 +230,35 @@ export class OpenFiles {
 
   private async closeIfUnused(entry: Opened): Promise<void> {
     if (!entry.dropped || entry.users > 0) return;
-    // If opening failed, there is nothing to close, and the caller got the error.
+    // If opening the file failed, there is nothing to close, and the caller has already received the error.
     const file = await entry.file.catch(() => undefined);
     await file?.close();
   }
 }
 
-/** This many places are remembered, so that each is reported once. With more, some are reported again. */
+/**
+ * Maximum number of corrupt locations that are remembered so that each is reported only once. Beyond it, some are
+ * reported again.
+ */
 const MAX_KNOWN = 1024;
 
 export type DamageListener = (damage: LogDamage, error: LogDamageError) => void;
 
-/** Collects the damage that is found in an open log, no matter whether by a reader, by replication or by the scrub. */
+/** Collects the corruption that readers, replication or the scrub find in an open log. */
 export class DamageWatch {
   private places = 0;
   private readonly known = new Set<string>();
   private readonly listeners = new Set<DamageListener>();
 
-  /** Number of damaged places found since the log was opened. */
+  /** Number of corrupt locations found since the log was opened. */
   get count(): number {
     return this.places;
   }
 
-  /** Calls the listener once for each damaged place. @returns a function that ends the subscription */
+  /**
+   * Calls the listener once for each corrupt location.
+   * @returns a function that ends the subscription
+   */
   subscribe(listener: DamageListener): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);

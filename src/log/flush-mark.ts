@@ -1,19 +1,21 @@
 /**
- * A flush is one write and one fdatasync. Each begins with a flush mark, followed by its batches. The mark helps to
- * decide what happened if the batches cannot be read. It has 64 bytes at a multiple of 64, so that it never spans two
- * sectors of 512 bytes. Little-endian:
+ * A flush is one write and one fdatasync. Each flush begins with a flush mark, followed by its batches. If the batches
+ * cannot be read, the mark lets recovery distinguish a torn write from later corruption. A mark is 64 bytes long and
+ * aligned to 64 bytes, so it never spans two 512-byte sectors. Little-endian:
  * ```
  *  0 u32 magic "1LFM"   4 u32 CRC-32 over [8, 64)
  *  8 16 bytes: the segment's random id   24 u64 position of the mark in the file
  * 32 u64 index of the first batch   40 u32 bytes of all batches   44 u32 number of batches
  * 48 u32 sectors that are all zero   52 12 zero bytes
  * ```
- * A flush begins only after the fdatasync of the previous one. So a valid mark proves that everything before it was
- * durable: damage there is bit rot, and must not be cut off. Only the batches after the last mark can be torn. Segments
- * are filled with zeros and synced before use, and each part is written once, so a sector that was never written reads
- * as zeros. If the flush has more zero sectors than its mark says, power was lost before its fdatasync returned, and
- * nothing in it was acknowledged. Otherwise every byte had reached the disk, so the batches were good once and may have
- * been acknowledged.
+ * A flush begins only after the fdatasync of the previous one has returned. A valid mark therefore proves that
+ * everything before it was durable: corruption there is bit rot and must not be truncated. Only the batches after the
+ * last mark can be torn.
+ *
+ * Segments are filled with zeros and synced before use, and each part is written once, so a sector that was never
+ * written reads as zeros. If a flush has more zero sectors than its mark records, power was lost before its fdatasync
+ * returned, and nothing in it was acknowledged. Otherwise every byte reached the disk, so the batches were once intact
+ * and may have been acknowledged.
  */
 
 import { crc32 } from 'node:zlib';
@@ -91,10 +93,10 @@ export function countZeroSectors(parts: readonly Buffer[], position: number): nu
   for (let i = 0; i < parts.length; i++) {
     const part = parts[i]!;
     const end = at + part.length;
-    // Only sectors that begin within this part can be zero. The one where the part begins contains its magic or the
-    // mark, and the one where it ends contains the magic of the next part, if there is one.
+    // Only sectors that begin within this part can be all zeros. The sector where the part begins contains its magic
+    // number or the mark, and the sector where it ends contains the magic number of the next part, if there is one.
     for (let from = (Math.floor(at / SECTOR_BYTES) + 1) * SECTOR_BYTES - at; from < part.length; from += SECTOR_BYTES) {
-      // The first byte rules out nearly all sectors, and this has to be fast.
+      // This is a hot path, and checking the first byte rules out nearly all sectors.
       if (part[from] !== 0) continue;
       const to = Math.min(from + SECTOR_BYTES, part.length);
       if (to < from + SECTOR_BYTES && i < parts.length - 1) break;

@@ -28,7 +28,7 @@ export class LogClosedError extends Error {
   override readonly name = 'LogClosedError';
 
   constructor(what: string) {
-    super(`The log is closed: it is too late ${what}. Open it again.`);
+    super(`The log is closed, so it is not possible ${what}. Open it again.`);
   }
 }
 
@@ -39,7 +39,7 @@ export class LogFailedError extends Error {
   override readonly name = 'LogFailedError';
 }
 
-/** The files of the log were deleted or replaced while it was open. What is written now would be lost. */
+/** The files of the log were deleted or replaced while it was open, so any further writes would be lost. */
 export class LogRemovedError extends LogFailedError {
   constructor(path: string) {
     super(
@@ -49,7 +49,7 @@ export class LogRemovedError extends LogFailedError {
   }
 }
 
-/** A newer program has written the log. */
+/** The log was written by a newer version of the program. */
 export class LogVersionError extends Error {
   override readonly name = 'LogVersionError';
 }

@@ -3,28 +3,31 @@ import { LogDamageError } from './log-errors';
 import type { Segment } from './segment';
 
 export interface LogScrubOptions {
-  /** The segments that are complete at the moment of the call, oldest first. */
+  /** Returns the segments that are currently complete, oldest first. */
   readonly atRest: () => readonly Segment[];
   readonly reads: Pick<DiskReads, 'verify'>;
   /** Whether the disk is needed for reads and writes at the moment. */
   readonly busy: () => boolean;
-  /** A read failed, but not because of damage. The scrub continues with the next segment. */
+  /** Called when a read fails for a reason other than corruption. The scrub continues with the next segment. */
   readonly onFailed: (error: unknown) => void;
 }
 
-/** If the disk is always busy, the scrub runs at a tenth of its speed. */
+/**
+ * Maximum number of consecutive ticks to skip. If the disk is always busy, the scrub runs at a tenth of its normal
+ * speed.
+ */
 const MAX_SKIPPED_TICKS = 9;
 
 /** Ticks from the start of one pass to the next: an hour, with two ticks a second. */
 const PASS_TICKS = 7_200;
 
 /**
- * Regularly reads all complete segments and checks their marks, checksums and hash chain, so that bit rot is found
- * before the entries are needed. Each tick reads one step of at most 1 MiB, so the caller determines the speed. Damage
- * is reported to the log's DamageWatch.
+ * Regularly reads all complete segments and checks their flush marks, checksums and hash chain, so that bit rot is
+ * found before the entries are needed. Each tick reads one step of at most 1 MiB, so the caller controls the speed.
+ * Corruption is reported to the log's DamageMonitor.
  */
 export class LogScrub {
-  /** Number of finished passes and of steps. */
+  /** Number of completed passes, and number of read steps so far. */
   passes = 0;
   steps = 0;
   private step: (() => void) | undefined;

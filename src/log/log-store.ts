@@ -4,7 +4,10 @@
  * do.
  */
 
-/** The end of the log after some entry. Before the first entry of a log, this is what the snapshot covers. */
+/**
+ * The state of the log immediately after some entry. The boundary before a log's first entry is where its snapshot
+ * ends.
+ */
 export interface LogBoundary {
   /** Index of the entry; 0 if there is none. */
   readonly index: number;
@@ -40,7 +43,9 @@ export interface LogStore {
   readonly firstIndex: number;
   /** Index of the last appended entry; `firstIndex - 1` if the log is empty. */
   readonly lastIndex: number;
-  /** Term, next offset, time and hash at `lastIndex`; if the log is empty, those of the boundary before it. */
+  /**
+   * Term, next offset, time and hash at `lastIndex`. If the log is empty, they come from the boundary before its start.
+   */
   readonly lastTerm: number;
   readonly nextOffset: number;
   readonly lastTime: number;
@@ -62,12 +67,12 @@ export interface LogStore {
   append(batch: Buffer): void;
 
   /**
-   * Waits until everything that was appended before the call is durable or has been truncated. Callers share one
-   * fdatasync.
+   * Waits until everything that was appended before the call is durable or has been truncated. Concurrent callers share
+   * one fdatasync.
    * @returns `durableIndex`
-   * @throws LogFailedError after a write or fsync has failed. Nothing becomes durable any more.
-   * @throws DiskFullError if the process ended while waiting for free disk space. The batches are certainly not
-   * durable.
+   * @throws LogFailedError after a write or fsync has failed. No further entries will become durable.
+   * @throws DiskFullError if the process began to shut down while waiting for free disk space. The batches are
+   * definitely not durable.
    */
   sync(): Promise<number>;
 
@@ -83,14 +88,14 @@ export interface LogStore {
   truncatePrefix(upTo: number): Promise<void>;
 
   /**
-   * Replaces the log by an empty one that continues after `at`. After a power loss, it is either the old or the new
-   * one.
+   * Replaces the log with an empty one that continues after `at`. This is atomic: after a power loss, either the old or
+   * the new log is present.
    */
   reset(at: LogBoundary): Promise<void>;
 
   /**
-   * Returns entries from `from` on if they are in memory: at least one, and more as long as they fit into `maxBytes`
-   * together.
+   * Returns entries starting at `from` if they are in memory: always the first one, and further ones while the total
+   * size is within `maxBytes`.
    * @returns undefined if the first one is not in memory; an empty array if `from` is after the last entry
    */
   cached(from: number, maxBytes: number): Buffer[] | undefined;
@@ -106,13 +111,13 @@ export interface LogStore {
   indexOfOffset(offset: number): Promise<number | undefined>;
 
   /**
-   * Finds the first entry at or after `time`, in microseconds since the Unix epoch, with the offset of the first record
-   * from there on. For a time before the first entry that is still in the log, this is that entry.
+   * Finds the first entry at or after `time`, in microseconds since the Unix epoch, and the offset of the first record
+   * at or after that entry. If `time` is before the oldest entry in the log, the oldest entry is returned.
    * @returns undefined if the last entry is before `time`
    */
   entryAtTime(time: number): Promise<EntryAtTime | undefined>;
 
-  /** Makes everything durable that was appended, and closes the files. */
+  /** Makes all appended entries durable and closes the files. */
   close(): Promise<void>;
 
   stats(): LogStats;

@@ -12,19 +12,20 @@ import { LogFailedError, LogRemovedError } from './log-errors';
 import { Segment } from './segment';
 import type { SegmentFiles } from './segment-files';
 
-/** Limits a flush, so that a small batch does not have to wait until a long queue is written. */
+/** Maximum size of a flush, so that a small batch does not have to wait until a long queue has been written. */
 const MAX_FLUSH_BYTES = 8 * 1024 * 1024;
 
 /** Limits the number of buffers in one write. */
 const MAX_FLUSH_BATCHES = 1000;
 
 /**
- * How long batches may still be acknowledged after the file was removed. Its removal takes earlier ones with it anyway, and
- * looking after each flush would take a noticeable part of a small one.
+ * How often to check that the file still exists, and thus how long batches may still be acknowledged after its removal.
+ * Removing the file loses earlier batches anyway, and checking after every flush would noticeably slow down small
+ * flushes.
  */
 const PLACE_MILLIS = 20;
 
-/** For a change that drops no entries; see {@link ChangeStep.keeps}. */
+/** The value of {@link ChangeStep.lastKeptIndex} for a change that drops no entries. */
 export const KEEPS_ALL = Number.MAX_SAFE_INTEGER;
 
 interface AppendStep {
@@ -45,9 +46,9 @@ interface ChangeStep {
   readonly keeps: number;
 }
 
-/** Removes the oldest files of the log. */
+/** A queued removal of the oldest files of the log. */
 interface Removal {
-  /** May only run when this many steps are done. */
+  /** The removal may run only after this many steps are done. */
   readonly after: number;
   readonly run: () => Promise<void>;
   readonly resolve: () => void;
@@ -55,7 +56,7 @@ interface Removal {
 }
 
 interface Waiter {
-  /** Resolves when this many steps are done. */
+  /** The waiter is resolved when this many steps are done. */
   readonly steps: number;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
@@ -80,7 +81,7 @@ export class LogWriter {
   private waiters: Waiter[] = [];
   private running: Promise<void> | undefined;
   private changes: ChangeStep[] = [];
-  /** Number of steps that are done when the latest truncation is. */
+  /** The value that `done` will have when the most recent truncation or reset has completed. */
   private lastCut = 0;
   private removals: Removal[] = [];
   private removing: Promise<void> | undefined;
@@ -88,7 +89,7 @@ export class LogWriter {
   private readonly mark = Buffer.alloc(FLUSH_MARK_BYTES);
   private active: { readonly segment: Segment; readonly file: RandomAccessFile } | undefined;
 
-  /** @param prepareNext prepares the file after this segment, if it is time */
+  /** @param prepareNext prepares the file of the segment after the given one, if that is due */
   constructor(
     private readonly files: SegmentFiles,
     private readonly prepareNext: (segment: Segment) => void,
@@ -99,7 +100,7 @@ export class LogWriter {
     this.add({ kind: 'append', segment, batch, header });
   }
 
-  /** @param keeps see {@link ChangeStep.keeps} */
+  /** @param lastKeptIndex see {@link ChangeStep.lastKeptIndex} */
   change(run: () => Promise<void>, keeps: number): Promise<void> {
     const step: ChangeStep = { kind: 'change', run, keeps };
     this.changes.push(step);
@@ -114,16 +115,17 @@ export class LogWriter {
   }
 
   /**
-   * Removes the oldest files of the log before waiting appends, because these may be waiting for the disk space that
-   * this frees. Only truncations and resets come first: until they are done, the log on the disk is not the one in
-   * memory.
+   * Removes the oldest files of the log ahead of queued appends, which may be waiting for the disk space that this
+   * frees. The removal waits only for truncations and resets, because the log on disk differs from the log in memory
+   * until they are done.
    */
   removeEarly(run: () => Promise<void>): Promise<void> {
     return this.removeAfter(this.lastCut, run);
   }
 
   /**
-   * Called when the current step has to wait for disk space before it has done anything. Removes files in the meantime.
+   * Called when the current step has to wait for disk space and has not changed anything yet. Runs queued removals
+   * meanwhile.
    */
   async whileWaiting(room: Promise<void>): Promise<void> {
     this.waitsForRoom = true;
@@ -137,34 +139,40 @@ export class LogWriter {
     if (this.failure) throw this.failure;
   }
 
-  /** Resolves when everything added before the call is done. @throws LogFailedError, DiskFullError */
+  /**
+   * Resolves when all steps added before the call are done.
+   * @throws LogFailedError, DiskFullError
+   */
   settled(): Promise<void> {
     if (this.failure) return Promise.reject(this.failure);
     if (this.done === this.added) return Promise.resolve();
     return new Promise<void>((resolve, reject) => this.waiters.push({ steps: this.added, resolve, reject }));
   }
 
-  /** Continues an existing segment. */
+  /** Opens an existing segment and continues writing to it. */
   async use(segment: Segment): Promise<void> {
     this.active = { segment, file: await this.files.files.open(segment.path, 'update') };
   }
 
-  /** Fails if the file that is written to is gone. A flush checks this too, but there may be none for a long time. */
+  /**
+   * Fails the writer if the active file was deleted or replaced. A flush checks this too, but an idle log does not
+   * flush.
+   */
   checkPlace(): void {
     const { active } = this;
     if (active && !active.file.isInPlace()) this.fail(new LogRemovedError(active.file.path));
   }
 
   /**
-   * Creates the file of a new segment and continues there. If this waits for disk space, the previous file can be
-   * removed.
+   * Creates the file of a new segment and continues writing there. The previous file is closed first, so that it can be
+   * removed while this method waits for disk space.
    */
   async begin(segment: Segment): Promise<void> {
     await this.release();
     await this.adopt(segment, await this.files.create(segment.file));
   }
 
-  /** Continues with a new segment, whose file is open. */
+  /** Continues writing to a new segment whose file is already open. */
   async adopt(segment: Segment, file: RandomAccessFile): Promise<void> {
     await this.release();
     segment.isOnDisk = true;
@@ -179,7 +187,7 @@ export class LogWriter {
     await active?.file.close();
   }
 
-  /** Writes a last mark, which proves to the next opening that all batches were durable, and closes the file. */
+  /** Writes a final flush mark, which proves to recovery that all batches were durable, and closes the file. */
   async close(): Promise<void> {
     const { active } = this;
     if (!this.failure && active?.segment.wantsMark) {
@@ -329,10 +337,14 @@ export class LogWriter {
     for (const waiter of this.waiters.splice(0, ready)) waiter.resolve();
   }
 
-  /** After a failure nobody knows what is on the disk, and another fsync would not tell. So nothing is retried. */
+  /**
+   * After a failure the contents of the disk are unknown, and another fsync would not reveal them, so nothing is
+   * retried.
+   */
   private fail(cause: unknown): void {
     if (this.failure) return;
-    // The process is ending while a segment waits for disk space. Its batches are certainly not durable.
+    // The process is shutting down while a segment waits for disk space. The segment's batches are definitely not
+    // durable.
     if (cause instanceof DiskFullError) {
       this.refuse(cause);
       return;
@@ -342,7 +354,7 @@ export class LogWriter {
     this.events.onFatal(failure);
   }
 
-  /** Stops writing for good. */
+  /** Stops writing permanently and rejects all waiting callers. */
   private refuse(failure: LogFailedError | DiskFullError): void {
     this.failure = failure;
     this.steps = [];
@@ -352,8 +364,8 @@ export class LogWriter {
 }
 
 /**
- * Waits for this turn's ticks, so that batches appended together are written together, and followers get them before this
- * node is busy with its own disk.
+ * Waits for the `process.nextTick` callbacks that are already queued. Batches that are appended together are then
+ * written together, and they are sent to followers before this node starts its own disk write.
  */
 function afterTicks(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve));

@@ -1,7 +1,7 @@
 /**
- * Remembers across restarts that entries were removed which may have been acknowledged: an empty file, named after the
- * highest of their indexes. It is created before the entries are removed, so that a crash cannot make the node forget
- * them. It is deleted when Raft no longer has to take the loss into account.
+ * Records across restarts that possibly acknowledged entries were removed. The marker is an empty file named after the
+ * highest of their indexes. It is created before the entries are removed, so that a crash cannot hide the loss. It is
+ * deleted when Raft no longer has to take the loss into account.
  */
 
 import { join } from 'node:path';
@@ -10,7 +10,10 @@ import type { SegmentFiles } from './segment-files';
 const SUFFIX = '.lost';
 const NAME = /^(\d{20})\.lost$/;
 
-/** @param names of the files in the log's folder. @returns the highest index that may be lost; undefined if none is */
+/**
+ * @param names the names of the files in the log's folder
+ * @returns the highest index that may be lost; undefined if no loss is recorded
+ */
 export function rememberedLoss(names: readonly string[]): number | undefined {
   const indexes = names.map((name) => Number(NAME.exec(name)?.[1])).filter((index) => Number.isSafeInteger(index));
   return indexes.length === 0 ? undefined : Math.max(...indexes);

@@ -1,7 +1,7 @@
 /**
- * The outcomes of records. Each segment has a file `<segment>.outcomes` with rows of 64 bytes: row n belongs to the
- * n-th offset of the segment. This is derived data. A replay writes the same rows again, which also repairs torn
- * writes. Rows that were never written are zeros.
+ * Stores the outcomes of records. Each segment has a file `<segment>.outcomes` with rows of 64 bytes, where row n
+ * belongs to the n-th offset of the segment. This is derived data: replaying the log writes the same rows again, which
+ * also repairs torn writes. Rows that were never written read as zeros.
  */
 import { dirname } from 'node:path';
 import { DiskFullError, type RoomOnDisk } from '../platform/disk-space';
@@ -16,10 +16,15 @@ const ROW_BYTES = 64;
 
 const MAX_OPEN_FILES = 4;
 
-/** Applying waits while more bytes than this are not written yet; see {@link OutcomeStore.backlog}. */
+/**
+ * Backpressure limit: applying entries pauses while more bytes than this are unwritten. See {@link
+ * OutcomeStore.backlog}.
+ */
 const MAX_PENDING_BYTES = 64 * 1024 * 1024;
 
-/** Fewer bytes wait for more, so that single transfers don't need a write each. */
+/**
+ * Pending rows below this size are briefly held back and coalesced, so that single transfers don't need a write each.
+ */
 const GATHERED_BYTES = 32 * 1024;
 const GATHER_MILLIS = 20;
 
@@ -38,7 +43,7 @@ export interface OutcomeStoreOptions {
   /** If given, rows wait in memory while the disk is full. Otherwise a full disk is a failure like any other. */
   readonly space?: RoomOnDisk | undefined;
   readonly maxPendingBytes?: number;
-  /** If given, small writes are gathered for a few milliseconds. */
+  /** If given, small writes are coalesced for a few milliseconds. */
   readonly scheduler?: Pick<Scheduler, 'every'> | undefined;
 }
 
@@ -60,7 +65,7 @@ export class OutcomeStore {
   private backlogWaiters: (() => void)[] = [];
   private readonly opened = new Map<Segment, OpenedOutcomes>();
   private readonly newNamesIn = new Set<string>();
-  /** Operations on the files run one after the other. */
+  /** Tail of the promise chain that serializes operations on the files. */
   private last: Promise<void> = Promise.resolve();
   private writing = false;
   private stopGathering: (() => void) | undefined;
@@ -114,7 +119,8 @@ export class OutcomeStore {
   }
 
   /**
-   * Undefined if more rows can be added. Otherwise resolves when they can, or when nothing will be written any more.
+   * Returns undefined if more rows can be added now. Otherwise returns a promise that resolves when they can, or when
+   * the store has closed or failed.
    */
   backlog(): Promise<void> | undefined {
     if (this.pendingBytes <= this.maxPending || this.closed || this.failure) return undefined;
@@ -125,7 +131,8 @@ export class OutcomeStore {
   async read(offset: number, count: number): Promise<Buffer> {
     this.assertOpen('to read outcomes');
     const rows = Buffer.alloc(count * ROW_BYTES);
-    // Copied before the files are read. Rows that are written in the meantime are the same in both.
+    // Copy the pending list before reading the files. Rows that are written in the meantime are identical in both
+    // sources.
     const overlay = [...this.pending];
     for (let at = offset; at < offset + count;) {
       const segment = this.options.log.segmentOfOffset(at);
@@ -147,8 +154,8 @@ export class OutcomeStore {
   }
 
   /**
-   * Makes all rows durable that were added before the call.
-   * @throws DiskFullError if there is no room at the moment. The rows remain in memory and are written when there is.
+   * Makes all rows that were added before the call durable.
+   * @throws DiskFullError if the disk is full. The rows stay in memory and are written once there is free space.
    */
   async sync(): Promise<void> {
     this.assertOpen('to sync outcomes');
@@ -193,7 +200,7 @@ export class OutcomeStore {
     return this.options.maxPendingBytes ?? MAX_PENDING_BYTES;
   }
 
-  /** Writes the waiting rows. If the disk is full, tries again whenever there seems to be room. */
+  /** Writes the pending rows. If the disk is full, retries whenever there seems to be free space. */
   private async writeBehind(): Promise<void> {
     const { space } = this.options;
     for (;;) {
@@ -224,11 +231,14 @@ export class OutcomeStore {
     const entry = await this.fileToWrite(segment);
     entry.dirty = true;
     const parts = run.map(({ rows }) => rows);
-    // If the disk is full, part of this may have been written. It is simply written again.
+    // If the disk fills up, this write may be partial. It is then simply repeated.
     await this.needingRoom(segment, entry.file.write(parts, (offset - segment.before.nextOffset) * ROW_BYTES));
   }
 
-  /** A full disk is not a failure here, because only a failed sync leaves the contents of a file in doubt. */
+  /**
+   * Converts a full disk to a retryable DiskFullError. That is safe here, because only a failed sync leaves the
+   * contents of a file in doubt.
+   */
   private async needingRoom<T>({ path }: Segment, work: Promise<T>): Promise<T> {
     try {
       return await work;
@@ -279,8 +289,8 @@ export class OutcomeStore {
   }
 
   /**
-   * Adds an open file. Closes the files of dropped segments, whose disk space is not free before that, and the oldest
-   * one if there are too many.
+   * Registers an open file. Closes the files of dropped segments, which frees their disk space, and closes the oldest
+   * file if too many are open.
    */
   private async remember(segment: Segment, file: RandomAccessFile): Promise<OpenedOutcomes> {
     for (const other of [...this.opened.keys()]) {

@@ -1,5 +1,6 @@
 /**
- * A producer's record that has more than a value: a key, or what tells its repeats. In chunks of type 2 each record is, little-endian:
+ * A producer's record that has more than a value: a key, or data for detecting duplicates. In chunks of type 2, each
+ * record has this little-endian layout:
  * ```
  * 0 u8 1 if it has a producer, else 0   1 u8 length of the idempotency key   2 u16 length of the key
  * 4 with a producer: u64 its id, u32 epoch, u32 zeros, u64 sequence
@@ -8,22 +9,22 @@
  */
 import { encodeValues, RecordType } from './chunk';
 
-/** Where a record stands among those of its producer. A repeat has the same three numbers. */
+/** The position of a record among its producer's records. A duplicate has the same id, epoch and sequence. */
 export interface ProducerSequence {
   /** Random, never 0. */
   readonly id: bigint;
-  /** Whoever takes over an id raises it, and shuts out the producer before. */
+  /** A producer that takes over an id increments the epoch, which fences off the previous producer. */
   readonly epoch: number;
-  /** Counts the records of this producer in this partition. */
+  /** Sequence number of the record among this producer's records in this partition. */
   readonly sequence: number;
 }
 
 export interface ProducedRecord {
   readonly value: Buffer;
-  /** Records with the same key are in the same partition of a stream. Empty for none. */
+  /** Records with the same key are in the same partition of a stream. Empty if the record has no key. */
   readonly key: Buffer;
   readonly producer?: ProducerSequence | undefined;
-  /** The caller's own name for this record; empty for none. */
+  /** Caller-chosen key for detecting duplicates of this record. Empty if there is none. */
   readonly idempotencyKey: string;
 }
 
@@ -39,7 +40,7 @@ export function isMoreThanValue({ key, producer, idempotencyKey }: ProducedRecor
   return key.length > 0 || producer !== undefined || idempotencyKey !== '';
 }
 
-/** One chunk. It is of type 0, as chunks were before records had keys, if no record is more than a value. */
+/** Encodes the records as one chunk. If all of them are plain values, the chunk has type 0, otherwise type 2. */
 export function encodeProducedChunk(records: readonly ProducedRecord[]): Buffer {
   return records.some(isMoreThanValue)
     ? encodeValues(RecordType.Produced, records.map(encodeProducedRecord))
@@ -49,7 +50,7 @@ export function encodeProducedChunk(records: readonly ProducedRecord[]): Buffer 
       );
 }
 
-/** Expects keys within their limits. */
+/** Throws RangeError if the key or the idempotency key is too long. */
 export function encodeProducedRecord({ value, key, producer, idempotencyKey }: ProducedRecord): Buffer {
   const name = Buffer.from(idempotencyKey, 'utf8');
   if (key.length > RECORD_KEY_MAX_BYTES || name.length > IDEMPOTENCY_KEY_MAX_BYTES) {
@@ -67,7 +68,10 @@ export function encodeProducedRecord({ value, key, producer, idempotencyKey }: P
   return Buffer.concat([head, key, name, value]);
 }
 
-/** Its buffers are views of `bytes`. Bytes of any other form are a value without anything, so that readers never fail on them. */
+/**
+ * Decodes a record. Its buffers are views of `bytes`. Malformed input is returned as a plain value, so that readers
+ * never fail on it.
+ */
 export function decodeProducedRecord(bytes: Buffer): ProducedRecord {
   const plain = { value: bytes, key: NO_KEY, idempotencyKey: '' };
   if (bytes.length < HEADER_BYTES || bytes.readUInt8(0) > 1) return plain;

@@ -26,7 +26,7 @@ import { keepCopy, keepCopyIfRoom } from './torn-files';
 
 /** What was found and done when the log was opened. */
 export interface LogRecovery {
-  /** The torn tail that was removed. `keptAs` is a copy of it, unless the disk was full. */
+  /** The torn tail that was removed. `keptAs` is the path of a copy of it, which is missing if the disk was full. */
   readonly torn?: {
     readonly file: string;
     readonly position: number;
@@ -35,8 +35,9 @@ export interface LogRecovery {
   };
   /**
    * This node may have acknowledged entries up to this index that are now missing. Until a leader has sent them again,
-   * or a majority has shown that they were never committed, it must neither become leader with a shorter log nor vote
-   * for a candidate that has one. Every opening reports this until `settleLoss` is called.
+   * or a majority has shown that they were never committed, the node must neither become leader with a shorter log nor
+   * vote for a candidate with a shorter log. This is reported every time the log is opened, until `settleLoss` is
+   * called.
    */
   readonly lostAcknowledged?: number;
 }
@@ -51,7 +52,7 @@ export interface OpenedLog {
 export interface RecoveryOptions {
   readonly group: number;
   readonly firstSegmentBytes: number;
-  /** Every SHA-256 is checked in this many of the newest segments. */
+  /** Number of most recent segments in which every SHA-256 is verified. */
   readonly hashedSegments: number;
 }
 
@@ -142,8 +143,9 @@ class Recovery {
   }
 
   /**
-   * Completes a truncation that a crash interrupted. If its sync failed, the whole file can also come back after a later power
-   * loss, when there are newer segments. @returns the size of the file
+   * Completes a truncation that a crash interrupted. If the truncation's sync failed, the file can also regain its full
+   * length after a later power loss, even when newer segments exist.
+   * @returns the size of the file
    */
   private async finishCut(file: RandomAccessFile, { fileBytes }: SegmentHeader): Promise<number> {
     const size = await file.size();
@@ -200,7 +202,7 @@ class Recovery {
     );
   }
 
-  /** There is a later segment, so all of this one was durable once. Anything missing is damage. */
+  /** Checks a segment that has a successor. All of it was once durable, so anything that is missing is corruption. */
   private async checkComplete(segment: Segment, file: RandomAccessFile, scan: Scan, nextFirst: number): Promise<void> {
     if (scan.end.index === nextFirst - 1) return;
     const { path, header } = segment;
@@ -240,8 +242,8 @@ class Recovery {
   }
 
   /**
-   * If a process is killed between a write and its fsync, the bytes can be read but may still be lost. Everything that
-   * is read here counts as durable, so it is synced first. Only the newest two segments can contain such bytes.
+   * If a process is killed between a write and its fsync, the bytes can be read but may still be lost. Recovery treats
+   * everything it reads as durable, so the file is synced first. Only the newest two segments can contain such bytes.
    */
   private async makeDurable(path: string): Promise<void> {
     const file = await this.files.files.open(path, 'update');

@@ -1,12 +1,11 @@
 /**
- * Creates and removes the files of a log. Crash safety depends on the order in which this happens:
- * - A segment gets its room and its header, and is synced under another name. Until it is written to, it reads as zeros.
- *   Then it is renamed, so a `.log` file is always complete.
- * - Every change of a name is synced before the next one. After a power loss, the first changes have happened and the
- *   others not.
+ * Creates and removes the files of a log. Crash safety depends on the order of these operations:
+ * - A segment is preallocated, given its header and synced under a temporary name. Its unwritten part reads as zeros.
+ *   It is then renamed, so a `.log` file is always complete.
+ * - Every change to the directory is synced before the next one, so a power loss preserves a prefix of the changes.
  * - A reset is committed by a single rename. If it is interrupted after that, it is completed when the log is opened.
- * - If the disk is full, a new segment waits for room. Nothing depends on its file until it has its final name, so
- *   after an error the file is deleted and created again.
+ * - If the disk is full, creating a segment waits for free space. Nothing depends on the file until it has its final
+ *   name, so after an error the file is deleted and created again.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -33,10 +32,10 @@ import {
   segmentName,
 } from './segment-header';
 
-/** A file that is prepared for the next segment. Leftovers are deleted when the log is opened. */
+/** Suffix of a file that is preallocated for the next segment. Leftovers are deleted when the log is opened. */
 export const SPARE_SUFFIX = '.spare';
 
-/** The new segment of a log that is reset. Once a file has this name, the old segments must be removed. */
+/** Temporary name of the new segment during a reset. Once a file has this name, the old segments must be removed. */
 export const RESET_NAME = 'reset.pending';
 
 export const OUTCOMES_SUFFIX = '.outcomes';
@@ -62,9 +61,9 @@ export class SegmentFiles {
   ) {}
 
   /**
-   * From now on, new segments wait while the disk is full. While a log is being opened, a full disk is an error
-   * instead.
-   * @param whileWaiting called with each wait; resolves when it is over
+   * Makes the creation of new segments wait while the disk is full. Before this call, while the log is being opened, a
+   * full disk is an error.
+   * @param whileWaiting called with the promise of each wait; must resolve when the wait is over
    */
   waitForRoom(space: RoomOnDisk | undefined, whileWaiting: (room: Promise<void>) => Promise<void>): void {
     this.space = space;
@@ -82,10 +81,10 @@ export class SegmentFiles {
   }
 
   /**
-   * Starts to prepare a file for the next segment, unless that would use the disk's reserve. Errors are ignored: the
+   * Starts preallocating a file for the next segment, unless that would use the disk's reserve. Errors are ignored: the
    * file is created again when it is needed, and by then the cause may be gone.
-   * @param forLargeBatches small writes to a file without zeros take twice the time, but for large ones writing the zeros would
-   *   be half of the work
+   * @param forLargeBatches reserve the space without writing zeros. Small writes to such a file take twice as long, but
+   * with large batches, writing the zeros would be half of the total work.
    */
   prepareSpare(bytes: number, forLargeBatches = false): void {
     if (this.spare || this.stopped) return;
@@ -99,7 +98,7 @@ export class SegmentFiles {
     return this.files.open(segment.path, 'update');
   }
 
-  /** Replaces a segment by a new one with other contents. After a power loss, it is either the old or the new one. */
+  /** Atomically replaces a segment's file. After a power loss, the file has either its old or its new contents. */
   async replace(segment: SegmentFile, fill: (file: RandomAccessFile) => Promise<void>): Promise<void> {
     await this.place(segment, segment.path, fill);
   }
@@ -111,8 +110,8 @@ export class SegmentFiles {
 
   /**
    * Removes the oldest segments, in order. A snapshot covers their records, so a replay would not write their outcomes
-   * again. Therefore outcomes are removed after their segment. If a power loss comes in between, opening the log
-   * removes them.
+   * again. Each outcomes file is therefore removed after its segment. If power is lost in between, recovery removes the
+   * orphaned outcomes file.
    */
   async removeOldest(segments: readonly Pick<Segment, 'path'>[]): Promise<void> {
     for (const { path } of segments) {
@@ -121,7 +120,9 @@ export class SegmentFiles {
     }
   }
 
-  /** On a full disk, removes the segments that the snapshot covers before the new one is made. The last one stays. */
+  /**
+   * Frees space for a reset on a full disk by removing the segments that the snapshot covers. The last segment is kept.
+   */
   private async removeReplaced(upTo: number): Promise<void> {
     const names = (await this.files.list(this.directory)).filter((name) => firstIndexOf(name) !== undefined);
     const isUnder = (_: string, at: number): boolean => (firstIndexOf(names[at + 1] ?? '') ?? Infinity) <= upTo + 1;
@@ -153,8 +154,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Replaces all segments by this one. After a power loss, there are either the old segments or the new one. On a full
-   * disk, only the last of the old segments may be left.
+   * Replaces all segments with this one. After a power loss, either the old segments or the new one are present. If the
+   * disk was full, only the last of the old segments may be left.
    */
   async restart(segment: SegmentFile): Promise<RandomAccessFile> {
     const path = join(this.directory, RESET_NAME);
@@ -219,7 +220,7 @@ export class SegmentFiles {
     await this.syncDirectory();
   }
 
-  /** @returns false if there is no room; then nothing was changed */
+  /** @returns false if the disk is full, in which case nothing was changed */
   private async tryToPlace(
     segment: SegmentFile,
     path: string,
@@ -237,7 +238,10 @@ export class SegmentFiles {
     }
   }
 
-  /** Creates a complete segment under a temporary name. @returns its path */
+  /**
+   * Creates a complete segment under a temporary name.
+   * @returns the temporary path
+   */
   private async prepared(segment: SegmentFile, fill?: (file: RandomAccessFile) => Promise<void>): Promise<string> {
     const { file } = await this.takeSpare(segment.capacity);
     return this.orRemoved(file, async () => {
@@ -253,7 +257,7 @@ export class SegmentFiles {
     });
   }
 
-  /** Deletes the file if the disk is full, so that it doesn't keep the disk full. */
+  /** Runs `make`. If that fails because the disk is full, deletes the file to give its space back. */
   private async orRemoved<T>(file: RandomAccessFile, make: () => Promise<T>): Promise<T> {
     try {
       return await make();
@@ -267,7 +271,7 @@ export class SegmentFiles {
   private async takeSpare(bytes: number): Promise<Spare> {
     const prepared = this.spare;
     this.spare = undefined;
-    // If preparing it failed, it is created again below, and errors are reported.
+    // If preallocation failed, the file is created again below, and this time errors are reported.
     const spare = await prepared?.catch(() => undefined);
     if (spare && spare.bytes >= bytes && spare.bytes <= 2 * bytes) return spare;
     if (spare) {
@@ -278,7 +282,10 @@ export class SegmentFiles {
     return this.makeSpare(bytes);
   }
 
-  /** @throws FileSystemError with code ENOSPC if a new segment would use the room that is needed to free some */
+  /**
+   * @throws FileSystemError with code ENOSPC if a new segment would use the headroom that is needed to remove old
+   * segments
+   */
   private async leaveRoomToFree(bytes: number): Promise<void> {
     const { space, directory } = this;
     if (!space || space.hasRoomFor(bytes)) return;
@@ -286,7 +293,10 @@ export class SegmentFiles {
     if (free - bytes < space.roomToFree) throw new FileSystemError('make a segment in', directory, 'ENOSPC');
   }
 
-  /** A log fills the disk segment by segment, so this is a good moment to check the free space. */
+  /**
+   * Creates a spare file if there is enough space. The log grows segment by segment, so this is a good time to measure
+   * it.
+   */
   private async makeSpareOnRoom(bytes: number, forLargeBatches: boolean): Promise<Spare | undefined> {
     await this.space?.look();
     return this.space?.hasRoomFor(bytes) === false ? undefined : this.makeSpare(bytes, forLargeBatches);

@@ -71,8 +71,8 @@ export function encodeSegmentHeader({ group, id, before, fileBytes }: SegmentHea
 /** @param buf the first bytes of a file, which may be too short */
 export function decodeSegmentHeader(buf: Buffer): SegmentHeader | SegmentHeaderFault {
   if (buf.length < SEGMENT_HEADER_BYTES || buf.readUInt32LE(0) !== MAGIC) return 'damaged';
-  // The CRC is the same in all versions. It is checked first, so that a damaged version number is not taken for a newer
-  // one.
+  // The CRC is computed the same way in all versions. Check it first, so that a corrupt version number is not mistaken
+  // for a newer version.
   if (checksum(buf) !== buf.readUInt32LE(CRC_AT)) return 'damaged';
   if (buf.readUInt32LE(4) !== VERSION) return 'unsupported';
   return {

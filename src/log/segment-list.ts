@@ -6,7 +6,7 @@ import { Segment } from './segment';
 import type { SegmentFiles } from './segment-files';
 
 /**
- * The segments of a log, oldest first. There is always at least one. Their files may not exist yet, or not any more.
+ * The segments of a log, oldest first. There is always at least one. A segment's file may not have been created yet.
  */
 export class SegmentList {
   private readonly segments: Segment[];
@@ -53,19 +53,23 @@ export class SegmentList {
     return this.segments[lastIndexWhere(this.segments, (s) => s.before.nextOffset <= offset)];
   }
 
-  /** The last segment that begins before `time`, in microseconds, or the first one. */
+  /** The last segment that begins before `time`, in microseconds, or the first segment if none does. */
   ofTime(time: number): Segment {
     return this.segments[lastIndexWhere(this.segments, (s) => s.before.time < time)] ?? this.first;
   }
 
-  /** Removes the segments that begin at or after `from`, but never the first one. @returns them, newest first */
+  /**
+   * Removes the segments that begin at or after `from`, except the first segment.
+   * @returns the removed segments, newest first
+   */
   takeSuffix(from: number): Segment[] {
     const keep = Math.max(1, lastIndexWhere(this.segments, (s) => s.firstIndex < from) + 1);
     return this.segments.splice(keep).reverse();
   }
 
   /**
-   * Removes the segments that contain only entries up to `upTo`, but never the last one. @returns them, oldest first
+   * Removes the segments that contain only entries up to `upTo`, except the last segment.
+   * @returns the removed segments, oldest first
    */
   takePrefix(upTo: number): Segment[] {
     let drop = 0;
@@ -88,7 +92,7 @@ export interface SegmentSizes {
 
 /** Decides how large a new segment is. */
 export class NextSegment {
-  /** Whether large batches have been written lately. */
+  /** Whether recently written batches were large. */
   private largeBatches = false;
 
   constructor(
@@ -96,13 +100,13 @@ export class NextSegment {
     private readonly sizes: SegmentSizes,
   ) {}
 
-  /** Usual size of the segment after this one: sizes double up to a maximum. */
+  /** Default size of the segment that follows the given one. Sizes double up to a maximum. */
   capacityAfter({ file }: Segment): number {
     const { firstSegmentBytes, segmentBytes } = this.sizes;
     return Math.min(segmentBytes, Math.max(firstSegmentBytes, 2 * file.capacity));
   }
 
-  /** Prepares the file after this segment, once enough of this one is used. */
+  /** Preallocates the file of the next segment once enough of the given segment is used. */
   prepareAfter(segment: Segment): void {
     this.largeBatches = segment.hasLargeBatches ?? this.largeBatches;
     const { position, file } = segment;
@@ -110,25 +114,27 @@ export class NextSegment {
     this.files.prepareSpare(this.capacityAfter(segment), this.largeBatches);
   }
 
-  /** The next segment, for a batch that the last one cannot take. */
+  /** Plans the next segment for a batch that cannot be added to the last one. */
   forBatch(end: LogBoundary, last: Segment, batch: BatchHeader): Segment {
     const usual = last.isClosed ? this.capacityAfter(last) : this.fitting(last);
-    // A disk that is nearly full may still have room for a small segment.
+    // A nearly full disk may still have space for a small segment.
     const capacity = this.sizes.space?.hasRoomFor(usual) === false ? this.sizes.firstSegmentBytes : usual;
     return new Segment(this.files.plan(end, Math.max(capacity, Segment.smallestFor(batch.length))));
   }
 
-  /** The next segment, if it begins because of the age of the last one. */
+  /** Plans the next segment when the last one has reached its maximum age. */
   forAge(end: LogBoundary, last: Segment): Segment {
     return new Segment(this.files.plan(end, this.fitting(last)));
   }
 
-  /** The first segment of a log that is reset. */
+  /** Plans the first segment after a reset. */
   first(before: LogBoundary): Segment {
     return new Segment(this.files.plan(before, this.sizes.firstSegmentBytes));
   }
 
-  /** If the last segment was left half empty because of its age, the next one is no larger than needed. */
+  /**
+   * Returns the size of the next segment. If the last one was less than half full, the size is twice the used space.
+   */
   private fitting(last: Segment): number {
     const { firstSegmentBytes } = this.sizes;
     const used = last.usedBytes;

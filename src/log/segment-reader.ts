@@ -17,7 +17,10 @@ import type { Segment } from './segment';
 import { SEGMENT_HEADER_BYTES } from './segment-header';
 import { SegmentWindow } from './segment-window';
 
-/** Maximum distance from an entry of the sparse index to any batch before the next one, with headers and a mark. */
+/**
+ * Maximum distance to scan from an entry of the sparse index to reach the wanted batch, including headers and a flush
+ * mark.
+ */
 const APPROACH_BYTES = 65 * 1024;
 
 export class SegmentReader {
@@ -99,8 +102,8 @@ export class SegmentReader {
 }
 
 /**
- * The end of the log if `index` were its last entry. Synchronous, because a truncation must take effect at once. It
- * reads only {@link APPROACH_BYTES}, and is needed only if the entry is no longer in memory.
+ * Returns the log boundary after entry `index`. Synchronous, because a truncation must take effect immediately. It
+ * reads only {@link MAX_SEEK_BYTES}, and is needed only if the entry is no longer in memory.
  */
 export function readBoundarySync(files: FileSystem, segment: Segment, index: number): LogBoundary {
   const start = segment.index.positionOfIndex(index) ?? SEGMENT_HEADER_BYTES;
@@ -134,7 +137,7 @@ export interface FoundBatch {
   readonly position: number;
 }
 
-/** The search needs more bytes, from `position` on. */
+/** The search ran out of data and needs more bytes, starting at `position`. */
 export interface WalkPaused {
   readonly position: number;
 }
@@ -149,8 +152,9 @@ export class BrokenWalkError extends Error {
 }
 
 /**
- * Searches for a batch, from header to header.
- * @param bytes part of the file from `start` on, where a batch or a mark begins or a flush ends
+ * Searches for a batch by skipping from header to header.
+ * @param bytes the contents of the file from `start` on. `start` must be the start of a batch or a flush mark, or the
+ * end of a flush.
  * @param test true for the wanted batch and all later ones
  * @throws BrokenWalkError, BatchFormatError
  */
@@ -162,7 +166,7 @@ export function walkToBatch(
 ): FoundBatch | WalkPaused {
   let at = 0;
   for (;;) {
-    // The next batch follows directly, unless a flush ends here. Then there is padding with zeros.
+    // Batches are contiguous within a flush. The end of a flush is followed by zero padding and the next flush mark.
     if (bytes.length - at < BATCH_HEADER_BYTES) return { position: start + at };
     if (bytes.readUInt32LE(at) === BATCH_MAGIC) {
       const header = readHeader(bytes, at);

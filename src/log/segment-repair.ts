@@ -1,7 +1,7 @@
 /**
- * Repairs a damaged segment with its own good batches and, for the others, with entries from another node. Batches have
- * the same bytes on every node and contain the hash of the previous one. So a batch that fits between two good ones is
- * the original.
+ * Repairs a corrupt segment by combining its intact batches with entries from another node. A batch has the same bytes
+ * on every node and contains the hash of the previous batch, so a batch that fits between two intact ones must be the
+ * original.
  */
 
 import { join } from 'node:path';
@@ -30,7 +30,7 @@ export interface RepairOptions {
   readonly dir: string;
   readonly files: FileSystem;
   readonly group: number;
-  /** From the error of `SegmentedLog.open`. */
+  /** The corruption reported by the error from `SegmentedLog.open`. */
   readonly damage: LogDamage;
   /** The entries from `damage.fromIndex` to `damage.toIndex`, from another node. */
   readonly batches: readonly Buffer[];
@@ -40,9 +40,9 @@ export interface RepairOptions {
    */
   readonly before?: LogBoundary;
   /**
-   * The given entries are committed up to this index. If no good batch in this log confirms an entry by its hash, the
-   * entry is used only if it is committed. Otherwise it could be an uncommitted entry of another leader and replace one
-   * that this node has acknowledged.
+   * The given entries are committed up to this index. An entry whose hash is not confirmed by an intact batch in this
+   * log is used only if it is committed. Otherwise it could be another leader's uncommitted entry, and would replace
+   * one that this node has acknowledged.
    */
   readonly committed: number;
 }
@@ -70,11 +70,11 @@ export class RepairRefusedError extends Error {
 }
 
 /**
- * Repairs the segment and keeps a copy of its damaged bytes. Then the log can be opened again, which may find more
- * damage. After a power loss, the segment is either still damaged or repaired.
- * @throws LogDamageError if more entries are needed; says which
+ * Repairs the segment and keeps a copy of its damaged bytes. The log can then be opened again, which may find more
+ * damage. After a power loss, the segment is either unchanged or fully repaired.
+ * @throws LogDamageError if more entries are needed; the error says which ones
  * @throws RepairRefusedError if the given entries cannot be the missing ones
- * @throws BatchFormatError if a given batch is damaged itself
+ * @throws BatchFormatError if a given batch is itself corrupt
  */
 export async function repairSegment(options: RepairOptions): Promise<void> {
   const files = new SegmentFiles(options.files, options.dir, options.group);
@@ -132,7 +132,8 @@ class SegmentRepair {
         await file.write([mark, batch], position);
         position = nextMarkPosition(position + FLUSH_MARK_BYTES + batch.length);
       }
-      // This mark proves that everything before it is durable, which is true once the segment has its name.
+      // The final mark states that everything before it is durable. That holds by the time the file gets its final
+      // name.
       writeFlushMark(mark, planned.header.id, { position, firstIndex: last + 1, bytes: 0, batches: 0, zeroSectors: 0 });
       await file.write([mark], position);
     });
@@ -155,7 +156,7 @@ class SegmentRepair {
     throw new RepairRefusedError('no_segment', `${this.options.damage.file} is not a segment of a log.`);
   }
 
-  /** Finds all undamaged batches. Whatever is inside a batch is its payload, even if it looks like another batch. */
+  /** Finds all intact batches. Bytes inside a batch are skipped as payload, even if they look like another batch. */
   private async findGood(): Promise<void> {
     let batchEnd = 0;
     for (let start = SEGMENT_HEADER_BYTES; start < this.size; start += STEP_BYTES) {
@@ -195,8 +196,8 @@ class SegmentRepair {
   }
 
   /**
-   * The segment ends where the next one begins. The last segment ends with the last entry that is known to have been
-   * durable.
+   * Returns the last index of the segment. A segment ends where the next one begins. The last segment ends with the
+   * last entry that is known to have been durable.
    */
   private async lastIndex(before: LogBoundary): Promise<number> {
     const next = await this.nextSegment(before);
@@ -211,7 +212,10 @@ class SegmentRepair {
     return later.length > 0 ? Math.min(...later.map(Number)) : undefined;
   }
 
-  /** Checks that the entries follow one another. @returns the space that they need */
+  /**
+   * Checks that the entries form a continuous log.
+   * @returns the number of bytes that they need in a segment
+   */
   private async check(before: LogBoundary, last: number): Promise<number> {
     let end = before;
     let room = 0;
@@ -229,7 +233,7 @@ class SegmentRepair {
   }
 
   /**
-   * The last entry must be confirmed: by a good batch of this node after it, by the next segment, or because it is
+   * Checks that the last entry is confirmed: by a later intact batch of this node, by the next segment, or by being
    * committed.
    */
   private async checkEnd(before: LogBoundary, end: LogBoundary): Promise<void> {

@@ -71,7 +71,10 @@ class Scanner {
     return bytes && readFlushMark(bytes, 0, this.options.header.id, position);
   }
 
-  /** @returns what is wrong with the flush, if anything */
+  /**
+   * Verifies the batches of one flush.
+   * @returns a description of the first error; undefined if there is none
+   */
   private async flush(mark: FlushMark): Promise<string | undefined> {
     this.position = mark.position + FLUSH_MARK_BYTES;
     if (mark.firstIndex !== this.end.index + 1) {
@@ -107,7 +110,10 @@ class Scanner {
     }
   }
 
-  /** An undamaged batch with an unknown format comes from a newer program, so it must not be removed or skipped. */
+  /**
+   * Throws LogVersionError for an intact batch with an unknown format. A newer version of the program wrote such a
+   * batch, so it must not be removed or skipped.
+   */
   private async refuseNewer(cause: BatchFormatError): Promise<void> {
     const head = await this.window.view(this.position, BATCH_HEADER_BYTES);
     const length = head ? statedLength(head, 0) : 0;

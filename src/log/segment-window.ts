@@ -11,8 +11,8 @@ import {
 const WINDOW_BYTES = 1024 * 1024;
 
 /**
- * Buffers a part of a file. It moves forward in steps of 1 MiB and grows only if a batch needs more. With `fresh`,
- * every step allocates new memory, so that earlier views remain valid. Otherwise the memory is reused.
+ * A read buffer over part of a file. It moves forward in steps of 1 MiB and grows only if a batch needs more. With
+ * `keepViews`, every step allocates new memory, so that earlier views remain valid. Otherwise the memory is reused.
  */
 export class SegmentWindow {
   private buffer: Buffer = Buffer.alloc(0);
@@ -28,15 +28,15 @@ export class SegmentWindow {
   ) {}
 
   /**
-   * Returns exactly `length` bytes from `position` on, or undefined if the file ends before. The view is valid until
-   * the next call, or for ever in a `fresh` window.
+   * Returns exactly `length` bytes starting at `position`, or undefined if the file is too short. The view is valid
+   * until the next call, or indefinitely with `keepViews`.
    */
   async view(position: number, length: number): Promise<Buffer | undefined> {
     const bytes = await this.upTo(position, length);
     return bytes.length === length ? bytes : undefined;
   }
 
-  /** Like {@link view}, but returns fewer bytes if the file ends before. */
+  /** Like {@link view}, but returns fewer bytes if the file is too short. */
   async upTo(position: number, length: number): Promise<Buffer> {
     if (length > MAX_BATCH_BYTES + WINDOW_BYTES)
       throw new RangeError(`A view of ${length} bytes is too large for a window.`);
@@ -59,7 +59,9 @@ export class SegmentWindow {
   }
 }
 
-/** The header of the batch at `position`, or undefined if there is no undamaged batch. Earlier views become invalid. */
+/**
+ * Returns the header of the batch at `position`, or undefined if there is no intact batch. Invalidates earlier views.
+ */
 export async function goodBatchAt(window: SegmentWindow, position: number): Promise<BatchHeader | undefined> {
   try {
     const head = await window.view(position, BATCH_HEADER_BYTES);

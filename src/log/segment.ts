@@ -14,9 +14,9 @@ export interface SegmentFile {
 }
 
 /**
- * A segment in memory. When a batch is appended, its segment is chosen and space is reserved, although the batch is
- * written later. The reserved space is enough to flush the batch alone. Flushing several batches together needs
- * slightly less.
+ * The in-memory state of a segment. When a batch is appended, its segment is chosen and space is reserved, although the
+ * batch is written later. The reserved space is enough to flush the batch on its own. Flushing several batches together
+ * needs slightly less.
  */
 export class Segment {
   readonly path: string;
@@ -32,7 +32,7 @@ export class Segment {
   private reserved = 0;
   private firstTime: number | undefined;
   private closed = false;
-  /** What this process has written to it. */
+  /** Number and total size of the batches that this process has written to the segment. */
   private batches = 0;
   private batchBytes = 0;
   /** Whether the file ends with a mark or the header, which proves that everything before it is durable. */
@@ -61,12 +61,12 @@ export class Segment {
     return this.position + this.reserved;
   }
 
-  /** Whether it contains an entry from before `time`, in microseconds. */
+  /** Whether the segment contains an entry from before `time`, in microseconds. */
   holdsBefore(time: number): boolean {
     return this.firstTime !== undefined && this.firstTime < time;
   }
 
-  /** Whether it takes no more batches. */
+  /** Whether the segment accepts no more batches. */
   get isClosed(): boolean {
     return this.closed;
   }
@@ -75,24 +75,26 @@ export class Segment {
     return this.lastIndex < this.firstIndex;
   }
 
-  /** Whether most of what was written to it are large batches; undefined before the first one. */
+  /** Whether the batches written to the segment are large on average; undefined until the first one is written. */
   get hasLargeBatches(): boolean | undefined {
     return this.batches === 0 ? undefined : this.batchBytes >= LARGE_BATCH_BYTES * this.batches;
   }
 
-  /** Space that a batch needs if it is flushed alone. */
+  /** Returns the space that a batch needs if it is flushed on its own. */
   static roomFor(batchBytes: number): number {
     return FLUSH_MARK_BYTES + nextMarkPosition(batchBytes);
   }
 
-  /** Size of the smallest file for such a batch and the mark that is written when the log is closed. */
+  /**
+   * Returns the minimum file size for a batch of this size plus the flush mark that is written when the log is closed.
+   */
   static smallestFor(batchBytes: number): number {
     return SEGMENT_HEADER_BYTES + Segment.roomFor(batchBytes) + FLUSH_MARK_BYTES;
   }
 
   /**
-   * Whether a batch fits. @param maxAge maximum time between the first batch of a segment and any other, in
-   * microseconds
+   * Whether the batch can be added to this segment.
+   * @param maxAge maximum time between the first batch of a segment and any other, in microseconds
    */
   takes(batch: BatchHeader, maxAge: number): boolean {
     if (this.closed) return false;
@@ -119,9 +121,9 @@ export class Segment {
   }
 
   /**
-   * A flush was written.
+   * Records a completed flush.
    * @param end position after its last byte
-   * @param room space that was reserved for its batches
+   * @param reservedBytes space that was reserved for its batches
    */
   written(end: number, room: number, batches: number): void {
     this.batches += batches;
@@ -131,12 +133,12 @@ export class Segment {
     this.marked = false;
   }
 
-  /** The segment takes no more batches. */
+  /** Stops the segment from accepting more batches. */
   close(): void {
     this.closed = true;
   }
 
-  /** Forgets the entries after `end`. The file is truncated later, and the segment takes no more batches. */
+  /** Drops the entries after `end` and stops accepting batches. The file is truncated later. */
   truncateSuffix(end: LogBoundary): void {
     this.lastIndex = end.index;
     this.nextOffset = end.nextOffset;
@@ -144,7 +146,7 @@ export class Segment {
     this.close();
   }
 
-  /** The file was truncated to `end`, after the entry `lastIndex`. */
+  /** Records that the file was truncated to `end` bytes, just after entry `lastIndex`. */
   cutFile(lastIndex: number, end: number): void {
     this.index.truncateSuffix(lastIndex + 1);
     this.position = nextMarkPosition(end);

@@ -18,7 +18,7 @@ import { TailCache } from './tail-cache';
 import type { TermRuns } from './term-runs';
 
 export interface SegmentedLogOptions {
-  /** Created if it does not exist. It must not be used for anything else. */
+  /** Folder of the log. It is created if it does not exist, and must not be used for anything else. */
   readonly dir: string;
   readonly files: FileSystem;
   readonly group: number;
@@ -26,8 +26,8 @@ export interface SegmentedLogOptions {
   readonly segmentBytes?: number;
   readonly firstSegmentBytes?: number;
   /**
-   * The share of a segment that is used before the file of the next one is prepared. By default 0: that file is there from the
-   * start, and helps where the disk is full.
+   * The fraction of a segment that must be used before the file of the next one is preallocated. The default is 0, so
+   * the next file exists from the start, which helps when the disk fills up.
    */
   readonly usedBeforeNext?: number;
   /** The newest batches are kept in memory up to this size. Batches that are not written yet are always kept. */
@@ -35,13 +35,13 @@ export interface SegmentedLogOptions {
   /** Maximum time between the first batch of a segment and any other, in microseconds. See also `rollBefore`. */
   readonly segmentAge?: number;
   /**
-   * Opening the log verifies every SHA-256 in this many of the newest segments, and in others only CRCs and the hash
-   * chain.
+   * Number of most recent segments in which every SHA-256 is verified when the log is opened. In older segments, only
+   * the CRCs and the hash chain are checked.
    */
   readonly hashedSegments?: number;
   /** If given, new segments wait while the disk is full. Otherwise a full disk is fatal, like any failed write. */
   readonly space?: RoomOnDisk | undefined;
-  /** A write or fsync failed. The process must end. */
+  /** Called when a write or fsync has failed. The process must exit. */
   readonly onFatal: (error: LogFailedError) => void;
 }
 
@@ -49,10 +49,10 @@ export interface SegmentView {
   readonly path: string;
   readonly firstIndex: number;
   readonly lastIndex: number;
-  /** End of the log before its first entry. */
+  /** The log boundary before the segment's first entry. */
   readonly before: LogBoundary;
   readonly firstOffset: number;
-  /** Time of its last batch, in microseconds since the Unix epoch. */
+  /** Time of the segment's last batch, in microseconds since the Unix epoch. */
   readonly lastTime: number;
   readonly bytes: number;
 }
@@ -63,7 +63,7 @@ export function viewOf({ path, firstIndex, lastIndex, before, lastTime, file }: 
 
 const MIB = 1024 * 1024;
 
-/** Enough for a header and a small batch. Only tests use such small segments. */
+/** Minimum segment size: enough for a header and a small batch. Only tests use segments this small. */
 const SMALLEST_BYTES = 1024;
 
 const DEFAULTS = {
@@ -129,8 +129,9 @@ export class SegmentedLog implements LogStore {
   }
 
   /**
-   * @throws LogDamageError if durable entries cannot be read; then nothing was changed
-   * @throws LogVersionError if a newer program has written the log
+   * Opens the log and runs recovery.
+   * @throws LogDamageError if durable entries cannot be read, in which case nothing was changed
+   * @throws LogVersionError if a newer version of the program wrote the log
    */
   static async open(given: SegmentedLogOptions): Promise<SegmentedLog> {
     const options = withDefaults(given);
@@ -144,7 +145,7 @@ export class SegmentedLog implements LogStore {
     return log;
   }
 
-  /** Replaces the option `cacheBytes`. */
+  /** Changes the cache limit that was set by the option `cacheBytes`. */
   limitCache(maxBytes: number): void {
     this.cache.limitTo(maxBytes, this.durable);
   }
@@ -242,7 +243,7 @@ export class SegmentedLog implements LogStore {
     this.terms.truncatePrefix(before.index);
     this.cache.truncatePrefix(firstIndex);
     this.reads.compactedTo(firstIndex);
-    // There must always be a later segment on the disk, otherwise the log would be empty at the next start.
+    // Remove a segment only once a later one exists on disk. Otherwise the log could be empty at the next start.
     const isFollowed = (_: Segment, at: number): boolean => (dropped[at + 1] ?? this.segments.first).isOnDisk;
     const early = dropped.filter(isFollowed);
     const late = dropped.slice(early.length);
@@ -252,7 +253,7 @@ export class SegmentedLog implements LogStore {
   }
 
   async reset(at: LogBoundary): Promise<void> {
-    this.assertOpen('to begin anew');
+    this.assertOpen('to reset it');
     assertBoundary(at);
     const before = { ...at, hash: Buffer.from(at.hash) };
     const segment = this.next.first(before);
@@ -307,7 +308,7 @@ export class SegmentedLog implements LogStore {
     }
     const segment = this.segments.ofTime(time);
     const upTo = Math.min(segment.lastIndex, oldestIndex - 1);
-    // The segment has no older entries than those in memory.
+    // All of the segment's entries are in the cache.
     if (upTo < segment.firstIndex) return this.cachedEntry(oldestIndex);
     const found = await this.reads.find(segment, (reader) => reader.atTime(time, upTo));
     if (found.time >= time) return { index: found.index, offset: found.baseOffset };
@@ -315,8 +316,8 @@ export class SegmentedLog implements LogStore {
   }
 
   /**
-   * Begins a new segment if the last one contains an entry from before `time`, in microseconds since the Unix epoch.
-   * Without this, old entries could not be dropped while nobody writes, because the last segment is never dropped.
+   * Starts a new segment if the last one contains an entry from before `time`, in microseconds since the Unix epoch.
+   * The last segment is never dropped, so without this an idle log could not drop its old entries.
    */
   async rollBefore(time: number): Promise<void> {
     this.assertOpen('to begin a segment');
@@ -332,9 +333,9 @@ export class SegmentedLog implements LogStore {
   }
 
   /**
-   * Creates a scrub of the complete segments. The caller determines its speed by calling `tick`.
-   * @param busy whether the disk has more urgent work at the moment
-   * @param onFailed called when a read fails for another reason than damage
+   * Creates a scrub of the complete segments. The caller controls its speed by calling `tick`.
+   * @param busy whether the disk currently has more urgent work
+   * @param onFailed called when a read fails for a reason other than corruption
    */
   scrub(busy: () => boolean, onFailed: (error: unknown) => void): LogScrub {
     const atRest = (): Segment[] =>
@@ -368,7 +369,8 @@ export class SegmentedLog implements LogStore {
   }
 
   /**
-   * Raft no longer has to take {@link LogRecovery.lostAcknowledged} into account, so later openings won't report it.
+   * Clears {@link LogRecovery.lostAcknowledged} once Raft no longer has to take it into account, so that it is not
+   * reported the next time the log is opened.
    */
   async settleLoss(): Promise<void> {
     this.assertOpen('to settle a loss');
@@ -420,7 +422,7 @@ export class SegmentedLog implements LogStore {
     this.cache.shrink(this.durable);
   }
 
-  /** The end of the log if `index` were its last entry. Synchronous, because a truncation must take effect at once. */
+  /** Returns the log boundary after entry `index`. Synchronous, because a truncation must take effect immediately. */
   private boundaryAt(index: number): LogBoundary {
     const { before } = this.segments.first;
     if (index === before.index) return before;

@@ -1,5 +1,5 @@
 /**
- * Takes segments that cannot be repaired out of a log. They are renamed and not deleted, because some of their contents
+ * Quarantines segments that cannot be repaired. They are renamed rather than deleted, because some of their contents
  * may still be useful.
  */
 import { join } from 'node:path';
@@ -18,15 +18,15 @@ export interface SetAsideOptions {
   readonly dir: string;
   readonly files: FileSystem;
   readonly group: number;
-  /** First index of the first segment to take out. All later segments are taken out too. */
+  /** First index of the first segment to quarantine. All later segments are quarantined too. */
   readonly fromIndex: number;
   /** Entries up to this index may have been acknowledged and are lost now. See `highestIndexIn`. */
   readonly lostIndex: number;
 }
 
 /**
- * Renames the segments to `<segment>.damaged-<n>`, so that the log ends earlier. The possible loss is recorded first.
- * If this is interrupted by a crash, some of the segments are still there and it can be repeated.
+ * Renames the segments to `<segment>.damaged-<n>`, which shortens the log. The possible loss is recorded first. If a
+ * crash interrupts this, some of the segments are still in place and the call can be repeated.
  * @returns the new names, newest segment first
  */
 export async function setSegmentsAside(options: SetAsideOptions): Promise<string[]> {
@@ -38,7 +38,7 @@ export async function setSegmentsAside(options: SetAsideOptions): Promise<string
   const moved: string[] = [];
   const going = names.filter((name) => name === RESET_NAME || (firstIndexOf(name) ?? 0) >= fromIndex);
   for (const name of going.sort(byFirstIndex).reverse()) {
-    // Otherwise they could be mistaken for the outcomes of a later segment with the same name.
+    // Remove the segment's outcomes, or they could be mistaken for those of a later segment with the same name.
     if (names.includes(name + OUTCOMES_SUFFIX)) await segments.removeFile(join(dir, name + OUTCOMES_SUFFIX));
     const aside = `${name}.damaged-${number}`;
     await segments.rename(join(dir, name), join(dir, aside));
@@ -48,7 +48,9 @@ export async function setSegmentsAside(options: SetAsideOptions): Promise<string
   return moved;
 }
 
-/** The new segment of an interrupted reset counts as the newest. Without it, the old segments are the log again. */
+/**
+ * The new segment of an interrupted reset sorts as the newest. Once it is removed, the old segments form the log again.
+ */
 function byFirstIndex(a: string, b: string): number {
   return (firstIndexOf(a) ?? Infinity) - (firstIndexOf(b) ?? Infinity);
 }
@@ -58,9 +60,9 @@ const ALIGNMENT = 8;
 const MARK_ID_AT = 8;
 
 /**
- * Finds out how far a damaged log may have gone.
- * @returns an upper bound for the index of its last entry: that of the last good batch or flush mark, plus the number
- * of batches that would fit into the unreadable bytes after it; 0 if there are no entries
+ * Estimates the highest index that a damaged log may have contained.
+ * @returns an upper bound for the index of its last entry: the index of the last intact batch or flush mark, plus the
+ * number of batches that would fit into the unreadable bytes after it; 0 if there are no entries
  */
 export async function highestIndexIn(files: FileSystem, directory: string): Promise<number> {
   const names = (await files.exists(directory)) ? await files.list(directory) : [];
@@ -119,7 +121,7 @@ class Remains {
     this.goodEnd = at + header.length;
   }
 
-  /** A mark says how many entries follow, even if these are unreadable. Any segment id is accepted. */
+  /** A flush mark records how many entries follow it, even if they are unreadable. Any segment id is accepted. */
   private takeMark(bytes: Buffer, at: number, position: number): void {
     const id = bytes.subarray(at + MARK_ID_AT, at + MARK_ID_AT + SEGMENT_ID_BYTES);
     const mark = bytes.length - at < FLUSH_MARK_BYTES ? undefined : readFlushMark(bytes, at, id, position);

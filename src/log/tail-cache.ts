@@ -30,7 +30,7 @@ export class TailCache {
     this.shrink(writtenTo);
   }
 
-  /** Changes the total size. */
+  /** Changes the size limit of the cache. */
   limitTo(maxBytes: number, writtenTo: number): void {
     this.maxBytes = maxBytes;
     this.shrink(writtenTo);
@@ -70,8 +70,8 @@ export class TailCache {
   }
 
   /**
-   * The batch at `from`, and more as long as they fit into `maxBytes` together; undefined if the first is not in
-   * memory.
+   * Returns the batch at `from`, and further batches while the total size is within `maxBytes`. Returns undefined if
+   * the first batch is not in memory.
    */
   range(from: number, maxBytes: number): Buffer[] | undefined {
     const first = this.get(from);

@@ -1,7 +1,7 @@
 /**
- * Decides what to do with the bytes after the last good batch of a log. If power was lost while they were written, they
- * were never acknowledged and are removed. If they were good once and have been damaged since, they must not be removed
- * as long as good batches follow. flush-mark.ts explains how to tell the difference.
+ * Decides what to do with the bytes after the last intact batch of a log. If power was lost while they were being
+ * written, they were never acknowledged and are removed. If they were once intact and have been corrupted since, they
+ * must not be removed as long as intact batches follow. flush-mark.ts explains how to tell the difference.
  */
 
 import type { RandomAccessFile } from '../platform/files';
@@ -43,8 +43,8 @@ export async function judgeTail(
 }
 
 /**
- * Corrects the judgement if the file is shorter than its header says. A crash cannot cause that, so the missing part
- * may have contained acknowledged batches.
+ * Adjusts the analysis if the file is shorter than its header says. A crash cannot cause that, so the missing part may
+ * have contained acknowledged batches.
  * @param size actual size of the file
  */
 export function shortened(judgement: TailJudgement, scan: Scan, size: number, header: SegmentHeader): TailJudgement {
@@ -85,7 +85,7 @@ class TailJudge {
     return this.judgeWithoutMark(nextMarkPosition(endPosition), dirtyEnd);
   }
 
-  /** Judges a last flush that has its mark, but not all of its batches. */
+  /** Analyzes a final flush whose mark is valid but whose batches are not all intact. */
   private async judgeFlush(mark: FlushMark, dirtyEnd: number): Promise<TailJudgement> {
     const start = mark.position + FLUSH_MARK_BYTES;
     const end = start + mark.bytes;
@@ -97,9 +97,9 @@ class TailJudge {
     return this.cut(dirtyEnd, Math.max(this.expected, mark.firstIndex + mark.batches - 1));
   }
 
-  /** Judges bytes that are not zero where the next flush mark should be, or after that. */
+  /** Analyzes non-zero bytes at or after the position where the next flush mark should be. */
   private async judgeWithoutMark(markAt: number, dirtyEnd: number): Promise<TailJudgement> {
-    // A mark is in one sector, so it is written completely or not at all. Without it, the flush was never complete.
+    // A mark lies within one sector, so it is written atomically. If it is missing, the flush never completed.
     if (await this.isZero(markAt, markAt + FLUSH_MARK_BYTES)) return this.cut(dirtyEnd);
     const good = await this.findBatch(markAt + FLUSH_MARK_BYTES, dirtyEnd);
     if (good) return this.damaged(good.index);
@@ -149,7 +149,7 @@ class TailJudge {
     return undefined;
   }
 
-  /** The first undamaged batch between `from` and `to`, unless its index is too low to follow the damage. */
+  /** Returns the first intact batch between `from` and `to` whose index is high enough to follow the corruption. */
   private async findBatch(from: number, to: number): Promise<BatchHeader | undefined> {
     for (let start = from; start < to; start += STEP_BYTES) {
       const bytes = await this.window.view(start, Math.min(STEP_BYTES, this.size - start));
@@ -163,7 +163,7 @@ class TailJudge {
     return undefined;
   }
 
-  /** Like `countZeroSectors`, but for the flush as it is in the file now. */
+  /** Like `countZeroSectors`, but counts the sectors of the flush as it is now on disk. */
   private async zeroSectors(from: number, to: number): Promise<number> {
     let count = 0;
     for (let at = (Math.floor(from / SECTOR_BYTES) + 1) * SECTOR_BYTES; at < to; at += SECTOR_BYTES) {

@@ -6,8 +6,7 @@ interface Run {
 }
 
 /**
- * The terms of all entries, stored as runs of entries with the same term. So memory grows with elections, not with
- * entries.
+ * The terms of all entries, run-length encoded, so that memory grows with the number of elections rather than entries.
  */
 export class TermRuns {
   private readonly runs: Run[];

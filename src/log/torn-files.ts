@@ -9,7 +9,7 @@ const COPY_BYTES = 1024 * 1024;
 const NAME = /\.torn-(\d+)$/;
 
 /**
- * Like {@link keepCopy}, but makes no copy if the disk is full. For bytes that were certainly never acknowledged.
+ * Like {@link keepCopy}, but skips the copy if the disk is full. Use it only for bytes that were never acknowledged.
  * @returns path of the copy, or undefined
  */
 export async function keepCopyIfRoom(

@@ -16,20 +16,24 @@ export function isClusterName(text: string): boolean {
 }
 
 /**
- * Returns why two nodes must not communicate, or undefined if they may. A node without a cluster id may contact any
- * cluster with its own cluster name, since that is how it joins.
+ * Returns the reason why two nodes must not communicate, or undefined if they may. A node without a cluster id may
+ * contact any cluster that has the same cluster name, because that is how it joins.
  */
 export function clusterConflict(own: ClusterIdentity, other: ClusterIdentity): 'id' | 'name' | undefined {
   if (own.clusterId !== '' && other.clusterId !== '' && own.clusterId !== other.clusterId) return 'id';
   const [ownName, otherName] = [own.clusterName ?? '', other.clusterName ?? ''];
   if (ownName === otherName) return undefined;
-  // A running cluster gets a name by a rolling restart, and has to keep working meanwhile.
+  // A running cluster is given a name through a rolling restart, and must keep working while only some nodes have the
+  // name.
   const isBeingNamed =
     own.clusterId !== '' && own.clusterId === other.clusterId && (ownName === '' || otherName === '');
   return isBeingNamed ? undefined : 'name';
 }
 
-/** A message that fits both sides. The nodes are given as `node "node-1"` or by their address. */
+/**
+ * Describes a cluster name mismatch in words that either node can log. Nodes are given as `node "node-1"` or by
+ * address.
+ */
 export function nameConflictText(
   one: string,
   oneName: string | undefined,

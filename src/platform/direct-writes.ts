@@ -2,21 +2,25 @@ import * as fs from 'node:fs';
 import { FileSystemError } from './files';
 import { copyInto } from './rarely-counted-memory';
 
-/** Smaller writes go through the page cache, where gathering them and reading them again cost little. */
+/**
+ * Minimum size of a direct write. Smaller writes use the page cache, where coalescing them and reading them back is
+ * cheap.
+ */
 const LEAST_BYTES = 256 * 1024;
 
-/** Places, lengths and memory must be multiples of this. No disk in use has larger blocks. */
+/** File positions, lengths and memory addresses must be multiples of this. No disk in current use has larger blocks. */
 const BLOCK = 4096;
 
 /**
- * Bytes per write. A busy node notices the end of a write only after some milliseconds, so it should need few of them. With two
- * stages, the log does not wait until a long file is written.
+ * Size of a staging buffer, and thus of one write. A busy node takes several milliseconds to notice that a write has
+ * completed, so writes should be few and large. There are two buffers, so that the log does not have to wait while a
+ * long file is written.
  */
 const STAGE_BYTES = 4 * 1024 * 1024;
 const STAGES = 2;
 const WASM_PAGE_BYTES = 65536;
 
-/** The part of WebAssembly that is used here. TypeScript knows it only together with a browser. */
+/** The part of the WebAssembly API that is used here. TypeScript declares it only in its browser libraries. */
 declare const WebAssembly: {
   readonly Memory: new (size: { initial: number; maximum: number }) => { readonly buffer: ArrayBuffer };
 };
@@ -27,34 +31,40 @@ export interface Range {
   readonly to: number;
 }
 
-/** Writes once, perhaps fewer bytes than requested. */
+/** Performs a single write, which may write fewer bytes than requested. */
 export type WriteCall = (bytes: Buffer, position: number) => Promise<number>;
 
 /**
- * Writes large pieces to the disk without the page cache. What is written in bulk is rarely read soon, and new pages for
- * it would take several times as much processor time as the write, most of all in a virtual machine.
+ * Writes large buffers with O_DIRECT, bypassing the page cache. Data written in bulk is rarely read soon, and
+ * allocating cache pages for it takes several times as much CPU time as the write itself, especially in a virtual
+ * machine.
  *
- * Only whole blocks can be written like this. The kernel keeps the page cache consistent, so that the rest of a piece,
- * smaller writes and reads go through it as usual.
+ * Only whole blocks can be written this way. The kernel keeps the page cache consistent, so the unaligned ends of a
+ * write, smaller writes and reads use the cache as usual.
  */
 export class DirectWrites {
-  /** Undefined before the first write. */
+  /** The staging buffers that are not in use. Undefined before the first write. */
   private free: Buffer[] | undefined;
   private waiting: ((stage: Buffer) => void)[] = [];
   private impossible = fs.constants.O_DIRECT === undefined;
 
-  /** Opens an open file again, for `writeBlocks`. Undefined if its file system can't do it. */
+  /**
+   * Reopens an open file with O_DIRECT, for `writeBlocks`. Returns undefined if its file system does not support that.
+   */
   open(fd: number): number | undefined {
     if (this.impossible) return undefined;
     try {
       return fs.openSync(`/proc/self/fd/${fd}`, fs.constants.O_WRONLY | fs.constants.O_DIRECT);
     } catch {
-      // Writing through the page cache always works.
+      // The caller falls back to writing through the page cache, which always works.
       return undefined;
     }
   }
 
-  /** The whole blocks within a write that is worth it; undefined if there are none. */
+  /**
+   * Returns the range of whole blocks within a write, or undefined if the write is too small or direct I/O is
+   * unsupported.
+   */
   blocksIn(position: number, parts: readonly Buffer[]): Range | undefined {
     const bytes = parts.reduce((sum, part) => sum + part.length, 0);
     if (bytes < LEAST_BYTES || this.impossible) return undefined;
@@ -65,8 +75,8 @@ export class DirectWrites {
   }
 
   /**
-   * Writes `parts` from `position` on, a multiple of the block size, as is their total length.
-   * @returns the number of bytes written before the first block that cannot be written like this; usually all
+   * Writes `parts` at `position`. Both the position and the total length must be multiples of the block size.
+   * @returns the number of bytes written, which is less than the total only if a block could not be written directly
    */
   async writeBlocks(parts: readonly Buffer[], position: number, write: WriteCall): Promise<number> {
     for (let written = 0; ;) {
@@ -79,7 +89,7 @@ export class DirectWrites {
     }
   }
 
-  /** Calls `use` with a stage as soon as one is free. A turn is one write. */
+  /** Calls `use` with a staging buffer as soon as one is free. The buffer is held for one write. */
   private async inTurn(use: (stage: Buffer) => number | Promise<number>): Promise<number> {
     this.free ??= this.makeStages();
     if (this.impossible) return 0;
@@ -87,7 +97,7 @@ export class DirectWrites {
     try {
       return await use(stage);
     } catch (error) {
-      // The disk wants larger blocks.
+      // EINVAL means that the disk requires larger blocks, so direct writes are disabled.
       if (!(error instanceof FileSystemError && error.code === 'EINVAL')) throw error;
       this.impossible = true;
       return 0;
@@ -98,21 +108,27 @@ export class DirectWrites {
     }
   }
 
-  /** WebAssembly's memory begins at a page, which no other memory in JavaScript is known to do. */
+  /**
+   * Allocates the staging buffers in WebAssembly memory, the only memory in JavaScript that is known to be
+   * page-aligned.
+   */
   private makeStages(): Buffer[] {
     try {
       const pages = (STAGES * STAGE_BYTES) / WASM_PAGE_BYTES;
       const { buffer } = new WebAssembly.Memory({ initial: pages, maximum: pages });
       return Array.from({ length: STAGES }, (_, i) => Buffer.from(buffer, i * STAGE_BYTES, STAGE_BYTES));
     } catch {
-      // Too little address space, for example because of `ulimit -v`.
+      // There is not enough address space, for example because of `ulimit -v`.
       this.impossible = true;
       return [];
     }
   }
 }
 
-/** Copies what follows the first `skipped` bytes of the parts, as much as fits. Returns how many bytes there are. */
+/**
+ * Copies as much of `parts` as fits into the staging buffer, after skipping `skipped` bytes. Returns the number of
+ * bytes copied.
+ */
 function fill(stage: Buffer, parts: readonly Buffer[], skipped: number): number {
   let filled = 0;
   let from = skipped;

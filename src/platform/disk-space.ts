@@ -1,37 +1,40 @@
 /**
- * Watches the free space of a disk, so that a full disk does not end the process. While the alarm is raised, new writes
- * are refused, and those that need a new file wait here until there is room. The alarm is raised while there is still a
- * reserve, which is needed for votes and for writes that were already accepted.
+ * Monitors the free space of a disk, so that a full disk does not terminate the process. While the alarm is raised, new
+ * writes are refused, and writes that need a new file wait here until there is space. The alarm is raised while a
+ * reserve is still free, because votes and writes that were already accepted need that reserve.
  */
 
 import type { FileSystem } from './files';
 
-/** The part that code which writes files needs. */
+/** The part of the disk monitor that is needed by code that writes files. */
 export interface RoomOnDisk {
-  /** Checks the disk now. Call this before large writes, in addition to the regular checks. Never rejects. */
+  /** Measures the free space now. Call this before large writes, in addition to the regular checks. Never rejects. */
   look(): Promise<void>;
-  /** Whether there would still be a reserve after writing this much. For writes that can be postponed. */
+  /**
+   * Whether the reserve would still be free after writing this many bytes. Intended for writes that can be postponed.
+   */
   hasRoomFor(bytes: number): boolean;
   /**
-   * The part of the reserve that segments leave alone. It is needed to write what allows old segments to be removed.
+   * The part of the reserve that new segments must not use. It is kept for the writes that must happen before old
+   * segments can be removed, such as a snapshot.
    */
   readonly roomToFree: number;
   /**
    * Call this after a write has failed because the disk is full. Resolves when it is worth trying again.
-   * @throws DiskFullError if the process ends before that
+   * @throws DiskFullError if the process shuts down before that
    */
   untilRoom(bytes: number): Promise<void>;
 }
 
-/** The disk as one of its users sees it. */
+/** One user's handle to the disk monitor. */
 export interface WatchedDisk extends RoomOnDisk {
   /** Whether the alarm is raised and new writes must be refused. */
   readonly full: boolean;
-  /** At the last check. */
+  /** Free space at the last check. */
   readonly freeBytes: number;
-  /** The same disk for another user, who can close it alone. */
+  /** Returns another handle to the same disk, which can be closed independently. */
   share(): WatchedDisk;
-  /** Rejects this user's waiting writes. */
+  /** Rejects the writes that are waiting through this handle. */
   close(): void;
 }
 
@@ -43,15 +46,15 @@ interface DiskSpaceOptions {
   readonly reserveBytes: number;
   /** Runs a task at regular intervals until the returned function is called. */
   readonly every: (millis: number, task: () => void) => () => void;
-  /** The alarm was raised or cleared. */
+  /** Called when the alarm is raised or cleared. */
   readonly onChange?: (full: boolean, freeBytes: number) => void;
-  /** The free space could not be determined, so the last known value is used. Called once until it works again. */
+  /** Called once per outage when the free space cannot be measured. The last known value is used in the meantime. */
   readonly onUnknown?: (error: unknown) => void;
 }
 
 interface Waiter {
   readonly bytes: number;
-  /** Number of the first check after which it may try again. */
+  /** Number of the first check after which the write may be retried. */
   readonly notBefore: number;
   readonly resolve: () => void;
   readonly reject: (error: DiskFullError) => void;
@@ -60,17 +63,19 @@ interface Waiter {
 const LOOK_EVERY_MILLIS = 1_000;
 
 /**
- * If writes fail although there seems to be room (because of a quota or missing inodes), the number of checks between
- * two tries doubles up to this.
+ * If writes fail although there seems to be free space (because of a quota or a lack of inodes), the number of checks
+ * between retries doubles up to this limit.
  */
 const MAX_PAUSE_LOOKS = 32;
 
-/** The reserve is enough for two log segments and for {@link RoomOnDisk.roomToFree}. */
+/**
+ * Returns the size of the reserve: enough for two log segments and for {@link FreeSpaceMonitor.cleanupHeadroomBytes}.
+ */
 export function reserveFor(segmentBytes: number): number {
   return 2 * segmentBytes + ROOM_TO_FREE_BYTES;
 }
 
-/** Outcomes, `level`, and a snapshot of a small ledger. */
+/** Enough space for outcomes, the LevelDB store and a snapshot of a small ledger. */
 const ROOM_TO_FREE_BYTES = 4 * 1024 * 1024;
 
 export class DiskSpace implements WatchedDisk {
@@ -224,17 +229,17 @@ class DiskShare implements WatchedDisk {
 }
 
 function givenUp(): DiskFullError {
-  return new DiskFullError('this process is ending and no longer waits for room.');
+  return new DiskFullError('this process is shutting down and no longer waits for free space.');
 }
 
 /**
- * The disk was full until the process ended. Nothing was acknowledged that depends on this write: it was refused, or
- * can be repeated.
+ * A write could not be completed because the disk is full. Nothing that depends on the write was acknowledged: it was
+ * refused, or it can be repeated.
  */
 export class DiskFullError extends Error {
   override readonly name = 'DiskFullError';
 
   constructor(what: string, options?: ErrorOptions) {
-    super(`The disk is full: ${what} It continues automatically when there is room again.`, options);
+    super(`The disk is full: ${what} Writing resumes automatically when there is free space again.`, options);
   }
 }

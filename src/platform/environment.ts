@@ -10,12 +10,12 @@ export interface Clock {
 export interface Scheduler {
   /** Runs `task` once, after pending I/O events. */
   defer(task: () => void): void;
-  /** Runs `task` every `millis` until the returned function is called. */
+  /** Runs `task` every `intervalMs` milliseconds until the returned function is called. */
   every(millis: number, task: () => void): () => void;
 }
 
 export interface Random {
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). */
   next(): number;
 }
 
@@ -27,13 +27,15 @@ export interface EventLog {
   error(fields: Readonly<Record<string, unknown>>, message: string): void;
 }
 
-/** A larger difference between the wall clock and the monotonic clock counts as a step of the wall clock. */
+/**
+ * If the wall clock drifts from the monotonic clock by more than this, the wall clock is assumed to have been stepped.
+ */
 const STEP_MILLIS = 20;
 let originMillis = performance.timeOrigin;
 
 /**
- * The wall clock only has milliseconds, so the microseconds come from the monotonic clock. Steps of the wall clock are
- * followed; otherwise a corrected clock would stay wrong until the next start.
+ * The wall clock has only millisecond resolution, so the microseconds come from the monotonic clock. The result follows
+ * steps of the wall clock, because a clock correction would otherwise have no effect until the next restart.
  */
 function wallMicros(): number {
   const monotonic = performance.now();

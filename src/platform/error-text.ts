@@ -1,7 +1,7 @@
-/** Says in plain words what an error means: for people, so without stack traces and without paths of this program. */
+/** Turns errors into plain messages for users, without stack traces or paths of this program's source files. */
 import { types } from 'node:util';
 
-/** Codes of the operating system, of name resolution and of Node.js. */
+/** Descriptions of error codes from the operating system, DNS resolution and Node.js. */
 const SYSTEM_CODES: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
   EADDRINUSE: 'another process already listens there; stop it or choose another port',
@@ -16,7 +16,7 @@ const SYSTEM_CODES: Readonly<Record<string, string>> = {
   EHOSTUNREACH: 'the machine cannot be reached',
   EIO: 'the disk reported an error',
   EISDIR: 'it is a folder, not a file',
-  ELOOP: 'its symbolic links lead in a circle',
+  ELOOP: 'its symbolic links form a loop',
   EMFILE: 'too many files are open; raise the limit with ulimit -n',
   ENAMETOOLONG: 'the name is too long',
   ENETUNREACH: 'the network cannot be reached',
@@ -32,12 +32,12 @@ const SYSTEM_CODES: Readonly<Record<string, string>> = {
   ETIMEDOUT: 'no answer in time',
 };
 
-/** Only the reason, for messages that name the file themselves: `permission denied`. */
+/** Returns only the reason, such as `permission denied`, for messages that already name the file. */
 export function reasonOf(error: unknown): string {
   return codeText(error) ?? messageOf(error);
 }
 
-/** One line, with the file or address that an error of the system is about: `backups/x: permission denied`. */
+/** Returns a one-line message that includes the file or address of a system error: `backups/x: permission denied`. */
 export function errorText(error: unknown): string {
   const reason = codeText(error);
   if (reason === undefined) return messageOf(error);
@@ -46,7 +46,7 @@ export function errorText(error: unknown): string {
   return place === '' ? reason : `${place}: ${reason}`;
 }
 
-/** Undefined unless the error has a code that is known here. */
+/** Returns the description of the error's code, or undefined if the code is missing or unknown. */
 export function codeText(error: unknown): string | undefined {
   const code = typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined;
   return typeof code === 'string' && Object.hasOwn(SYSTEM_CODES, code) ? SYSTEM_CODES[code] : undefined;
@@ -57,10 +57,13 @@ function messageOf(error: unknown): string {
   return text.trim().replace(/\s*\n\s*/g, ' ');
 }
 
-/** A process may have printed anything. */
+/** Maximum length of an extracted message, since a process may have printed any amount of text. */
 const MAX_CHARACTERS = 500;
 
-/** The message in what a Node.js process printed before it ended, without code, stack traces and memory statistics. */
+/**
+ * Extracts the error message from the stderr of a crashed Node.js process, without source code, stack traces or memory
+ * statistics.
+ */
 export function lastWords(stderr: string): string {
   const fatal = /^FATAL ERROR: (.+)$/m.exec(stderr)?.[1];
   if (fatal !== undefined) return fatal.slice(0, MAX_CHARACTERS);

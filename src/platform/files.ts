@@ -1,10 +1,10 @@
 /**
- * The file system operations that durable storage needs. Tests supply a version that loses power.
+ * The file system operations that durable storage needs. Tests supply an implementation that simulates power loss.
  *
- * Assumptions: after `datasync`, bytes written before survive a power failure, and so does the file's length if it is
- * needed to read them. After `sync`, everything about the file does. Names are durable after `syncDirectory` of their
- * folder. `rename` replaces its target atomically. Writes that were not synced may be complete, missing or partial, in
- * any order.
+ * Assumptions: after `datasync`, previously written bytes survive a power failure, and so does the file's length if it
+ * is needed to read them. After `sync`, all of the file's data and metadata survive. File names are durable after
+ * `syncDirectory` on their folder. `rename` replaces its target atomically. Writes that were not synced may be
+ * complete, missing or partial, in any order.
  */
 
 /** `update` opens an existing file; `create` fails if it exists. */
@@ -25,9 +25,9 @@ export interface RandomAccessFile {
   truncate(length: number): Promise<void>;
   size(): Promise<number>;
   /**
-   * Whether this file is still at `path`, so that it was neither deleted nor replaced. Synchronous, for use after a
-   * sync.
-   * @param maxAgeMillis how old the answer may be; 0 by default
+   * Whether this file is still at `path`, meaning that it was neither deleted nor replaced. Synchronous, for use after
+   * a sync.
+   * @param maxAgeMs maximum age of a cached result; 0 by default
    */
   isInPlace(maxAgeMillis?: number): boolean;
   close(): Promise<void>;
@@ -53,7 +53,7 @@ export interface FileSystem {
   /** Removes the folder with everything in it, if it exists. After a crash, a part of it may still be there. */
   removeFolder(directory: string): Promise<void>;
   /**
-   * Gives an empty file its length and its room on the disk without writing to it. Reads return zeros.
+   * Sets the length of an empty file and allocates its disk space without writing to it. Reads return zeros.
    * @returns false if that is not possible
    */
   reserve?(path: string, bytes: number): Promise<boolean>;
@@ -85,18 +85,23 @@ export function isDiskFull(error: unknown): boolean {
 }
 
 /**
- * Bytes per write. Linux keeps what one write brings in one large page, and later goes through all of that page for each
- * small write to it and each sync.
+ * The buffer for zero-filling, whose size is the size of each write. Linux caches the data of one write in one large
+ * page, and later processes that whole page for every small write to it and for every sync, so the buffer must not be
+ * too large.
  */
 const ZEROS = Buffer.alloc(128 * 1024);
 
-/** Bytes per sync. With more, syncs of other files wait for 20 ms and longer; with less, it takes ten times as long. */
+/**
+ * Bytes written between syncs while zero-filling. With more, syncs of other files are delayed by 20 ms or longer. With
+ * less, zero-filling takes ten times as long.
+ */
 const ALLOCATE_BYTES = 4 * 1024 * 1024;
 
 /**
- * Writes zeros from `from` to `to` and syncs the file's length. Later writes then take at most half the time that they
- * would if the file grew. It syncs in between, so that syncs of other files on the disk don't wait for all of it.
- * @param stopped ends the work early
+ * Writes zeros from `from` to `to` and syncs the file's length. Later writes then take at most half as long as writes
+ * that grow the file. Syncs periodically, so that syncs of other files on the disk don't have to wait for the whole
+ * range.
+ * @param stopped returns true to end the work early
  * @returns the number of syncs
  */
 export async function allocate(
@@ -122,10 +127,10 @@ export async function allocate(
 const PIECE_BYTES = 1024 * 1024;
 
 /**
- * Reads bytes, writes them to the same place and syncs them. After a failed sync, the operating system may treat data
- * as clean that never reached the disk: it can be read until the power fails, and no further sync writes it (known as
- * fsyncgate). The process that saw the error has ended, and its successor cannot know about it. So it must rewrite
- * everything that may be affected before it relies on it.
+ * Reads a range, writes it back to the same position and syncs it. After a failed sync, the operating system may mark
+ * data as clean although it never reached the disk: the data can be read until the power fails, and no later sync
+ * writes it (known as fsyncgate). The process that saw the error has exited, and the next process cannot know about it,
+ * so it must rewrite everything that may be affected before relying on it.
  * @param to end of the range in bytes; may be after the end of the file
  */
 export async function rewrite(file: RandomAccessFile, from: number, to: number): Promise<void> {

@@ -5,7 +5,10 @@ interface IntervalTimer {
   readonly stop: () => void;
 }
 
-/** A scheduler for many users, with one timer of the system for each interval instead of one for each task. */
+/**
+ * A scheduler that shares one system timer among all tasks with the same interval, instead of creating one timer per
+ * task.
+ */
 export class IntervalTimers implements Scheduler {
   private readonly timers = new Map<number, IntervalTimer>();
 
@@ -17,7 +20,7 @@ export class IntervalTimers implements Scheduler {
 
   every(millis: number, task: () => void): () => void {
     const timer = this.timers.get(millis) ?? this.start(millis);
-    // The same function may be given twice.
+    // Wrap the task, so that registering the same function twice creates two entries in the set.
     const entry = (): void => task();
     timer.tasks.add(entry);
     return () => {

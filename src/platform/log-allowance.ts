@@ -3,7 +3,10 @@ import type { Clock, EventLog } from './environment';
 const LINES = 10;
 const WINDOW_MS = 10_000;
 
-/** Limits warnings that anyone on the network can cause. Above the limit, only their number is logged. */
+/**
+ * Rate-limits warnings that anyone on the network can trigger. Above the limit, only the number of suppressed warnings
+ * is logged.
+ */
 export class LogAllowance {
   private windowStart = Number.NEGATIVE_INFINITY;
   private written = 0;
@@ -17,7 +20,7 @@ export class LogAllowance {
   warn(fields: Readonly<Record<string, unknown>>, message: string): void {
     const now = this.clock.monotonicMillis();
     if (now - this.windowStart >= WINDOW_MS) {
-      if (this.withheld > 0) this.log.warn({ withheld: this.withheld }, 'warnings like these were withheld');
+      if (this.withheld > 0) this.log.warn({ withheld: this.withheld }, 'similar warnings were suppressed');
       this.windowStart = now;
       this.written = 0;
       this.withheld = 0;

@@ -2,8 +2,8 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 
 /**
- * Creates a directory and its parents, for the owner only. Node's recursive `mkdir` never returns where a file system
- * answers ENOENT although the parent exists, as procfs does.
+ * Creates a directory and its parents, accessible only to the owner. Node's recursive `mkdir` is avoided because it
+ * never returns on a file system that reports ENOENT although the parent exists, as procfs does.
  */
 export function makeDirectorySync(path: string): void {
   const directory = resolve(path);

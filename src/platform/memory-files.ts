@@ -13,7 +13,7 @@ export class MemoryFiles implements FileSystem {
   private readonly folders = new Set<string>();
   private usedBytes = 0;
 
-  /** @param capacityBytes the total length of all files; beyond it, writes fail as on a full disk */
+  /** @param capacityBytes maximum total length of all files; beyond it, writes fail as on a full disk */
   constructor(private readonly capacityBytes: number) {}
 
   async open(path: string, mode: OpenMode): Promise<RandomAccessFile> {
@@ -75,17 +75,17 @@ export class MemoryFiles implements FileSystem {
     return this.capacityBytes - this.usedBytes;
   }
 
-  /** @internal Whether this is still the file at `path`. */
+  /** @internal Whether `contents` is still the file at `path`. */
   holds(path: string, contents: Contents): boolean {
     return this.names.get(path) === contents;
   }
 
-  /** @internal Changes a file's length, as far as there is room. */
+  /** @internal Changes a file's length. Throws ENOSPC if that would exceed the capacity. */
   resize(path: string, contents: Contents, length: number): void {
     const growth = length - contents.length;
     if (growth > this.capacityBytes - this.usedBytes) throw new FileSystemError('write', path, 'ENOSPC');
     contents.resize(length);
-    // A removed file that is still open no longer counts: its memory is freed when it is closed.
+    // A removed file that is still open does not count towards the capacity. Its memory is freed when it is closed.
     if (!contents.isRemoved) this.usedBytes += growth;
   }
 
@@ -117,7 +117,7 @@ class Contents {
     return Math.max(0, end - position);
   }
 
-  /** The file must be long enough. */
+  /** The caller must have resized the file to fit the write. */
   write(bytes: Buffer, position: number): void {
     for (let from = 0; from < bytes.length;) {
       const within = (position + from) % PAGE_BYTES;
@@ -133,7 +133,7 @@ class Contents {
   resize(length: number): void {
     if (length < this.length) {
       this.pages.length = Math.min(this.pages.length, Math.ceil(length / PAGE_BYTES));
-      // If the file grows again, zeros come after its old end.
+      // Clear the rest of the last page, so that it reads as zeros if the file grows again.
       if (length % PAGE_BYTES !== 0) this.pages[Math.floor(length / PAGE_BYTES)]?.fill(0, length % PAGE_BYTES);
     }
     this.length = length;
@@ -162,11 +162,11 @@ class MemoryFile implements RandomAccessFile {
   }
 
   async datasync(): Promise<void> {
-    // Memory is as durable as it gets.
+    // There is nothing to sync in memory.
   }
 
   async sync(): Promise<void> {
-    // Memory is as durable as it gets.
+    // There is nothing to sync in memory.
   }
 
   async truncate(length: number): Promise<void> {
@@ -182,6 +182,6 @@ class MemoryFile implements RandomAccessFile {
   }
 
   async close(): Promise<void> {
-    // The memory is freed with the last reference.
+    // There is nothing to close. The memory is garbage collected once it is unreferenced.
   }
 }

@@ -13,10 +13,13 @@ const FLAGS: Readonly<Record<OpenMode, string>> = { read: 'r', update: 'r+', cre
 const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
 
-/** Milliseconds between two looks at an open file by its path, which alone shows a changed link or mount before it. */
+/**
+ * Milliseconds between two `stat` calls on the path of an open file. Only these detect a changed symbolic link or mount
+ * in the path.
+ */
 const LOOK_INTERVAL = 1_000;
 
-/** The machine's file system. */
+/** The real file system, accessed through Node.js. */
 export class NodeFiles implements FileSystem {
   private readonly quickWrites = new QuickWrites();
   private readonly quickSyncs = new QuickSyncs();
@@ -52,7 +55,7 @@ export class NodeFiles implements FileSystem {
   }
 
   async syncDirectory(directory: string): Promise<void> {
-    // Windows refuses to sync a folder (EPERM), and leaves the durability of names to the journal of its file system.
+    // Windows cannot sync a folder (EPERM). It relies on the file system's journal to make file names durable.
     if (process.platform === 'win32') return;
     const fd = await run<number>('open folder', directory, (done) => fs.open(directory, 'r', done));
     try {
@@ -101,9 +104,9 @@ export class NodeFiles implements FileSystem {
 }
 
 /**
- * The size of the blocks that a file system counts. Node.js only returns the preferred transfer size. On network and
- * FUSE file systems that can be a megabyte while blocks have 4 KiB, so that a full disk would seem to have room. The
- * `stat` command returns the right one.
+ * Returns the unit in which a file system counts its blocks. Node.js reports only the preferred transfer size. On
+ * network and FUSE file systems that can be a megabyte while blocks are 4 KiB, so a full disk would appear to have free
+ * space. The `stat` command reports the correct size.
  */
 function blockBytes(directory: string, transferBytes: number): Promise<number> {
   if (process.platform !== 'linux') return Promise.resolve(transferBytes);
@@ -117,12 +120,17 @@ function blockBytes(directory: string, transferBytes: number): Promise<number> {
 
 class NodeFile implements RandomAccessFile {
   private readonly identity: Pick<fs.Stats, 'dev' | 'ino'>;
-  /** The kernel's name of the file when it was opened, if it tells. It changes when the file is moved or deleted. */
+  /**
+   * The path that the kernel reported for the file when it was opened, if available. The reported path changes when the
+   * file is moved or deleted.
+   */
   private readonly nameAtOpen: string | undefined;
   private lookedAt = -Infinity;
   private foundAt = -Infinity;
   private unsyncedBytes = 0;
-  /** For large writes; null if there can't be one. */
+  /**
+   * O_DIRECT descriptor for large writes. Undefined until it is first needed, and null if direct I/O is not supported.
+   */
   private directFd: number | null | undefined;
   private readonly largeWrites = new Set<Promise<void>>();
 
@@ -133,7 +141,7 @@ class NodeFile implements RandomAccessFile {
     private readonly quickSyncs: QuickSyncs,
     private readonly directWrites: DirectWrites,
   ) {
-    // The rest of the answer would take half a kilobyte for as long as the file is open.
+    // Keep only these two fields. The whole stat result would take half a kilobyte for as long as the file is open.
     const { dev, ino } = fs.fstatSync(fd);
     this.identity = { dev, ino };
     this.nameAtOpen = this.kernelName();
@@ -246,7 +254,8 @@ class NodeFile implements RandomAccessFile {
   }
 
   private look(now: number): boolean {
-    // Since Linux 6.13, a write after a stat has to put a new time on disk, too, so a stat between syncs makes each slower.
+    // Avoid frequent stat calls. Since Linux 6.13, a write that follows a stat must also persist a new timestamp, which
+    // slows down the next sync.
     if (this.nameAtOpen !== undefined && now - this.lookedAt < LOOK_INTERVAL) {
       return this.kernelName() === this.nameAtOpen;
     }
@@ -261,13 +270,14 @@ class NodeFile implements RandomAccessFile {
     try {
       return fs.readlinkSync(`/proc/self/fd/${this.fd}`);
     } catch {
-      // Without /proc, each look is by the path.
+      // Without /proc, every check uses `stat` on the path.
       return undefined;
     }
   }
 
   async close(): Promise<void> {
-    // They use the descriptors several times, and after a close the next file to be opened has the same ones.
+    // Wait for large writes, which use the descriptors several times. Closed descriptors are reused for the next file
+    // opened.
     await Promise.allSettled(this.largeWrites);
     const { directFd } = this;
     if (typeof directFd === 'number') await run<void>('close', this.path, (done) => fs.close(directFd, done));

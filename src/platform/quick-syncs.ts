@@ -1,27 +1,30 @@
-/** A small sync of a good disk takes less than this, even with the wait for a processor on a busy machine. */
+/** A small sync on a healthy disk takes less than this, even including CPU scheduling delays on a busy machine. */
 const QUICK_MILLIS = 5;
 const QUICK_IN_A_ROW = 16;
 const MOST_BYTES = 32 * 1024;
 
-/** The share of its time that this thread may spend in syncs, and how far it may get ahead of that. */
+/**
+ * Maximum fraction of its time that the main thread may spend in syncs, and the burst that is allowed above that rate.
+ */
 const MOST_SHARE = 0.25;
 const MOST_AHEAD_MILLIS = 10;
 
 const SLOW_MILLIS = 20;
-/** After a slow sync, other threads do them for so many times as long as it took. */
+/** After a slow inline sync, syncs go to the thread pool for this multiple of its duration. */
 const PAUSE_FACTOR = 200;
 const LONGEST_PAUSE_MILLIS = 60_000;
 
 /**
- * Decides which syncs the main thread does itself. A small one on a good disk takes about as long as handing it to another
- * thread and hearing from that, so a caller who is alone is answered sooner. But meanwhile this process does nothing else, not
- * even send heartbeats. So the syncs before must have been quick, no other may be under way, and all groups of a node share
- * one limit of time. A slow sync sends the next ones to the other threads: a few, or those of up to a minute if it took long.
+ * Decides which syncs run inline on the main thread instead of in the thread pool. On a healthy disk, a small sync
+ * takes about as long as the round trip to another thread, so running it inline lowers the latency for a single caller.
+ * But it blocks the whole process, including heartbeats. A sync therefore runs inline only if recent syncs were fast,
+ * no other sync is in flight, and the time budget that all groups of a node share is not used up. After a slow sync,
+ * the next few go to the thread pool, or all syncs for up to a minute if it was very slow.
  *
- * If the disk hangs in such a sync, the node is as good as gone until it comes back: the others elect another leader, and
- * callers go there. With the sync on another thread, it could send heartbeats, but it could not acknowledge a write either, and
- * a leader would keep its place meanwhile. So a disk that often hangs for an election timeout stops a node once a minute at most, and each
- * time for no longer than the disk does.
+ * If the disk hangs during an inline sync, the node is unresponsive until the disk recovers: the other nodes elect a
+ * new leader, and callers move there. With the sync in the thread pool, the node could send heartbeats and would remain
+ * leader, but it could not acknowledge writes either. A disk that often hangs for an election timeout thus blocks a
+ * node at most once a minute, and each time only for as long as the disk hangs.
  */
 export class QuickSyncs {
   private quickInARow = 0;
@@ -32,7 +35,10 @@ export class QuickSyncs {
 
   constructor(private readonly nowMillis: () => number = () => performance.now()) {}
 
-  /** @param bytes how many were written to the file since its last sync */
+  /**
+   * Whether the next sync may run inline.
+   * @param bytes number of bytes written to the file since its last sync
+   */
   allows(bytes: number): boolean {
     if (bytes > MOST_BYTES || this.onOtherThreads > 0 || this.quickInARow < QUICK_IN_A_ROW) return false;
     const now = this.nowMillis();
@@ -56,8 +62,8 @@ export class QuickSyncs {
   }
 
   /**
-   * Runs any other sync, and learns from it how quick the disk is. A slow one causes no pause: it has not stopped this thread,
-   * and may only seem slow because this thread was busy.
+   * Runs a sync in the thread pool and uses its duration to estimate the speed of the disk. A slow one does not pause
+   * inline syncs, because it did not block the main thread and may only have seemed slow because that thread was busy.
    */
   async runOnOtherThread(bytes: number, sync: () => Promise<void>): Promise<void> {
     const startedAt = this.nowMillis();

@@ -1,14 +1,15 @@
 const MOST_BYTES = 32 * 1024;
 const SLOW_MILLIS = 2;
-/** The most time that slow writes may take at once, and how much of it comes back each millisecond. */
+/** Time budget for slow inline writes, and the rate at which it is replenished per millisecond. */
 const MOST_LOST_MILLIS = 50;
 const LOSS_PER_MILLI = 0.01;
 const PAUSE_MILLIS = 10_000;
 
 /**
- * Decides which writes are done at once. A small one only copies into the page cache, which takes less time than handing it
- * to a thread. But when the disk is behind, the kernel makes writers wait for it, and this process must not wait. One slow
- * write does not show that: on a busy machine, another process may have had the processor in the middle of it.
+ * Decides which writes run inline on the main thread. A small write only copies data into the page cache, which is
+ * faster than handing it to the thread pool. But when the disk falls behind, the kernel blocks writers, and the main
+ * thread must not block. A single slow write does not prove that the disk is behind, because the process may just have
+ * been preempted, so inline writes are paused only when slow writes exceed a time budget.
  */
 export class QuickWrites {
   private pausedUntil = 0;

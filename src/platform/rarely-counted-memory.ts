@@ -1,23 +1,25 @@
-/** Less than this is not worth it: the collector counts by the megabyte. */
+/** Smaller buffers are allocated normally. They hardly matter, because the garbage collector accounts in megabytes. */
 const LEAST_BYTES = 64 * 1024;
 
-/** One of so many large pieces is counted. */
+/** One in this many large buffers is counted by the garbage collector. */
 const COUNTED = 3;
 
 let chance = 1;
 
 /**
- * Memory for large pieces, in zeros, of which V8's collector counts only a part.
+ * Allocates zeroed memory in a way that hides most large buffers from V8's external memory accounting.
  *
- * Whenever 64 MiB of counted memory have been added, V8 marks its whole heap, and under load a node adds that in half a second.
- * Shared memory is not counted, although here no other thread gets it. But if nothing were counted, pieces that have lived for a
- * while would never be freed. So one of three is, at random, so that no pattern of use hits only those of one kind.
+ * V8 marks its whole heap whenever 64 MiB of counted memory have been allocated, which takes a node under load only
+ * half a second. A SharedArrayBuffer is not counted, so it is used here although no other thread receives it. But if no
+ * buffer were counted, long-lived buffers would never be freed. One buffer in three is therefore an ordinary
+ * ArrayBuffer, chosen at random so that no allocation pattern gets only one kind.
  *
- * `postMessage` would share such memory instead of copying it.
+ * Note that `postMessage` would share such memory instead of copying it.
  */
 export function rarelyCountedMemory(bytes: number): ArrayBufferLike {
   if (bytes < LEAST_BYTES) return new ArrayBuffer(bytes);
-  // The constants are those of Numerical Recipes. The upper bits are the random ones.
+  // This is a linear congruential generator with the constants from Numerical Recipes. Only its upper bits are random
+  // enough.
   chance = (Math.imul(chance, 1_664_525) + 1_013_904_223) >>> 0;
   return (chance >>> 16) % COUNTED === 0 ? new ArrayBuffer(bytes) : new SharedArrayBuffer(bytes);
 }
@@ -28,8 +30,9 @@ export function rarelyCountedBuffer(bytes: number): Buffer {
 }
 
 /**
- * Copies all of `source` and returns its length; for large buffers, which may be {@link rarelyCountedMemory}. `Buffer.copy` goes byte by byte through shared
- * memory unless both sides are aligned alike, which takes twenty times as long as `fill`.
+ * Copies all of `source` into `target` and returns its length. Use this for large buffers, which may be backed by
+ * {@link rarelyCountedMemory}: `Buffer.copy` copies shared memory byte by byte unless both sides have the same
+ * alignment, which takes twenty times as long as `fill`.
  */
 export function copyInto(target: Buffer, at: number, source: Uint8Array): number {
   if (target.length < LEAST_BYTES || source.length === 0) target.set(source, at);

@@ -1,11 +1,11 @@
 /** Removes secrets from text that is printed or logged, because people paste such text into reports. */
 
-/** Stands for a secret in all output. */
+/** The placeholder that replaces a secret in all output. */
 export const REDACTED = '***';
 
-/** Everything up to the last `@` of a URL, because passwords are often written without escapes. */
+/** Matches everything up to the last `@` of a URL, because passwords are often written without escaping. */
 const USER_INFO = /\b([a-z][a-z0-9+]{1,15}):\/\/(\S{1,2000})@/gi;
-/** Our own messages show these as examples. */
+/** Placeholders that our own messages use in example URLs. They are not redacted. */
 const EXAMPLE_USER_INFO = /^(user(:password)?|token)$/i;
 const NAMED_VALUE = /((?:password|passwd|pwd|secret|token|api[-_]?key|signature)=)(?:'[^']{0,2000}'|[^\s&"']+)/gi;
 const ISSUED_SECRET = /\b(lnkey_|whsec_)[\w+/=-]{8,}/g;
@@ -24,13 +24,14 @@ export function redactSecrets(text: string): string {
 
 function redactUserInfo(scheme: string, userInfo: string): string {
   if (EXAMPLE_USER_INFO.test(userInfo)) return userInfo;
-  // Postgres has a user name there. Other systems also take a token in its place.
+  // In a Postgres URL the first part is a user name and can be shown. Other systems also accept an access token in its
+  // place.
   if (!/^postgres/i.test(scheme)) return REDACTED;
   const colon = userInfo.indexOf(':');
   return colon < 0 ? userInfo : `${userInfo.slice(0, colon)}:${REDACTED}`;
 }
 
-/** As {@link redactSecrets}, for each string in JSON text. The result is valid JSON. */
+/** Applies {@link redactSecrets} to each string in a JSON text. The result is valid JSON. */
 export function redactJson(json: string): string {
   if (redactSecrets(json) === json) return json;
   return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"/g, (text) => JSON.stringify(redactSecrets(JSON.parse(text) as string)));

@@ -3,21 +3,24 @@ import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 
-/** Takes a size and a path, a line each, and answers with the exit status. Ends when this process does, which closes its input. */
+/**
+ * Shell script that reads a size and a path, one per line, and prints the exit status of `fallocate`. It exits when
+ * this process does, because its input is then closed.
+ */
 const PROGRAM =
   'while IFS= read -r bytes && IFS= read -r path; do fallocate --length "$bytes" "$path" 2>/dev/null; echo $?; done';
 
 /**
- * Gives files room on the disk without writing to them. Node.js has no function for that, so it takes Linux's command, run by a
- * shell that stays: starting a process copies the page tables of this one, which stops it for a tenth of a second once it has
- * two gigabytes of memory.
+ * Allocates disk space for files without writing to them. Node.js has no API for that, so this uses the Linux
+ * `fallocate` command. The command is run by a long-lived shell, because spawning a process copies this process's page
+ * tables, which blocks it for a tenth of a second once it uses two gigabytes of memory.
  */
 export class RoomOnRequest {
   private shell: ChildProcessByStdio<Writable, Readable, null> | undefined;
   private impossible = process.platform !== 'linux';
   private readonly waiting: ((isReserved: boolean) => void)[] = [];
 
-  /** @returns false if the system can't do it, or has no room */
+  /** @returns false if the system does not support preallocation or the disk is full */
   reserve(path: string, bytes: number): Promise<boolean> {
     if (this.impossible || path.includes('\n')) return Promise.resolve(false);
     return new Promise((resolve) => {
@@ -27,7 +30,7 @@ export class RoomOnRequest {
         this.keepAlive(true);
         this.shell.stdin.write(`${bytes}\n${path}\n`);
       } catch {
-        // There is no memory for another process.
+        // Spawning failed, typically because there is not enough memory for another process.
         this.giveUp();
       }
     });
@@ -37,7 +40,7 @@ export class RoomOnRequest {
     const shell = spawn('sh', ['-c', PROGRAM], { stdio: ['pipe', 'pipe', 'ignore'] });
     shell.once('error', () => this.giveUp());
     shell.once('exit', () => this.giveUp());
-    // Its end is noticed above.
+    // Ignore write errors: the handlers above already detect that the shell has exited.
     shell.stdin.on('error', () => undefined);
     createInterface({ input: shell.stdout }).on('line', (status) => {
       this.waiting.shift()?.(status === '0');
@@ -51,7 +54,7 @@ export class RoomOnRequest {
     for (const resolve of this.waiting.splice(0)) resolve(false);
   }
 
-  /** An idle shell must not keep this process alive, and a busy one must. */
+  /** A busy shell must keep this process alive, but an idle one must not. */
   private keepAlive(isBusy: boolean): void {
     const { shell } = this;
     if (!shell) return;

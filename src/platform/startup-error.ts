@@ -1,6 +1,6 @@
 /**
- * Why a command or a node did not start, in one line for the operator. Exit code 2 means wrong usage, 1 any other
- * problem.
+ * A command or a node failed to start. The message is a single line for the operator. Exit code 2 means a usage error,
+ * and 1 means any other problem.
  */
 export class StartupError extends Error {
   override readonly name = 'StartupError';

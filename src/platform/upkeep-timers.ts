@@ -6,21 +6,21 @@ interface Job {
   dueAt: number;
 }
 
-/** What is due so soon is done now, rather than waking the process again. */
+/** Jobs that are due within this time run immediately, to avoid waking the process again. */
 const AHEAD_MILLIS = 5;
 
 type After = (millis: number, task: () => void) => () => void;
 
 /**
- * Runs regular work at common moments: the multiples of each interval. An idle node then wakes a few times a second, and
- * not for each job. A job's first turn comes after less than its interval.
+ * Runs periodic jobs at aligned times, the multiples of each job's interval. An idle node then wakes only a few times a
+ * second instead of once per job. A job's first run may come before a full interval has passed.
  */
 export class UpkeepTimers implements Pick<Scheduler, 'every'> {
   private readonly jobs = new Set<Job>();
   private cancel: (() => void) | undefined;
   private wakesAt = Infinity;
 
-  /** @param now milliseconds of a clock that never goes back */
+  /** @param now returns milliseconds on a monotonic clock */
   constructor(
     private readonly now: () => number,
     private readonly after: After,
@@ -65,7 +65,7 @@ function nextMultiple(after: number, millis: number): number {
   return (Math.floor(after / millis) + 1) * millis;
 }
 
-/** Those of this process, which they don't keep alive. */
+/** The maintenance timers of this process. They do not keep the process alive. */
 export const upkeepTimers = new UpkeepTimers(
   () => performance.now(),
   (millis, task) => {

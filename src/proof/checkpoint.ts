@@ -1,6 +1,6 @@
 /**
- * Heads in the checkpoint format (c2sp.org/tlog-checkpoint) of public transparency logs, whose witnesses can verify and
- * sign them.
+ * Encodes heads in the checkpoint format of public transparency logs (c2sp.org/tlog-checkpoint), so that the witnesses
+ * of such logs can verify and cosign them.
  *
  * All nodes sign for the same log, each with its own key. The log's origin names the cluster and the group.
  */
@@ -12,7 +12,7 @@ import { ProofError } from './transfer-proof';
 /** The signature type of Ed25519 in c2sp.org/signed-note. */
 const ED25519 = Buffer.of(1);
 const KEY_ID_BYTES = 4;
-/** Most hashes that a witness accepts with a checkpoint. */
+/** Maximum number of hashes that a witness accepts with a checkpoint. */
 const MAX_PATH = 63;
 
 type CheckpointHead = Pick<Head, 'clusterId' | 'group' | 'size' | 'root'>;
@@ -50,9 +50,9 @@ export function checkpointSize(checkpoint: string): number {
 }
 
 /**
- * The body of an `add-checkpoint` request (c2sp.org/tlog-witness), with which a witness is asked to sign.
+ * Builds the body of an `add-checkpoint` request (c2sp.org/tlog-witness), which asks a witness to sign a checkpoint.
  * @param knownSize the size of the last checkpoint that the witness has signed; 0 if there is none
- * @param path proves that the new checkpoint continues that one
+ * @param path the consistency proof from that checkpoint to the new one
  */
 export function witnessRequest(knownSize: number, path: readonly Buffer[], checkpoint: string): string {
   if (path.length > MAX_PATH) throw new ProofError(`A witness accepts at most ${MAX_PATH} hashes, not ${path.length}.`);

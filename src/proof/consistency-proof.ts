@@ -1,4 +1,7 @@
-/** The proof that the log of a newer head continues the log of an older one: its JSON format and its verification. */
+/**
+ * JSON format and verification of a consistency proof, which shows that the log of a newer head extends that of an
+ * older head.
+ */
 import { isContinued } from './merkle-tree';
 import { type SignedHead } from './signed-head';
 import { headIn, headJson, objectOf, parsed, pathIn, ProofError } from './transfer-proof';
@@ -7,14 +10,14 @@ import { checkSignature, type PublishedKeys } from './verify-proof';
 export interface ConsistencyProof {
   readonly older: SignedHead;
   readonly newer: SignedHead;
-  /** The lowest hash first. */
+  /** The hashes of the proof, ordered from the leaves towards the root. */
   readonly path: readonly Buffer[];
 }
 
-/** What a node returns for an older head that the caller already has. */
+/** A node's response to a caller that already has the older head. */
 export interface Continuation {
   readonly path: readonly Buffer[];
-  /** Left out if the caller has the newer head, too. */
+  /** Omitted if the caller also has the newer head. */
   readonly newer?: SignedHead;
 }
 
@@ -38,7 +41,7 @@ export function isConsistencyProof(text: string): boolean {
   return objectOf(parsed(text), 'the proof')['format'] === FORMAT;
 }
 
-/** Reads what `consistencyJson` wrote. Throws ProofError. */
+/** Parses the output of `consistencyJson`. Throws ProofError if it is invalid. */
 export function parseConsistency(text: string): ConsistencyProof {
   const proof = objectOf(parsed(text), 'the proof');
   if (proof['format'] !== FORMAT)

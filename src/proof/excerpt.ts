@@ -1,7 +1,8 @@
 /**
- * An excerpt is a node's signed statement that the log under a head has one record with one outcome. It replaces the
- * batch in the proof for a caller that may not read the log. It holds no hash of the batch either: with that hash, the
- * caller could test guesses about the other records of the batch, and about the next batch.
+ * An excerpt is a node's signed statement that the log covered by a head contains a given record with a given outcome.
+ * It replaces the batch in the proof for a caller that has no permission to read the log. It does not contain the
+ * batch's hash either, because that would let the caller test guesses about the other records of the batch and about
+ * the next batch.
  *
  * ```
  *  0 magic "LNX1"   4 u64 index of the log entry   12 u64 offset of the record   (little-endian)
@@ -20,7 +21,7 @@ export interface LoggedRecord {
   readonly offset: number;
   /** A `ledger.v1.LogRecord` without the outcome. */
   readonly command: Buffer;
-  /** 64 bytes. */
+  /** The outcome row, 64 bytes. */
   readonly outcome: Buffer;
 }
 
@@ -44,7 +45,8 @@ export function signExcerpt(record: LoggedRecord, head: Head, privateKey: KeyObj
 }
 
 /**
- * Returns undefined unless the key of the head has signed the excerpt together with this head and this outcome.
+ * Verifies and decodes an excerpt. Returns undefined unless it was signed with the head's key, for this head and this
+ * outcome.
  * @param outcome exactly 64 bytes
  */
 export function openExcerpt(excerpt: Buffer, outcome: Buffer, head: SignedHead): LoggedRecord | undefined {
@@ -59,7 +61,7 @@ export function openExcerpt(excerpt: Buffer, outcome: Buffer, head: SignedHead):
   };
 }
 
-/** The first line keeps this apart from heads and checkpoints, which the same key signs. */
+/** The first line provides domain separation from heads and checkpoints, which are signed with the same key. */
 function signedBytes(head: Head, outcome: Buffer, body: Buffer): Buffer {
   return Buffer.concat([Buffer.from(`ledger-node excerpt 1\n${headText(head)}`, 'utf8'), outcome, body]);
 }

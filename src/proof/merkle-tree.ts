@@ -12,19 +12,19 @@ export const BLOCK_LEAVES = 128;
 export const HASH_BYTES = 32;
 
 /**
- * As in RFC 6962 (2.1), a first byte distinguishes the hashes of leaves and inner nodes, so that one cannot pass for
- * the other.
+ * As in RFC 6962 (2.1), a prefix byte distinguishes leaf hashes from inner node hashes, so that neither can be passed
+ * off as the other.
  */
 const LEAF = Buffer.of(0);
 const NODE = Buffer.of(1);
 
-/** The root of an empty tree is the hash of nothing. */
+/** The root of an empty tree is the hash of the empty string. */
 const EMPTY_ROOT: Buffer = sha256(Buffer.alloc(0));
 
 const NO_OUTCOMES = sha256(Buffer.alloc(0));
 
 export function sha256(bytes: Buffer): Buffer {
-  // A single call takes half the time of a hash object, and leaves less to collect.
+  // A one-shot call takes half as long as a hash object and creates less garbage.
   return digest('sha256', bytes, 'buffer');
 }
 
@@ -51,7 +51,10 @@ export function leafOf(header: Pick<BatchHeader, 'kind' | 'count' | 'hash'>, out
   return leafHash(header.hash, hasRecords ? sha256(outcomes) : NO_OUTCOMES);
 }
 
-/** Where RFC 6962 splits a tree of `size` leaves: at the largest power of two below `size`, which is at least 2. */
+/**
+ * Returns where RFC 6962 splits a tree of `size` leaves: at the largest power of two below `size`. `size` must be at
+ * least 2.
+ */
 function splitOf(size: number): number {
   let split = 1;
   while (split * 2 < size) split *= 2;
@@ -93,8 +96,9 @@ export class MerkleTree {
   }
 
   /**
-   * The inclusion proof of a leaf in the current tree (RFC 6962, 2.1.1), with the lowest hash first.
-   * @param block the leaves that `leavesNeeded` names, if any
+   * Returns the inclusion proof of a leaf in the current tree (RFC 6962, 2.1.1), ordered from the leaf towards the
+   * root.
+   * @param block the leaves of the range that `leavesNeeded` returns, if any
    * @throws RangeError if there is no such leaf
    */
   path(leaf: number, block: readonly Buffer[] | undefined): Buffer[] {
@@ -107,9 +111,9 @@ export class MerkleTree {
   }
 
   /**
-   * The proof that the tree of the first `to` leaves continues that of the first `from` (RFC 6962, 2.1.2), with the
-   * lowest hash first.
-   * @param blocks the leaves of the blocks that `blocksCutBy` names for `from` and `to`
+   * Returns the proof that the tree of the first `to` leaves extends the tree of the first `from` leaves (RFC 6962,
+   * 2.1.2), ordered from the leaves towards the root.
+   * @param blocks the leaves of the blocks that `blocksSplitBy` returns for `from` and `to`
    * @throws RangeError if the tree never had these sizes
    */
   consistency(from: number, to: number, blocks: LeavesOfBlocks): Buffer[] {
@@ -136,7 +140,10 @@ export class MerkleTree {
     return path;
   }
 
-  /** The complete blocks in the middle of which trees of these sizes end. Proofs about such trees need their leaves. */
+  /**
+   * Returns the complete blocks that a tree of one of these sizes covers only partly. Proofs about such trees need the
+   * leaves of those blocks.
+   */
   blocksCutBy(...sizes: readonly number[]): ReadonlySet<number> {
     const cut = sizes.filter((size) => size % BLOCK_LEAVES !== 0).map((size) => Math.floor(size / BLOCK_LEAVES));
     return new Set(cut.filter((block) => block < this.blocks));
@@ -155,8 +162,8 @@ export class MerkleTree {
   }
 
   /**
-   * The data for `restore`: the roots of complete blocks, then the leaves of the last one. Later growth does not affect
-   * it.
+   * Returns the data for `restore`: the roots of the complete blocks, then the leaves of the last block. Later appends
+   * do not affect the result.
    */
   capture(): { readonly size: number; readonly hashes: Iterable<Buffer> } {
     const { size, blocks } = this;
@@ -194,7 +201,7 @@ export class MerkleTree {
     for (let level = 0; ; level++) {
       const column = (this.levels[level] ??= new HashColumn());
       column.push(hash);
-      // The second of a pair completes the node above it.
+      // A hash that completes a pair also completes their parent, which is added on the next level.
       if (column.length % 2 === 1) return;
       hash = nodeHash(column.at(column.length - 2), column.at(column.length - 1));
     }
@@ -239,7 +246,7 @@ export class MerkleTree {
   }
 }
 
-/** Needs at least one leaf. */
+/** Computes the root of the given leaves. There must be at least one. */
 function rootOf(leaves: readonly Buffer[]): Buffer {
   if (leaves.length === 1) return leaves[0] as Buffer;
   const split = splitOf(leaves.length);
@@ -266,7 +273,7 @@ class HashColumn {
     this.used++;
   }
 
-  /** Returns a view. */
+  /** Returns a view of the hash, not a copy. */
   at(number: number): Buffer {
     if (number < 0 || number >= this.used) throw new RangeError(`There is no hash ${number} among ${this.used}.`);
     const from = (number % HASHES_PER_PAGE) * HASH_BYTES;
@@ -339,7 +346,7 @@ interface TreeHead {
   readonly root: Buffer;
 }
 
-/** Unlike `>>> 1`, this works above 32 bits. */
+/** Halves a number, rounding down. Unlike `>>> 1`, this works above 32 bits. */
 function half(value: number): number {
   return Math.floor(value / 2);
 }

@@ -18,7 +18,7 @@ import { createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 export interface Head {
   readonly clusterId: string;
   readonly group: number;
-  /** The node that signed. */
+  /** The node that signed the head. */
   readonly nodeId: string;
   /** The root covers entries 1 to `size`. */
   readonly size: number;
@@ -29,9 +29,9 @@ export interface Head {
 }
 
 export interface SignedHead extends Head {
-  /** Raw, 32 bytes. */
+  /** The raw Ed25519 public key, 32 bytes. */
   readonly publicKey: Buffer;
-  /** 64 bytes. */
+  /** The Ed25519 signature, 64 bytes. */
   readonly signature: Buffer;
 }
 
@@ -59,7 +59,7 @@ export function signHead(head: Head, privateKey: KeyObject): SignedHead {
   return { ...head, publicKey, signature: sign(null, Buffer.from(headText(head), 'utf8'), privateKey) };
 }
 
-/** Whether the head was signed with the key that it contains. The caller has to know whose key that is. */
+/** Whether the head was signed with the key that it contains. The caller must still check that this key is trusted. */
 export function isSignedByItsKey(head: SignedHead): boolean {
   return isSignedWith(head.publicKey, Buffer.from(headText(head), 'utf8'), head.signature);
 }

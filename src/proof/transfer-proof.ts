@@ -1,4 +1,4 @@
-/** The proof that a transfer is in the log and what its outcome was, and its JSON format. */
+/** A proof that a transfer is in the log with a given outcome, and the JSON format of that proof. */
 import { isExcerpt } from './excerpt';
 import { type SignedHead } from './signed-head';
 
@@ -7,15 +7,15 @@ export type ProofKind = 'batch' | 'excerpt';
 
 /** Both kinds have the same fields, so programs that only store or forward proofs need not know the kinds. */
 export interface TransferProof {
-  /** Canonical text. */
+  /** The transfer id in its canonical text form. */
   readonly id: string;
   /** The whole batch with the transfer, as in the log, or a signed excerpt with the transfer alone. */
   readonly batch: Buffer;
-  /** Number of its record in the batch, from 0. It is 0 for an excerpt. */
+  /** Zero-based position of the transfer's record in the batch. Always 0 for an excerpt. */
   readonly record: number;
   /** 64 bytes for each record of the batch or the excerpt. */
   readonly outcomes: Buffer;
-  /** The hashes from the batch's leaf to the root, with the lowest first. An excerpt has none. */
+  /** The Merkle path from the batch's leaf to the root. Empty for an excerpt. */
   readonly path: readonly Buffer[];
   readonly head: SignedHead;
 }
@@ -24,7 +24,7 @@ const FORMATS: Readonly<Record<ProofKind, string>> = {
   batch: 'ledger-node/proof/1',
   excerpt: 'ledger-node/excerpt-proof/1',
 };
-/** Longer than a path in any tree. */
+/** Maximum number of hashes in a path. No real tree is this deep. */
 const MAX_PATH = 64;
 
 /** A document is not a proof, or the proof is not valid. The message says why. */
@@ -62,10 +62,11 @@ export function headJson(head: SignedHead): object {
   };
 }
 
-/** Reads what `proofJson` wrote. Throws ProofError. */
+/** Parses the output of `proofJson`. Throws ProofError if it is invalid. */
 export function parseProof(text: string): TransferProof {
   const proof = objectOf(parsed(text), 'the proof');
-  // The bytes decide the kind, because older clients write an excerpt with the format of a batch.
+  // Either format is accepted and the kind is derived from the bytes, because older clients label an excerpt as a batch
+  // proof.
   if (proof['format'] !== FORMATS.batch && proof['format'] !== FORMATS.excerpt) {
     throw new ProofError(`This is not a proof: its format is not "${FORMATS.batch}" or "${FORMATS.excerpt}".`);
   }
@@ -85,12 +86,12 @@ export function pathIn(proof: Fields): Buffer[] {
   return path.map((hash) => hexOf(hash, 32, 'a hash of the path'));
 }
 
-/** Reads what `headJson` wrote. Throws ProofError. */
+/** Parses the output of `headJson`. Throws ProofError if it is invalid. */
 export function parseHead(text: string): SignedHead {
   return headIn(parsed(text), 'the head');
 }
 
-/** @param what for the error, e.g. `the head` */
+/** @param description how error messages refer to the value, e.g. `the head` */
 export function headIn(value: unknown, what: string): SignedHead {
   const head = objectOf(value, what);
   return {

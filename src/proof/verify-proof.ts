@@ -74,8 +74,8 @@ export function verifyProof(proof: TransferProof, published: PublishedKeys): Pro
 }
 
 /**
- * The record that a batch proof points to. Throws ProofError unless the root of the head covers it and it is the
- * transfer that the proof names. The signature of the head is not checked.
+ * Returns the record that a batch proof points to. Throws ProofError unless the head's root covers the record and the
+ * record is the transfer that the proof names. The signature of the head is not checked.
  */
 export function recordOfBatch({ id, batch, record, outcomes, path, head }: TransferProof): LoggedRecord {
   const header = batchHeader(batch);
@@ -150,7 +150,7 @@ function provenBy(proof: TransferProof, logged: LoggedRecord): ProvenTransfer {
   };
 }
 
-/** Whether this record of the batch is the transfer with this id, and so one that a proof can show. */
+/** Whether this record of the batch is the transfer with this id, which is required to build a proof for it. */
 export function isTransferAt(batch: Buffer, record: number, id: string): boolean {
   const command = commandAt(batch, record);
   return command !== undefined && transferIn(command, id) !== undefined;

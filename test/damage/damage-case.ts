@@ -12,7 +12,7 @@ const SETTLE_MILLIS = 90_000;
 const HEAD_START_MILLIS = 1_500;
 const STALE = { consistency: 'stale' } as const;
 
-/** How the damaged node came out of it. */
+/** The final state of the damaged node. */
 export type Outcome = 'whole' | 'new node' | 'ended, then whole' | 'refused';
 
 export interface CaseResult {
@@ -23,16 +23,17 @@ export interface CaseResult {
   readonly outcome: Outcome;
 }
 
-/** A broken promise: what was damaged, and what the nodes have logged. */
+/** A guarantee was violated. The message says what was damaged and what the nodes logged. */
 export class DamageFailure extends Error {
   override readonly name = 'DamageFailure';
 }
 
 /**
- * One damage: copies the template, damages one file of one node, starts all nodes, and checks that nothing that was
- * acknowledged is lost, and that the damaged node is whole again or has refused with file and byte.
- * @param only one kind of file
- * @param again the command that repeats this case, for the message of a DamageFailure
+ * Runs one case: copies the template, corrupts one file of one node and starts all nodes. Then checks that no
+ * acknowledged write is lost, and that the damaged node has either recovered or refused to start with an error that
+ * names the file and the byte position.
+ * @param only restricts the corruption to one kind of file
+ * @param reproduceCommand the command that repeats this case, for the message of a DamageFailure
  */
 export async function runCase(
   templates: readonly Template[],
@@ -46,7 +47,7 @@ export async function runCase(
   const { kind } = template;
   const cluster = template.cluster.movedTo(join(folder, `case-${seed}`));
   template.cluster.copyTo(cluster.folder);
-  // The one that lags has acknowledged the least: damage to it is the least interesting.
+  // Skip the lagging node: it has acknowledged the fewest writes, so corrupting it tests the least.
   const victim = random.below(kind.lagging ? NODES - 1 : NODES);
   const damage = damageOneFile(cluster.dataDir(victim), random, only);
   const name =
@@ -78,7 +79,10 @@ class DamageCase {
     private readonly victim: number,
   ) {}
 
-  /** @param together else the damaged node and the one that lags are alone for a while: they must not go on without the third */
+  /**
+   * @param together if false, the damaged node and the lagging node run alone at first, and must not make progress
+   * without the third node
+   */
   async start(together: boolean): Promise<void> {
     const { cluster, victim } = this;
     const last = together ? undefined : [0, 1].find((n) => n !== victim);
@@ -116,8 +120,8 @@ class DamageCase {
   }
 
   /**
-   * Every transfer that was made is asked for and sent again: each node looks all of their ids up. Rows of ids are not read
-   * before; the damaged node may end itself, with file and byte, and be started again, once.
+   * Queries and resends every transfer, so that each node looks up all of their ids. Run files are not read before this
+   * point. The damaged node may exit once, naming the file and the byte position, and is then restarted.
    */
   private async askAgain(client: LedgerClient, isServing: boolean): Promise<void> {
     const { cluster, victim, template } = this;
@@ -138,7 +142,9 @@ class DamageCase {
     });
   }
 
-  /** Polls, and does what a service manager does meanwhile. */
+  /**
+   * Polls until the condition holds. Meanwhile, restarts the damaged node if it has exited, as a service manager would.
+   */
   private until(what: string, condition: () => Promise<boolean>): Promise<void> {
     return until(what, SETTLE_MILLIS, async () => {
       await this.startAgainWhoEnded();
@@ -206,7 +212,7 @@ class DamageCase {
     if (at >= 0) throw new Error(`node-${n + 1} gives another record at offset ${at} than was acknowledged.`);
   }
 
-  /** What the offline check says of the directory of a node that says that it is whole. */
+  /** Runs the offline check on the data directory of a node that claims to have recovered. */
   private async expectSound(): Promise<void> {
     const damage: Finding[] = [];
     await verifyDirectory({

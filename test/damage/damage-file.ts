@@ -21,7 +21,7 @@ const IGNORED = /^stable\/LOG(\.old)?$/;
 
 export interface Damage {
   readonly kind: FileKind;
-  /** Relative to the data directory. */
+  /** Path relative to the data directory. */
   readonly file: string;
   readonly what: string;
 }
@@ -30,11 +30,14 @@ export function kindOf(file: string): FileKind {
   return KINDS.find(([, pattern]) => pattern.test(file))?.[0] ?? 'other';
 }
 
-/** Damages one file of a data directory: every kind of file is as likely as any other. @param only one kind, where it is there */
+/**
+ * Corrupts one file of a data directory. Every kind of file is equally likely.
+ * @param only restricts the choice to this kind of file, if such a file exists
+ */
 export function damageOneFile(dataDir: string, random: SeededRandom, only?: string): Damage {
   const byKind = new Map<FileKind, string[]>();
   for (const file of filesUnder(dataDir)) {
-    // Files are zeroed ahead of need: where nothing is, nothing can rot. What LevelDB notes about itself nobody reads.
+    // Skip preallocated files that are still all zeros, and LevelDB's own diagnostic files, which are never read.
     if (IGNORED.test(file) || usedBytes(readFileSync(join(dataDir, file))) === 0) continue;
     const kind = kindOf(file);
     byKind.set(kind, [...(byKind.get(kind) ?? []), file]);

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { runCase } from './damage-case';
 import { makeTemplate, type Template } from './template';
 
-/** Some seconds each, most of it waiting; `./scripts/damage --cases 500` is for the nights. */
+/** Each seed takes a few seconds, mostly spent waiting. Use `./scripts/damage --cases 500` for nightly runs. */
 const SEEDS = [1, 2, 3];
-/** Until one of them has hit a run that a snapshot names. */
+/** These seeds are tried until one of them corrupts a run that a snapshot refers to. */
 const SEEDS_OF_RUNS = Array.from({ length: 20 }, (_, i) => 8 + i);
 const MINUTES = 60_000;
 
@@ -15,7 +15,7 @@ describe('one of three nodes, damaged at rest in one place', () => {
   const templates: Template[] = [];
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'ledger-damage-'));
-    // The hardest of ./scripts/damage: what was written last is on two nodes, and one of them is damaged.
+    // The hardest case of ./scripts/damage: the latest writes are on only two nodes, and one of those is corrupted.
     templates.push(await makeTemplate(join(folder, 'template'), { stopped: true, lagging: true, trimmed: false }));
   }, 5 * MINUTES);
   afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
@@ -38,7 +38,7 @@ describe('one of three nodes, damaged at rest in one place', () => {
         expect(damage.kind).toBe('run');
         outcomes.add(outcome);
         if (outcome === 'ended, then whole') break;
-        // One that was written after the last snapshot is not named by any, and is made again at the start.
+        // A run written after the last snapshot is not referenced by any snapshot, so it is simply rebuilt at startup.
         expect(outcome).toBe('whole');
       }
       expect(outcomes).toContain('ended, then whole');

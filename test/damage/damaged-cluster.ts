@@ -11,7 +11,7 @@ import { recordedEvents, type RecordedEvents } from '../node/recorded-events';
 
 export const NODES = 3;
 const PORTS_PER_NODE = 2;
-/** Runs of ids begin with far more transfers than a case can wait for. */
+/** Tiny runs, because with the default size a case would need far too many transfers to produce one. */
 const FEW_IDS = { runRows: 64, keptRows: 64 };
 const READ_MILLIS = 60_000;
 const LogClient = makeClientConstructor(clientDefinition('log.v1.Log'), 'log.v1.Log');
@@ -19,14 +19,14 @@ const LogClient = makeClientConstructor(clientDefinition('log.v1.Log'), 'log.v1.
 interface Member {
   node: LedgerNode;
   readonly events: RecordedEvents;
-  /** Resolves to why the node did not start, or to nothing when it serves. */
+  /** Resolves to the startup error, or to undefined once the node is serving. */
   readonly started: Promise<unknown>;
 }
 
-/** Three nodes of the real program in this process, on real folders and loopback ports, that can be stopped and started. */
+/** Three real nodes in this process, using real folders and loopback ports. They can be stopped and restarted. */
 export class DamagedCluster {
   readonly members: (Member | undefined)[] = Array.from({ length: NODES }, () => undefined);
-  /** What ended a node that had started. */
+  /** Fatal errors of nodes that had started successfully. */
   readonly fatal: { readonly n: number; readonly error: unknown }[] = [];
 
   private constructor(
@@ -40,7 +40,7 @@ export class DamagedCluster {
     return new DamagedCluster(await freePorts(NODES * PORTS_PER_NODE), folder, flags);
   }
 
-  /** The same addresses, other folders: what a node remembers of the others stays true. */
+  /** Returns a cluster with different folders but the same addresses, so that the stored peer addresses stay valid. */
   movedTo(folder: string): DamagedCluster {
     return new DamagedCluster(this.ports, folder, this.flags);
   }
@@ -53,7 +53,7 @@ export class DamagedCluster {
     return `127.0.0.1:${this.ports[n * PORTS_PER_NODE]}`;
   }
 
-  /** @param bootstrap begins a new cluster. Every other start is given the gossip addresses of the others */
+  /** @param bootstrap starts a new cluster. Otherwise the node is given the gossip addresses of the other nodes. */
   start(n: number, bootstrap = false): Promise<unknown> {
     const gossip = (of: number): string => `127.0.0.1:${this.ports[of * PORTS_PER_NODE + 1]}`;
     const others = Array.from({ length: NODES }, (_, of) => of).filter((of) => of !== n);
@@ -101,7 +101,10 @@ export class DamagedCluster {
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
   }
 
-  /** The records from an offset on up to another, as this node gives them; from a later one on where none has the first any more. */
+  /**
+   * Reads the records between two offsets from node `n`. If the first ones have been dropped, starts at the oldest
+   * remaining one.
+   */
   async recordsOf(n: number, from: number, to: number): Promise<{ readonly from: number; readonly values: Buffer[] }> {
     const client = new LogClient(this.rpcAddress(n), credentials.createInsecure(), {
       'grpc.enable_http_proxy': 0,
@@ -113,7 +116,7 @@ export class DamagedCluster {
           return { from: begin, values: await readRecords(client, begin, to) };
         } catch (error) {
           const moved = /the log now begins at offset (\d+)/.exec(String(error))?.[1];
-          // The oldest may be dropped again meanwhile.
+          // More old records may have been dropped in the meantime, so retry from the new start of the log.
           if (moved === undefined || Number(moved) <= begin) throw error;
           begin = Number(moved);
           if (begin >= to) return { from: to, values: [] };
@@ -142,7 +145,7 @@ async function readRecords(client: Client, from: number, to: number): Promise<Bu
   }
 }
 
-/** Polls until the condition holds; it may throw meanwhile. Rejects with the last reason when the time is up. */
+/** Polls until the condition holds, ignoring errors that it throws. On timeout, rejects with the last error. */
 export async function until(what: string, millis: number, condition: () => Promise<boolean>): Promise<void> {
   const deadline = performance.now() + millis;
   let reason: unknown;

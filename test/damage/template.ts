@@ -6,28 +6,31 @@ import { DamagedCluster, NODES, until } from './damaged-cluster';
 const KIB = 1024;
 const START_MILLIS = 120_000;
 const ROUNDS = 11;
-/** Of a round; so there are some runs of ids at the end. */
+/** Number of transfers per round, chosen so that a few runs of ids exist at the end. */
 const TRANSFERS = 40;
 const NOBODY = 0x7fffffff;
-/** A value whose outcome an election leaves in doubt is sent again: what counts is what the log has then. */
+/**
+ * A value whose outcome is unknown after an election is resent. Duplicates are fine, because the test compares against
+ * the resulting log.
+ */
 const ANYHOW = { atLeastOnce: true } as const;
 
 export interface TemplateKind {
-  /** Stopped in order, or copied while they ran: as after SIGKILL. */
+  /** Whether the nodes were stopped cleanly. Otherwise their files were copied while they ran, as if after SIGKILL. */
   readonly stopped: boolean;
-  /** The last node was away while the last writes were acknowledged by the two others. */
+  /** Whether the last node was down while the other two acknowledged the final writes. */
   readonly lagging: boolean;
-  /** The oldest part of the log is dropped under snapshots. */
+  /** Whether the oldest part of the log has been dropped after snapshots. */
   readonly trimmed: boolean;
 }
 
-/** Three data directories with everything that was acknowledged in them. */
+/** Three data directories, together with the list of writes that were acknowledged. */
 export interface Template {
   readonly kind: TemplateKind;
-  /** Not running; a case is a copy of its folder. */
+  /** This cluster is not running. Each case works on a copy of its folder. */
   readonly cluster: DamagedCluster;
   readonly records: readonly Buffer[];
-  /** Every transfer that was made, and where it is. */
+  /** Every transfer that was made, with its position in the log. */
   readonly transfers: readonly MadeTransfer[];
 }
 
@@ -43,7 +46,7 @@ const FLAGS = {
   'snapshot-bytes': '1MiB',
 };
 
-/** Runs a cluster, writes to it, and keeps what is on its disks then in `folder`. */
+/** Runs a cluster, writes to it, and saves the resulting data directories in `folder`. */
 export async function makeTemplate(folder: string, kind: TemplateKind): Promise<Template> {
   const flags = { ...FLAGS, ...(kind.trimmed && { 'retention-bytes': '1MiB' }) };
   const running = await DamagedCluster.at(join(folder, 'running'), flags);
@@ -83,7 +86,7 @@ async function life(
       if (lagging && round === ROUNDS - 3) await cluster.stop(NODES - 1);
       transfers.push(...(await write(client, round)));
       const { nextOffset } = await client.logRange();
-      // At once: the oldest may be dropped by the end.
+      // Read the records now, because the oldest ones may have been dropped by the last round.
       records.push(...(await cluster.recordsOf(0, records.length, nextOffset)).values);
     }
     return { records, transfers };
@@ -109,7 +112,7 @@ async function write(client: LedgerClient, round: number): Promise<MadeTransfer[
   return outcomes.map(({ offset }, i) => ({ input: transfers[i]!, offset }));
 }
 
-/** The lock of a process that is not there any more; in truth it was this one's. */
+/** Writes a stale lock file. The real one names this process, which is still alive. */
 function leaveLock(dataDir: string): void {
   writeFileSync(join(dataDir, 'lock'), JSON.stringify({ pid: NOBODY, start: '1' }));
 }

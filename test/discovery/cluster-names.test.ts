@@ -44,7 +44,7 @@ test('a cluster is given a name node by node: programs that know of no names go 
   const network = new Network();
   const [a, b, renamed] = await startCluster(['a', 'b', 'c'], { openSocket: network.open });
   await renamed!.stop();
-  // What a program of before cluster names does not read is lost to it.
+  // Simulate nodes of a version without cluster names, which drop datagrams in any format other than 1.
   const old = [a!.gossipAddr, b!.gossipAddr];
   network.loses = ({ datagram, to }) => old.includes(to) && datagram.readUInt8(0) !== 1;
   const named = await startNode('c', {
@@ -59,7 +59,7 @@ test('a cluster is given a name node by node: programs that know of no names go 
 test('only who is behind an address answers for it, whoever else speaks to the newcomer', async () => {
   const [a, b] = await startCluster(['a', 'b']);
   const joiner = await startNode('j', { joinAddrs: ['127.0.0.1:9'], tags: JOINING });
-  // A cluster that has the newcomer's address on a list.
+  // Another cluster has the joining node's address among its join addresses.
   const x = await startNode('x', { joinAddrs: [joiner.gossipAddr], tags: { clusterId: FOREIGN } });
   await eventually(() => member(joiner, 'x') !== undefined, 'the other cluster speaks to it');
   expect(joiner.joined).toBe(false);

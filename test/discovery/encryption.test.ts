@@ -70,7 +70,7 @@ test('a key is replaced node by node, without a moment in which they do not unde
   for (const node of nodes) expect(node.dropped().get('undecryptable')).toBeUndefined();
 });
 
-/** Sends everything to the node once more, in small portions, from an address that is not the original sender's. */
+/** Resends the datagrams to the node in small groups, from an address other than the original sender's. */
 async function replay(network: Network, carried: readonly Carried[], to: Gossip): Promise<void> {
   const raw = await RawSender.open();
   let arrived = 0;

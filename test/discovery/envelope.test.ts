@@ -77,7 +77,7 @@ test('the longest record and the longest event fit one datagram, from the longes
     name: 'n'.repeat(64),
     payload: Buffer.alloc(512),
   });
-  // swim puts a type before a record, and packs it with a count and a length.
+  // swim prefixes a record with a type byte, and packs it into a compound message with a count and a length.
   expect(record.length + 1 + 5).toBeLessThan(sealer.maxMessageBytes);
   expect(event.length).toBeLessThan(sealer.maxMessageBytes);
   expect(sealer.seal(CLUSTER, Buffer.alloc(sealer.maxMessageBytes)).length).toBe(MAX_DATAGRAM_BYTES);

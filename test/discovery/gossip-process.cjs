@@ -1,9 +1,10 @@
 'use strict';
 
 /*
- * One gossiping node as a process of its own: node gossip-process.cjs '{"name", "nodeId", "bindAddr", "joinAddrs", "key", "suspectMs"}'.
- * Prints a JSON line when it is bound and after every change: {"gossipAddr", "states": {name: state}}. SIGTERM stops it.
- * It compiles the sources as it loads them, so that no build has to come before the test.
+ * Runs one gossip node in its own process:
+ *   node gossip-process.cjs '{"name", "nodeId", "bindAddr", "joinAddrs", "key", "suspectMs"}'
+ * Prints a JSON line once it is bound and after every change: {"gossipAddr", "states": {name: state}}. SIGTERM stops
+ * it. The sources are compiled on load, so the test does not need a build.
  */
 const { performance } = require('node:perf_hooks');
 const { transformFileSync } = require('@swc/core');
@@ -54,7 +55,7 @@ async function run({ name, nodeId, bindAddr, joinAddrs, key, suspectMs }) {
   gossip.on('change', report);
   report();
   process.on('SIGTERM', () => void gossip.stop().then(() => process.exit(0)));
-  // Whoever started this process is gone: so is its reason to run.
+  // Exit when the parent process has gone away, which closes stdin.
   process.stdin.on('end', () => process.exit(0)).resume();
 }
 

@@ -86,7 +86,7 @@ describe('failure', () => {
 
   test('a member that is only cut off from one other is not suspected: a third one vouches for it', async () => {
     const network = new Network();
-    // Long enough for a machine that is busy, and far shorter than the test.
+    // This timeout is long enough for a busy machine, yet far shorter than the test.
     const intervals = { indirectProbeTimeoutMs: 1_000 };
     const [a, b, c] = await startCluster(['a', 'b', 'c'], { openSocket: network.open, intervals });
     const pair = [a!.gossipAddr, b!.gossipAddr];
@@ -171,7 +171,8 @@ describe('going and coming back', () => {
     for (const node of [a, b]) node!.on('change', ({ tags, state }) => tags.name === 'c' && states.push(state));
     await c!.leave();
     await eventually(() => allSee([a!, b!], 'left', ['c']), 'both list it as left');
-    // Gossip tells how long ago it left, so the time that a message takes is added. The gap must be longer than that.
+    // Gossip reports how long ago a member left, so message latency shifts the computed time. Wait longer than that
+    // latency.
     await eventually(() => Date.now() - member(a!, 'c')!.since > 1_000, 'a second has passed');
     const d = await startNode('d', { joinAddrs: [a!.gossipAddr] });
     await eventually(() => stateOf(d, 'c') === 'left', 'a later joiner learns it');
@@ -206,7 +207,7 @@ describe('going and coming back', () => {
   test('a restart too quick to be noticed replaces the tags', async () => {
     const network = new Network();
     const [a, b, c] = await startCluster(['a', 'b', 'c'], { openSocket: network.open });
-    network.cutOff(c!.gossipAddr); // its goodbye is lost, as if it had been killed
+    network.cutOff(c!.gossipAddr); // The departure notice is lost, as if the node had been killed.
     await c!.stop();
     network.heal();
     const tags = { nodeId: '00000000000000c2', rpcAddr: '127.0.0.1:9300' };
@@ -218,10 +219,10 @@ describe('going and coming back', () => {
 
   test('who starts at the address of a member, and knows nobody, learns of the cluster from whoever probes it', async () => {
     const network = new Network();
-    // Without exchanges, nobody asks a member that has failed.
+    // With practically no full exchanges, no node contacts a failed member.
     const rareExchanges = { openSocket: network.open, intervals: { resyncMs: 600_000, suspectMs: 60_000 } };
     const [a, b, c] = await startCluster(['a', 'b', 'c'], rareExchanges);
-    network.cutOff(c!.gossipAddr); // its goodbye is lost, as if it had been killed
+    network.cutOff(c!.gossipAddr); // The departure notice is lost, as if the node had been killed.
     await c!.stop();
     network.heal();
     const tags = { clusterId: '', role: 'joining' } as const;

@@ -32,12 +32,12 @@ async function start(self: string): Promise<HardenedSwim> {
   swims.set(self, swim);
   news.set(self, heard);
   await swim.start();
-  // swim probes once as soon as it starts; there is nobody yet, and the next probe is an hour away.
+  // swim probes once right after it starts. There are no members yet, and the next probe is an hour away.
   await new Promise((resolve) => setImmediate(resolve));
   return swim;
 }
 
-/** Delivers in order what is under way, and what is sent in answer to it, until nothing is. */
+/** Delivers the messages in flight in order, including the replies they cause, until none are left. */
 function deliverAll(): void {
   for (let letter = post.shift(); letter; letter = post.shift()) {
     const swim = swims.get(letter.to);
@@ -70,7 +70,7 @@ test('one exchange is enough for two who hold each other for dead', async () => 
   a.sync(['b:1']);
   deliverAll();
   expect(news.get('a:1')?.map(({ state }) => state)).toEqual(['failed', 'alive']);
-  // The first one has objected by now as well; what it says next arrives.
+  // By now node a has also refuted its failure, so its next announcement is accepted.
   a.announce(['b:1']);
   deliverAll();
   expect(news.get('b:1')?.map(({ state }) => state)).toEqual(['failed', 'alive']);

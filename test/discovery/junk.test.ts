@@ -36,7 +36,9 @@ function mutated(datagram: Buffer, source: SeededRandom): Buffer {
   }
 }
 
-/** Sends in small portions, each awaited at the other end, so that no buffer overflows and all of it is really read. */
+/**
+ * Sends the datagrams in small groups and waits for each group to arrive, so that no buffer overflows and all are read.
+ */
 async function flood(network: Network, to: Gossip, datagrams: readonly Buffer[]): Promise<void> {
   let arrived = 0;
   const watched = network.watches;
@@ -94,7 +96,7 @@ function compound(count: number, ...messages: Buffer[]): Buffer {
   return Buffer.concat([Buffer.from([0, count & 255, count >> 8]), ...parts]);
 }
 
-/** In a well formed envelope: what ended the process of an unprotected swim, and more of its kind. */
+/** Messages that crash an unprotected swim, and similar ones. They are sent in well-formed envelopes. */
 const HOSTILE: readonly Buffer[] = [
   Buffer.alloc(0),
   message(10, null),

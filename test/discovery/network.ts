@@ -7,11 +7,11 @@ export interface Carried {
   readonly to: string;
 }
 
-/** Real UDP on loopback with a hand on it: it can cut nodes off, lose datagrams, and show what goes by. */
+/** Real UDP on loopback with fault injection: it can partition nodes, drop datagrams and observe the traffic. */
 export class Network {
-  /** Says which arriving datagrams are lost. */
+  /** Decides which arriving datagrams are dropped. */
   loses: (carried: Carried) => boolean = () => false;
-  /** Sees every datagram that arrives, lost or not. */
+  /** Called for every arriving datagram, whether it is dropped or not. */
   watches: (carried: Carried) => void = () => undefined;
 
   readonly open: OpenSocket = async (...options) => {
@@ -31,7 +31,7 @@ export class Network {
     return wrapped;
   };
 
-  /** Nothing passes between the group and everyone else any more. */
+  /** Partitions the given nodes from all other nodes. */
   cutOff(...group: string[]): void {
     this.loses = ({ from, to }) => group.includes(from) !== group.includes(to);
   }

@@ -5,8 +5,8 @@ import { type GossipMember, type MemberState, type Tags } from '../../src/discov
 import { type GossipIntervals, type GossipOptions } from '../../src/discovery/options';
 
 /**
- * Each test file has its own clusters: the nodes of another one may still look for a failed member at the port that a node of this
- * one has got.
+ * Each test file uses its own cluster id, because nodes from another file may still be probing a failed member at a
+ * port that this file has reused.
  */
 export const CLUSTER = `c1${randomBytes(15).toString('hex')}`;
 export const FOREIGN = `f0${randomBytes(15).toString('hex')}`;
@@ -54,7 +54,7 @@ export function tagsOf(name: string, more: Partial<Tags> = {}): Tags {
   };
 }
 
-/** Quicker than the defaults, slow enough for a machine that does other things besides. */
+/** Shorter than the defaults, but long enough for a busy machine. */
 export const INTERVALS: Partial<GossipIntervals> = {
   probeMs: 100,
   resyncMs: 300,
@@ -86,7 +86,7 @@ export async function startNode(name: string, options: NodeOptions = {}): Promis
   return gossip;
 }
 
-/** Starts the nodes, each joining by the first, and waits until all see all. */
+/** Starts the nodes, each joining through the first one, and waits until every node sees all the others. */
 export async function startCluster(names: readonly string[], options: NodeOptions = {}): Promise<Gossip[]> {
   const nodes: Gossip[] = [];
   for (const name of names) {
@@ -117,7 +117,7 @@ function overview(nodes: readonly Gossip[]): string {
   return JSON.stringify(nodes.map((node) => node.members().map(({ tags, state }) => `${tags.name} ${state}`)));
 }
 
-/** Waits until the condition holds; rejects after the deadline, which is far beyond what it should take. */
+/** Waits until the condition holds. Rejects after a timeout that is far longer than the expected wait. */
 export async function eventually(
   condition: () => boolean,
   what: string,

@@ -10,12 +10,12 @@ interface Report {
   readonly states: Readonly<Record<string, string>>;
 }
 
-/** A busy machine may let a process wait for so long before it answers a probe. */
+/** On a busy machine, a process may be delayed this long before it answers a probe. */
 const SUSPECT_MS = 5_000;
 
-/** A gossiping node in a process of its own, with the other intervals of production. */
+/** A gossip node in its own process. Except for the suspicion timeout, it uses the production intervals. */
 class NodeProcess {
-  /** Every state that it ever reported, as `name state`. */
+  /** Every member state that the node has reported, as `name state`. */
   readonly history = new Set<string>();
   last: Report | undefined;
   private errors = '';

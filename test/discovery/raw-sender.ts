@@ -2,7 +2,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { parseAddress } from '../../src/discovery/address';
 
-/** A socket that speaks no protocol at all. */
+/** A plain UDP socket for sending arbitrary bytes. */
 export class RawSender {
   private constructor(
     private readonly socket: Socket,

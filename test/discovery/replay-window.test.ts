@@ -23,7 +23,7 @@ test('agrees with a set of everything seen, for what is within reach', () => {
     const leap = random.below(1_000) === 0 ? random.below(5_000) : random.below(4);
     const number = random.below(3) === 0 ? Math.max(0, highest - random.below(992)) : highest + leap;
     highest = Math.max(highest, number);
-    // So many matchers would take minutes on a busy machine.
+    // Use a plain comparison, because this many `expect` calls would take minutes on a busy machine.
     if (window.accept(number) === seen.has(number))
       throw new Error(`${number} was ${seen.has(number) ? '' : 'not '}accepted.`);
     seen.add(number);

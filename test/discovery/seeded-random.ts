@@ -1,6 +1,6 @@
 import { testSeed } from '../support/test-seed';
 
-/** A repeatable source (mulberry32). The command printed on failure repeats the run. */
+/** A seeded random number generator (mulberry32). The command printed on failure repeats the run. */
 export class SeededRandom {
   private state: number;
 
@@ -24,7 +24,7 @@ export class SeededRandom {
   }
 }
 
-/** The seed of this run: GOSSIP_SEED, or a new one, printed with the command that repeats the test. */
+/** Seeds a generator from GOSSIP_SEED, or from a new seed, which is printed with the command that repeats the test. */
 export function seededRandom(file: string): SeededRandom {
   const seed = testSeed('GOSSIP_SEED');
   process.stderr.write(`to repeat: GOSSIP_SEED=${seed} npx jest ${file}\n`);

@@ -1,4 +1,7 @@
-/** Three real nodes on real disks, with runs of ids so small that there are some: one is away until the log it needs is gone. */
+/**
+ * Three real nodes on real disks, with a run size small enough to produce several runs. One node is down until the log
+ * entries that it needs have been dropped.
+ */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +12,7 @@ import { DamagedCluster, NODES, until } from '../damage/damaged-cluster';
 
 const PATIENCE = 120_000;
 const KIB = 1024;
-/** Rounds of a third of a MiB of log each; the log that is kept is one MiB. */
+/** Each round writes a third of a MiB to the log, of which one MiB is retained. */
 const ROUNDS = 15;
 const TRANSFERS = 40;
 const FLAGS = { 'segment-bytes': '1MiB', 'snapshot-bytes': '1MiB', 'retention-bytes': '1MiB' };
@@ -51,7 +54,7 @@ function transfersOf(round: number): (TransferInput & { readonly id: string })[]
   }));
 }
 
-/** None, some, or as much as there may be. */
+/** Returns metadata that is empty, of medium size or of the maximum size. */
 function metadataOf(i: number): Buffer {
   return Buffer.alloc([0, 30, 1024][i % 3]!, `${i};`);
 }
@@ -86,14 +89,14 @@ test(
 
     const returned = await cluster.client([away], PATIENCE);
     const [server] = (await returned.status({})).filter(({ address }) => address === cluster.rpcAddress(away));
-    // What came first while it was away is not in its log: it came with a snapshot.
+    // The first entries that the node missed are not in its log, because it received them as a snapshot.
     expect(server?.status?.groups[0]?.firstIndex).toBeGreaterThan(left + 1);
     let runs: string[] = [];
     await until('some runs', PATIENCE, async () => {
       runs = readdirSync(join(cluster.dataDir(away), 'groups', '0', IDS)).filter((file) => file.endsWith('.rows'));
       return runs.length > 3;
     });
-    // Texts and metadata have left memory with their rows.
+    // Text ids and metadata were written to the runs together with their rows.
     expect(runs.every((file) => (runOf(file)?.extras ?? 0) > 64 * 200)).toBe(true);
     for (const [id, offset] of done) {
       expect(await returned.getTransfer(id, { consistency: 'stale' })).toMatchObject({ id, offset, result: 'ok' });

@@ -6,7 +6,7 @@ import { BatchChain } from '../support/batch-chain';
 import { batchOf, MachineWithRuns, newestRules, plainMachine } from './machine-with-runs';
 import { testSeed } from '../support/test-seed';
 
-/** Ids of a batch's commands, as a reader asks for them. */
+/** Returns the ids of a batch's commands, in the form in which a reader looks them up. */
 function idsIn(commands: ReturnType<Operations['batch']>): TransferId[] {
   return commands.flatMap((command) => ('id' in command && typeof command.id !== 'string' ? [command.id] : []));
 }
@@ -47,7 +47,7 @@ async function agree(seed: number, batches: number): Promise<void> {
     tiered = restored;
   }
   expect(tiered.ids.archive.rows).toBeGreaterThan(64 * 10);
-  // Rows that had left memory were needed, and were there.
+  // Check that the test really looked up and found rows that had been evicted from memory.
   expect(found).toBeGreaterThan(10);
   expect(tiered.ids.archive.runs.some(({ name }) => name.extras > 0)).toBe(switchAt > 0);
   await tiered.ids.stop();

@@ -45,7 +45,7 @@ test('an id that is new costs no read, save where a filter errs', async () => {
   const store = await written.open();
   const ids = Uint32Array.from(Array.from({ length: 20_000 }, () => [...written.newId()]).flat());
   await store.archive.lookUp(ids);
-  // 8 in 2^24 are expected: 0.01.
+  // At a false positive rate of 8 in 2^24, 0.01 candidates are expected.
   expect(store.archive.counts.candidates).toBeLessThan(4);
   await store.stop();
 });
@@ -75,7 +75,7 @@ test('of two rows with one id both are found, also where one of them is the next
   ]);
   const written = await WrittenRuns.make(7, [3, 9], twins);
   const store = await written.open();
-  // Enough of them that one reader takes several, one behind the other.
+  // Use enough ids that each concurrent reader handles several consecutive rows.
   for (const first of [0, 64, 290, 650]) {
     const rows = Array.from({ length: 100 }, (_, i) => first + i);
     const found = (await store.archive.lookUp(written.idsOf(rows))) ?? [];

@@ -3,7 +3,7 @@ import { IdBench, type IdFigures } from './id-bench';
 
 const DEFAULT_IDS = 10_000_000;
 const MOST_IDS = 1_000_000_000;
-/** A run would end before it has all its rows. */
+/** With longer texts, a run would reach its limit for extras before it has all its rows. */
 const MOST_TEXT_BYTES = 48;
 const EXIT_USAGE = 2;
 
@@ -12,7 +12,10 @@ interface Asked {
   readonly textBytes: number;
 }
 
-/** `./scripts/bench ids [--ids N] [--text-bytes N]`. @returns the exit status */
+/**
+ * Runs `./scripts/bench ids [--ids N] [--text-bytes N]`.
+ * @returns the exit status
+ */
 export async function main(args: readonly string[], write: (text: string) => void): Promise<number> {
   const asked = askedIn(args);
   if (asked === undefined) {

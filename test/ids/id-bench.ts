@@ -19,7 +19,7 @@ const BATCHES = 60;
 const HIT_BATCHES = 3;
 const SINGLE_READS = 300;
 
-/** What ids cost, by the number of them. Times are in nanoseconds where nothing else is said. */
+/** Benchmark results for a given number of ids. Times are in nanoseconds unless stated otherwise. */
 export interface IdFigures {
   readonly ids: number;
   readonly runs: number;
@@ -29,19 +29,19 @@ export interface IdFigures {
   readonly secondsToWrite: number;
   readonly secondsToMerge: number;
   readonly secondsToOpen: number;
-  /** Of an id that is new, in a batch of 8,190: random ones, and ones that begin with their time. */
+  /** Lookup time per new id in a batch of 8,190, for random ids and for ids that begin with a timestamp. */
   readonly newRandom: number;
   readonly newTimed: number;
   readonly readsPerNewId: number;
-  /** Of an id that is there, in a batch of 8,190; microseconds. */
+  /** Lookup time per existing id in a batch of 8,190, in microseconds. */
   readonly knownMicros: number;
-  /** The same where they come in the order in which they came first, as a batch does that is sent again. */
+  /** Like `knownMicros`, but with the ids in their original order, as in a resent batch. */
   readonly knownInOrderMicros: number;
-  /** Of one id, read where the answer cannot wait; microseconds, half of the reads took less. */
+  /** Median time of a synchronous lookup of a single id, in microseconds. */
   readonly singleMicros: number;
 }
 
-/** The words of an id by its number: the same for ever, and as good as random. */
+/** Writes the words of id number `n`. They are deterministic and pseudo-random. */
 function idWords(n: number, into: Uint32Array, at: number, salt = 0): void {
   let state = (Math.imul(n + 1, 0x9e3779b1) ^ salt) >>> 0;
   for (let i = 0; i < WORDS - 1; i++) {
@@ -51,14 +51,14 @@ function idWords(n: number, into: Uint32Array, at: number, salt = 0): void {
   into[at + 3] = n >>> 0;
 }
 
-/** Writes runs of generated rows directly, then asks for ids that are there, and for others. */
+/** Writes runs of generated rows directly, then looks up existing and new ids. */
 export class IdBench {
   private readonly folder = mkdtempSync(join(process.env['LEDGER_BENCH_DIR'] ?? tmpdir(), 'ledger-ids-'));
   private readonly files = new NodeFiles();
 
   constructor(
     private readonly ids: number,
-    /** Extras of each. */
+    /** Bytes of extras per row. */
     private readonly textBytes: number,
     private readonly progress: (text: string) => void,
   ) {}
@@ -163,7 +163,7 @@ export class IdBench {
   }
 }
 
-/** As UUIDv7 has it: behind every id that was written only if those were made before. */
+/** Writes an id with a time prefix, as in UUIDv7, that is later than the prefix of every stored id. */
 function timedId(i: number, into: Uint32Array, at: number): void {
   idWords(i, into, at);
   into[at] = into[at + 1] = 0xffff_ffff;

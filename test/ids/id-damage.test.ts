@@ -13,7 +13,7 @@ import { SnapshotError } from '../../src/raft/snapshot';
 import { until } from '../projection/until';
 import { WrittenRuns } from './id-kit';
 
-/** Changes one bit of a file, as rot does. */
+/** Flips one bit of a file to simulate bit rot. */
 function flip(written: WrittenRuns, name: string, position: number): void {
   const inode = written.files.inode(written.path(name));
   inode.write(Buffer.of((inode.bytes[position] as number) ^ 4), position);
@@ -54,7 +54,7 @@ describe('damage to ids', () => {
     const [run] = written.attachments;
     flip(written, run!.name, RUN_HEADER_BYTES + BLOCK_BYTES + 77);
     const store = await written.open();
-    // Of the sound block, and of the other run, rows are found.
+    // Rows in the intact block and in the other run are still found.
     expect(await store.lookUp(written.idsOf([0, 63, 130]))).toHaveLength(3);
     const failed = store.lookUp(written.idsOf([3, 100]));
     await expect(failed).rejects.toMatchObject({
@@ -88,7 +88,7 @@ describe('damage to ids', () => {
       rows.find((row) => row >= 64 && written.extras[row]!.length > 0)!,
     ];
     const bare = rows.find((row) => row >= 64 && written.extras[row]!.length === 0)!;
-    // The last byte of what the second block's rows have, before its checksum.
+    // Corrupt the last byte of the second block's extras, just before their checksum.
     flip(written, run!.name, run!.bytes - EXTRAS_CRC_BYTES - 1);
     const firstBlock = written.extras.slice(0, 64).reduce((sum, { length }) => sum + length, 0);
     const place = {

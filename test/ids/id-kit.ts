@@ -12,19 +12,22 @@ import { recordedEvents } from '../node/recorded-events';
 
 export const DIRECTORY = '/ids';
 const SEED = 11;
-/** In the middle of a unit. */
+/** The first row that stores the length of its extras. It is deliberately in the middle of a unit. */
 const LENGTHS_FROM = 40;
 
-/** Rows with random ids, half of them with extras, in runs on a disk in memory. The first rows are from a time when extras were elsewhere. */
+/**
+ * Rows with random ids, half of them with extras, written as runs to an in-memory disk. The first rows use the older
+ * format, in which extras are not stored in runs.
+ */
 export class WrittenRuns {
   readonly files = new FaultyFiles();
   readonly events = recordedEvents();
   readonly attachments: Attachment[] = [];
-  /** What would have ended the process. */
+  /** Errors that would have terminated the process. */
   readonly fatal: unknown[] = [];
-  /** The words of every row, in the order of their numbers. */
+  /** The words of every row, by row number. */
   readonly rows: Uint32Array[] = [];
-  /** What each has beyond its words. */
+  /** The extras of every row. */
   readonly extras: Uint8Array[] = [];
 
   private constructor(
@@ -33,8 +36,9 @@ export class WrittenRuns {
   ) {}
 
   /**
-   * @param sizes of the runs, in units of CHAIN_ROWS
-   * @param twins rows that have the id of an earlier one, by their numbers, as a text may have the words of another id
+   * @param sizes sizes of the runs, in units of CHAIN_ROWS
+   * @param duplicateIds maps a row number to an earlier row with the same id words, since a text id may collide with
+   * another id
    */
   static async make(
     seed: number,
@@ -107,7 +111,7 @@ export class WrittenRuns {
   }
 }
 
-/** The words of an id, as the key of a plain map. */
+/** Converts the words of an id to a key for a plain Map. */
 export function keyOf(words: Uint32Array, at = 0): string {
   return words.slice(at, at + 4).join(' ');
 }

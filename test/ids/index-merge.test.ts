@@ -11,7 +11,10 @@ function indexOf(first: number, count: number): Index {
   return { name: { first, count, chain: '', extras: 0 } };
 }
 
-/** What is left of runs that come one after the other, and how many rows were written again for it. */
+/**
+ * Adds runs of these sizes one by one, merging after each. Returns the remaining indexes and the number of rows
+ * rewritten.
+ */
 function settled(counts: readonly number[]): { readonly indexes: readonly Index[]; readonly rewritten: number } {
   let indexes: Index[] = [];
   let [next, rewritten] = [0, 0];
@@ -29,7 +32,7 @@ function settled(counts: readonly number[]): { readonly indexes: readonly Index[
   return { indexes, rewritten };
 }
 
-/** Far fewer than runs. */
+/** Upper bound for the number of indexes, far below the number of runs. */
 const MOST = 60;
 
 describe('which indexes are merged', () => {
@@ -39,7 +42,7 @@ describe('which indexes are merged', () => {
   });
 
   test('of runs of any sizes there are a few, and a row is written again a few times', () => {
-    // From runs that are full of metadata to such as have none.
+    // Run sizes range from small (full of metadata) to large (no metadata).
     const counts = fc.array(
       fc.integer({ min: 2 ** 9, max: 2 ** 14 }).map((units) => units * 64),
       {
@@ -51,7 +54,7 @@ describe('which indexes are merged', () => {
       const { indexes, rewritten } = settled(list);
       const rows = list.reduce((sum, count) => sum + count, 0);
       const full = Math.ceil(rows / (MOST_INDEXED_ROWS / 4));
-      // Of runs of one size there are about ten. What chance makes of 5,000 lists was at most a third of this.
+      // Runs of equal size leave about ten indexes. The worst of 5,000 random lists reached a third of this bound.
       expect(indexes.length).toBeLessThan(MOST + full);
       expect(rewritten / rows).toBeLessThan(8);
     });

@@ -10,10 +10,10 @@ import { notFatal, recordedEvents } from '../node/recorded-events';
 
 const FOLDER = '/ids';
 const NOWHERE = { write: () => undefined, sync: async () => undefined };
-/** As few as a run can have, and none of them stays in memory. */
+/** Runs have the minimum number of rows, and no archived row stays in memory. */
 export const SMALLEST = { runRows: 64, keptRows: 0 };
 
-/** A ledger whose oldest rows are on a disk in memory. */
+/** A ledger whose oldest rows are stored in runs on an in-memory disk. */
 export class MachineWithRuns {
   readonly events = recordedEvents();
 
@@ -33,14 +33,14 @@ export class MachineWithRuns {
     return new MachineWithRuns(files, ids, new LedgerMachine(NOWHERE, seed, undefined, ids));
   }
 
-  /** As the applier does it. */
+  /** Applies a batch the same way as the Raft applier. */
   async apply(batch: Buffer): Promise<Buffer> {
     const header = readHeader(batch);
     await this.machine.prepare(batch, header);
     return this.machine.apply(batch, header);
   }
 
-  /** All runs are written that can be, and their rows have left memory. */
+  /** Writes all full runs and evicts their rows from memory. */
   async settle(batches: BatchChain): Promise<Buffer[]> {
     const empty: Buffer[] = [];
     await this.ids.idle();
@@ -63,7 +63,10 @@ export class MachineWithRuns {
   }
 }
 
-/** The entry with which a new cluster begins, and an old one goes on when all of its members know the newest rules. */
+/**
+ * Returns the entry that enables the newest rules. It starts a new cluster, and upgrades an existing one once all
+ * members support those rules.
+ */
 export function newestRules(chain: BatchChain): Buffer {
   const payload = encodeRulesVersion(RULES_VERSIONS.length);
   return chain.next({ kind: BatchKind.Version, count: 0, payload });

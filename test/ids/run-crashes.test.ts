@@ -5,7 +5,7 @@ import { accounts, handOverRuns, newestRules, settled, texts, transfers, WITH_RU
 
 const PATIENCE = 300_000;
 
-/** All of it durable, as a leader would say. */
+/** Applies the batches and records them as acknowledged, so they must survive a crash. */
 async function done(kit: StorageKit, reference: Reference, ...batches: NextBatch[]): Promise<void> {
   await settled(kit, ...batches);
   reference.acknowledge(kit);
@@ -26,7 +26,7 @@ const scenarios: Record<string, Scenario> = {
     run: async (kit, reference) => {
       await done(kit, reference, texts(80, 50));
       await kit.storage.snapshotter.take();
-      // The fourth run: its index and those of the others become one.
+      // This completes the fourth run, whose index is merged with the other three.
       await done(kit, reference, transfers(200, 60), transfers(0, 20), texts(10, 20));
       expect(kit.storage.ids.archive.indexList).toHaveLength(1);
       await kit.storage.snapshotter.take();

@@ -54,12 +54,14 @@ test('rows leave memory before there are too many of them where they have much m
   await apply(batchOf(chain, [createLedger('USD'), openAccount('bank', { min: 'none' }), openAccount('shop')]));
   for (let i = 0; i < 20; i++) await apply(batchOf(chain, texts(i * 500, 500, 1_000)));
   await apply(chain.next({ count: 0, payload: Buffer.alloc(0) }));
-  // Of ten thousand, with a kilobyte each, those that are in no run yet, and at most about a mebibyte and a page of the others.
+  // Of 10,000 rows with a kilobyte of extras each, memory holds only those not yet in a run, plus at most about one MiB
+  // and one page of archived rows.
   expect(machine.rowsInMemory).toBeLessThan(5_000);
   expect(machine.extrasInMemory).toBeLessThan(5 << 20);
   expect(machine.extrasInMemory).toBeGreaterThan(1 << 20);
   const [same, other] = decodeRows(await apply(batchOf(chain, [...texts(3, 1, 1_000), ...texts(3, 1, 999)])));
-  // Its offset is that of the first time: three records opened the books.
+  // The replay returns the original offset, which comes after the three records that created the ledger and the
+  // accounts.
   expect(same).toMatchObject({ result: ResultCode.OK, replayed: true, offset: 3 + 3 });
   expect(other).toMatchObject({ result: ResultCode.EXISTS_WITH_DIFFERENT_METADATA, replayed: false });
   const { handle } = machine.reader.account('shop')!;

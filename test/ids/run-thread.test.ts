@@ -13,15 +13,15 @@ import { RunThread } from '../../src/ids/run-thread';
 import type { RunSource, RunUnit } from '../../src/ids/run-writer';
 import { SeededRandom } from '../support/seeded-random';
 
-/** A thread runs what was built. */
+/** The worker thread runs the compiled code, so this test needs a build. */
 const ENTRY = resolve(__dirname, '../../dist/ids/run-thread-main.js');
 const SEED = 77;
-/** More than what is handed over at a stroke, and not a multiple of it. */
+/** More rows than are sent to the thread in one chunk, and not a multiple of the chunk size. */
 const ROWS = 300 * CHAIN_ROWS;
 
 const random = new SeededRandom(4);
 const words = Uint32Array.from({ length: 4 * ROWS * TRANSFER_WORDS }, () => random.below(2 ** 32));
-/** More of them than are handed over at a stroke with as many rows as are. */
+/** The extras are large enough that a chunk reaches its limit for extras before its limit for rows. */
 for (let row = 0; row < 4 * ROWS; row++) words[row * TRANSFER_WORDS + Row.EXTRAS] = random.below(2) * random.below(300);
 const anyBytes = Uint8Array.from({ length: 2 ** 16 }, () => random.below(256));
 const files = new NodeFiles();
@@ -64,7 +64,7 @@ async function opened(at: ReturnType<typeof folder>, names: readonly RunName[]):
   return Promise.all(names.map(async (name) => (await FiledIndex.open(at, name))!));
 }
 
-/** Of which of the first ids of all runs, and of as many others, the filter says that they may be there. */
+/** Probes the filter with 1,000 ids from across the runs and 1,000 other ids, and returns the candidates as text. */
 function answers({ filter }: MadeIndex): string {
   const hashes = new IdHashes(2_000, SEED);
   for (let i = 0; i < 1_000; i++) hashes.add(words, i * 76 * TRANSFER_WORDS);
@@ -132,7 +132,7 @@ test('a thread that ends fails what it was doing, and the next run has a new one
   const slow: RunSource = {
     ...source(0, chainStart()),
     unit: (row) => {
-      // In the middle of it, as if the thread had died.
+      // Stop the thread in the middle of the write, as if it had crashed.
       if (++handedOver === 150) void thread.close();
       return unitOf(row);
     },

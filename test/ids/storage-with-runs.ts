@@ -8,7 +8,7 @@ import { type StorageFlags, type StorageKit } from '../group/storage-kit';
 import { SMALLEST } from './machine-with-runs';
 import { encodePackedRows } from '../support/record-bytes';
 
-/** Every row that is in a run leaves memory, and a run has as few rows as it can have. */
+/** Runs have the minimum number of rows, and every archived row is evicted from memory. */
 export const WITH_RUNS: StorageFlags = { segmentBytes: 64 * 1024, retentionBytes: 0, ids: SMALLEST };
 
 export function commands(list: readonly Command[]): NextBatch {
@@ -26,12 +26,12 @@ export function transfers(from: number, count: number, amount = 1n): NextBatch {
   return { count, payload: encodeRows(encodePackedRows(rows)) };
 }
 
-/** From here on extras go with their rows. */
+/** A batch that enables the newest rules, under which extras are stored with their rows. */
 export function newestRules(): NextBatch {
   return { kind: BatchKind.Version, count: 0, payload: encodeRulesVersion(RULES_VERSIONS.length) };
 }
 
-/** As `transfers`, with texts for ids, and metadata. */
+/** Like `transfers`, but with text ids and metadata. */
 export function texts(from: number, count: number): NextBatch {
   return commands(
     Array.from({ length: count }, (_, i) => {
@@ -41,7 +41,7 @@ export function texts(from: number, count: number): NextBatch {
   );
 }
 
-/** Applies batches one by one; after each, what can be written is written. */
+/** Applies the batches one by one, and waits after each until all possible writes are done. */
 export async function settled(kit: StorageKit, ...batches: readonly NextBatch[]): Promise<void> {
   for (const batch of batches) {
     kit.append(batch);
@@ -50,7 +50,7 @@ export async function settled(kit: StorageKit, ...batches: readonly NextBatch[])
   }
 }
 
-/** Gives a node the runs that the newest snapshot of another leans on, in pieces. */
+/** Copies the runs that one node's newest snapshot refers to onto another node, in chunks of `pieceBytes`. */
 export async function handOverRuns(from: StorageKit, to: StorageKit, pieceBytes: number): Promise<void> {
   const { receiver } = to.storage.ids;
   for (const run of from.storage.snapshots.newest?.meta.attachments ?? []) {

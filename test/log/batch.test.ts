@@ -55,7 +55,7 @@ describe('a sealed batch', () => {
     expect(u64).toEqual([fields.index, 7, fields.baseOffset, fields.time, 5]);
     expect(batch.subarray(96, 128)).toEqual(fields.previousHash);
     expect(batch.subarray(166)).toEqual(Buffer.alloc(2));
-    // The format is fixed from the first commit on: these bytes may never change.
+    // The on-disk format is stable, so these bytes must never change.
     expect(batch.readUInt32LE(8).toString(16)).toBe('9f704a1b');
     expect(batch.subarray(128, 160).toString('hex')).toBe(
       '5ceb3a2c117e11f94819712903692ae12a9f6b35a91ca0cfc2d23ee9bee41c45',

@@ -20,7 +20,7 @@ export function openLog(files: FaultyFiles, options: Partial<SegmentedLogOptions
   });
 }
 
-/** A log and the history of what was asked of it, driven together. */
+/** Applies each operation both to a log and to a model of its history. */
 export class DrivenLog {
   readonly chain: { term: number } = { term: 1 };
 
@@ -57,7 +57,7 @@ export class DrivenLog {
     await this.log.truncatePrefix(upTo);
   }
 
-  /** A new segment, whatever the age of the last one. It changes nothing of what the log holds. */
+  /** Starts a new segment regardless of the age of the last one. The contents of the log do not change. */
   async roll(): Promise<void> {
     await this.log.rollBefore(Number.MAX_SAFE_INTEGER);
   }
@@ -80,7 +80,10 @@ export class DrivenLog {
 
 export type Scenario = (driven: DrivenLog) => Promise<void>;
 
-/** Runs the scenario until the power goes, or to its end. @returns the file system as it was left, and the history */
+/**
+ * Runs the scenario until the simulated power loss, or to its end.
+ * @returns the resulting file system and the history
+ */
 export async function runUntilPowerLoss(
   scenario: Scenario,
   operations: number,
@@ -103,14 +106,15 @@ export function isPowerLoss(error: unknown): boolean {
   return error instanceof PowerLoss || (error instanceof LogFailedError && error.cause instanceof PowerLoss);
 }
 
-/** What may be left of what was not synced: the extremes, and a few draws in between. */
+/** Policies for how much unsynced data survives a power loss: nothing, everything, and a few random selections. */
 export function survivals(seed: number): Survival[] {
   return ['nothing', 'everything', ...[1, 2, 3].map((n) => new SeededRandom(seed * 31 + n))];
 }
 
 /**
- * Loses power at every single operation of the scenario, and opens the log from every kind of remains: it has to be found as
- * it was at a moment not before the last acknowledged one, without damage and without doubt, and to go on from there.
+ * Simulates a power loss at every operation of the scenario, and reopens the log under every survival policy. The log
+ * must be in a state no older than the last acknowledged one, report neither corruption nor lost entries, and accept
+ * further writes.
  */
 export async function losePowerEverywhere(scenario: Scenario): Promise<number> {
   for (let operations = 0; ; operations++) {

@@ -14,7 +14,7 @@ interface Written {
   readonly batches: readonly Buffer[];
 }
 
-/** A log of so many batches; each is synced on its own, or all together. */
+/** Writes a log of `count` batches, synced either one by one or all together. */
 async function write(count: number, how: { together?: boolean; clean?: boolean; payload?: number }): Promise<Written> {
   const files = new FaultyFiles();
   const log = await openLog(files);
@@ -214,7 +214,7 @@ async function expectNothingLostInSilence(
   try {
     log = await openLog(files);
   } catch (error) {
-    // A bit of a version makes a segment that seems to be a newer program's: refused as well.
+    // A flipped bit in the version field makes the segment look like a newer format, which is rejected as well.
     if (error instanceof LogDamageError || error instanceof LogVersionError) return;
     throw error;
   }

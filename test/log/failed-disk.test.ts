@@ -4,7 +4,7 @@ import { BatchChain, readWholeLog } from '../support/batch-chain';
 import { FaultyFiles, type FileOperation } from '../support/faulty-files';
 import { openLog } from './crash-kit';
 
-/** The next operation of this kind fails, and then all is well again: as disks and systems do it. */
+/** Makes only the next operation of this kind fail, like a transient error of a real disk. */
 function failOnce(files: FaultyFiles, wanted: FileOperation, code: string): void {
   files.intercept = (operation, path) => {
     if (operation !== wanted) return;
@@ -51,7 +51,7 @@ describe('a disk that fails', () => {
     log.append(batches[1]!);
     await expect(log.sync()).rejects.toThrow(LogFailedError);
 
-    // The machine runs on: its memory has the entry, and no sync brings it to the disk.
+    // The machine keeps running: the entry is in the page cache, but no later sync will write it to disk.
     const next = await openLog(files);
     expect(await next.sync()).toBe(2);
     const afterPowerLoss = await openLog(files.afterPowerLoss('nothing'));

@@ -86,7 +86,7 @@ describe('the header of a segment', () => {
     for (let bit = 0; bit < bytes.length * 8; bit += 3) {
       const rotten = Buffer.from(bytes);
       rotten[bit >> 3] = rotten[bit >> 3]! ^ (1 << (bit & 7));
-      // A flipped version is a newer program's.
+      // A flipped bit in the version field may look like a newer format.
       expect(['damaged', 'unsupported']).toContain(decodeSegmentHeader(rotten));
     }
   });

@@ -16,7 +16,7 @@ interface Filling {
 
 const PAYLOAD = Buffer.alloc(1_000, 7);
 
-/** A log of one segment with one durable batch, on a disk that has no room for another segment. */
+/** Creates a log of one segment with one durable batch, on a disk that has no space for another segment. */
 async function fill(): Promise<Filling> {
   const files = new FaultyFiles();
   await files.makeDirectory(DIRECTORY);
@@ -34,7 +34,10 @@ function watch(files: FaultyFiles): Promise<DiskSpace> {
   return DiskSpace.open({ files, directory: DIRECTORY, reserveBytes: 0, every: () => () => undefined });
 }
 
-/** Everything that can happen without another look at the disk has happened: a disk in memory takes no time. */
+/**
+ * Waits for all work that does not need another free space check. One turn of the event loop suffices for an in-memory
+ * disk.
+ */
 function quiet(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
@@ -209,7 +212,9 @@ describe('opening a log on a full disk', () => {
     expect(files.namesIn(DIRECTORY)).toEqual([]);
   });
 
-  /** A flush that was not finished: its second sector never came. */
+  /**
+   * Creates a log whose last flush is torn, because its second sector was never written, or corrupt if `rot` is set.
+   */
   async function torn(rot: boolean): Promise<FaultyFiles> {
     const files = new FaultyFiles();
     const log = await openLog(files);

@@ -33,11 +33,11 @@ describe('group commit', () => {
   test('an idle log lets messages to followers go first', async () => {
     const files = new FaultyFiles();
     const log = await openLog(files);
-    // The writer of a new log may still be at work, and goes on at once with what it gets meanwhile.
+    // Wait until the writer of the new log is idle. A busy writer would pick up new batches immediately.
     await setImmediate();
     const order: string[] = [];
     files.intercept = async (operation) => void order.push(operation);
-    // In a microtask, as after an answer of the disk.
+    // Append from a microtask, as happens after a disk operation completes.
     await Promise.resolve();
     log.append(new BatchChain().next());
     process.nextTick(() => order.push('messages'));
@@ -88,7 +88,7 @@ describe('group commit', () => {
     ).toEqual([2_048, 4_096, 8_192, 8_192]);
 
     const aging = await openLog(new FaultyFiles(), { segmentBytes: MIB, firstSegmentBytes: MIB, segmentAge: 5_000 });
-    // One batch every 1,000 µs.
+    // The batches' timestamps are 1,000 µs apart.
     for (const batch of new BatchChain().many(12)) aging.append(batch);
     await aging.sync();
     expect(aging.segmentViews().map(({ firstIndex, lastIndex }) => [firstIndex, lastIndex])).toEqual([
@@ -107,7 +107,7 @@ describe('group commit', () => {
     expect(log.cached(1, MIB)).toBeUndefined();
     const held = log.cached(20, MIB);
     expect(held).toEqual([batches[19]]);
-    // The buffers that were appended, not copies of them.
+    // The cache returns the appended buffers themselves, not copies.
     expect(held![0]).toBe(batches[19]);
   });
 });

@@ -10,7 +10,7 @@ describe('a process that is killed between a write and its fdatasync', () => {
     const gate = new Gate('datasync');
     files.intercept = gate.intercept;
     killed.append(new BatchChain().next());
-    // Never resolves: the process is gone. What it wrote is in the page cache, and nowhere else.
+    // This never resolves, as if the process had been killed. The data that it wrote is only in the page cache.
     void killed.sync();
     await gate.reached;
     files.intercept = undefined;

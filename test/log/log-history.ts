@@ -2,20 +2,20 @@ import { readHeader } from '../../src/log/batch';
 import type { LogBoundary, LogStore } from '../../src/log/log-store';
 import { BatchChain, boundaryAfter, readWholeLog } from '../support/batch-chain';
 
-/** The log as it should be at one moment. */
+/** The expected state of the log at one point in time. */
 interface Moment {
-  /** What stands before `entries`. */
+  /** The boundary before `entries`. */
   readonly base: LogBoundary;
   readonly entries: readonly Buffer[];
-  /** Entries up to this index may be gone. */
+  /** Entries up to this index may have been dropped. */
   readonly droppable: number;
 }
 
 const EMPTY: Moment = { base: new BatchChain().end, entries: [], droppable: 0 };
 
 /**
- * What was asked of a log, as every moment it may be found in after a loss of power: each is a step further, and nothing may
- * be found from before the last one that was acknowledged.
+ * A model of the operations on a log, as the sequence of states that the log may be in after a power loss. Each state
+ * is one step after the previous one. States before the last acknowledged one are not allowed.
  */
 export class LogHistory {
   private readonly moments: Moment[];
@@ -23,13 +23,13 @@ export class LogHistory {
   constructor(
     moments: readonly Moment[] = [EMPTY],
     private acknowledged = 0,
-    /** The moment after the newest truncation of the end. */
+    /** Index of the state that follows the most recent suffix truncation. */
     private cut = 0,
   ) {
     this.moments = [...moments];
   }
 
-  /** For one of several ways in which things may go on. */
+  /** Returns an independent copy, for exploring several continuations. */
   copy(): LogHistory {
     return new LogHistory(this.moments, this.acknowledged, this.cut);
   }
@@ -52,7 +52,9 @@ export class LogHistory {
     this.cut = this.moments.length - 1;
   }
 
-  /** The files may go before what was appended earlier is durable. */
+  /**
+   * The files may be removed before earlier appends are durable, so this also applies to unacknowledged earlier states.
+   */
   truncatePrefix(upTo: number): void {
     this.moments.push(this.now);
     for (let at = Math.max(this.acknowledged, this.cut); at < this.moments.length; at++) {
@@ -66,7 +68,7 @@ export class LogHistory {
     this.cut = this.moments.length - 1;
   }
 
-  /** @returns what to call when everything up to now was acknowledged as durable */
+  /** @returns a function to call once all operations so far have been acknowledged as durable */
   acknowledgement(): () => void {
     const moment = this.moments.length - 1;
     return () => {
@@ -74,7 +76,7 @@ export class LogHistory {
     };
   }
 
-  /** Fails unless the log is as it may be found. Afterwards the history goes on from what was found. */
+  /** Fails unless the log is in one of the allowed states. The history then continues from that state. */
   async expectFound(log: LogStore): Promise<void> {
     const found = await readWholeLog(log);
     const may = this.moments.slice(this.acknowledged);

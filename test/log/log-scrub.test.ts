@@ -15,7 +15,7 @@ interface Scrubbed {
   busy: boolean;
 }
 
-/** A log of several segments, nothing of it in memory any more. */
+/** Creates a log of several segments with no entries left in the cache. */
 async function prepare(): Promise<Scrubbed> {
   const files = new FaultyFiles();
   const log = await openLog(files, { cacheBytes: 0 });

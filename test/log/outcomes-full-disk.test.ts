@@ -36,7 +36,9 @@ function quiet(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Looks at the disk until the store has written what it holds back, as often as the pauses between its tries can be long. */
+/**
+ * Rechecks the free space until the store has written its pending rows, often enough to outlast the longest backoff.
+ */
 async function lookUntilWritten({ space, outcomes }: Store): Promise<void> {
   for (let looks = 0; looks < 64 && outcomes.waitingBytes > 0; looks++) {
     await space.look();

@@ -117,7 +117,7 @@ const scenarios: Record<string, Scenario> = {
   },
 };
 
-/** Each scenario is cut off at every operation on files and names; see crash-kit.ts. */
+/** Each scenario is interrupted at every file and directory operation; see crash-kit.ts. */
 describe('power lost at any moment of', () => {
   test.each(Object.keys(scenarios))(
     '%s leaves the log as it was at a moment since the last acknowledgement',

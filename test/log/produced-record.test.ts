@@ -38,7 +38,7 @@ test('keys beyond their limits are refused', () => {
   expect(() => encodeProducedRecord({ value, key: NONE, idempotencyKey: '東'.repeat(22) })).toThrow(RangeError);
 });
 
-/** Written once: every later version has to read it. */
+/** A fixed encoding that every later version must be able to read. */
 const KEPT =
   '02000000030000006900000000000000' +
   '0f000000000007006f726465722d3770616964' +

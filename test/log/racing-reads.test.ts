@@ -25,7 +25,7 @@ async function prepare(): Promise<Prepared> {
   return { files, log, batches };
 }
 
-/** Lets `change` happen while `reading` waits for the disk. */
+/** Runs `change` while `reading` is waiting for the disk. */
 async function during<T>(files: FaultyFiles, reading: () => Promise<T>, change: () => Promise<void>): Promise<T> {
   const gate = new Gate('read');
   files.intercept = gate.intercept;
@@ -122,7 +122,7 @@ describe('reading from the disk', () => {
     for (const cacheBytes of [0, 3_000, EVERYTHING]) {
       const log = await openLog(new FaultyFiles(), { cacheBytes, firstSegmentBytes: 1 << 20, segmentBytes: 1 << 21 });
       const chain = new BatchChain();
-      // Several entries of the sparse index, and batches larger than the distance between them.
+      // This gives several entries in the sparse index, and some batches that are larger than the index spacing.
       const batches = Array.from({ length: 60 }, (_, i) =>
         chain.next({ payload: Buffer.alloc((i % 7) * 17_000, i), count: i % 3 }),
       );

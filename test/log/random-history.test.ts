@@ -9,7 +9,7 @@ const RUNS = testSize(25, 60);
 const LIVES = 6;
 const only = process.env['LOG_SEED'];
 
-/** Every life of a log ends with a loss of power, at some moment of its use or of its recovery. */
+/** Repeatedly opens and uses a log, with a power loss at a random point during its use or its recovery. */
 class RandomLives {
   private readonly random: SeededRandom;
   private readonly history = new LogHistory();
@@ -46,7 +46,7 @@ class RandomLives {
     const waiting: Promise<void>[] = [];
     for (let steps = this.random.below(60); steps > 0; steps--) {
       const step = this.step(driven);
-      // Whatever fails, fails because the power is gone; the next step that is waited for says so.
+      // Any failure here is caused by the power loss, which the next awaited step reports.
       step.catch(() => undefined);
       waiting.push(step);
       this.term = driven.chain.term;
@@ -74,7 +74,9 @@ class RandomLives {
     return this.checkReads(driven);
   }
 
-  /** Zeros too, and in whole sectors: what was lost must not be taken for them. */
+  /**
+   * Some payloads contain whole sectors of zeros, which recovery must distinguish from sectors that were never written.
+   */
   private payload(): Buffer {
     const length = this.random.below(4) === 0 ? this.random.below(3_000) : this.random.below(120);
     if (this.random.chance(0.3)) return Buffer.alloc(length);
@@ -92,7 +94,7 @@ class RandomLives {
       batches.forEach((batch, i) => expect(batch.equals(expected[i]!)).toBe(true));
       expect(batches.length).toBeGreaterThan(0);
     } catch (error) {
-      // Others truncate while this reads.
+      // A concurrent truncation may remove the entries that are being read.
       if (!(error instanceof Error && error.name === 'LogRangeError')) throw error;
     }
   }

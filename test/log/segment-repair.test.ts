@@ -33,7 +33,7 @@ async function damaged(
   const batches = new BatchChain().many(20, { payload: Buffer.alloc(300, 3) });
   for (const batch of batches) {
     log.append(batch);
-    // Each in a flush of its own, so that nothing is behind the last one.
+    // Flush each batch separately, so that the last batch is alone in the final flush and nothing follows it.
     if (killed) await log.sync();
   }
   await log.sync();
@@ -104,7 +104,7 @@ describe('a damaged segment is made whole with entries from another node', () =>
         () => damageOf(found.files),
         (error: unknown) => {
           if (!(error instanceof LogDamageError)) throw error;
-          // More is missing: everything from the first to the last of it is fetched.
+          // More entries are missing, so fetch the whole range from the first to the last missing entry.
           return { ...error.damage, fromIndex: Math.min(now.damage.fromIndex, error.damage.fromIndex) };
         },
       );

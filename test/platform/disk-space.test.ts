@@ -5,7 +5,7 @@ interface Watched {
   readonly space: DiskSpace;
   readonly alarms: boolean[];
   readonly unknown: unknown[];
-  /** What the disk says at the next look; undefined: it cannot be asked. */
+  /** Free space that the next check will measure. Undefined makes the measurement fail. */
   free: number | undefined;
 }
 
@@ -80,7 +80,7 @@ describe('whoever found the disk full', () => {
     watched.free = 2_000;
     await space.look();
     await waiting;
-    // One look later it shows that the try went well.
+    // The alarm is cleared one check later, when the retry is known to have succeeded.
     expect(space.full).toBe(true);
     await space.look();
     expect(space.full).toBe(false);

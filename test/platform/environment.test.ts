@@ -5,7 +5,7 @@ describe('the clock of the system', () => {
     jest.restoreAllMocks();
     systemClock.wallMicros();
   });
-  /** Whether it is within a tenth of a second of the wall clock, however long this process rests between two looks. */
+  /** Whether the clock is within 100 ms of the wall clock, even if this process is descheduled between the readings. */
   const isClose = (): boolean => {
     const before = Date.now();
     const millis = systemClock.wallMicros() / 1_000;

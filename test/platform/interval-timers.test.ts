@@ -1,7 +1,7 @@
 import type { Scheduler } from '../../src/platform/environment';
 import { IntervalTimers } from '../../src/platform/interval-timers';
 
-/** Runs what is due when it is told to. */
+/** A scheduler whose timers fire only when the test triggers them. */
 function handScheduler(): Scheduler & { readonly running: Map<number, () => void>; readonly started: number[] } {
   const running = new Map<number, () => void>();
   const started: number[] = [];

@@ -14,7 +14,7 @@ test('large and small writes at any place give the file that was asked for', asy
   let expected = Buffer.alloc(0);
   for (let write = 0; write < 40; write++) {
     const position = random.below(expected.length + 5_000);
-    // Most are larger than what goes past the page cache, in parts of any length.
+    // Most writes are large enough to bypass the page cache, and consist of parts of arbitrary length.
     const parts = Array.from({ length: 1 + random.below(5) }, () =>
       Buffer.alloc(random.below(600_000), 1 + random.below(255)),
     );

@@ -7,7 +7,7 @@ const fs = require('node:fs');
 const os = require('node:os');
 
 const { platform } = process;
-// Native modules are still those of this machine.
+// Native modules must still be loaded for the real platform.
 os.platform = () => platform;
 Object.defineProperty(process, 'platform', { value: 'win32' });
 delete process.getuid;

@@ -40,7 +40,7 @@ test('free room is what df says, whatever size of transfer the file system prefe
   const root = typeof smallDisk === 'string' ? makeRoot() : smallDisk.path;
   const [, , , available] = execFileSync('df', ['-Pk', root], { encoding: 'utf8' }).trim().split('\n')[1].split(/\s+/);
   const free = await new NodeFiles().freeBytes(root);
-  // Others write to the same disk where there is none of the test's own.
+  // Without a dedicated test disk, other processes write to the same disk, so the tolerance is larger.
   expect(Math.abs(free / 1024 - Number(available))).toBeLessThan(typeof smallDisk === 'string' ? 1 << 20 : 64);
 });
 

@@ -5,7 +5,7 @@ function make() {
   const syncs = new QuickSyncs(() => now);
   const wait = (millis: number) => void (now += millis);
   const onOtherThread = (millis: number, bytes = 100) => syncs.runOnOtherThread(bytes, async () => wait(millis));
-  /** Runs quick ones until this thread may do them. */
+  /** Runs fast syncs until the policy allows inline syncs. */
   const learn = async () => {
     for (let i = 0; i < 16; i++) await onOtherThread(0.5);
   };

@@ -1,6 +1,6 @@
 import { UpkeepTimers } from '../../src/platform/upkeep-timers';
 
-/** Time passes from one timer to the next. */
+/** A fake clock that jumps from one timer to the next. */
 class World {
   now = 130;
   wakes = 0;

@@ -12,7 +12,7 @@ function treeOf(size: number): MerkleTree {
 
 const roots = new Map<string, Buffer>();
 
-/** The definition of RFC 6962, 2.1, as it stands there. */
+/** A literal implementation of the definition in RFC 6962, 2.1. */
 function plainRoot(lo: number, hi: number): Buffer {
   if (hi - lo === 1) return leafOf(lo);
   const known = roots.get(`${lo}-${hi}`);

@@ -13,13 +13,13 @@ export const CLUSTER = 'ab'.repeat(16);
 export const NODE = 'cd'.repeat(8);
 const EMPTY = Buffer.alloc(0);
 
-/** A log and the state it makes, and a node's key: what proofs are made of. */
+/** A fixture with everything needed to build proofs: a log, the resulting state and a node's key. */
 export class ProofWorld {
   readonly machine = new LedgerMachine({ write: () => undefined, sync: async () => undefined }, 1);
   readonly batches: FetchedBatch[] = [];
   readonly proofs: TransferProofs;
   readonly keys: PublishedKeys;
-  /** Entries below it cannot be had. */
+  /** Entries before this index cannot be read. */
   firstIndex = 1;
   loads = 0;
   /** Awaited whenever batches are read. */
@@ -45,13 +45,13 @@ export class ProofWorld {
     ]);
   }
 
-  /** One batch of these records; returns the offset of the first. */
+  /** Appends one batch of these commands and returns the offset of the first. */
   add(commands: readonly Command[]): number {
     const payload = encodeValues(RecordType.Ledger, commands.map(encodeCommand));
     return this.take(this.chain.next({ count: commands.length, payload }));
   }
 
-  /** A batch with a value before a transfer, so that records of both kinds are in one. */
+  /** Appends a batch with a plain value followed by a transfer, so that it contains both kinds of record. */
   addAfterValue(command: Command): number {
     const parts = [
       encodeValues(RecordType.Value, [Buffer.from('v')]),
@@ -60,7 +60,7 @@ export class ProofWorld {
     return this.take(this.chain.next({ count: 2, payload: Buffer.concat(parts) })) + 1;
   }
 
-  /** Entries of Raft's own. */
+  /** Appends Raft no-op entries. */
   pass(entries: number): void {
     for (let i = 0; i < entries; i++) this.take(this.chain.next({ kind: BatchKind.NoOp, payload: EMPTY }));
   }
