@@ -1,4 +1,4 @@
-/** Changes of who may enter: access keys, and the policy. They go through the log as records of the system. */
+/** Changes to access keys and the access policy. They are replicated through the log as system records. */
 import { type Command } from '../ledger/commands/command-codec';
 import { normaliseName } from '../ledger/commands/identifiers';
 import { ResultCode } from '../ledger/commands/result-codes';
@@ -15,7 +15,7 @@ import { type Budget, within } from './deadline';
 import { Fault, invalid, notFound } from './errors';
 import { changeSystem, demandRules } from './system-changes';
 
-/** @returns the key, which nobody can find out again */
+/** @returns the new key. Only its hash is stored, so the key cannot be retrieved later. */
 export async function createAccessKey(port: NodePort, text: string, context: CallContext): Promise<string> {
   const name = keyName(text);
   const key = newAccessKey();
@@ -23,10 +23,10 @@ export async function createAccessKey(port: NodePort, text: string, context: Cal
   const result = await change(port, { kind: 'create_access_key', name, hash: accessKeyHash(key), createdBy }, context);
   if (result === ResultCode.OK) return key;
   if (result === ResultCode.LIMIT_VIOLATED) {
-    const message = `The cluster has ${MOST_ACCESS_KEYS} access keys, and no more are taken. Revoke those that nobody uses.`;
+    const message = `The cluster has reached the limit of ${MOST_ACCESS_KEYS} access keys. Revoke unused keys first.`;
     throw new Fault('FAILED_PRECONDITION', 'TOO_MANY_ACCESS_KEYS', message);
   }
-  const message = `There is an access key "${name}". Revoke it first, or choose another name.`;
+  const message = `The access key "${name}" already exists. Revoke it first, or choose another name.`;
   throw new Fault('ALREADY_EXISTS', 'ACCESS_KEY_EXISTS', message);
 }
 
@@ -45,7 +45,7 @@ export async function revokeAccessKey(
   const result = await change(port, { kind: 'revoke_access_key', name }, context);
   if (result !== ResultCode.OK) throw notFound('ACCESS_KEY_NOT_FOUND', `There is no access key "${name}".`);
   if (!key || hasAdmin()) return;
-  // Another admin has changed the keys or the policy at the same moment.
+  // A concurrent change to the keys or the policy made this the last admin key, so restore it.
   await undo(port, { kind: 'create_access_key', name, hash: key.hash, createdBy: key.createdBy }, context);
   throw lastAdminKey(name);
 }
@@ -62,7 +62,7 @@ export async function accessKeys(port: NodePort, budget: Budget): Promise<readon
   return port.ledger.accessKeys();
 }
 
-/** Refuses a policy with a mistake, and one that no admin could change again. */
+/** Refuses an invalid policy, and a policy that would leave the cluster without an admin. */
 export async function setAccessPolicy(
   port: NodePort,
   admission: Pick<Admission, 'checkPolicy' | 'hasAdmin'>,
@@ -82,7 +82,7 @@ export async function setAccessPolicy(
   await change(port, { kind: 'set_access_policy', policy }, context);
   if (admission.hasAdmin(keyNames(port))) return;
   await undo(port, { kind: 'set_access_policy', policy: before }, context);
-  const message = 'The access key of its last admin was revoked at the same moment, so the old policy stays in force.';
+  const message = 'The last admin key of the new policy was revoked concurrently, so the old policy stays in force.';
   throw invalid('policy', 'POLICY_INVALID', message);
 }
 
@@ -90,12 +90,12 @@ function keyNames(port: NodePort): string[] {
   return port.ledger.accessKeys().map(({ name }) => name);
 }
 
-/** The change that is taken back may have ended the caller's own permissions, so they are not checked again. */
+/** Reverts a change. The change may have removed the caller's own permissions, so they are not checked again. */
 async function undo(port: NodePort, command: Command, { caller, budget }: CallContext): Promise<void> {
   await changeSystem(port, command, { caller, budget });
 }
 
-/** Empty if there is none. */
+/** Resolves to an empty string if no policy is set. */
 export async function accessPolicy(port: NodePort, budget: Budget): Promise<string> {
   await newest(port, budget);
   return port.ledger.accessPolicy();
@@ -108,7 +108,7 @@ function newest(port: NodePort, { workMs, patienceMs }: Budget): Promise<void> {
 function keyName(text: string): string {
   const name = normaliseName(text);
   if (name !== undefined) return name;
-  throw invalid('name', 'ACCESS_KEY_NAME_INVALID', 'An access key has a name of 1 to 128 bytes.');
+  throw invalid('name', 'ACCESS_KEY_NAME_INVALID', 'An access key name must have 1 to 128 bytes.');
 }
 
 async function change(port: NodePort, command: Command, context: CallContext): Promise<ResultCode> {

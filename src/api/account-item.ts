@@ -14,7 +14,7 @@ import { type LedgerReader } from '../ledger/reader';
 import { type AccountSpec, type AccountUpdate, type LedgerSpec, LimitChange } from '../proto/ledger-v1';
 import { ItemFault, itemFault } from './item-fault';
 
-/** `Rounding` of ledger.proto: reject and half up. */
+/** Valid values of `Rounding` in ledger.proto: reject and half up. */
 const ROUNDINGS = [0, 1];
 
 export function openAccountCommand(spec: AccountSpec, reader: LedgerReader): OpenAccountCommand | ItemFault {
@@ -56,7 +56,7 @@ function updatedAccount({ account: text, handle }: AccountUpdate): AccountRef | 
   return name === undefined || handle !== '0' ? itemFault('account_name_invalid', 'account') : { name };
 }
 
-/** Undefined leaves the limit as it is. */
+/** Returns undefined if the limit is to stay unchanged. */
 function limitChange(
   change: number,
   text: string,
@@ -71,7 +71,7 @@ function limitChange(
   return { kind: change === LimitChange.NONE ? 'none' : 'default' };
 }
 
-/** @param scale of the ledger if this node knows it; the state machine checks the limit either way */
+/** @param scale the ledger's scale, if this node knows it. The state machine checks the limit either way. */
 function limitSpec(text: string | undefined, side: 'min' | 'max', scale: number | undefined): LimitSpec | ItemFault {
   if (text === undefined) return { kind: 'default' };
   const normal = normaliseLimit(text, side);

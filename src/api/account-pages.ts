@@ -1,4 +1,4 @@
-/** Pages of accounts, in the order of their handles. */
+/** Lists accounts page by page, ordered by handle. */
 import { createHash } from 'node:crypto';
 import { type AccountView, type LedgerReader } from '../ledger/reader';
 import { type Access } from '../security/access';
@@ -8,12 +8,12 @@ import { DEFAULT_PAGE_ITEMS, type Limits } from '../group/limits';
 import { type AccountState, stateOf } from './reads';
 
 export interface PageRequest {
-  /** 0: the default. */
+  /** Page size; 0 selects the default. */
   readonly size: number;
   readonly token: string;
-  /** Only this ledger's; empty: all. */
+  /** Only accounts of this ledger are listed. An empty string matches all ledgers. */
   readonly ledger: string;
-  /** Only names that begin with it; empty: all. */
+  /** Only accounts whose name starts with this prefix are listed. An empty string matches all names. */
   readonly prefix: string;
 }
 
@@ -23,15 +23,15 @@ export interface AccountPage {
   readonly nextToken: string;
 }
 
-/** How many accounts a page may scan for those that it shows, in total and in one turn of the event loop. */
+/** Maximum number of accounts scanned for one filtered page, and the number fetched per step of the scan. */
 const MOST_LOOKED_AT = 20_000;
 const LOOK = 1_000;
-/** Normalization can shorten a prefix, and takes quadratic time for some texts. */
+/** Maximum length of a prefix before normalization, which can shorten it but takes quadratic time for some input. */
 const MAX_TYPED_PREFIX = 4 * NAME_MAX_BYTES;
 
 /**
- * A page token: u8 version, u64 handle that the page begins with, and 8 bytes of SHA-256 of the filters. The digest keeps a
- * token from being used with other filters, where it would skip accounts.
+ * Page token layout: u8 version, u64 first handle of the page, and 8 bytes of the SHA-256 of the filters. The digest
+ * prevents a token from being used with different filters, where it would skip accounts.
  */
 const TOKEN_VERSION = 2;
 const TOKEN_BYTES = 17;
@@ -47,7 +47,7 @@ export function checkPage(page: PageRequest, limits: Limits): { from: number; si
     throw faultOfResult(refusalInfo('ledger_code_invalid'), 'ledger');
   }
   if (page.prefix.length > MAX_TYPED_PREFIX || Buffer.byteLength(prefixOf(page)) > NAME_MAX_BYTES) {
-    throw invalid('name_prefix', 'FILTER_INVALID', `A prefix of names has at most ${NAME_MAX_BYTES} bytes.`);
+    throw invalid('name_prefix', 'FILTER_INVALID', `A name prefix has at most ${NAME_MAX_BYTES} bytes.`);
   }
   return {
     from: handleIn(page),
@@ -68,7 +68,7 @@ export function accountPage(
   }
   const ledger = page.ledger === '' ? undefined : page.ledger;
   const prefix = prefixOf(page);
-  // Asked for in any case: a page without accounts is an answer, too.
+  // Always check the permission, because even an empty page must be authorized.
   const seesAll = access.grants.allowsAll('read');
   const { found, next } =
     prefix === '' && seesAll
@@ -80,14 +80,14 @@ export function accountPage(
   };
 }
 
-/** Normalized like a name, except that a blank at its end counts: `Bob ` finds `Bob Smith` and not `Bobby`. */
+/** Normalizes the prefix like a name, but keeps trailing whitespace: `Bob ` finds `Bob Smith` and not `Bobby`. */
 function prefixOf({ prefix }: PageRequest): string {
   return prefix.normalize('NFC').trimStart();
 }
 
 interface Run {
   readonly found: readonly AccountView[];
-  /** The handle that the next one begins with. */
+  /** First handle of the next page; undefined if there are no more accounts. */
   readonly next: number | undefined;
 }
 
@@ -132,7 +132,7 @@ function handleIn(page: PageRequest): number {
   const bytes = token.length === Math.ceil((TOKEN_BYTES * 4) / 3) ? Buffer.from(token, 'base64url') : Buffer.alloc(0);
   const handle = bytes.length === TOKEN_BYTES && bytes[0] === TOKEN_VERSION ? Number(bytes.readBigUInt64BE(1)) : 0;
   if (handle < 1 || !Number.isSafeInteger(handle)) {
-    throw invalid('page_token', 'PAGE_TOKEN_INVALID', 'This is no page token of an earlier answer.');
+    throw invalid('page_token', 'PAGE_TOKEN_INVALID', 'The page token is invalid. Use one from an earlier response.');
   }
   if (bytes.subarray(DIGEST_AT).equals(digestOf(page))) return handle;
   const message = 'The page token belongs to a list with other filters; ask for its first page.';

@@ -1,4 +1,4 @@
-/** Appends what producers send. */
+/** Appends the records that producers send. */
 import { appendOnce, type AppendedRecord } from '../group/append-once';
 import { type Limits } from '../group/limits';
 import { type GroupPort, NodeError, type NodePort } from '../group/node-port';
@@ -14,14 +14,14 @@ import { within } from './deadline';
 import { Fault, invalid } from './errors';
 import { demandRules } from './system-changes';
 
-/** Throws INVALID_ARGUMENT for a record beyond the limits. */
+/** Throws INVALID_ARGUMENT if the record exceeds the limits. */
 export function checkProduced({ value, key, idempotencyKey, producer }: ProducedRecord, limits: Limits): void {
   if (value.length > limits.recordBytes) {
-    const message = `The value has ${value.length} bytes; at most ${limits.recordBytes} are taken.`;
+    const message = `The value has ${value.length} bytes; at most ${limits.recordBytes} are allowed.`;
     throw invalid('record.value', 'RECORD_TOO_LARGE', message);
   }
   if (key.length > RECORD_KEY_MAX_BYTES) {
-    const message = `The key has ${key.length} bytes; at most ${RECORD_KEY_MAX_BYTES} are taken.`;
+    const message = `The key has ${key.length} bytes; at most ${RECORD_KEY_MAX_BYTES} are allowed.`;
     throw invalid('record.key', 'RECORD_KEY_TOO_LONG', message);
   }
   if (Buffer.byteLength(idempotencyKey) > IDEMPOTENCY_KEY_MAX_BYTES) {
@@ -35,9 +35,9 @@ export function checkProduced({ value, key, idempotencyKey, producer }: Produced
 }
 
 /**
- * Commits the records in order and without others between them, or none of them. Repeats are not appended again, and keep their
- * places.
- * @param to their partition
+ * Commits the records atomically, in order and contiguously. Duplicates are not appended again and keep their original
+ * offsets.
+ * @param to the partition to append to
  */
 export async function appendRecords(
   node: NodePort,

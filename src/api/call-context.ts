@@ -3,16 +3,18 @@ import { type Caller } from '../security/caller';
 import { type CallTrace } from './call-trace';
 import { type Budget } from './deadline';
 
-/** What a handler knows of a call besides the request. */
+/** Per-call information that a handler receives along with the request. */
 export interface CallContext {
   readonly caller: Caller;
-  /** What the caller may do. */
+  /** The caller's permissions. */
   readonly access: Access;
-  /** Whose quota of refusals it counts against: the caller's subject, or the address of a caller without one. */
+  /**
+   * Key of the refusal quota that the call counts against: the caller's subject, or its address if it has no subject.
+   */
   readonly quotaOwner: string;
   readonly budget: Budget;
-  /** By `performance.now()`. */
+  /** Arrival time of the call, from `performance.now()`. */
   readonly receivedAt: number;
-  /** Only if the caller has sampled the call. */
+  /** Present only if the caller marked the call as sampled. */
   readonly trace?: CallTrace | undefined;
 }

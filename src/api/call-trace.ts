@@ -1,25 +1,25 @@
-/** Traces of calls, for callers who send the context of a trace (W3C Trace Context) and have sampled it. */
+/** Tracing of calls whose caller sends a W3C Trace Context with the sampled flag set. */
 
 import { NodeError, type WriteTrace } from '../group/node-port';
 import { errorText } from '../platform/error-text';
 import { Fault } from './errors';
 
-/** One call under way. */
+/** The trace of one call in flight. */
 export interface CallTrace extends WriteTrace {
-  /** @param error name of what the call failed with */
+  /** @param error name of the error, if the call failed */
   end(error?: string): void;
 }
 
 export interface CallTracer {
   /**
-   * @param name of the call, such as `ledger.v1.Ledger/SubmitBatches`
-   * @param parents values of `traceparent`
-   * @returns undefined if none of them was sampled
+   * @param name name of the call, such as `ledger.v1.Ledger/SubmitBatches`
+   * @param parents the `traceparent` values
+   * @returns undefined if none of the parents is sampled
    */
   begin(name: string, parents: readonly string[]): CallTrace | undefined;
 }
 
-/** Runs a call, and ends its trace with it. Without a trace, nothing is added. */
+/** Runs a call and ends its trace when the call finishes. Without a trace, it only runs the call. */
 export async function traced<T>(trace: CallTrace | undefined, work: () => Promise<T> | T): Promise<T> {
   if (trace === undefined) return work();
   try {

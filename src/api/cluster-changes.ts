@@ -1,12 +1,12 @@
-/** What operators change about the cluster, for every API. */
+/** Cluster operations for operators, shared by the gRPC and HTTP APIs. */
 import { type NodePort } from '../group/node-port';
 import { type Budget, within } from './deadline';
 import { Fault, invalid } from './errors';
 
-/** Maximum length of a node name in a request. Error messages quote it. */
+/** Maximum length of a node name in a request, in bytes. It is limited because error messages quote the name. */
 const MAX_NODE_NAME = 255;
 
-/** Resolves to the name of the new leader. With an empty name, the leader chooses one. */
+/** Resolves to the name of the new leader. If `name` is empty, the current leader chooses its successor. */
 export function changeLeader(port: NodePort, name: string, budget: Budget): Promise<string> {
   return within(port.transferLeadership(boundedName(name), budget.workMs), budget.patienceMs, 'write');
 }

@@ -80,7 +80,7 @@ function partitionsToReset(
 ): readonly PartitionView[] {
   if (partition === undefined) {
     if (offset === undefined || all.length === 1) return all;
-    const message = `Name a partition, too: each of the ${all.length} partitions has its own offsets.`;
+    const message = `Specify a partition with the offset: each of the ${all.length} partitions has its own offsets.`;
     throw invalid('partition', 'RESET_INVALID', message);
   }
   const view = all[partition];
@@ -92,7 +92,7 @@ function partitionsToReset(
 async function change(port: NodePort, asked: ConsumerChange, { budget }: CallContext): Promise<void> {
   const deadline = performance.now() + budget.workMs;
   const left = (): number => Math.max(1, deadline - performance.now());
-  // This node may not know yet of new rules, or that the webhook is paused.
+  // Without the barrier, this node may not yet know that new rules are active or that the webhook is paused.
   await within(port.barrier({ level: 'LINEARIZABLE' }, left()), budget.patienceMs, 'read');
   demandRules(port, CHANGES_CONSUMERS, 'how to reset and delete consumers');
   for (;;) {

@@ -1,7 +1,10 @@
-/** What some programs take for the end of a cell or a line. */
+/** Characters that need quoting, because some programs treat them as the end of a cell or a line. */
 const QUOTED = /["\p{Cc}\p{Zl}\p{Zp}]/u;
 
-/** A cell of CSV (RFC 4180). It is quoted if it has a separator, a quote, a line break or another control character. */
+/**
+ * Formats a CSV cell (RFC 4180). Quotes text that contains the separator, a quote, a line break or another control
+ * character.
+ */
 export function csvCell(text: string, separator = ','): string {
   return text.includes(separator) || QUOTED.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }

@@ -1,15 +1,15 @@
-/** How long the server may work on a call, and what it answers when that isn't enough. */
+/** Time budgets: how long the server may work on a call, and which error it returns when time runs out. */
 import { NodeError } from '../group/node-port';
 
-/** The share of the caller's deadline after which we answer UNAVAILABLE instead of letting the call time out. */
+/** Fraction of the caller's deadline after which the node returns UNAVAILABLE instead of letting the call time out. */
 const SHARE_OF_WORK = 0.8;
-/** The share after which we stop waiting for work that has missed its own deadline. */
+/** Fraction of the caller's deadline after which the API stops waiting for work that has overrun its own deadline. */
 const SHARE_OF_PATIENCE = 0.9;
 
 export interface Budget {
-  /** For the node: by then it answers, if only that it cannot. */
+  /** Time within which the node must return a result or an error. */
   readonly workMs: number;
-  /** For the door: by then it answers without the node. */
+  /** Time after which the API stops waiting for the node and returns an error itself. */
   readonly patienceMs: number;
 }
 
@@ -19,17 +19,17 @@ export function budgetOf(remainingMs: number, defaultMs: number): Budget {
   return { workMs: Math.max(1, whole * SHARE_OF_WORK), patienceMs: Math.max(1, whole * SHARE_OF_PATIENCE) };
 }
 
-/** The budget of one step of a stream: what is left of the caller's deadline, capped at the default. */
+/** Returns the budget for one step of a stream: the time left until the caller's deadline, capped at the default. */
 export function stepBudget(remainingMs: number, defaultMs: number): Budget {
   return budgetOf(Math.min(remainingMs, defaultMs / SHARE_OF_WORK), defaultMs);
 }
 
-/** Whether work that we stop waiting for may still take effect. */
+/** The kind of work. Unlike a read, a write may still take effect after it has timed out. */
 export type Effect = 'write' | 'read';
 
 /**
- * Settles as `work` does, or rejects with UNAVAILABLE after `ms` milliseconds (reason OUTCOME_UNKNOWN for a write). The node
- * keeps its own deadlines; this is the safety net, because no call may hang. Infinity disables it.
+ * Settles as `work` does, or rejects with UNAVAILABLE after `ms` milliseconds (reason OUTCOME_UNKNOWN for a write). The
+ * node enforces its own deadlines; this timeout is a safety net so that no call can hang. Infinity disables it.
  */
 export function within<T>(work: Promise<T>, ms: number, effect: Effect): Promise<T> {
   if (ms === Infinity) return work;
@@ -55,7 +55,7 @@ function tooLate(effect: Effect): NodeError {
     ? new NodeError(
         'UNAVAILABLE',
         'OUTCOME_UNKNOWN',
-        'The node did not answer in time; whether it was done is not known. Ask for it, or repeat it with the same id.',
+        'The node did not answer in time, so the outcome is unknown. Look it up, or retry with the same id.',
       )
-    : new NodeError('UNAVAILABLE', 'NO_ANSWER', 'The node did not answer in time. Ask again or ask another node.');
+    : new NodeError('UNAVAILABLE', 'NO_ANSWER', 'The node did not answer in time. Retry, or use another node.');
 }

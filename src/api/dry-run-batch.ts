@@ -23,9 +23,12 @@ export interface DryRunAnswer {
   readonly accounts: readonly TriedOutcome[];
   readonly transfers: readonly TriedOutcome[];
   readonly groups: readonly GroupRun[];
-  /** As they would be, in the order in which the outcomes name them; the handle of an account that would be opened is 0. */
+  /**
+   * The balances that would result, in the order in which the outcomes mention the accounts. An account that the dry
+   * run would open has handle 0.
+   */
   readonly balances: readonly AccountState[];
-  /** Of the state that it was decided on. */
+  /** Position of the state that the dry run was evaluated against. */
   readonly position: ReadPosition;
 }
 
@@ -34,16 +37,16 @@ export interface DryRunBatch {
   readonly openings: readonly (OpenAccountCommand | ItemFault)[];
   readonly commands: readonly (TransferItem | ItemFault)[];
   readonly groups: readonly GroupRun[];
-  /** Of those with the right shape. */
+  /** Number of records, which is the number of items that passed validation. */
   readonly records: number;
-  /** The records; undefined where there is none, and so nothing to decide. */
+  /** The encoded records; undefined if no item is valid, so that there is nothing to apply. */
   readonly chunk: Buffer | undefined;
 }
 
 /** The state before the dry run; outcomes are described relative to it. */
 export interface StateBefore {
   hadAccount(handle: number): boolean;
-  /** Whether the log has the record that the outcome is of. */
+  /** Whether the record that produced this outcome was already in the log. */
   hadRecord(outcome: OutcomeRow): boolean;
 }
 
@@ -51,7 +54,7 @@ export function stateBefore(nextOffset: number, accounts: number): StateBefore {
   return { hadAccount: (handle) => handle <= accounts, hadRecord: ({ offset }) => offset < nextOffset };
 }
 
-/** Throws a Fault if the batch has too many bytes. The caller has checked the number of items. */
+/** Throws an ApiError if the batch has too many bytes. The caller must have checked the number of items. */
 export function dryRunBatch(items: DryRunItems, reader: LedgerReader, limits: Limits): DryRunBatch {
   const openings = items.accounts.map((spec) => openAccountCommand(spec, reader));
   const { commands, groups } = transferBatch(items.transfers, reader);
@@ -102,7 +105,7 @@ export function shownOutcomes(
   return { accounts: shown.slice(0, openings.length), transfers: shown.slice(openings.length), groups };
 }
 
-/** Clears offsets and handles that exist only on the copy. Repeats of earlier requests keep theirs. */
+/** Clears offsets and handles that exist only in the copy of the state. Replays of earlier requests keep theirs. */
 function withoutPlace(outcome: TriedOutcome, before: StateBefore): TriedOutcome {
   if (outcome instanceof ItemFault) return outcome;
   const creditHandle = before.hadAccount(outcome.creditHandle) ? outcome.creditHandle : 0;

@@ -25,13 +25,16 @@ export class DryRunCopy {
   constructor(
     private readonly copy: DryRunState,
     private readonly limits: Limits,
-    /** Of the state that was copied. */
+    /** Position of the state that was copied. */
     private readonly position: ReadPosition,
   ) {
     this.before = stateBefore(copy.nextOffset, copy.reader.counts().accounts);
   }
 
-  /** The next of one's writes: they see what came before them. Rejects with a Fault where they are no batch; then nothing was tried. */
+  /**
+   * Applies the next batch of writes, which sees the effects of the earlier ones. Rejects with an ApiError, without
+   * applying anything, if the batch exceeds the limits.
+   */
   async take(items: DryRunItems): Promise<DryRunAnswer> {
     checkCount(items.accounts.length + items.transfers.length, this.limits, 'transfers');
     const batch = dryRunBatch(items, this.copy.reader, this.limits);
@@ -41,7 +44,7 @@ export class DryRunCopy {
     return { ...shownOutcomes(batch, outcomes, this.before), balances: [], position: this.position };
   }
 
-  /** The balances of the accounts that were named, a page with each call; undefined after the last. */
+  /** Returns the next page of balances of the affected accounts, or undefined after the last page. */
   nextBalances(): DryRunAnswer | undefined {
     const { touched, told, copy, before, position } = this;
     if (told >= touched.count) return undefined;
@@ -51,7 +54,7 @@ export class DryRunCopy {
   }
 }
 
-/** An ordered set of handles. Costs five bytes per existing account, however many a file names. */
+/** A set of handles in insertion order. It uses five bytes per existing account, however large the dry run is. */
 class TouchedAccounts {
   private order = new Uint32Array(FIRST_HANDLES);
   private isKnown = new Uint8Array(FIRST_HANDLES);

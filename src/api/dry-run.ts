@@ -1,4 +1,4 @@
-/** Tries account openings and transfers against this node's state without doing them. */
+/** Evaluates account openings and transfers against this node's state without committing them. */
 import { encodeCommand } from '../ledger/commands/command-codec';
 import { type Command } from '../ledger/commands/commands';
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
@@ -32,8 +32,8 @@ import { readAt } from './reads';
 import { checkCount, writesIn } from './submit-items';
 
 /**
- * Tries up to one batch of items. That takes the event loop as long as applying a batch does, so it is safe on the main thread;
- * DryRunCopy handles more.
+ * Evaluates at most one batch of items. This blocks the event loop no longer than applying a batch does, so it is safe
+ * on the main thread. DryRunCopy handles larger dry runs.
  */
 export async function dryRun(
   port: NodePort,
@@ -67,7 +67,7 @@ function decideNow(
     outcomes: decided,
     balances: balancesOf(new Set(handlesIn(decided)), reader, before),
   }));
-  // A repeat or a refusal can bring in accounts that the request does not name, so the refusal does not name them either.
+  // A replayed or refused item can involve accounts that the request does not name, so the error must not reveal them.
   const { grants } = access;
   if (
     !balances.every(({ account }) => grants.allows('read', accountObject('read', account.ledger.code, account.name)))
@@ -77,7 +77,7 @@ function decideNow(
   return { ...shownOutcomes(batch, concealTried(reader, access, tried, outcomes), before), balances };
 }
 
-/** While `look` runs, the reader shows the state after the batch. */
+/** While `inspect` runs, the reader shows the state after the batch. */
 function tryBatch<T>(
   port: NodePort,
   batch: DryRunBatch,
@@ -110,7 +110,7 @@ function partitionsBefore(port: NodePort, count: number): StateBefore {
   const of = (handle: number): StateBefore | undefined => each[partitionOfHandle(handle)];
   return {
     hadAccount: (handle) => of(handle)?.hadAccount(innerHandle(handle)) ?? false,
-    // A transfer is in the log of its payer's partition, and the opening of an account in that of the account.
+    // A transfer is logged in the payer's partition, and an account opening in the account's partition.
     hadRecord: (outcome) => of(outcome.debitHandle || outcome.creditHandle)?.hadRecord(outcome) ?? false,
   };
 }

@@ -1,6 +1,6 @@
-/** Bounds the text of a request where a response or a log line repeats it. */
+/** Truncates request text that is echoed in a response or a log line. */
 
-/** Longer than any valid name or id, so that those are always repeated whole. */
+/** This limit is longer than any valid name or id, so those are never truncated. */
 const MAX_ECHOED_LENGTH = 256;
 
 export function shortened(text: string): string {

@@ -1,8 +1,9 @@
 /**
- * Errors of the gRPC and HTTP APIs. Every exception becomes a `Fault`, which has the canonical gRPC code, the HTTP status, the
- * reason and the retry delay, so that one error has one name everywhere.
+ * Errors of the gRPC and HTTP APIs. Every exception is converted to an `ApiError`, which carries the canonical gRPC
+ * code, the HTTP status, the reason and the retry delay, so that an error has the same name in both APIs.
  *
- * Results of the ledger are defined in src/ledger/commands/result-codes.ts, errors of the node and the APIs here.
+ * Ledger result codes are defined in src/ledger/commands/result-codes.ts. Errors of the node and the APIs are defined
+ * here.
  */
 import { status } from '@grpc/grpc-js';
 import {
@@ -16,7 +17,7 @@ import { type FieldViolation } from '../proto/rpc-status';
 import { NodeError } from '../group/node-port';
 import { RefusedError } from '../security/refused';
 
-/** Names of the canonical gRPC codes that are answered on purpose. */
+/** Names of the canonical gRPC codes that the server returns deliberately. */
 export type FaultCode =
   | 'INVALID_ARGUMENT'
   | 'NOT_FOUND'
@@ -49,23 +50,23 @@ export const HTTP_STATUS: Readonly<Record<FaultCode, number>> = {
 /** Default delay before a retry: about one election. */
 const RETRY_AFTER_MS: Partial<Record<FaultCode, number>> = { UNAVAILABLE: 1000, RESOURCE_EXHAUSTED: 1000 };
 
-/** Refusals that a plain retry won't resolve: the caller has to check the state first. */
+/** Reasons for which a plain retry is not appropriate: the caller has to check the state first. */
 const NO_RETRY = new Set(['OUTCOME_UNKNOWN']);
 
-/** Maximum length of a message. It travels in a header, percent-encoded. */
+/** Maximum length of an error message. It is limited because the message is sent in a header, percent-encoded. */
 const MAX_MESSAGE = 512;
 
 export interface FaultOptions {
   readonly fieldViolations?: readonly FieldViolation[];
   readonly retryAfterMs?: number;
   readonly details?: Readonly<Record<string, string>>;
-  /** Where it differs from what the code stands for. */
+  /** Overrides the HTTP status that the code maps to by default. */
   readonly httpStatus?: number;
-  /** What exactly is wrong, where `message` is fixed. */
+  /** The specific problem, for errors whose `message` is fixed text. */
   readonly detail?: string;
 }
 
-/** An error that is answered to the caller. */
+/** An error that is returned to the caller. */
 export class Fault extends Error {
   override readonly name = 'Fault';
   readonly fieldViolations: readonly FieldViolation[];
@@ -76,7 +77,7 @@ export class Fault extends Error {
 
   constructor(
     readonly code: FaultCode,
-    /** UPPER_SNAKE; in lower case it is the `code` of HTTP. */
+    /** The reason in UPPER_SNAKE_CASE. HTTP responses carry it in lower case as `code`. */
     readonly reason: string,
     message: string,
     options: FaultOptions = {},
@@ -95,7 +96,7 @@ export class Fault extends Error {
   }
 }
 
-/** The request is invalid; `field` is the path of the offending field. */
+/** Creates an INVALID_ARGUMENT error. `field` is the path of the offending field. */
 export function invalid(field: string, reason: string, message: string): Fault {
   return new Fault('INVALID_ARGUMENT', reason, message, { fieldViolations: [{ field, description: message }] });
 }
@@ -113,19 +114,19 @@ export function refusalInfo(result: ResultCode | ShapeError): ResultInfo {
   return typeof result === 'number' ? resultInfo(result) : SHAPE_ERRORS[result];
 }
 
-/** The error of a single call whose result is not `ok`. `message` overrides the default text. */
+/** Converts a result other than `ok` into an error that fails the whole call. `message` overrides the default text. */
 export function faultOfResult(info: ResultInfo, field?: string, message = info.message): Fault {
-  if (info.grpc === 'OK') throw new Error('The result ok is no fault and must not be answered as one.');
+  if (info.grpc === 'OK') throw new Error('The result ok must not be returned as an error.');
   return new Fault(info.grpc, info.name.toUpperCase(), message, {
     httpStatus: info.http,
     ...(field === undefined ? {} : { fieldViolations: [{ field, description: message }] }),
   });
 }
 
-/** Called for every unexpected exception, so that it is logged as well as answered. */
+/** Callback for every unexpected exception, so that it is logged as well as returned to the caller. */
 export type OnUnforeseen = (error: unknown, where: string) => void;
 
-/** Converts anything thrown into a Fault. Unexpected errors become INTERNAL and are reported. */
+/** Converts any thrown value into an ApiError. Unexpected errors are reported and become INTERNAL. */
 export function faultOf(error: unknown, where: string, onUnforeseen: OnUnforeseen): Fault {
   if (error instanceof Fault) return error;
   if (error instanceof RefusedError) return new Fault(error.code, error.reason, error.message);
@@ -137,10 +138,10 @@ export function faultOf(error: unknown, where: string, onUnforeseen: OnUnforesee
     });
   }
   onUnforeseen(error, where);
-  return new Fault('INTERNAL', 'INTERNAL', 'The server failed on this request; its log says more.');
+  return new Fault('INTERNAL', 'INTERNAL', 'The server failed on this request; see its log for details.');
 }
 
-/** Bounds the text and drops unpaired surrogates, so that it is safe in a header. */
+/** Truncates the text and replaces unpaired surrogates, so that it is safe in a header. */
 function presentable(message: string): string {
   const short = message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE)}…` : message;
   return short.replace(/\p{Surrogate}/gu, '\ufffd');

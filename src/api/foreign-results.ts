@@ -1,6 +1,7 @@
 /**
- * Ids are shared by all callers, so a caller learns that an id is taken. Some results would also tell it what kind of transfer
- * has the id. If that transfer belongs to other callers, these results become one that only says that the accounts differ.
+ * Transfer ids are shared by all callers, so any caller can learn that an id is taken. Some results would also reveal
+ * what kind of transfer has the id. If that transfer is foreign, meaning that the caller has no access to its accounts,
+ * these results are replaced by one that only says that the accounts differ.
  */
 import { NodeError, type NodePort } from '../group/node-port';
 import { type Command } from '../ledger/commands/commands';
@@ -16,7 +17,7 @@ import { ItemFault } from './item-fault';
 
 type Outcome = OutcomeRow | ItemFault;
 
-/** Results about the first transfer with the command's own id. */
+/** Results that describe the existing transfer with the same id as the command. */
 const ABOUT_SAME_ID: ReadonlySet<ResultCode | undefined> = new Set([
   ResultCode.EXISTS_WITH_DIFFERENT_FLAGS,
   ResultCode.EXISTS_WITH_DIFFERENT_PENDING_ID,
@@ -28,7 +29,7 @@ const ABOUT_REFERENCE: ReadonlyMap<ResultCode | undefined, ResultCode> = new Map
   [ResultCode.REVERSED_TRANSFER_NOT_POSTED, ResultCode.REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS],
 ]);
 
-/** A result that tells something about the transfer with this id. */
+/** A result that reveals information about the transfer with this id. */
 interface Disclosure {
   /** Index of the item in the call. */
   readonly at: number;
@@ -37,8 +38,8 @@ interface Disclosure {
 }
 
 /**
- * Resolves to the outcomes as the caller may see them. Returns undefined if it may see them as they are.
- * @param token of the write
+ * Resolves to the outcomes as the caller may see them. Returns undefined if nothing has to be concealed.
+ * @param token the consistency token of the write
  */
 export function concealOutcomes(
   port: NodePort,
@@ -52,7 +53,10 @@ export function concealOutcomes(
   return foreignOf(port, found, token, context).then((foreign) => replaced(outcomes, foreign));
 }
 
-/** Like `concealOutcomes`, for a dry run. A transfer that the reader lacks is an earlier item of the same dry run. */
+/**
+ * Like `concealOutcomes`, for a dry run. A transfer that is missing from the state is an earlier item of the same dry
+ * run.
+ */
 export function concealTried(
   reader: LedgerReader,
   access: Access,
@@ -117,7 +121,7 @@ async function foreignOf(
   try {
     await port.barrier({ level: 'AT_LEAST', token }, budget.workMs);
   } catch (error) {
-    // The write is done, so the call must not fail. Transfers that this node lacks count as foreign.
+    // The write is committed, so the call must not fail. Transfers that this node lacks count as foreign.
     if (!(error instanceof NodeError)) throw error;
   }
   return found.filter(({ id }) => isOwn(port.ledger, access, id) !== true);

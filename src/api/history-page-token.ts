@@ -1,7 +1,9 @@
 /**
- * A page token: what the first page reflected, where the last one ended, and a digest of the query, so that it can't be used
- * with another one. 41 bytes, base64url, big-endian: u8 version, u64 Raft index, u64 offset + 1 of the first page, u64 time,
- * u64 offset + 1 of the position, 8 bytes of SHA-256. Not secret.
+ * Page tokens for history queries. A token holds the log position that the first page reflected, the point where the
+ * previous page ended, and a digest of the query, so that it cannot be used with another query. It is not secret.
+ *
+ * Layout (41 bytes, big-endian, base64url): u8 version; u64 Raft index and u64 offset + 1 of the first page; u64 time
+ * and u64 offset + 1 where the previous page ended; 8 bytes of SHA-256.
  */
 import { createHash } from 'node:crypto';
 import { type AsOf, type ListPlace } from '../ledger/history';
@@ -29,7 +31,7 @@ export function pastPageToken({ asOf, place }: PastPage, subject: string): strin
 /** Throws INVALID_ARGUMENT for an invalid token and for one that belongs to another query. */
 export function placeIn(token: string, subject: string): PastPage {
   const bytes = token.length === Math.ceil((BYTES * 4) / 3) ? Buffer.from(token, 'base64url') : Buffer.alloc(0);
-  if (bytes.length !== BYTES || bytes[0] !== VERSION) throw bad('This is no page token of an earlier answer.');
+  if (bytes.length !== BYTES || bytes[0] !== VERSION) throw bad('The page token is invalid. Use one from an earlier response.');
   if (!bytes.subarray(DIGEST_AT).equals(digestOf(subject))) {
     throw bad('The page token belongs to a list with other filters; ask for its first page.');
   }
@@ -37,7 +39,7 @@ export function placeIn(token: string, subject: string): PastPage {
     Number(bytes.readBigUInt64BE(1 + 8 * i)),
   );
   if (![index, asOf, time, offset].every((value) => Number.isSafeInteger(value) || value === 2 ** 53)) {
-    throw bad('This is no page token of an earlier answer.');
+    throw bad('The page token is invalid. Use one from an earlier response.');
   }
   return { asOf: { index, offset: asOf - 1 }, place: { time, offset: offset - 1 } };
 }

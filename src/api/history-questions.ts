@@ -1,4 +1,4 @@
-/** Turns requests for transfer lists and statements into history questions. */
+/** Validates requests for transfer lists and statements and turns them into history queries. */
 import { type Moment, type TimeBasis, type TransfersQuestion } from '../ledger/history';
 import { normaliseAmount } from '../ledger/commands/amounts';
 import { formatId, isLedgerCode, normaliseId } from '../ledger/commands/identifiers';
@@ -12,11 +12,11 @@ import { readableAccount } from './readable';
 import { type AccountState } from './reads';
 
 export const PAST_KINDS = ['plain', 'pending', 'post', 'void', 'reversal', 'expiry'] as const;
-/** Stands for every result. */
+/** Filter value that matches every result. */
 const ANY_RESULT = 'any';
 const SIDES: readonly string[] = ['debit', 'credit'];
 
-/** Absent criteria are empty or undefined. */
+/** The criteria of a transfer list. Absent criteria are empty or undefined. */
 export interface TransfersAsked {
   readonly account: string;
   readonly side: string;
@@ -33,19 +33,19 @@ export interface TransfersAsked {
   readonly toOffset: number | undefined;
   readonly fromTime: number | undefined;
   readonly toTime: number | undefined;
-  /** 0: the default. */
+  /** Page size; 0 selects the default. */
   readonly pageSize: number;
   readonly pageToken: string;
 }
 
-/** A validated question whose accounts are still to be resolved against the state. */
+/** A validated query whose account has yet to be resolved against the state. */
 export interface CheckedTransfers {
   readonly isFirstPage: boolean;
   question(
     reader: LedgerReader,
     access: Access,
   ): { readonly question: TransfersQuestion; readonly account: AccountState | undefined };
-  /** The token of the page behind this one. */
+  /** Returns the token for the next page, or an empty string after the last page. */
   nextToken(asOf: { index: number; offset: number }, next: { time: number; offset: number } | undefined): string;
 }
 
@@ -83,10 +83,10 @@ type Filters = Pick<
 function filtersOf(asked: TransfersAsked, limits: Limits): Filters {
   const { side, ids, ledger, kinds, results, codes } = asked;
   if (side !== '' && (asked.account === '' || !SIDES.includes(side))) {
-    throw filterFault('side', 'side is debit or credit, and goes with an account.');
+    throw filterFault('side', 'side must be debit or credit, and requires an account.');
   }
   if (ids.length > limits.pageItems) {
-    throw invalid('ids', 'PAGE_TOO_LARGE', `At most ${limits.pageItems} ids can be asked for at once.`);
+    throw invalid('ids', 'PAGE_TOO_LARGE', `At most ${limits.pageItems} ids can be requested at once.`);
   }
   if (ledger !== '' && !isLedgerCode(ledger)) throw faultOfResult(refusalInfo('ledger_code_invalid'), 'ledger');
   const strange = kinds.find((kind) => !(PAST_KINDS as readonly string[]).includes(kind));
@@ -113,12 +113,12 @@ function idIn(text: string): string {
   return formatId(id);
 }
 
-/** By default, only successful transfers. */
+/** Parses the result filter. By default only successful transfers match; undefined means that all results match. */
 function resultsIn(results: readonly string[]): string[] | undefined {
   if (results.length === 0) return ['ok'];
   if (results.includes(ANY_RESULT)) return undefined;
   const strange = results.find((name) => resultCodeByName(name) === undefined);
-  if (strange !== undefined) throw filterFault('results', `"${strange}" is no result; "${ANY_RESULT}" stands for all.`);
+  if (strange !== undefined) throw filterFault('results', `"${strange}" is not a result; "${ANY_RESULT}" matches all.`);
   return [...results];
 }
 
@@ -134,7 +134,7 @@ function rangeOf(asked: TransfersAsked): Pick<TransfersQuestion, 'fromOffset' | 
   const { by, fromOffset, toOffset, fromTime, toTime } = asked;
   const hasOffsets = fromOffset !== undefined || toOffset !== undefined;
   if (hasOffsets && by === 'effective') {
-    throw filterFault('by', 'Offsets are in the order of posting: name times, or order by posting.');
+    throw filterFault('by', 'Offsets follow posting order: specify times instead, or order by posting.');
   }
   return {
     ...(fromOffset !== undefined && { fromOffset }),
@@ -150,7 +150,7 @@ export function momentOf(offset: number | undefined, time: number | undefined, b
     throw invalid('at', 'MOMENT_INVALID', 'A point in time is an offset or a time: exactly one of the two.');
   }
   if (offset !== undefined && by === 'effective') {
-    throw invalid('at', 'MOMENT_INVALID', 'An offset is in the order of posting; name a time.');
+    throw invalid('at', 'MOMENT_INVALID', 'Offsets follow posting order: specify a time instead.');
   }
   return offset === undefined ? { time: time ?? 0, by } : { offset };
 }

@@ -1,4 +1,4 @@
-/** Answers history questions at the requested consistency, or says why it can't. */
+/** Runs history queries at the requested consistency level. */
 import {
   type AnswerTo,
   type AsOf,
@@ -17,18 +17,18 @@ import { mayReadTransfer } from './readable';
 import { readableTransfers, type TransferWindow } from './readable-transfers';
 import { type ReadPosition } from './reads';
 
-/** Accepts any state of the projection. */
+/** A minimum position that every state of the projection satisfies. */
 const ANYTHING: AsOf = { index: 0, offset: -1 };
-/** Minimum time for the query itself, in milliseconds, however long the wait for the state took. */
+/** Minimum time allowed for the query itself, in milliseconds, however long the wait for the state took. */
 const LEAST_WORK = 1;
 
 export interface PastRead<Q extends HistoryQuestion> {
   readonly answer: AnswerTo<Q>;
-  /** For the answer's position: a token of the partition that answered. */
+  /** Builds the position of the result, with a consistency token of the partition that answered. */
   readonly positionAt: (index: number, offset: number) => ReadPosition;
 }
 
-/** @param make builds the question; called once this node's state is recent enough */
+/** @param buildQuery called once this node's state is recent enough */
 export async function readPast<Q extends HistoryQuestion>(
   port: NodePort,
   consistency: Consistency,
@@ -56,10 +56,10 @@ export async function readPast<Q extends HistoryQuestion>(
         mayRead: (transfer) => mayReadTransfer(port.ledger, access, transfer),
         isLate: () => rest().workMs < budget.workMs / 2,
       });
-  // With several partitions, the position is that of all of them before the question was asked.
+  // With several partitions, report the combined position of all partitions from before the query ran.
   const positionAt = (index: number, at: number): ReadPosition =>
     port.partitions ? { token, offset } : { token: port.tokenFor(index), offset: at };
-  // TypeScript does not see that Q is the kind of its question.
+  // TypeScript does not narrow Q from the check of `question.kind`.
   return { answer: answer as AnswerTo<Q>, positionAt };
 }
 
@@ -73,7 +73,7 @@ async function readFrom<Q extends HistoryQuestion>(
   return { answer, positionAt: (index, offset) => ({ token: source.log.tokenFor(index), offset }) };
 }
 
-/** Transfers of all accounts, in a ledger with one partition. */
+/** Lists transfers of all accounts in a ledger with one partition. */
 async function readWhole(
   port: NodePort,
   question: TransfersQuestion,
@@ -88,7 +88,7 @@ async function readWhole(
   return { answer, placeAfter };
 }
 
-/** Who answers a question, and the log that its offsets are in. */
+/** The projection that answers a query, and the log that the query's offsets refer to. */
 interface HistorySource<Q extends HistoryQuestion> {
   readonly log: Pick<GroupPort, 'position' | 'tokenFor'>;
   readonly question: Q;
@@ -106,7 +106,7 @@ function wholeSource<Q extends HistoryQuestion>(port: NodePort, question: Q): Hi
   };
 }
 
-/** Transfers of all accounts, from all partitions. */
+/** Lists transfers of all accounts, merged from all partitions. */
 function readAll(
   port: NodePort,
   partitions: LedgerPartitions,
@@ -124,7 +124,7 @@ function readAll(
   });
 }
 
-/** The partition of the account has everything that has happened to it. */
+/** Routes a query about one account to that account's partition, which has its whole history. */
 function partitionSource<Q extends HistoryQuestion>(
   port: NodePort,
   partitions: LedgerPartitions,
@@ -144,7 +144,7 @@ function partitionSource<Q extends HistoryQuestion>(
   };
 }
 
-/** With the handles that the accounts have outside of their partitions. */
+/** Replaces the partition-local account handles with cluster-wide ones. */
 function outside(reader: LedgerReader, past: PastTransfer): PastTransfer {
   const handleOf = (name: string): number => reader.account(name)?.handle ?? 0;
   return { ...past, debitHandle: handleOf(past.debitAccount), creditHandle: handleOf(past.creditAccount) };

@@ -1,4 +1,4 @@
-/** Presents historical answers in the same form as current ones. */
+/** Converts transfers from the history into the same views as transfers from the current state. */
 import { type PastTransfer } from '../ledger/history';
 import { type LedgerReader, type TransferView } from '../ledger/reader';
 import { resultCodeByName } from '../ledger/commands/result-codes';
@@ -6,7 +6,7 @@ import { resultCodeByName } from '../ledger/commands/result-codes';
 export function transferViewOf(past: PastTransfer, reader: LedgerReader): TransferView {
   const { hold, ledger, metadata, moved, result, refersTo, effectiveTime, importedTime, group } = past;
   const code = resultCodeByName(result);
-  if (code === undefined) throw new Error(`The projection has a transfer with the result "${result}", which is none.`);
+  if (code === undefined) throw new Error(`The projection has a transfer with the unknown result "${result}".`);
   return {
     ...past,
     ledger: ledger === '' ? undefined : reader.ledger(ledger),
@@ -22,7 +22,7 @@ export function transferViewOf(past: PastTransfer, reader: LedgerReader): Transf
   };
 }
 
-/** Parses text at the ledger's scale. */
+/** Converts decimal text at the ledger's scale to minor units. */
 function minorOf(text: string): bigint {
   return BigInt(text.replace('.', ''));
 }

@@ -7,17 +7,20 @@ import { faultOfResult } from './errors';
 export class ItemFault {
   constructor(
     readonly info: ResultInfo,
-    /** The item's field that is to blame. */
+    /** The field of the item that is invalid. */
     readonly field: string,
-    /** The accounts that were looked up to find the error. The caller is told it only if it may use them. */
+    /**
+     * The accounts that were looked up to detect the error. The caller sees the error only if it may use these
+     * accounts.
+     */
     readonly lookedUp: readonly AccountUse[] = [],
   ) {}
 }
 
-/** The decision about a command that was submitted alone. Throws what it was refused for, if it has reached no log. */
+/** Returns the outcome of a command that was submitted alone. Throws if it was refused before reaching the log. */
 export function decisionOf([outcome]: readonly (OutcomeRow | ItemFault)[]): OutcomeRow {
-  if (outcome === undefined) throw new Error('A command was answered without an outcome.');
-  // A ledger over several partitions refuses some commands before they are written.
+  if (outcome === undefined) throw new Error('A command has no outcome.');
+  // A ledger with several partitions refuses some commands before they are written.
   if (outcome instanceof ItemFault) throw faultOfResult(outcome.info, outcome.field);
   return outcome;
 }

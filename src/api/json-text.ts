@@ -1,11 +1,14 @@
-/** JSON as people save it: decodes it, and says where and why it is wrong. */
+/** Parses JSON that may have been written by hand, and reports where and why it is invalid. */
 
-/** The message says which encoding it is, or names the line. */
+/** Invalid JSON. The message names the wrong encoding or the line of the error. */
 export class JsonTextError extends Error {
   override readonly name = 'JsonTextError';
 }
 
-/** The search takes some ten milliseconds for as much, in which a server does nothing else. */
+/**
+ * Maximum text length for which a syntax error is located. At this size the search blocks a server for about ten
+ * milliseconds.
+ */
 const LONGEST_SEARCHED = 128 * 1024;
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
@@ -34,7 +37,9 @@ export function decodeJson(bytes: Buffer): string {
   }
 }
 
-/** JSON begins with an ASCII character, so its zero bytes show the encoding (RFC 4627, 3). */
+/**
+ * Detects UTF-16 and UTF-32. JSON begins with an ASCII character, so the zero bytes reveal the encoding (RFC 4627, 3).
+ */
 function otherUnicode(bytes: Buffer): string | undefined {
   const hex = bytes.subarray(0, 4).toString('hex');
   if (/^(?:0000feff|000000[^0]|fffe0000|..000000)/.test(hex)) return 'UTF-32';
@@ -46,7 +51,7 @@ function firstBrokenByte(bytes: Buffer): number {
   return Buffer.byteLength(replaced.slice(0, replaced.indexOf('\ufffd')), 'utf8');
 }
 
-/** What may come next, and how it is called. */
+/** Parser states, each with the description of the expected token for error messages. */
 const EXPECTED = {
   value: 'a value',
   'value or end': 'a value or ]',
@@ -58,7 +63,9 @@ const EXPECTED = {
 };
 type Expected = keyof typeof EXPECTED;
 
-/** @param text isn't JSON. Node.js 20 doesn't say where */
+/**
+ * Describes the first syntax error in text that is known to be invalid. Node.js 20 does not always report its position.
+ */
 function mistakeIn(text: string): string {
   const open: string[] = [];
   let expected: Expected = 'value';
@@ -78,7 +85,7 @@ function mistakeIn(text: string): string {
   }
 }
 
-/** Undefined: the token can't stand here. */
+/** Returns the parser state after the token, or undefined if the token is not allowed here. */
 function after(token: string, expected: Expected, open: string[]): Expected | undefined {
   const within = (): Expected => (open.length === 0 ? 'nothing' : 'comma');
   const isEnd = token === (open.at(-1) === '{' ? '}' : ']');
@@ -95,7 +102,9 @@ function after(token: string, expected: Expected, open: string[]): Expected | un
   return token === '{' ? 'name or end' : 'value or end';
 }
 
-/** Punctuation, a text, or whatever stands there up to the next of them; empty at the end. */
+/**
+ * Returns the token at `at`: punctuation, a string, or a run of other characters. Returns an empty string at the end.
+ */
 function tokenAt(text: string, at: number): string {
   const first = text[at] ?? '';
   if (first !== '"')

@@ -2,7 +2,7 @@
 import { Fault } from './errors';
 import { type RecordPage } from '../group/node-port';
 
-/** OUT_OF_RANGE, with the first and the next offset of the log in the details. */
+/** Returns an OUT_OF_RANGE error, with the log's first and next offsets in its details. */
 export function outsideLog(offset: number, page: Pick<RecordPage, 'firstOffset' | 'nextOffset'>): Fault {
   const details = { first_offset: String(page.firstOffset), next_offset: String(page.nextOffset) };
   if (offset < page.firstOffset) {

@@ -1,13 +1,12 @@
 /**
- * Lists of the transfers of all accounts, in a ledger over several partitions: merged by time. The place where a page ends is the last
- * transfer on it, and all partitions go on from there. Of transfers at the same time, those of the partition with the lower number
- * come first.
+ * Lists the transfers of all accounts in a ledger with several partitions, merged by time. The cursor is the last
+ * transfer of a page, and all partitions resume from it. Transfers with the same time are ordered by partition number.
  */
 import { type AsOf, type PastTransfer, type TransfersAnswer, type TransfersQuestion } from '../ledger/history';
 import { invalid } from './errors';
 import { type TransferWindow } from './readable-transfers';
 
-/** Asks one partition. Handles are those that it has. */
+/** Queries one partition. */
 type AskPartition = (partition: number, question: TransfersQuestion) => Promise<TransfersAnswer>;
 
 interface Found {
@@ -16,17 +15,22 @@ interface Found {
   readonly past: PastTransfer;
 }
 
-/** After any record: pages after the first one take in what has been added since, if it belongs there. */
+/**
+ * An upper bound beyond every record, so that later pages include matching transfers that were added since the first
+ * page.
+ */
 const EVERYTHING: AsOf = { index: 0, offset: 2 ** 50 };
 
-/** @returns with the partition of the last transfer as the index of `asOf`, which the next question has again */
+/**
+ * @returns a page whose `asOf.index` holds the partition of its last transfer; the next query passes that value back
+ */
 export async function mergedTransfers(
   question: TransfersQuestion,
   count: number,
   ask: AskPartition,
 ): Promise<TransferWindow> {
   if (question.fromOffset !== undefined || question.toOffset !== undefined) {
-    const message = 'Offsets count in each partition of the ledger: name times, or an account.';
+    const message = 'Each partition of the ledger has its own offsets: specify times or an account.';
     throw invalid('from_offset', 'FILTER_INVALID', message);
   }
   const partitions = Array.from({ length: count }, (_, partition) => partition);
@@ -51,7 +55,7 @@ export async function mergedTransfers(
   return { answer, placeAfter };
 }
 
-/** As many as a page can have, or all that are left. */
+/** Reads up to one page of transfers from one partition. */
 async function firstOf(
   partition: number,
   question: TransfersQuestion,
@@ -67,7 +71,7 @@ async function firstOf(
   return { found, isEnd: rest === undefined };
 }
 
-/** The question of the first page, for what follows the last transfer of the page before. */
+/** Translates the merged cursor into a query for one partition that resumes after the previous page. */
 function continued(partition: number, question: TransfersQuestion): TransfersQuestion {
   const { after, by, newestFirst = false, ...asked } = question;
   const first = { ...asked, by, newestFirst };
@@ -77,7 +81,7 @@ function continued(partition: number, question: TransfersQuestion): TransfersQue
   if (partition === last) {
     return { ...first, after: { asOf: EVERYTHING, place: { time: by === 'posting' ? 0 : time, offset } } };
   }
-  // Whether this partition's transfers at that very time are still to come.
+  // Whether this partition's transfers with exactly that time sort after the cursor, and so are still to come.
   const isBehind = newestFirst ? partition < last : partition > last;
   if (newestFirst) return { ...first, toTime: Math.min(asked.toTime ?? Infinity, isBehind ? time + 1 : time) };
   return { ...first, fromTime: Math.max(asked.fromTime ?? 0, isBehind ? time : time + 1) };

@@ -1,4 +1,4 @@
-/** Finds the partition of a stream that a call is about. */
+/** Resolves the stream partition that a call reads or writes. */
 import { type CatalogReader } from '../ledger/reader';
 import { type CatalogStream } from '../ledger/tables/catalog-table';
 import { type GroupPort, type NodePort } from '../group/node-port';
@@ -8,33 +8,35 @@ import { type Fault, notFound } from './errors';
 
 export interface StreamPartition {
   readonly partition: number;
-  /** Number of its Raft group. */
+  /** Number of the partition's Raft group. */
   readonly group: number;
-  /** Its log. */
+  /** Access to the partition's log. */
   readonly port: GroupPort;
 }
 
-/** What says where a record goes. */
+/** The fields that determine which partition a record goes to. */
 export interface RecordPlace {
   /** Empty for the default stream. */
   readonly stream: string;
-  /** Undefined: the key decides. */
+  /** If undefined, the key selects the partition. */
   readonly partition: number | undefined;
-  /** That of the record, or else its idempotency key. Empty: the partitions take turns. */
+  /** The record's key, or else its idempotency key. If empty, the partition is chosen round-robin. */
   readonly key: Buffer;
 }
 
-/** Streams whose turn is remembered. */
+/** Maximum number of streams for which a round-robin counter is kept. */
 const MOST_TURNS = 10_000;
 
 export class Partitions {
-  /** For each stream, how many times partitions were chosen by turns. */
+  /** Round-robin counter of each stream. */
   private readonly turns = new Map<string, number>();
   private known = new Map<string, CatalogStream>();
   private knownIn: CatalogReader | undefined;
   private knownAt = -1;
 
-  /** The only partition of the default stream. Thousands of records go there at a time. */
+  /**
+   * The only writable partition of the default stream. It is cached because thousands of records go there at a time.
+   */
   private readonly home: StreamPartition;
 
   constructor(private readonly port: NodePort) {
@@ -43,7 +45,7 @@ export class Partitions {
 
   /** Rejects with NOT_FOUND if there is no such stream or partition. */
   async find(name: string, partition: number, budget: Budget): Promise<GroupPort> {
-    // Whoever reads the default stream reads the logs of the ledger. Records are written only to the first one.
+    // Reading the default stream reads the logs of the ledger's partitions. Produced records go only to partition 0.
     if (name === '' && partition > 0 && this.port.partitions) {
       const { count } = this.port.partitions;
       if (partition >= count) throw partitionNotFound(undefined, partition, count);
@@ -53,8 +55,8 @@ export class Partitions {
   }
 
   /**
-   * The partitions for some records, in order. Those that may go anywhere go together: a partition commits a hundred records
-   * as fast as one.
+   * Returns the partition for each record, in order. Records without a key or a partition all go to the same one,
+   * because a partition commits a hundred records as fast as one.
    */
   async choose(places: readonly RecordPlace[], budget: Budget): Promise<readonly StreamPartition[]> {
     const streams = new Map<string, CatalogStream>();
@@ -70,11 +72,11 @@ export class Partitions {
     });
   }
 
-  /** Rejects with NOT_FOUND. */
+  /** Looks up a stream. Rejects with NOT_FOUND if it does not exist. */
   async stream(name: string, { workMs, patienceMs }: Budget): Promise<CatalogStream> {
     const known = this.lookUp(name);
     if (known) return known;
-    // It may have been created a moment ago at another node.
+    // The stream may have just been created through another node.
     await within(this.port.barrier({ level: 'LINEARIZABLE' }, workMs), patienceMs, 'read');
     const created = this.lookUp(name);
     if (created) return created;
@@ -101,7 +103,7 @@ export class Partitions {
     return group === undefined ? this.port : this.port.group(group);
   }
 
-  /** @param taken turns of this call, by stream */
+  /** @param taken the round-robin counter values that this call has already used, by stream */
   private turnOf(stream: CatalogStream | undefined, taken: Map<string, number>): number {
     if (!stream) return 0;
     const { name } = stream;

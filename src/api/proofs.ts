@@ -1,4 +1,4 @@
-/** Proofs of transfers, signed heads of the log, and proofs that one head continues another. */
+/** Inclusion proofs for transfers, signed heads of the log, and consistency proofs between two heads. */
 import { formatId, normaliseId } from '../ledger/commands/identifiers';
 import { type TransferView } from '../ledger/reader';
 import { partitionOfAccount } from '../partitions/ledger-places';
@@ -32,7 +32,7 @@ export async function proofOf(
   return within(log.prove(formatId(id), value.offset, kind), budget.patienceMs, 'read');
 }
 
-/** The partition whose log has the transfer in one record. */
+/** Returns the partition whose log holds the transfer as a single record. Throws for a cross-partition transfer. */
 function partitionOf({ creditAccount, debitAccount }: TransferView, count: number): number {
   const partition = partitionOfAccount(debitAccount, count);
   if (partitionOfAccount(creditAccount, count) === partition) return partition;
@@ -40,7 +40,7 @@ function partitionOf({ creditAccount, debitAccount }: TransferView, count: numbe
 }
 
 /**
- * Each partition of the ledger has a log, and so a head, of its own.
+ * Returns the signed head of a partition. Each partition of the ledger has its own log and head.
  * @throws NodeError if there is no such partition
  */
 export function headOf(port: NodePort, partition: number): SignedHead {
@@ -56,16 +56,19 @@ export function checkpointOf(port: NodePort, partition: number): string {
 }
 
 export interface HeadSizes {
-  /** Whose heads they are. */
+  /** The partition that the two heads belong to. */
   readonly partition: number;
   readonly from: number;
-  /** 0: a new head is signed. */
+  /** Size of the newer head. If 0, a new head is signed. */
   readonly to: number;
-  /** What the request calls `from`. */
+  /** Name of the `from` field in the request, for error messages. */
   readonly fromField: string;
 }
 
-/** Rejects if the log is shorter, or if the part of it that the proof needs was dropped. */
+/**
+ * Returns the consistency proof between two heads. Rejects if the log is shorter than they are, or if the part that the
+ * proof needs was dropped.
+ */
 export async function continuationOf(
   port: NodePort,
   { from, to, fromField, partition }: HeadSizes,

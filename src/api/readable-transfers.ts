@@ -1,13 +1,14 @@
 /**
- * Pages of the transfers of all accounts, for a caller who may read only some of them. If the projection applied the filters,
- * the page tokens would tell whether foreign transfers match, and a few calls would find their amounts. So the projection
- * is asked without filters, and a page ends at a readable transfer or after a fixed number of rows.
+ * Lists the transfers of all accounts for a caller that may read only some of them. If the projection applied the
+ * filters, the page tokens would reveal whether other callers' transfers match, and a few calls could find their
+ * amounts. So the projection is queried without filters, and a page ends at a readable transfer or after a fixed number
+ * of rows.
  */
 import { Decimal } from 'decimal.js';
 import { type PastTransfer, type TransfersAnswer, type TransfersQuestion } from '../ledger/history';
 import { type PastPage } from './history-page-token';
 
-/** Rows that the projection is asked for at a time, and for one page in total. */
+/** Rows fetched from the projection per query, and the maximum scanned for one page. */
 const WINDOW_ROWS = 1_000;
 const MAX_SCANNED_ROWS = 10_000;
 /** Approximate size of a page, so that transfers with long metadata make shorter pages. */
@@ -23,7 +24,7 @@ export interface TransferWindow {
 export interface ReadableScan {
   readonly read: (question: TransfersQuestion) => Promise<TransferWindow>;
   readonly mayRead: (transfer: PastTransfer) => boolean;
-  /** Checked between windows. When it is true, the page ends where it is. */
+  /** Checked between windows. If it returns true, time is running out and the page ends early. */
   readonly isLate: () => boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Which accounts and transfers of an answer the caller may read. Called in the turn in which they are looked up. */
+/** Checks which accounts and transfers the caller may read. Call these in the same event-loop turn as the lookup. */
 import { normaliseName } from '../ledger/commands/identifiers';
 import { type LedgerReader, type LedgerView } from '../ledger/reader';
 import { type Access } from '../security/access';
@@ -16,10 +16,10 @@ export function readableAccount(reader: LedgerReader, access: Access, name: stri
 }
 
 /**
- * An account that the caller may not read gets the same response as one that does not exist: undefined if the caller could
- * read such a name in some ledger, and otherwise PERMISSION_DENIED.
+ * An account that the caller may not read gets the same response as one that does not exist: undefined if the caller
+ * could read such a name in some ledger, and otherwise PERMISSION_DENIED.
  *
- * @param name normalised
+ * @param name a normalised account name
  */
 export function readableIfThere(reader: LedgerReader, access: Access, name: string): AccountState | undefined {
   const account = reader.account(name);
@@ -58,5 +58,5 @@ export function readableTransfer<T extends TwoParties>(
 ): T {
   if (transfer !== undefined && mayReadTransfer(reader, access, transfer)) return transfer;
   const scope = access.grants.allowsAll('read') ? '' : ' on the accounts that you may read';
-  throw notFound('TRANSFER_NOT_FOUND', `No transfer with this id was done or refused for good${scope}.`);
+  throw notFound('TRANSFER_NOT_FOUND', `No transfer with this id was completed or permanently refused${scope}.`);
 }

@@ -16,7 +16,9 @@ export interface Read<T> {
   readonly position: ReadPosition;
 }
 
-/** Calls `look` once, in the same turn as the position is taken, so that both describe the same state. */
+/**
+ * Calls `read` once, in the same event-loop turn in which the position is taken, so that both describe the same state.
+ */
 export async function readAt<T>(
   port: ReadPort,
   consistency: Consistency,
@@ -28,16 +30,16 @@ export async function readAt<T>(
   return { value: look(port.ledger), position: { token, offset } };
 }
 
-/** For reads of one account, which need only its partition. */
+/** Returns the port for reading one account, which involves only that account's partition. */
 export function portOfAccount(port: NodePort, name: string): ReadPort {
   return port.partitions?.ofAccounts([normaliseName(name) ?? name]) ?? port;
 }
 
 export function atLeast(token: string): Consistency {
   if (token === '')
-    throw invalid('consistency.token', 'TOKEN_REQUIRED', 'AT_LEAST needs the token of an earlier answer.');
+    throw invalid('consistency.token', 'TOKEN_REQUIRED', 'AT_LEAST needs the consistency token of an earlier response.');
   if (token.length > MAX_TOKEN_LENGTH)
-    throw invalid('consistency.token', 'TOKEN_INVALID', 'This is no token of an answer.');
+    throw invalid('consistency.token', 'TOKEN_INVALID', 'This is not a valid consistency token.');
   return { level: 'AT_LEAST', token };
 }
 
@@ -48,6 +50,6 @@ export interface AccountState {
 
 export function stateOf(reader: LedgerReader, account: AccountView): AccountState {
   const balance = reader.balance(account.handle);
-  if (balance === undefined) throw new Error(`Account ${account.handle} has no balance: the ledger's state is broken.`);
+  if (balance === undefined) throw new Error(`Account ${account.handle} has no balance: the ledger's state is corrupt.`);
   return { account, balance };
 }

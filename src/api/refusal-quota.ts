@@ -1,6 +1,6 @@
 /**
- * Every refusal that uses up an id is remembered for ever, so a caller that provokes refusals could fill the memory of every
- * node. Each caller has an hourly quota per node, as a token bucket.
+ * Every refusal that uses up an id is stored permanently, so a caller that provokes refusals could fill the memory of
+ * every node. Each caller therefore has an hourly quota per node, implemented as a token bucket.
  */
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { burnsId } from '../ledger/commands/result-codes';
@@ -11,31 +11,31 @@ import { ItemFault } from './item-fault';
 /** A refusal costs about 100 bytes, so this allows one caller 100 MB an hour. */
 export const DEFAULT_REFUSALS_PER_HOUR = 1_000_000;
 
-/** Number of callers tracked. Beyond it, the one whose last refusal is oldest is forgotten. */
+/** Maximum number of callers tracked. Beyond it, the caller whose last refusal is oldest is evicted. */
 const MAX_SUBJECTS = 4096;
 const HOUR_MS = 3_600_000;
 
 interface Bucket {
-  /** Below zero after a batch with more refusals than were left: it was admitted whole. */
+  /** Refusals still allowed. It is negative if an admitted batch had more refusals than remained. */
   left: number;
-  /** Milliseconds on the clock, when `left` was right. */
+  /** Time at which `remaining` was computed, in milliseconds. */
   at: number;
 }
 
 export class RefusalQuota {
-  /** In the order in which they were last charged. */
+  /** Buckets by caller, in the order in which they were last charged. */
   private readonly buckets = new Map<string, Bucket>();
 
   /**
-   * @param perHour Infinity: no quota
-   * @param now milliseconds on a clock that only goes forward
+   * @param perHour refusals allowed per hour; Infinity disables the quota
+   * @param now returns monotonic time in milliseconds
    */
   constructor(
     private readonly perHour = DEFAULT_REFUSALS_PER_HOUR,
     private readonly now: () => number = () => performance.now(),
   ) {}
 
-  /** Throws RESOURCE_EXHAUSTED, and when to come again, for a caller that has used up its quota. */
+  /** Throws RESOURCE_EXHAUSTED, with a retry delay, if the caller has used up its quota. */
   admit(subject: string): void {
     const bucket = this.buckets.get(subject);
     if (bucket === undefined) return;
@@ -43,12 +43,12 @@ export class RefusalQuota {
     if (left >= 1) return;
     const retryAfterMs = Math.ceil(((1 - left) * HOUR_MS) / this.perHour);
     const message =
-      `This caller has had ${this.perHour} transfers refused within an hour that cost their ids; ` +
-      'nothing was done. Look why they are refused.';
+      `This caller has had ${this.perHour} transfers refused within an hour, each using up an id; ` +
+      'nothing was done. Check why they are being refused.';
     throw new Fault('RESOURCE_EXHAUSTED', 'REFUSAL_QUOTA', message, { retryAfterMs });
   }
 
-  /** Counts refusals that were made just now, and bound an id. */
+  /** Charges new refusals that used up an id to the caller's quota. */
   charge(subject: string, refusals: number): void {
     if (refusals === 0 || this.perHour === Infinity) return;
     const bucket = this.buckets.get(subject);
@@ -67,12 +67,14 @@ export class RefusalQuota {
   }
 }
 
-/** Counts the refusals that used up an id just now. Repeats of old refusals cost nothing. */
+/** Counts the new refusals that used up an id. Replays of earlier refusals are free. */
 export function burnedIn(outcomes: readonly (OutcomeRow | ItemFault)[]): number {
   return outcomes.filter((one) => !(one instanceof ItemFault) && !one.replayed && burnsId(one.result)).length;
 }
 
-/** Whose quota a call counts against: the caller's subject, or the address of a caller without one. */
+/**
+ * Returns the key of the quota that a call counts against: the caller's subject, or its address if it has no subject.
+ */
 export function quotaOwner({ subject }: Caller, address: string | undefined): string {
   if (subject !== '') return subject;
   if (address === undefined || address === '' || address === 'unknown') return 'nobody';

@@ -1,4 +1,4 @@
-/** Transfers between partitions, for operators who wonder why one takes long. */
+/** Lists cross-partition transfers, so that operators can see why one is taking long. */
 import { type Consistency, type NodePort } from '../group/node-port';
 import { formatMinor } from '../ledger/commands/amounts';
 import { type CrossingTransfer } from '../ledger/commands/commands';
@@ -11,19 +11,19 @@ import { type Budget } from './deadline';
 import { invalid } from './errors';
 import { type Read, readAt } from './reads';
 
-/** Limit for each side. */
+/** Maximum number of entries listed for each side, payer and payee. */
 const MOST_SAGAS = 1_000;
 
 interface SagasAsked {
-  /** Has no meaning with an id. */
+  /** Ignored if `id` is given. */
   readonly partition: number;
-  /** Empty for all. */
+  /** Id of one transfer; empty for all transfers. */
   readonly id: string;
 }
 
 /**
- * Those that are under way in one partition or, with an id, both sides of that transfer in all of them, also after it has ended. Throws
- * a NodeError if there is no such partition.
+ * Lists the cross-partition transfers in progress in one partition. With an id, it lists both sides of that transfer
+ * across all partitions, even after it has ended. Throws a NodeError if there is no such partition.
  */
 export async function sagasOf(
   port: NodePort,
@@ -39,7 +39,7 @@ export async function sagasOf(
     );
   }
   const asked = normaliseId(id);
-  if (asked === undefined) throw invalid('id', 'ID_INVALID', 'This is no id of a transfer.');
+  if (asked === undefined) throw invalid('id', 'ID_INVALID', 'This is not a valid transfer id.');
   const count = port.partitions?.count ?? 1;
   return readAt(port, consistency, budget, () => {
     const readers = Array.from({ length: count }, (_, number) => port.group(number).ledger);
@@ -47,7 +47,10 @@ export async function sagasOf(
   });
 }
 
-/** The payee's partition keeps what has ended until it hears that the payer's has forgotten it, which takes until the next transfer. */
+/**
+ * Whether a payee-side entry is obsolete. The payee's partition keeps an ended transfer until it learns that the
+ * payer's partition has dropped it, which happens only with the next transfer.
+ */
 function hasEnded(port: NodePort, { from, start, status }: Saga<number>): boolean {
   if (!port.partitions || status === 'held') return false;
   const payers = port.group(from).ledger;
@@ -60,7 +63,7 @@ function underWay(reader: LedgerReader, partition: number): Saga<number>[] {
   return [payers, payees].flatMap((side) => side.slice(0, MOST_SAGAS));
 }
 
-/** @param readers of the partitions, in the order of their numbers */
+/** @param readers the readers of all partitions, indexed by partition number */
 function sidesOf(readers: readonly LedgerReader[], asked: TransferId): Saga<number>[] {
   const id = formatId(asked);
   const payers = readers.flatMap((reader, partition) => {
@@ -82,7 +85,7 @@ function sidesOf(readers: readonly LedgerReader[], asked: TransferId): Saga<numb
   return [...payers, ...payees, ...ended];
 }
 
-/** A side that has nothing more to do. The transfer is remembered as long as its id. */
+/** Describes a side that has finished. The transfer is kept for as long as its id is remembered. */
 function endedSide(
   side: 'payer' | 'payee',
   view: TransferView,
@@ -99,7 +102,7 @@ function endedSide(
   };
 }
 
-/** @param hold that the transfer has made */
+/** @param hold the hold that the transfer created, if any */
 function statusOf(hold: TransferView['hold']): string {
   if (hold === undefined) return 'posted';
   return hold.status === 'pending' ? 'held' : hold.status;

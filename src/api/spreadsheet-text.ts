@@ -1,9 +1,12 @@
 /** Keeps text in a CSV from becoming a formula when a spreadsheet opens the file. */
 
-/** A spreadsheet evaluates what begins so. Quotes before it were added here, or have to be told from those. */
+/**
+ * Matches text that a spreadsheet would evaluate as a formula. Leading single quotes match too, so that escaping can be
+ * reversed unambiguously.
+ */
 const FORMULA = /^'*[=+\-@\t\r]/;
 
-/** `-12.50` and `+1.234,56` are what they say. */
+/** Numbers such as `-12.50` and `+1.234,56` are harmless and need no escaping. */
 const NUMBER = /^[+-]?\d[\d.,]*$/;
 
 /** Puts a quote before text that would be a formula; spreadsheets and `ledger import` read it back as the text. */
@@ -16,7 +19,7 @@ export function escapeUnlessNumber(cell: string): string {
   return NUMBER.test(cell) ? cell : escapeFormula(cell);
 }
 
-/** Reverses both. */
+/** Reverses `escapeFormula` and `escapeUnlessNumber`. */
 export function unescapeFormula(text: string): string {
   return text.startsWith("'") && FORMULA.test(text) ? text.slice(1) : text;
 }

@@ -14,7 +14,7 @@ export interface StatementLine {
   readonly otherAccount: string;
   readonly change: string;
   readonly pendingChange: string;
-  /** Undefined: not known in this order. */
+  /** The running balance; undefined if it is not known for the requested order. */
   readonly balance: string | undefined;
   readonly code: number;
   readonly userData: string;

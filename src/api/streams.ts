@@ -14,46 +14,46 @@ import { Fault, invalid } from './errors';
 import { type Partitions, streamNotFound } from './partitions';
 import { changeSystem, demandRules } from './system-changes';
 
-/** Milliseconds between two looks at a partition that is not open yet. */
+/** Polling interval while a partition is not open yet, in milliseconds. */
 const READY_POLL_MS = 20;
-/** Partitions that are asked at the same time. */
+/** Maximum number of partitions that are queried concurrently. */
 const AT_ONCE = 32;
 
 export interface PartitionView {
   readonly partition: number;
-  /** Number of its Raft group. */
+  /** Number of the partition's Raft group. */
   readonly group: number;
   /** Name of the leading node; empty if this node doesn't know. */
   readonly leader: string;
-  /** Names of the nodes that hold it. */
+  /** Names of the nodes that hold a replica of the partition. */
   readonly members: readonly string[];
   readonly firstOffset: number;
   readonly nextOffset: number;
 }
 
-/** How far a named consumer is in one partition. */
+/** The position of a named consumer in one partition. */
 export interface ConsumerPosition {
   readonly consumer: string;
   readonly partition: number;
-  /** Everything before it is done. */
+  /** All records before this offset have been processed. */
   readonly nextOffset: number;
-  /** Records that are not done. */
+  /** Number of records that have not been processed yet. */
   readonly lag: number;
 }
 
 export interface StreamView {
   readonly stream: CatalogStream;
   readonly partitions: readonly PartitionView[];
-  /** By consumer, then by partition. */
+  /** Sorted by consumer, then by partition. */
   readonly positions: readonly ConsumerPosition[];
 }
 
-/** Whoever has one of these rights to a stream may know of it. */
+/** A caller with any of these permissions on a stream may see that the stream exists. */
 const KNOWS: readonly Action[] = ['consume', 'produce', 'admin'];
 
 /**
- * The same request again gets the same stream.
- * @param partitions 0 stands for 1
+ * Creates a stream. Repeating the same request returns the same stream.
+ * @param partitions number of partitions; 0 means 1
  */
 export async function createStream(
   port: NodePort,
@@ -63,7 +63,7 @@ export async function createStream(
   const deadline = performance.now() + context.budget.workMs;
   context.access.demand('admin', streamObject(name));
   checkName(name);
-  // A client removes these from the path of a URL, so HTTP could not name the stream.
+  // HTTP clients remove `.` and `..` from URL paths, so such a stream could not be addressed.
   if (name === '.' || name === '..') {
     throw invalid(
       'name',
@@ -87,13 +87,15 @@ export async function createStream(
     throw new Fault('FAILED_PRECONDITION', 'TOO_MANY_PARTITIONS', message);
   }
   const stream = port.ledger.catalog.stream(name);
-  // Somebody else has deleted it since.
+  // Another caller has deleted the stream in the meantime.
   if (!stream) throw streamNotFound(name);
   await untilReady(port, stream, deadline);
   return stream;
 }
 
-/** Waits until its partitions take records, but not beyond the deadline: the stream exists. */
+/**
+ * Waits until the stream's partitions accept records. Reaching the deadline is not an error, because the stream exists.
+ */
 async function untilReady(port: NodePort, { partitions }: CatalogStream, deadline: number): Promise<void> {
   for (const { group } of partitions) {
     for (let left = deadline - performance.now(); left > 0; left = deadline - performance.now()) {
@@ -116,7 +118,7 @@ export async function deleteStream(port: NodePort, name: string, context: CallCo
   if (result !== ResultCode.OK) throw streamNotFound(name);
 }
 
-/** By name. Only those that the caller has a right to. */
+/** Lists the streams on which the caller has a permission, sorted by name. */
 export async function listStreams(
   port: NodePort,
   { access, budget }: Pick<CallContext, 'access' | 'budget'>,
@@ -148,7 +150,7 @@ export async function describeStream(
   return { stream, partitions: views, positions: positionsIn(port, name, views) };
 }
 
-/** The logs of the ledger, which every member holds. */
+/** Describes the default stream, which consists of the ledger's logs and is replicated on every member. */
 function defaultStream(port: NodePort): CatalogStream {
   const members = port.members().flatMap(({ nodeId, suffrage }) => (suffrage === 'none' ? [] : [nodeId]));
   const partitions = Array.from({ length: port.partitions?.count ?? 1 }, (_, partition) => ({
@@ -167,7 +169,7 @@ function positionsIn(port: NodePort, stream: string, partitions: readonly Partit
   );
 }
 
-/** @param names of the nodes, by their ids */
+/** @param names node names by node id */
 async function describePartition(
   port: NodePort,
   { partition, group, members }: CatalogPartition,

@@ -13,14 +13,14 @@ import { demandWrites, type KnownState, type Writes } from '../security/rights/w
 /** The position of a write in the log, which a later read can wait for. */
 export interface WritePosition {
   readonly token: string;
-  /** Offset of the last record; -1 where nothing has ever been written. */
+  /** Offset of the last record; -1 if the log has no records. */
   readonly offset: number;
 }
 
 export interface SubmittedItems {
-  /** In the order of the items. */
+  /** One outcome per item, in the same order. */
   readonly outcomes: readonly (OutcomeRow | ItemFault)[];
-  /** Undefined where every item was refused for its shape: then nothing reached the log. */
+  /** Undefined if every item failed validation, so that nothing reached the log. */
   readonly committed: Pick<Committed, 'baseOffset' | 'time'> | undefined;
   readonly position: WritePosition;
 }
@@ -78,7 +78,7 @@ export async function refuseItem(port: NodePort, fault: ItemFault, { access, bud
   throw faultOfResult(fault.info, fault.field);
 }
 
-/** What has to be authorized for these items. */
+/** Returns the writes and account lookups that must be authorized for these items. */
 export function writesIn(items: readonly (Command | ItemFault)[]): Writes {
   const commands = items.filter((item): item is Command => !(item instanceof ItemFault));
   const isAllValid = commands.length === items.length;
@@ -86,7 +86,7 @@ export function writesIn(items: readonly (Command | ItemFault)[]): Writes {
   return { commands, lookedUp };
 }
 
-/** Where the rights of a write find its accounts. */
+/** Returns the state in which authorization looks up the accounts of a write. */
 export function knownState(port: NodePort, { workMs, patienceMs }: Budget): KnownState {
   return {
     reader: port.ledger,
@@ -115,9 +115,9 @@ export function positionOf(port: NodePort, committed: Committed, count: number):
 }
 
 export function checkCount(count: number, limits: Limits, field: string): void {
-  if (count === 0) throw invalid(field, 'BATCH_EMPTY', 'A batch has at least one item.');
+  if (count === 0) throw invalid(field, 'BATCH_EMPTY', 'A batch must have at least one item.');
   if (count > limits.batchItems) {
-    const message = `The batch has ${count} items; at most ${limits.batchItems} are taken.`;
+    const message = `The batch has ${count} items; at most ${limits.batchItems} are allowed.`;
     throw invalid(field, 'BATCH_TOO_LARGE', message);
   }
 }
@@ -125,7 +125,7 @@ export function checkCount(count: number, limits: Limits, field: string): void {
 export function checkBytes(bytes: number, limits: Limits, field: string): void {
   // A chunk with a single record of maximum size is larger than the record by its framing.
   if (bytes > limits.batchBytes + 64) {
-    const message = `The batch takes ${bytes} bytes in the log; at most ${limits.batchBytes} are taken. Send it in parts.`;
+    const message = `The batch takes ${bytes} bytes in the log; at most ${limits.batchBytes} are allowed. Send it in parts.`;
     throw invalid(field, 'BATCH_TOO_LARGE', message);
   }
 }

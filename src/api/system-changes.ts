@@ -1,4 +1,4 @@
-/** Changes of what all nodes go by, such as access keys and streams. They go through the log of group 0, without an offset. */
+/** Changes to cluster-wide metadata, such as access keys and streams. They are logged in group 0 and take no offset. */
 import { type Command, encodeCommand } from '../ledger/commands/command-codec';
 import { decodeOutcomeRow, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { encodeValues, RecordType } from '../log/chunk';
@@ -7,7 +7,9 @@ import { type CallContext } from './call-context';
 import { within } from './deadline';
 import { Fault } from './errors';
 
-/** Resolves when the change counts on this node, too. Changes that the node makes by itself have no `access`. */
+/**
+ * Resolves when the change has also been applied on this node. Changes that the node itself initiates have no `access`.
+ */
 export async function changeSystem(
   port: NodePort,
   command: Command,
@@ -23,8 +25,8 @@ export async function changeSystem(
 }
 
 /**
- * Refuses what an older node of the cluster would take for malformed.
- * @param what it would have to know, such as `access keys`
+ * Refuses a feature until its rules version is active, because older nodes would treat its records as malformed.
+ * @param feature name for the error message, such as `access keys`
  */
 export function demandRules(port: NodePort, version: number, what: string): void {
   if ((port.status().groups[0]?.rulesVersion ?? 0) >= version) return;

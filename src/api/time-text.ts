@@ -1,29 +1,30 @@
 /**
- * Parses times written as text, for HTTP, the command line and imports. Every text door uses this file.
+ * Parses times written as text. The HTTP API, the command line and imports all use this file.
  *
- * It accepts a day (`2024-05-31`, midnight UTC) and every ISO 8601 form that databases print, such as `2024-05-31T12:00:00Z`,
- * `2024-05-31 12:00:00.123456+00`, `2024-05-31 12:00` and `20240531T120000Z`. Without a zone, a time is in UTC. Digits alone are
- * microseconds since the Unix epoch, unless they are clearly something else (see time-numbers.ts).
+ * It accepts a day (`2024-05-31`, midnight UTC) and every ISO 8601 form that databases print, such as
+ * `2024-05-31T12:00:00Z`, `2024-05-31 12:00:00.123456+00`, `2024-05-31 12:00` and `20240531T120000Z`. Without a zone, a
+ * time is in UTC. Digits alone are microseconds since the Unix epoch, unless they are clearly something else (see
+ * time-numbers.ts).
  */
 import { EARLIEST_TIME, isTimeNumber } from '../ledger/commands/time-numbers';
 
 const EXTENDED = /^(\d{4})([-/])(\d{1,2})\2(\d{1,2})(?:(?:T| +)(\d{1,2}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(.*))?$/i;
 const BASIC = /^(\d{4})()(\d\d)(\d\d)T(\d\d)(\d\d)(?:(\d\d)(?:[.,](\d+))?)?(.*)$/i;
-/** Postgres prints historical offsets with seconds. */
+/** A time zone. Seconds are allowed, because Postgres prints them in historical UTC offsets. */
 const ZONE = /^ *(?:(Z|UTC|GMT)|([+-])(\d\d)(?::?(\d\d)(?::?(\d\d))?)?)$/i;
 const DIGITS = /^\d+$/;
 const MICROS_PER_MILLI = 1000;
 const MILLIS_PER_DAY = 86_400_000;
 /** 2^53 - 1 microseconds: in the year 2255. */
 const LATEST_TIME = Number.MAX_SAFE_INTEGER;
-/** Longer numbers are microseconds. */
+/** A log offset has at most 15 digits. Longer numbers are times in microseconds. */
 const OFFSET = /^\d{1,15}$/;
 
 /**
- * Converts a day or time to microseconds since the Unix epoch (negative before 1970), truncating finer fractions. Returns
- * undefined for anything else, including days that don't exist: `Date` would read 30 February as 1 March.
+ * Converts a day or time to microseconds since the Unix epoch (negative before 1970), truncating finer fractions.
+ * Returns undefined for anything else, including days that don't exist: `Date` would read 30 February as 1 March.
  *
- * @param zoneless the UTC offset in milliseconds to assume where the text has none, given the local time
+ * @param defaultOffset given a local time, returns the UTC offset in milliseconds to assume if the text has no zone
  */
 export function calendarMicros(text: string, zoneless: (clockMillis: number) => number = () => 0): number | undefined {
   const [, year, , month = '', day = '', hour = '0', minute = '0', second = '0', fraction = '', zone = ''] =
@@ -60,7 +61,7 @@ export function readTime(text: string): number | string {
   if (DIGITS.test(given)) return readMicros(given);
   const micros = calendarMicros(given);
   if (micros === undefined) {
-    return `${JSON.stringify(text)} is no time: write 2024-05-31, 2024-05-31T12:00:00Z, or microseconds since 1970`;
+    return `${JSON.stringify(text)} is not a valid time: write 2024-05-31, 2024-05-31T12:00:00Z, or microseconds since 1970`;
   }
   if (micros >= EARLIEST_TIME && micros <= LATEST_TIME) return micros;
   return `${JSON.stringify(text)} is out of range: the ledger keeps times from 1970-03-01 to 2255`;
@@ -71,11 +72,14 @@ function readMicros(digits: string): number | string {
   if (isTimeNumber(micros)) return micros;
   const meant = timeInDigits(digits);
   const advice =
-    meant === undefined ? 'write 2024-05-31 or 2024-05-31T12:00:00Z' : `did you mean ${meant}? Write it so`;
-  return `${digits} is no time in microseconds since 1970: ${advice}`;
+    meant === undefined ? 'write 2024-05-31 or 2024-05-31T12:00:00Z' : `did you mean ${meant}? Use that form`;
+  return `${digits} is not a valid time in microseconds since 1970: ${advice}`;
 }
 
-/** Guesses which time a number stands for if not microseconds, as ISO 8601. Also recognises years and spreadsheet day numbers. */
+/**
+ * Guesses which time a number was meant to be, if not microseconds, and returns it as ISO 8601. It also recognises
+ * years and spreadsheet day numbers.
+ */
 export function timeInDigits(digits: string): string | undefined {
   const day = Number(digits);
   if (/^(?:19|20)\d\d$/.test(digits)) return `${digits}-01-01`;
@@ -103,7 +107,10 @@ const SHEET_DAY_OF_1970 = 25_569;
 const FIRST_SHEET_DAY = 20_000;
 const LAST_SHEET_DAY = 80_000;
 
-/** Seconds, milli-, micro- and nanoseconds: the unit in milliseconds, and the range of numbers that gives 1973 to 2128. */
+/**
+ * Unix time in seconds, milli-, micro- and nanoseconds. Each row has the unit in milliseconds and the range of values
+ * that covers 1973 to 2128.
+ */
 const UNITS = [
   [1000, 1e8, 5e9],
   [1, 1e11, 5e12],
@@ -134,14 +141,14 @@ export function readPoint(text: string, end: 'from' | 'to'): Point | string {
   const micros = ENDLESS.get(given.toLowerCase()) ?? calendarMicros(given);
   if (micros === undefined) {
     const forms = 'an offset (digits), a day (2024-05-31) or a time (2024-05-31T12:00:00Z)';
-    return `${JSON.stringify(text)} is no time and no offset: write ${forms}`;
+    return `${JSON.stringify(text)} is not a valid time or offset: write ${forms}`;
   }
   if (micros >= EARLIEST_TIME) return { time: Math.min(micros, LATEST_TIME) };
-  // gRPC refuses the numbers in between. Rounding outwards keeps the range at least as wide as asked.
+  // gRPC refuses times between 0 and EARLIEST_TIME. Rounding outwards keeps the range at least as wide as requested.
   return { time: micros <= 0 || end === 'from' ? 0 : EARLIEST_TIME };
 }
 
-/** Postgres prints these. */
+/** The infinite timestamps that Postgres prints. */
 const ENDLESS: ReadonlyMap<string, number> = new Map([
   ['infinity', LATEST_TIME],
   ['-infinity', 0],
@@ -168,5 +175,5 @@ export function timeInsteadOfOffset(
   return isOver ? meant : undefined;
 }
 
-/** Numbers that people use as infinity. */
+/** Numbers that people commonly use to mean "no limit". */
 const LIKE_INFINITY = /^(?:9+|\d+0{6})$/;

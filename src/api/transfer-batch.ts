@@ -1,4 +1,4 @@
-/** The transfers of one call, with the linked groups among them (docs/rules-of-money.md, "Linked groups"). */
+/** Converts the transfers of one call into commands and links those that form transactions (docs/rules-of-money.md). */
 import { formatId, normaliseId } from '../ledger/commands/identifiers';
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { type LedgerReader } from '../ledger/reader';
@@ -8,11 +8,11 @@ import { shortened } from './echoed-text';
 import { ItemFault, itemFault } from './item-fault';
 import { transferCommand, transferId, type TransferItem } from './transfer-item';
 
-/** Consecutive transfers of a call that belong to the same linked group. */
+/** Consecutive transfers of a call that belong to the same transaction. */
 export interface GroupRun {
-  /** Canonical text of the group's id; as the caller wrote it where that is no id. */
+  /** The transaction id in canonical form, or as the caller wrote it if it is invalid. */
   readonly id: string;
-  /** Index of its first transfer in the call. */
+  /** Index of the transaction's first transfer in the call. */
   readonly first: number;
   readonly count: number;
 }
@@ -23,8 +23,8 @@ export interface TransferBatch {
 }
 
 /**
- * If one transfer of a group is invalid, none of the group goes to the log: that one reports why, the others that the group
- * failed.
+ * If one transfer of a transaction is invalid, none of its transfers goes to the log. The invalid one reports its own
+ * error, and the others report that the transaction failed.
  */
 export function transferBatch(items: readonly Transfer[], reader: LedgerReader): TransferBatch {
   const commands = items.map((item) => transferCommand(item, reader));
@@ -49,7 +49,7 @@ function groupRuns(items: readonly Transfer[]): GroupRun[] {
   return runs;
 }
 
-/** Normalises the group's id, so that two spellings of a UUID mean the same group. */
+/** Normalises the transaction id, so that two spellings of a UUID mean the same transaction. */
 function groupOf(item: Transfer | undefined): string {
   const text = item?.group ?? '';
   const id = text === '' ? undefined : normaliseId(text);
@@ -70,7 +70,8 @@ function link(commands: (TransferItem | ItemFault)[], group: GroupRun, id: Retur
 }
 
 /**
- * Index of the transfer that speaks for the group: the last one if it succeeded, else the first with an error of its own.
+ * Returns the index of the transfer whose result is the transaction's result: the last one if the transaction
+ * succeeded, otherwise the first with an error of its own.
  */
 export function decidingMember(group: GroupRun, outcomes: readonly (OutcomeRow | ItemFault)[]): number {
   const { first, count } = group;

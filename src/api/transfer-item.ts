@@ -17,16 +17,16 @@ import { type Transfer, TransferKind } from '../proto/ledger-v1';
 import { type AccountUse } from '../security/rights/write-rights';
 import { ItemFault, itemFault } from './item-fault';
 
-/** A command whose place in a linked group is not set yet; that takes the whole batch. */
+/** A transfer command that is not yet linked into its transaction, because linking needs the whole batch. */
 export type TransferItem = TransferCommand | ReferringCommand;
 
 type Party = AccountRef | undefined;
 type NormalAmount = Extract<AmountSpec, { text: string }>;
 
 /**
- * Returns the command, or the first fault in the order of the rules of money: id, accounts, amount, flags, then the rest. Only
- * immutable facts are read from the state (an account's ledger, a ledger's scale), so a node that lags behind lets through what
- * it can't judge, and the state machine decides.
+ * Returns the command, or the first validation error in the documented order: id, accounts, amount, flags, then the
+ * rest. Only immutable facts are read from the state (an account's ledger, a ledger's scale), so a lagging node skips
+ * the checks for which it lacks data, and the state machine decides.
  */
 export function transferCommand(item: Transfer, reader: LedgerReader): TransferItem | ItemFault {
   const id = transferId(item.id, reader);
@@ -49,7 +49,7 @@ export function transferCommand(item: Transfer, reader: LedgerReader): TransferI
   return command;
 }
 
-/** The normalised parts of a transfer; undefined if they are taken from the transfer that it refers to. */
+/** The normalised parts of a transfer. A part is undefined if it is inherited from the referenced transfer. */
 export interface TransferParts {
   readonly id: TransferId;
   readonly debit: Party;
@@ -57,7 +57,7 @@ export interface TransferParts {
   readonly amount: NormalAmount | undefined;
 }
 
-/** Builds the command from normalised parts, or returns the first fault of the remaining fields. */
+/** Builds the command from normalised parts, or returns the first validation error in the remaining fields. */
 export function commandFromParts(
   item: Transfer,
   { id, debit, credit, amount }: TransferParts,
@@ -88,7 +88,7 @@ export function commandFromParts(
     };
   }
   if (debit === undefined || credit === undefined || amount === undefined) {
-    throw new Error('A transfer that refers to no other one passed without accounts or an amount.');
+    throw new Error('A transfer without a reference passed validation without accounts or an amount.');
   }
   return {
     kind: 'transfer',
@@ -125,7 +125,7 @@ function actionOf(kind: number): ReferringCommand['action'] {
 
 function referredTo(item: Transfer, kind: number): TransferId {
   const to = normaliseId((kind === TransferKind.PLAIN ? item.reverses : item.pending_id) ?? '');
-  if (to === undefined) throw new Error('A transfer passed that refers to no other one.');
+  if (to === undefined) throw new Error('A post, void or reversal passed validation without a reference.');
   return to;
 }
 

@@ -30,7 +30,7 @@ export class TransferWrites {
     return concealing ? { ...submitted, outcomes: await concealing } : submitted;
   }
 
-  /** @param rows packed, and checked for their shape */
+  /** @param rows packed rows that have already been validated */
   async submitRows(rows: Buffer, count: number, context: CallContext): Promise<PackedAnswer> {
     this.quota.admit(context.quotaOwner);
     const confirming = context.access.confirm(context.budget.workMs);
@@ -59,7 +59,9 @@ export class TransferWrites {
   }
 }
 
-/** Like `burnedIn`, for encoded outcomes. Successful ones, the vast majority, cost one comparison each. */
+/**
+ * Like `countIdConsumingRefusals`, for encoded outcomes. Successful ones, the vast majority, cost one comparison each.
+ */
 function burnedRows(outcomes: Buffer): number {
   const words = wordsOf(outcomes, outcomes.length);
   let burned = 0;

@@ -1,4 +1,4 @@
-/** Creates, shows, pauses and deletes webhooks, for all APIs. What they send is the work of src/webhooks. */
+/** Creates, lists, pauses and deletes webhooks, for all APIs. Delivery is implemented in src/webhooks. */
 import { randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type MessageTypeDefinition } from '@grpc/proto-loader';
@@ -32,7 +32,10 @@ export interface NewWebhook {
   readonly url: string;
   /** Undefined for all records. */
   readonly filter: FilterRequest | undefined;
-  /** Offset of the first record in each partition of the ledger; undefined for the next one that is written. */
+  /**
+   * Offset of the first record to deliver in each partition of the ledger. If undefined, only new records are
+   * delivered.
+   */
   readonly from: number | undefined;
 }
 
@@ -45,9 +48,9 @@ export interface WebhookView {
   readonly state: 'active' | 'failing' | 'paused';
   readonly reason: string;
   readonly since: number;
-  /** Everything before these offsets is done, one for each partition of the ledger. */
+  /** For each partition of the ledger, the offset before which all records have been processed. */
   readonly nextOffsets: readonly number[];
-  /** Records that are not done, whether they fit the filter or not. */
+  /** Number of unprocessed records, whether or not they match the filter. */
   readonly lag: number;
 }
 
@@ -59,7 +62,7 @@ const STATES = {
 const DEFAULT_OVERLAP_MS = 86_400_000;
 const PAUSED_BY_HAND = 'Paused by an operator.';
 
-/** @returns the secret, which nobody can find out again */
+/** @returns the signing secret, which the API never shows again */
 export async function createWebhook(port: NodePort, asked: NewWebhook, context: CallContext): Promise<string> {
   const { name, filter, from } = asked;
   checkName(name);
@@ -81,7 +84,7 @@ export async function createWebhook(port: NodePort, asked: NewWebhook, context: 
   const result = await change(port, { kind: 'create_webhook', ...fields }, context);
   if (result === ResultCode.OK) return secretText(secret);
   if (result === ResultCode.LIMIT_VIOLATED) {
-    const message = `The cluster has ${MOST_WEBHOOKS} webhooks, and no more are taken.`;
+    const message = `The cluster has reached the limit of ${MOST_WEBHOOKS} webhooks.`;
     throw new Fault('FAILED_PRECONDITION', 'TOO_MANY_WEBHOOKS', message);
   }
   const message = `There is a webhook "${name}". Delete it first, or choose another name.`;
@@ -89,8 +92,8 @@ export async function createWebhook(port: NodePort, asked: NewWebhook, context: 
 }
 
 /**
- * Gives the webhook a new secret, and returns it.
- * @param overlapMs for how long requests are signed with the earlier secrets, too; a day by default
+ * Gives the webhook a new secret and returns it.
+ * @param overlapMs how long requests are also signed with the earlier secrets; one day by default
  */
 export async function rotateWebhookSecret(
   port: NodePort,
@@ -120,14 +123,14 @@ export async function pauseWebhook(port: NodePort, name: string, context: CallCo
   await report(port, name, WebhookState.PAUSED, PAUSED_BY_HAND, context);
 }
 
-/** It goes on with the record that it was paused at. */
+/** Resumes delivery at the record where the webhook was paused. */
 export async function resumeWebhook(port: NodePort, name: string, context: CallContext): Promise<void> {
   await report(port, name, WebhookState.ACTIVE, '', context);
 }
 
 /**
- * In the order of creation.
- * @param fullUrls shows the credentials that URLs may contain
+ * Lists the webhooks in order of creation.
+ * @param fullUrls whether to show the credentials that URLs may contain
  */
 export async function listWebhooks(
   port: NodePort,
@@ -145,7 +148,7 @@ export async function listWebhooks(
   });
 }
 
-/** The next offset in each partition of the ledger. */
+/** Returns the next offset of each partition of the ledger. */
 function endsOf(port: NodePort, { budget }: Pick<CallContext, 'budget'>): Promise<readonly number[]> {
   const partitions = Array.from({ length: port.partitions?.count ?? 1 }, (_, partition) => port.group(partition));
   const ends = partitions.map((partition) => partition.leaderOffset(budget.workMs));

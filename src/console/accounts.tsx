@@ -12,7 +12,7 @@ interface AccountPage {
 
 const PAGE = 100;
 
-/** @param start of the names that are shown first */
+/** @param start the initial name prefix */
 export function Accounts({ start = '' }: { start?: string | undefined }) {
   const [prefix, setPrefix] = useState(start);
   const path = `/api/v1/accounts?page_size=${PAGE}&prefix=${encodeURIComponent(prefix)}`;
@@ -25,7 +25,7 @@ export function Accounts({ start = '' }: { start?: string | undefined }) {
   };
   const last = pages.at(-1) ?? first.value;
   const isEmpty = [first.value, ...pages].every((page) => !page || page.accounts.length === 0);
-  // A page looks at a limited number of accounts, and may have none of those that are sought.
+  // The server scans a limited number of accounts per page, so a page can be empty although later pages have matches.
   useEffect(() => {
     if (isEmpty && last && last.next_page_token !== '') void more(last.next_page_token).catch(first.reload);
   }, [last]);

@@ -1,4 +1,4 @@
-/** Calls of the node that answers the page. */
+/** HTTP calls to the node that the console currently uses. */
 import { currentNode, HOME } from './node';
 import { fetchElsewhere } from './reach';
 
@@ -7,24 +7,24 @@ const PATIENCE_MS = 10_000;
 
 export type Json = Readonly<Record<string, unknown>>;
 
-/** What the node answered instead of a result, or that it did not answer. */
+/** An error response from the node, or the lack of any response. */
 export class CallError extends Error {
   constructor(
     message: string,
-    /** 0 without an answer. */
+    /** HTTP status; 0 if there was no response. */
     readonly status: number,
     readonly code: string,
   ) {
     super(message);
   }
 
-  /** Another token may be allowed what this one is not. */
+  /** Whether a different access token might succeed. */
   get asksForToken(): boolean {
     return this.status === 401 || this.status === 403;
   }
 }
 
-/** Kept until the tab is closed. */
+/** Stores the access token until the tab is closed. */
 export function useToken(token: string): void {
   sessionStorage.setItem(TOKEN, token);
 }
@@ -53,7 +53,7 @@ export function get<T>(path: string): Promise<T> {
   return getFrom(currentNode(), path, PATIENCE_MS);
 }
 
-/** @param node as in ./node.ts */
+/** @param node base URL of the node; see ./node.ts */
 export async function getFrom<T>(node: string, path: string, patienceMs: number): Promise<T> {
   const signal = AbortSignal.timeout(patienceMs);
   const answer = await answerOf(path, { signal }, node).catch(noAnswer);
@@ -65,22 +65,22 @@ function noAnswer(error: unknown): never {
   throw new CallError('This node does not answer in time.', 0, 'no_answer');
 }
 
-/** Only the page of a node itself may change something there. */
+/** Sends a write. Writes are allowed only to the node that served the page. */
 export async function post<T>(path: string, body: object): Promise<T> {
   if (currentNode() !== HOME) {
-    throw new CallError('The node of this page is gone. Open the page of another one to change something.', 0, 'away');
+    throw new CallError('The node that served this page is unreachable. To make changes, open the console of another node.', 0, 'away');
   }
   return (await answerOf(path, { method: 'POST', body: JSON.stringify(body) })).json() as Promise<T>;
 }
 
-/** About a million lines; `ledger statement` prints more. */
+/** Maximum number of pages in a download, about a million lines. `ledger statement` can print more. */
 const MOST_PAGES = 1_000;
 
-/** Saves all pages of an answer as one file. */
+/** Downloads all pages of a response and saves them as one file. */
 export async function downloadPages(path: string, name: string, onPage: (count: number) => void): Promise<void> {
   const parts: Blob[] = [];
   for (let token = ''; parts.length === 0 || token !== '';) {
-    if (parts.length === MOST_PAGES) throw new Error('This is too much for a browser. Choose fewer days.');
+    if (parts.length === MOST_PAGES) throw new Error('The export is too large for a browser. Choose a shorter date range.');
     const answer = await answerOf(`${path}${token === '' ? '' : `&page_token=${encodeURIComponent(token)}`}`, {});
     parts.push(await answer.blob());
     token = answer.headers.get('Ledger-Next-Page-Token') ?? '';
@@ -101,7 +101,7 @@ export interface ServerEvent {
   readonly data: string;
 }
 
-/** Server-sent events. EventSource could not send a token. */
+/** Reads server-sent events with `fetch`, because EventSource cannot send an access token. */
 export async function* events(path: string, signal: AbortSignal): AsyncGenerator<ServerEvent> {
   const response = await answerOf(path, { signal });
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();

@@ -4,7 +4,7 @@ import 'uplot/dist/uPlot.min.css';
 
 export interface Line {
   readonly name: string;
-  /** One for each time; a null is a gap. */
+  /** One value per timestamp. Null leaves a gap. */
   readonly values: readonly (number | null)[];
 }
 
@@ -15,12 +15,12 @@ interface ChartProps {
   readonly lines: readonly Line[];
   readonly format?: (value: number) => string;
   readonly isStepped?: boolean;
-  /** How often the values were interrupted, for those who do not see it. */
+  /** Number of gaps in the data, which is announced to screen readers. */
   readonly gaps?: number;
 }
 
 const HEIGHT = 160;
-/** Colours in style.css: `--line-1` and so on. */
+/** Number of line colours defined in style.css, as `--line-1` and so on. */
 const COLOURS = 6;
 
 export function Chart({ title, times, lines, format = String, isStepped = false, gaps = 0 }: ChartProps) {

@@ -45,7 +45,7 @@ export function ClusterView({ cluster, samples }: { cluster: Cluster; samples: W
           <p>
             <button
               onClick={change(
-                `Let ${name} take a snapshot now? Writes go on meanwhile.`,
+                `Let ${name} take a snapshot now? Writes continue meanwhile.`,
                 `${name} has taken a snapshot.`,
                 '/api/v1/cluster/snapshots',
                 {},
@@ -66,7 +66,7 @@ export function ClusterView({ cluster, samples }: { cluster: Cluster; samples: W
 }
 
 function notAnOperator({ subject }: Access): string {
-  return `${subject === '' ? 'You' : subject} may look, but only those with the right "admin" may change the cluster.`;
+  return `${subject === '' ? 'You' : subject} may view the cluster, but changes require the "admin" permission.`;
 }
 
 function addressOf({ node, members }: Cluster): string {
@@ -75,7 +75,7 @@ function addressOf({ node, members }: Cluster): string {
 
 interface MembersProps {
   readonly cluster: Cluster;
-  /** What can be done with a voter that does not lead. */
+  /** Renders the action for a voter that is not the leader. */
   readonly action: ((member: Member) => ComponentChildren) | undefined;
 }
 
@@ -100,7 +100,7 @@ function Snapshots({ nodes }: { nodes: readonly Cluster[] }) {
   return (
     <Table
       caption="The newest snapshot of each node that answers"
-      head={['Node', 'State of', 'Size#', 'Entries since#']}
+      head={['Node', 'As of', 'Size#', 'Entries since#']}
       rows={nodes.map(({ node, groups: [first] }) => [
         ...[node.name, first?.snapshot && <Time micros={first.snapshot.time} />],
         ...[

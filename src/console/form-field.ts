@@ -1,4 +1,4 @@
-/** What was typed into a field of the form that is submitted. */
+/** Returns the trimmed value of a field of the submitted form. */
 export function typedIn(event: SubmitEvent, name: string): string {
   const field = (event.currentTarget as HTMLFormElement).elements.namedItem(name);
   return field instanceof HTMLInputElement ? field.value.trim() : '';

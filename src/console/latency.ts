@@ -2,8 +2,9 @@ import { type Sample } from './samples';
 import { type WriteSeconds } from './shapes';
 
 /**
- * How long the writes took that all nodes answered between two samples, in milliseconds; undefined if there were none.
- * @param share of the writes that were at most as slow, such as 0.99
+ * Returns a quantile of the write latency across all nodes between two samples, in milliseconds, or undefined if there
+ * were no writes.
+ * @param fraction the quantile, such as 0.99
  */
 export function writeMs(sample: Sample, before: Sample | undefined, share: number): number | undefined {
   const bounds = sample.cluster?.write_seconds?.bounds;
@@ -16,14 +17,17 @@ export function writeMs(sample: Sample, before: Sample | undefined, share: numbe
   return quantile(counts, bounds, share);
 }
 
-/** A node that has started again counts from zero, and is left out once. */
+/**
+ * Adds the increase of each bucket to `counts`. A restarted node counts from zero again, so it is skipped for one
+ * sample.
+ */
 function addNew(counts: number[], now: WriteSeconds, then: WriteSeconds): void {
   const added = now.counts.map((count, i) => count - (then.counts[i] ?? 0));
   if (added.some((count) => count < 0)) return;
   added.forEach((count, i) => (counts[i]! += count));
 }
 
-/** Within a bucket, the values are taken to be spread evenly, as Prometheus does. */
+/** Estimates a quantile, assuming as Prometheus does that the values within a bucket are evenly distributed. */
 function quantile(counts: readonly number[], bounds: readonly number[], share: number): number | undefined {
   const total = counts.reduce((sum, count) => sum + count, 0);
   if (total === 0) return undefined;

@@ -16,7 +16,10 @@ interface Answer<T> {
   readonly error: Error | undefined;
 }
 
-/** Loads something for as long as a page shows it, and again every `everyMs`. What was loaded stays while a later call fails. */
+/**
+ * Fetches `path` while the component is mounted, and again every `intervalMs`. The last value is kept if a later
+ * request fails.
+ */
 export function useLoaded<T>(path: string, everyMs = 0): Loaded<T> {
   const [found, setFound] = useState<Answer<T>>({ path, value: undefined, error: undefined });
   const [round, setRound] = useState(0);
@@ -48,7 +51,7 @@ export function useLoaded<T>(path: string, everyMs = 0): Loaded<T> {
   return { value, error, reload };
 }
 
-/** Shows what is wrong, with a field for a token if that can help. */
+/** Shows an error, with a form for an access token if one could help. */
 export function Fault({ error, retry }: { error: Error | undefined; retry: () => void }) {
   if (!error) return <p role="status" />;
   return (
@@ -75,7 +78,7 @@ function TokenForm({ done }: { done: () => void }) {
   );
 }
 
-/** A page that shows one answer of the node. */
+/** Renders `children` with the loaded value, or shows the error or a loading message. */
 export function Loading<T>({ of, children }: { of: Loaded<T>; children: (value: T) => ComponentChildren }) {
   return (
     <>

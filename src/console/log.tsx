@@ -6,7 +6,7 @@ import { Table, Time } from './table';
 
 const MOST = 200;
 const SHOWN_BEFORE = 50;
-/** Pause before the log is followed again after its stream has ended. */
+/** Delay before reconnecting after the event stream has ended. */
 const AGAIN_MS = 1_000;
 
 interface LogRecord {
@@ -18,7 +18,7 @@ interface LogRecord {
   readonly value?: string;
 }
 
-/** The newest records, as they come. */
+/** Shows the newest records as they arrive. */
 export function Log({ nextOffset }: { nextOffset: number }) {
   const [records, setRecords] = useState<readonly LogRecord[]>([]);
   const [error, setError] = useState<CallError>();
@@ -69,7 +69,7 @@ export function Log({ nextOffset }: { nextOffset: number }) {
   );
 }
 
-/** Fields that say nothing are left out. */
+/** Formats the content of a record, omitting fields that are empty, zero or false. */
 function contentOf({ fields, value }: LogRecord): string {
   if (!fields) return value ?? 'bytes';
   const said = Object.entries(fields).filter(([, field]) => !['', '0', 0, false].includes(field as string));

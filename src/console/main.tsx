@@ -23,14 +23,16 @@ const PAGES = {
   webhooks: 'Webhooks',
 };
 
-/** The page is behind `#`, so that links can be shared and every node answers them. */
+/**
+ * Returns the current route. It is kept in the URL fragment, so that every view has a link that works on every node.
+ */
 function usePlace(): readonly string[] {
   const read = (): readonly string[] => location.hash.replace(/^#\/?/, '').split('/').map(decodeURIComponent);
   const [place, setPlace] = useState(read);
   useEffect(() => {
     const changed = (): void => {
       setPlace(read());
-      // As a browser does with a new page: reading begins at its top.
+      // Move the focus and scroll to the top, as a browser does when it loads a new page.
       focusMain();
       scrollTo(0, 0);
     };
@@ -70,7 +72,7 @@ function App() {
   );
 }
 
-/** The hash belongs to the pages, so the browser cannot jump by itself. */
+/** Handles the skip link. The URL fragment is used for routing, so the browser cannot jump to `#main` itself. */
 function skip(event: Event): void {
   event.preventDefault();
   focusMain();
@@ -103,7 +105,7 @@ function Page({ page, name, part, watched }: PageProps) {
   return <p>There is no such page.</p>;
 }
 
-/** `/` goes to the search of a page. */
+/** Pressing `/` focuses the search field. */
 addEventListener('keydown', (event) => {
   const isTyping = event.target instanceof HTMLElement && event.target.matches('input, select, textarea');
   const search = ['main', 'nav']

@@ -1,10 +1,10 @@
-/** What has happened to the cluster while the page was open; on every page. */
+/** Notices, shown on every page, about cluster events since the console was opened. */
 import { Fault } from './loading';
 import { HOME, useCurrentNode } from './node';
 import { type Sample, type Watched } from './samples';
 import { type Cluster } from './shapes';
 
-/** How long a change of leader is told, in seconds. */
+/** How long the notice about a leader change is shown, in seconds. */
 const NEWS_SECONDS = 60;
 
 export function News({ samples, error }: Watched) {
@@ -13,7 +13,7 @@ export function News({ samples, error }: Watched) {
   const now = clusters.at(-1)?.cluster;
   return (
     <>
-      {/* The next look has the token already. */}
+      {/* No retry is needed, because the next poll uses the new access token. */}
       <Fault error={error} retry={() => undefined} />
       {!error && node !== HOME && (
         <p role="alert" class="warning">
@@ -26,7 +26,7 @@ export function News({ samples, error }: Watched) {
   );
 }
 
-/** The newest change, unless it is old. */
+/** Describes the latest leader change, or returns an empty string if there was none recently. */
 function changeOfLeader(samples: readonly (Sample & { readonly cluster: Cluster })[]): string {
   const last = samples.at(-1);
   const at = samples.findLastIndex(({ cluster }, i) => i > 0 && cluster.leader !== samples[i - 1]?.cluster.leader);
@@ -34,6 +34,6 @@ function changeOfLeader(samples: readonly (Sample & { readonly cluster: Cluster 
   const before = samples.slice(0, at).findLast(({ cluster }) => cluster.leader !== null)?.cluster.leader;
   const time = new Date(samples[at]!.time * 1_000).toLocaleTimeString();
   const { leader } = last.cluster;
-  if (leader === null) return `${before ?? 'The leader'} does not lead any more since ${time}, and no other node yet.`;
+  if (leader === null) return `${before ?? 'The leader'} stopped leading at ${time}, and there is no new leader yet.`;
   return before === undefined || before === leader ? '' : `${leader} leads since ${time}, instead of ${before}.`;
 }

@@ -1,7 +1,7 @@
-/** Which node answers the page: the one that served it, or another one while that is gone. */
+/** Tracks which node the console calls: the node that served the page, or another one while that node is down. */
 import { useEffect, useState } from 'preact/hooks';
 
-/** The node that served the page, as the beginning of a URL. */
+/** Base URL of the node that served the page. It is empty, so that requests use relative URLs. */
 export const HOME = '';
 
 let current = HOME;
@@ -17,7 +17,7 @@ export function goOnAt(url: string): void {
   for (const changed of watchers) changed(url);
 }
 
-/** The same for components, which are drawn again when it changes. */
+/** Hook version of `currentNode`, which re-renders the component when the node changes. */
 export function useCurrentNode(): string {
   const [url, setUrl] = useState(current);
   useEffect(() => {

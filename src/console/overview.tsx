@@ -31,7 +31,7 @@ export function Overview({ samples }: Watched) {
       <div class="charts">
         <Chart title="Records a second" {...shared} lines={[line(recordsPerSecond)]} />
         <Chart
-          title="Time to answer a write"
+          title="Write latency"
           {...shared}
           lines={[
             line((sample, before) => writeMs(sample, before, 0.5), 'median'),
@@ -40,7 +40,7 @@ export function Overview({ samples }: Watched) {
           format={inMs}
         />
         <Chart
-          title="A read that a majority confirms"
+          title="Linearizable read latency"
           {...shared}
           lines={[line(({ readMs }) => readMs)]}
           format={inMs}
@@ -69,7 +69,7 @@ function summaryOf({ leader, node, projection }: Cluster): string {
   return `${leader === null ? 'No node leads' : `${leader} leads`}; this page is from ${node.name}.${rows}`;
 }
 
-/** Writes need a majority of the voters. */
+/** Warns about conditions that stop writes or soon could. Writes need a majority of the voters. */
 function Warnings({ cluster: { members, disk, leader } }: { cluster: Cluster }) {
   const voters = members.filter(({ suffrage }) => suffrage === 'voter');
   const alive = voters.filter(({ liveness }) => liveness === 'alive').length;
@@ -96,7 +96,7 @@ function recordsPerSecond(sample: Sample, before: Sample | undefined): number | 
   return Math.max(0, Math.round((now - then) / (sample.time - before.time)));
 }
 
-/** Compared with all that is committed, as far as any node knows. */
+/** Returns how many entries the node has yet to apply, relative to the highest commit index of any node. */
 function entriesBehind(node: Cluster, { nodes }: Sample): number | undefined {
   const own = node.groups[0];
   return own && Math.max(...nodes.map(({ groups }) => groups[0]?.commit_index ?? 0)) - own.applied_index;

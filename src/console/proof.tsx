@@ -3,7 +3,10 @@ import { Loading, useLoaded } from './loading';
 import { type TransferProof } from './shapes';
 import { Time, TransferLink } from './table';
 
-/** What a node signs about the log that has the transfer. The command checks it, since a page of the node proves nothing. */
+/**
+ * Shows a transfer's signed proof. Verification is left to the CLI, because a page served by the node cannot vouch for
+ * that node.
+ */
 export function ProofView({ id }: { id: string }) {
   const proof = useLoaded<TransferProof>(`/api/v1/transfers/${encodeURIComponent(id)}/proof`);
   const file = `proof-${id}.json`;
@@ -31,7 +34,7 @@ export function ProofView({ id }: { id: string }) {
               </dd>
               <dt>Entries of the log</dt>
               <dd>{found.head.size}</dd>
-              <dt>Their root</dt>
+              <dt>Root hash</dt>
               <dd>
                 <code>{found.head.root}</code>
               </dd>

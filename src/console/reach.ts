@@ -1,12 +1,15 @@
 /**
- * The page itself may only call nodes that the cluster had when it was loaded, because of its policy. An empty frame of the same
- * node is loaded again whenever the cluster has others, and its calls reach them.
+ * The page's Content Security Policy only allows calls to the nodes that the cluster had when the page was loaded. So
+ * other nodes are called through a hidden frame from the same node, which is reloaded with a fresh policy whenever the
+ * membership changes.
  */
 let frame: HTMLIFrameElement | undefined;
 let wanted = '';
 let reachable: ReadonlySet<string> = new Set();
 
-/** Call this with the URLs that the node of this page has just told. */
+/**
+ * Reloads the frame if the member URLs have changed. Call it with the URLs that the page's own node has just reported.
+ */
 export function reach(urls: readonly string[]): void {
   const all = [...urls].sort().join(' ');
   if (all === wanted) return;
@@ -15,13 +18,13 @@ export function reach(urls: readonly string[]): void {
   next.hidden = true;
   next.src = '/reach';
   next.addEventListener('load', () => {
-    // Another document: the node did not answer.
+    // An inaccessible document is the browser's error page, which means that the node did not answer.
     if (next.contentDocument === null) {
       next.remove();
       wanted = '';
       return;
     }
-    // Calls under way in the old frame end. Whoever follows the log begins again.
+    // Removing the old frame aborts its requests in flight. The log view then reconnects.
     frame?.remove();
     frame = next;
     reachable = new Set(urls);

@@ -1,4 +1,4 @@
-/** What the cluster said each second while the page was open. */
+/** Samples the cluster's status once a second while the page is open. */
 import { useEffect, useState } from 'preact/hooks';
 import { type CallError, getFrom } from './api';
 import { currentNode, goOnAt, HOME } from './node';
@@ -6,20 +6,20 @@ import { isReachable, reach } from './reach';
 import { type Cluster } from './shapes';
 
 const EVERY_MS = 1_000;
-/** A node that is gone is noticed within two seconds. */
+/** With this timeout, a node that is down is noticed within two seconds. */
 const PATIENCE_MS = 900;
 const MOST = 600;
-/** A node that this browser has never reached is left alone after so many attempts. */
+/** A node that this browser has never reached is no longer polled after this many attempts. */
 const MOST_ATTEMPTS = 3;
 
 export interface Sample {
   /** Seconds since the Unix epoch. */
   readonly time: number;
-  /** Undefined while no node answers, and between two nodes or leaders: a gap in the charts. */
+  /** Undefined if no node answered, or to mark a change of node or leader. The charts show a gap there. */
   readonly cluster?: Cluster;
-  /** All nodes that answered, each with what it said of itself. */
+  /** The status reported by each node that answered. */
   readonly nodes: readonly Cluster[];
-  /** How long a read took that a majority confirmed. */
+  /** Latency of a linearizable read, in milliseconds. */
   readonly readMs?: number;
 }
 
@@ -33,12 +33,12 @@ interface Found {
   readonly cluster: Cluster;
 }
 
-/** Asks all nodes, and chooses the one that answers the page. */
+/** Polls all nodes and chooses the one that the console calls. */
 class Lookout {
   private known: Cluster | undefined;
   /** The name of the node that served the page. */
   private home: string | undefined;
-  /** By URL, until it answers. */
+  /** Connection attempts by URL. The count is -Infinity once a node has answered, so that it is always polled. */
   private readonly attempts = new Map<string, number>();
 
   /** Rejects with a CallError if no node answers. */
@@ -76,19 +76,19 @@ class Lookout {
   }
 }
 
-/** Of the members: no other node may be called. */
+/** Returns the console URLs of the Raft members. No other node may be called. */
 function urlsOf({ members }: Cluster): string[] {
   return members.flatMap(({ suffrage, page_url: url }) => (suffrage === 'none' || url === null ? [] : [url]));
 }
 
-/** The node that served the page if it can, then the one that answered last, and one that knows a leader before others. */
+/** Prefers a node that knows a leader, then the node that served the page, then the current node. */
 function choose(found: readonly Found[]): Found | undefined {
   const rank = ({ url, cluster }: Found): number =>
     (cluster.leader === null ? 0 : 4) + (url === HOME ? 2 : url === currentNode() ? 1 : 0);
   return [...found].sort((one, other) => rank(other) - rank(one))[0];
 }
 
-/** One that answers but wants a token is better news than silence. */
+/** Prefers an error response, such as one that asks for an access token, to a connection failure. */
 function errorOf(answers: readonly PromiseSettledResult<Found>[]): CallError {
   const errors = answers.map((answer) => (answer as PromiseRejectedResult).reason as CallError);
   return errors.find(({ status }) => status !== 0) ?? errors[0]!;

@@ -1,4 +1,4 @@
-/** The search of every page: a transfer by its id, or accounts by the beginning of their name. */
+/** The search box on every page. It finds a transfer by id, or accounts by name prefix. */
 import { type CallError, get } from './api';
 import { typedIn } from './form-field';
 
@@ -29,7 +29,7 @@ async function placeOf(text: string): Promise<string> {
   return `#/find/${word}`;
 }
 
-/** True as well if the node does not say: the page shows why. */
+/** Also resolves to true on other errors, so that the target page can show the error. */
 async function exists(path: string): Promise<boolean> {
   return get(path).then(
     () => true,

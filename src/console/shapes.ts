@@ -1,4 +1,4 @@
-/** What the node answers, as far as the page shows it. docs/api-http.md describes all of it. */
+/** The parts of the API responses that the console uses. docs/api-http.md describes the full responses. */
 
 export interface Cluster {
   readonly cluster_id: string;
@@ -20,7 +20,7 @@ export interface WriteSeconds {
 export interface Access {
   /** Empty without credentials. */
   readonly subject: string;
-  /** What the caller may do to everything. */
+  /** The actions that the caller may perform on all objects. */
   readonly everywhere: readonly string[];
   /** Whether the caller may make the payment that it asked about. */
   readonly transfer?: boolean;
@@ -32,7 +32,7 @@ export interface Member {
   readonly suffrage: string;
   readonly liveness: string;
   readonly is_leader: boolean;
-  /** Null if the node that answers does not know it. */
+  /** Null if the responding node does not know the member's console URL. */
   readonly page_url: string | null;
 }
 

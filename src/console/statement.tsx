@@ -1,4 +1,4 @@
-/** The balance of an account over time, its statement, and both for a span of days. */
+/** An account's statement and balance chart, optionally limited to a date range. */
 import { useEffect, useState } from 'preact/hooks';
 import { downloadPages, get } from './api';
 import { Chart } from './chart';
@@ -7,12 +7,12 @@ import { type Account, type Entry, type Statement as Page } from './shapes';
 import { AccountLink, Table, Time, TransferLink } from './table';
 
 const PAGE = 100;
-/** Of a balance over a time with more entries than a page has. */
+/** Number of balance samples in the chart when the range has more than one page of entries. */
 const POINTS = 40;
 const DAY_MS = 86_400_000;
 
 interface Span {
-  /** Days such as `2026-01-31`; empty for no limit. The last one is included. */
+  /** Dates such as `2026-01-31`, or empty for no limit. Both ends are inclusive. */
   readonly from: string;
   readonly to: string;
 }
@@ -31,7 +31,7 @@ export function Statement({ account }: { account: Account }) {
   const shown = pages.length > 0 ? pages : [first.value];
   const next = shown.at(-1)!.next_page_token;
   const more = async (): Promise<void> => {
-    // From here on, the pages belong together, and the first is not asked again.
+    // Keep the current first page from now on, so that it stays consistent with the pages that follow it.
     const page = await get<Page>(`${path}&page_token=${encodeURIComponent(next)}`);
     setFurther({ path, pages: [...shown, page] });
   };
@@ -83,7 +83,7 @@ interface BalanceProps {
   readonly newest: Page;
 }
 
-/** Exact if all entries are here; otherwise asked for at some points in time. The curve is for the eye. */
+/** Charts the balance: exactly if all entries fit on one page, otherwise approximately from samples. */
 function Balance({ account, span, newest }: BalanceProps) {
   const [points, setPoints] = useState<Points>({ times: [], values: [] });
   const isWhole = newest.next_page_token === '';
@@ -118,7 +118,7 @@ function pointsOf(entries: readonly Entry[]): Points {
   };
 }
 
-/** Asks for one point after the other, so that the rest of the page does not wait behind them. */
+/** Fetches the samples one at a time, so that the page's other requests are not queued behind them. */
 async function pointsIn({ name, opened_at }: Account, { from, to }: Span, isWanted: () => boolean): Promise<Points> {
   const opened = opened_at / 1_000;
   const start = Math.max(opened, from === '' ? 0 : Date.parse(from));
@@ -131,7 +131,7 @@ async function pointsIn({ name, opened_at }: Account, { from, to }: Span, isWant
   return { times: times.map((time) => time / 1_000), values };
 }
 
-/** Null if the node cannot say: the curve has a gap there, and the statement says why. */
+/** Resolves to null if the request fails. The chart then has a gap, and the statement shows the error. */
 async function balanceAt(name: string, time: number): Promise<number | null> {
   const at = new Date(time).toISOString();
   const path = `/api/v1/accounts/${encodeURIComponent(name)}/balance?consistency=stale&at=${at}`;

@@ -45,7 +45,7 @@ export function StreamList({ cluster }: { cluster: Cluster }) {
       <Loading of={sagas}>
         {({ sagas: found }) => (
           <Table
-            caption="Transfers between partitions that are under way"
+            caption="Cross-partition transfers in progress"
             head={['Id', 'Status', 'Amount#']}
             rows={found.map(({ id, status, amount }) => [id, status, amount])}
             empty="None."

@@ -2,7 +2,7 @@ import { type ComponentChildren } from 'preact';
 
 interface TableProps {
   readonly caption: string;
-  /** A name with `#` at its end has numbers below it. */
+  /** Column titles. A trailing `#` marks a numeric column. */
   readonly head: readonly string[];
   readonly rows: readonly (readonly ComponentChildren[])[];
   readonly empty?: string;
@@ -40,7 +40,7 @@ export function Table({ caption, head, rows, empty = 'Nothing yet.' }: TableProp
   );
 }
 
-/** @param micros since the Unix epoch */
+/** @param micros microseconds since the Unix epoch */
 export function Time({ micros }: { micros: number }) {
   const date = new Date(micros / 1_000);
   return <time dateTime={date.toISOString()}>{date.toLocaleString()}</time>;

@@ -73,7 +73,7 @@ export function TransferView({ id }: { id: string }) {
               <Optional name="By" value={one.subject} />
               <Optional name="Transaction" value={one.transaction} />
               {one.hold && <HoldFields hold={one.hold} />}
-              <Optional name="Of the hold" value={one.pending_id} isTransfer />
+              <Optional name="Original hold" value={one.pending_id} isTransfer />
               <Optional name="Reverses" value={one.reverses} isTransfer />
               {one.reversed_by.map((reversal) => (
                 <Optional key={reversal} name="Reversed by" value={reversal} isTransfer />
@@ -105,10 +105,10 @@ function HoldFields({ hold }: { hold: Hold }) {
   );
 }
 
-/** How far the transfers of a transaction are looked for: they follow each other in the log. */
+/** How many offsets on each side are searched for the transfers of a transaction, which are contiguous in the log. */
 const NEAR = 100;
 
-/** The transfers that were done together with this one. */
+/** Shows the transfers that belong to the same transaction as this one. */
 function Linked({ transfer: { offset, transaction } }: { transfer: Transfer }) {
   const range = `from=${Math.max(0, offset - NEAR)}&to=${offset + NEAR}`;
   const list = useLoaded<{ transfers: readonly Transfer[] }>(`/api/v1/transfers?page_size=${2 * NEAR}&${range}`);
@@ -124,7 +124,9 @@ function Linked({ transfer: { offset, transaction } }: { transfer: Transfer }) {
   );
 }
 
-/** What a transfer moved or held, which for a balancing one is less than it asked for. */
+/**
+ * Returns the amount that a transfer moved or held. For a balancing transfer, it can be less than the requested amount.
+ */
 function amountOf({ amount, amount_moved: moved, hold, ledger }: Transfer): string {
   return `${hold?.amount ?? (/[1-9]/.test(moved) ? moved : amount)} ${ledger}`;
 }
@@ -153,7 +155,7 @@ function Optional({ name, value, isTransfer = false }: { name: string; value: st
   );
 }
 
-/** Shows something only to those who may pay from one account to the other. */
+/** Renders its children only if the user may pay from one account to the other. */
 function MayPay({
   ledger,
   from,
@@ -169,14 +171,14 @@ function MayPay({
   return value?.transfer === true ? <>{children}</> : null;
 }
 
-/** What can follow a transfer, for those who may do it. */
+/** Buttons to post, void or reverse a transfer, shown to users who have the permission. */
 function Actions({ transfer, place, done }: { transfer: Transfer; place: string; done: () => void }) {
   const [error, setError] = useState<Error>();
   const [isBusy, setBusy] = useState(false);
   const follow = (action: 'post' | 'void' | 'reverse', question: string) => (): void => {
     if (!confirm(question)) return;
     setBusy(true);
-    // One id for one click, so that nothing moves twice.
+    // Each click gets one id, so that a retried request cannot move money twice.
     const answered = post(`${place}/${action}`, { request_id: newId() }).then(() => setError(undefined), setError);
     void answered.then(() => {
       setBusy(false);
@@ -213,7 +215,7 @@ function Actions({ transfer, place, done }: { transfer: Transfer; place: string;
   );
 }
 
-/** A UUID of version 7: a ledger with `--dedup-age` takes only ids that contain their time. */
+/** Returns a version 7 UUID, because a ledger with `--dedup-age` accepts only ids that contain a timestamp. */
 function newId(): string {
   const random = Array.from(crypto.getRandomValues(new Uint8Array(10)), (byte) => byte.toString(16).padStart(2, '0'));
   const hex = random.join('');

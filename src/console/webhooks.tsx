@@ -8,7 +8,7 @@ interface Webhooks {
     readonly state: string;
     readonly reason: string;
     readonly since: number;
-    /** By partition of the ledger. */
+    /** Next offset in each partition of the ledger. */
     readonly next_offsets: readonly number[];
     readonly lag: number;
   }[];
@@ -27,7 +27,7 @@ export function WebhookList() {
             rows={found.map(({ name, url, state, reason, since, next_offsets, lag }) => [
               ...[name, url, state, <Time micros={since} />, reason, next_offsets.join(', '), lag],
             ])}
-            empty="None. ledger webhook create makes one."
+            empty="No webhooks. Create one with the command ledger webhook create."
           />
         )}
       </Loading>

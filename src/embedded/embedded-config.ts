@@ -3,30 +3,33 @@ import { mergeSources } from '../node/config/sources';
 import type { EventLog } from '../platform/environment';
 
 export interface EmbeddedOptions {
-  /** A folder that keeps the ledger. Default: everything is in memory and lost when the process ends. */
+  /** The folder in which the ledger is stored. Default: everything is in memory and lost when the process ends. */
   readonly dataDir?: string;
   /** The port for gRPC on 127.0.0.1. Default: a free one. */
   readonly port?: number;
-  /** The port for HTTP and the console on 127.0.0.1; 0 takes a free one. Default: no HTTP. */
+  /** The port for HTTP and the console on 127.0.0.1; 0 selects a free port. Default: no HTTP. */
   readonly httpPort?: number;
-  /** Accounts of the ledger `USD` open by themselves and may be overdrawn, as with `ledger-node --dev`. For a new ledger. */
+  /**
+   * Accounts in the ledger `USD` are opened on first use and may be overdrawn, as with `ledger-node --dev`. This
+   * applies only when the ledger is first created.
+   */
   readonly dev?: boolean;
   /**
-   * Rows for statements, balances of the past and SQL: `embedded` starts a Postgres in another process, `postgres://…` uses a
-   * server. Default: `off`.
+   * The database for statements, historical balances and SQL: `embedded` starts a Postgres in another process, and
+   * `postgres://…` uses an existing server. Default: `off`.
    */
   readonly databaseUrl?: string;
-  /** Gets what a node writes to its log, such as a pino logger. Default: nothing is logged. */
+  /** A logger for the node's messages, such as a pino logger. Default: nothing is logged. */
   readonly log?: EventLog;
   /**
-   * The ledger cannot go on, for example because a write to the disk failed, and has been stopped. Without this, the error is
-   * thrown and ends the process.
+   * Called after the ledger has stopped because of a fatal error, such as a failed disk write. Without this callback,
+   * the error is thrown and ends the process.
    */
   readonly onFailure?: (error: unknown) => void;
 }
 
 const NODE_NAME = 'embedded';
-/** There is nobody to wait for before an election, and no heartbeat to miss. */
+/** Short timeouts, because a single node has no peers to wait for and no heartbeats to miss. */
 const TIMING = { 'election-timeout': '20ms-40ms', 'heartbeat-interval': '10ms' };
 const KNOWN: readonly (keyof EmbeddedOptions)[] = [
   'dataDir',
@@ -39,7 +42,9 @@ const KNOWN: readonly (keyof EmbeddedOptions)[] = [
 ];
 const MAX_PORT = 65_535;
 
-/** The configuration of the node for these options. Throws a TypeError or an OptionError that names the wrong one. */
+/**
+ * Builds the node configuration from these options. Throws a TypeError or an OptionError that names the invalid option.
+ */
 export function nodeConfigOf(options: EmbeddedOptions, dataDir: string): NodeConfig {
   check(options);
   const { port = 0, httpPort, databaseUrl = 'off', dev = false } = options;
@@ -56,7 +61,7 @@ export function nodeConfigOf(options: EmbeddedOptions, dataDir: string): NodeCon
   return { ...nodeConfig(mergeSources(raw, {}, undefined), false), dev };
 }
 
-/** Programs in JavaScript have no compiler that would notice a misspelt option. */
+/** Validates the options at run time, because JavaScript callers have no compiler to catch a misspelt option. */
 function check(options: EmbeddedOptions): void {
   for (const name of Object.keys(options)) {
     if ((KNOWN as readonly string[]).includes(name)) continue;

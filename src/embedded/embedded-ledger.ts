@@ -13,15 +13,15 @@ import { nodeConfigOf, type EmbeddedOptions } from './embedded-config';
 export interface EmbeddedLedger {
   /** A connected client. `stop` closes it. */
   readonly client: LedgerClient;
-  /** Of gRPC, for further clients and the command `ledger --addr`. */
+  /** The gRPC address, for additional clients and for `ledger --addr`. */
   readonly address: string;
-  /** For browsers and HTTP clients, such as `http://127.0.0.1:8000`; undefined without `httpPort`. */
+  /** The base URL for browsers and HTTP clients, such as `http://127.0.0.1:8000`; undefined without `httpPort`. */
   readonly url: string | undefined;
   /** Finishes calls in progress and closes everything. Further calls return the same promise. */
   stop(): Promise<void>;
 }
 
-/** Maximum total length of the files of a ledger in memory. Writes beyond it are refused as on a full disk. */
+/** Maximum total file size of an in-memory ledger. Writes beyond it are refused as on a full disk. */
 const MEMORY_BYTES = 1024 * 1024 * 1024;
 
 /** The first start of the embedded Postgres takes a few seconds, and much longer on a busy machine. */
@@ -31,12 +31,13 @@ const SQL_POLL_MS = 50;
 const SILENT: EventLog = { debug: nothing, info: nothing, warn: nothing, error: nothing };
 
 function nothing(): void {
-  // Nobody asked for the log.
+  // Without the `log` option, messages are discarded.
 }
 
 /**
- * Starts a ledger in this process. It is a cluster of one node with the ledger `USD`, and listens on 127.0.0.1 only.
- * With the embedded database it resolves once SQL works. Rejects with an error that says what to do if an option or the folder cannot be used.
+ * Starts a ledger in this process. It is a single-node cluster with the ledger `USD`, and listens on 127.0.0.1 only.
+ * With the embedded database, it resolves once SQL queries work. If an option or the folder cannot be used, it rejects
+ * with an error that says what to do.
  *
  * @example
  * const ledger = await startLedger();
@@ -45,7 +46,7 @@ function nothing(): void {
  */
 export async function startLedger(options: EmbeddedOptions = {}): Promise<EmbeddedLedger> {
   const inMemory = options.dataDir === undefined;
-  // In memory, only an embedded Postgres uses this folder.
+  // For an in-memory ledger, only an embedded Postgres uses this folder.
   const dataDir = options.dataDir ?? join(tmpdir(), `ledger-embedded-${randomUUID()}`);
   const config = nodeConfigOf(options, dataDir);
   const parts: ProgramParts = {
@@ -79,7 +80,7 @@ export async function startLedger(options: EmbeddedOptions = {}): Promise<Embedd
   };
 }
 
-/** A projection that is paused may still have its rows, so it does not keep the ledger from starting. */
+/** Waits until SQL queries work. A paused projection may still serve its rows, so it does not block startup. */
 async function untilSqlWorks(client: LedgerClient): Promise<void> {
   const deadline = performance.now() + SQL_START_TIMEOUT_MS;
   for (;;) {
@@ -105,7 +106,7 @@ async function answersSql(client: LedgerClient): Promise<boolean> {
 
 function reportFailure(error: unknown, onFailure: EmbeddedOptions['onFailure']): void {
   if (onFailure) onFailure(error);
-  // Outside of any promise, so that it is an uncaught exception.
+  // Throw outside of any promise, so that the error becomes an uncaught exception.
   else
     setImmediate(() => {
       throw error;

@@ -1,4 +1,4 @@
-/** A whole ledger in this process. See docs/embedded.md. */
+/** Runs a complete ledger in this process. See docs/embedded.md. */
 export type { EmbeddedOptions } from './embedded-config';
 export { type EmbeddedLedger, startLedger } from './embedded-ledger';
 export * from '../client';

@@ -46,7 +46,7 @@ const post = { id: 'p', kind: POST, pending_id: 'h' };
 const back = { id: 'r', reverses: 'x' };
 const linked = (...members: TransferOut[]): TransferOut[] => members.map((member) => ({ ...member, group: 'g' }));
 
-/** What was there before, and what is answered with the result of that name. */
+/** A result name, the transfers that set up the state, and the transfers that provoke that result. */
 type Case = readonly [name: string, before: readonly TransferOut[], probe: readonly TransferOut[]];
 
 const differs = (field: string, other: TransferOut): Case => [
@@ -55,7 +55,7 @@ const differs = (field: string, other: TransferOut): Case => [
   [{ ...pay, ...other }],
 ];
 
-/** In the order of the rules of money. */
+/** Results of transfers, in the order in which docs/rules-of-money.md checks them. */
 const OF_TRANSFERS: readonly Case[] = [
   ['amount_must_not_be_zero', [], [{ ...pay, amount: '0.00' }]],
   ['amount_too_large', [], [{ ...pay, amount: `1${'0'.repeat(36)}` }]],
@@ -99,12 +99,12 @@ const OF_TRANSFERS: readonly Case[] = [
   ['linked_transfer_failed', [], linked(pay, { ...pay, id: 'y', debit_account: 'nobody' })],
 ];
 
-/** Results that no transfer has, and those of a cluster with a bound on ids; each has a test of its own below. */
+/** Results that transfers never have, and those that need `--dedup-age`. Each has its own test below. */
 const OF_OTHERS = [
   ...['exists_with_different_scale', 'exists_with_different_options', 'exists_with_different_limits'],
   ...['ledger_not_found', 'account_not_found', 'limit_violated', 'id_expired', 'id_must_carry_time'],
 ];
-/** No door lets a malformed record in, and the others need several partitions. */
+/** No API lets a malformed record reach the log, and the other two results need several partitions. */
 const NEVER = ['malformed_record', 'transfer_under_way', 'partition_unavailable'];
 
 function member(transfer: TransferOut): object {
@@ -147,7 +147,7 @@ describe('of transfers', () => {
     expect(await create(probe)).toContain(name);
   });
 
-  // Of a group that failed, the one that failed it is the answer.
+  // A failed transaction reports the result of the transfer that caused the failure, never `linked_transfer_failed`.
   test.each(OF_TRANSFERS.filter(([name]) => name !== 'linked_transfer_failed'))(
     '%s over HTTP',
     async (name, before, probe) => {
@@ -191,7 +191,7 @@ describe('of ids that have an age', () => {
   afterEach(stop);
 
   test('are met where ids are remembered for a bounded time', async () => {
-    // The ledger of the test lives in 2023, and two hours before its first batch are beyond the bound.
+    // The test ledger's clock is in 2023. An id from two hours before its first batch is older than the one-hour limit.
     const time = (1_700_000_000_000 - 7_200_000).toString(16).padStart(12, '0');
     const old = `${time.slice(0, 8)}-${time.slice(8)}-7${uuidV7().slice(15)}`;
     expect(await create([{ ...pay, id: old }, pay])).toEqual(['id_expired', 'id_must_carry_time']);

@@ -9,7 +9,7 @@ import { openStream } from './grpc/streams';
 import { encodePackedRows } from '../support/record-bytes';
 
 const { OpenAccounts, CreateTransfers, SubmitBatches } = clientDefinition('ledger.v1.Ledger');
-/** The ledger of the test begins in November 2023, and one of its batches is a millisecond after the one before. */
+/** The test ledger's clock starts in November 2023 and advances by one millisecond per batch. */
 const NOW = 1_700_000_000_000;
 const HOUR = 3_600_000;
 const UUID_V4 = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';

@@ -1,6 +1,6 @@
 import { testSeed } from '../support/test-seed';
 
-/** Random bytes that can be had again. */
+/** Reproducible random bytes for fuzz tests. */
 
 /** xorshift32 (Marsaglia, 2003). */
 class Junk {
@@ -13,7 +13,7 @@ class Junk {
     return this.state >>> 0;
   }
 
-  /** A whole number from 0 to `limit` - 1. */
+  /** Returns a whole number from 0 to `limit` - 1. */
   below(limit: number): number {
     return this.next() % limit;
   }
@@ -26,7 +26,10 @@ class Junk {
 const SEED = testSeed('API_SEED');
 let announced = false;
 
-/** The same bytes for the same name in a run with the same seed, API_SEED or else a new one, which is printed. */
+/**
+ * Returns a generator that depends only on the name and the seed. The seed is API_SEED, or else a new one that is
+ * printed.
+ */
 export function junkOf(name: string): Junk {
   if (!announced) process.stderr.write(`to repeat: API_SEED=${SEED} npx jest test/api\n`);
   announced = true;

@@ -32,7 +32,7 @@ describe('the quota of refusals', () => {
     quota.charge('a', 2);
     const refused = fault(quota, 'a');
     expect(refused).toMatchObject({ code: 'RESOURCE_EXHAUSTED', reason: 'REFUSAL_QUOTA', httpStatus: 429 });
-    // Two tokens at ten an hour: one that was overdrawn, one to spend.
+    // The bucket refills at ten an hour and needs two: one to repay the overdraft and one to spend.
     expect(refused?.retryAfterMs).toBe(HOUR / 5);
     time += HOUR / 5 - 1;
     expect(fault(quota, 'a')).toBeDefined();
@@ -123,7 +123,7 @@ describe('at the doors', () => {
     const transaction = await fetch(`${http.url}/api/v1/transactions`, { method: 'POST', body: group });
     expect(transaction.status).toBe(429);
     expect(port.submitted).toHaveLength(before);
-    // Who may not write may read all the same.
+    // A caller that is over its refusal quota can still read.
     expect((await call(ledger, GetBalance, { account: 'Alice' })).response.balance!.posted).toBe('0.00');
   });
 

@@ -30,7 +30,7 @@ const REFUSED: readonly number[] = [status.UNAUTHENTICATED, status.PERMISSION_DE
 
 const folder = mkdtempSync(join(tmpdir(), 'certificates-'));
 const clients = new Map<string, Client>();
-/** What the same callers show over HTTPS. */
+/** The certificates that the same callers present over HTTPS. */
 const shown = new Map<string, { readonly ca: string } & Partial<KeyPair>>();
 let http: HttpDoorUnderTest;
 let grpc: GrpcServer;
@@ -103,7 +103,7 @@ function statusOf(method: MethodDefinition<object, object>, client: Client): Pro
   });
 }
 
-/** Of the answer's head: streams of events go on. */
+/** Resolves as soon as the response headers arrive, because event streams never end. */
 function httpStatusOf(call: string, who: string): Promise<number> {
   const [method, pattern = ''] = call.split(' ');
   const path = pattern.replaceAll(/\{\w+\}/g, 'x');
@@ -118,7 +118,7 @@ function httpStatusOf(call: string, who: string): Promise<number> {
   });
 }
 
-/** @param codes of callers who are unknown, and of those who have no right */
+/** @param codes the expected codes for an unauthenticated caller and for one without the permission */
 function check(call: string, who: string, code: number, [unknown, denied]: readonly [number, number]): void {
   const needs = CALL_RIGHTS[call]?.needs;
   const isAllowed = needs === 'nothing' || who === 'root' || (who === 'nobody' && needs === 'credentials');

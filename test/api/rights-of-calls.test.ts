@@ -1,4 +1,7 @@
-/** Every call there is, made by callers of every kind. A new call is in here by itself: it comes from the published files. */
+/**
+ * Makes every call as every kind of caller. New calls are covered automatically, because the list comes from the
+ * published API definitions.
+ */
 import { type Client, Metadata, type MethodDefinition, type ServiceError, status } from '@grpc/grpc-js';
 import { type CallRight, CALL_RIGHTS } from '../../src/security/rights/call-rights';
 import { ACTIONS } from '../../src/security/rights/objects';
@@ -57,7 +60,7 @@ beforeAll(async () => {
   await makeAndRevokeKey(port);
 });
 
-/** An access key of a caller who had all rights. */
+/** Creates and then revokes the access key of a caller that had all permissions. */
 async function makeAndRevokeKey(port: SingleNodePort): Promise<void> {
   const { CreateAccessKey, RevokeAccessKey } = clientDefinition('cluster.v1.Cluster');
   const open = await new GrpcDoor(port).listen();
@@ -73,7 +76,7 @@ afterAll(async () => {
   issuer.remove();
 });
 
-/** The status of a call with an empty request; 0 for a stream that answers or stays open. */
+/** Returns the status of a call with an empty request, or 0 for a stream that responds or stays open. */
 function grpcStatus(method: MethodDefinition<object, object>, who: string): Promise<number> {
   const metadata = new Metadata();
   const token = tokens.get(who);
@@ -91,7 +94,7 @@ function grpcStatus(method: MethodDefinition<object, object>, who: string): Prom
     const stream = both || client.makeServerStreamRequest(path, encode, decode, {}, metadata, options);
     stream.on('error', done);
     stream.on('metadata', () => {
-      // Refusals come without it, or together with their status.
+      // A refused call sends no initial metadata, or sends it together with its status, so wait a turn for the status.
       setImmediate(() => {
         resolve(status.OK);
         stream.cancel();

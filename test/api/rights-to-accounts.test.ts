@@ -1,4 +1,7 @@
-/** A caller with rights to some accounts: what each call lets it do with them, and what with others. */
+/**
+ * Tests what each call allows a caller with permissions on some accounts to do, both with those accounts and with
+ * others.
+ */
 import { type Client, Metadata, type MethodDefinition } from '@grpc/grpc-js';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { clientDefinition } from '../../src/proto/load';
@@ -30,7 +33,7 @@ let rights: Rights;
 let grpc: GrpcDoor;
 let http: HttpDoorUnderTest;
 const clients: Partial<Record<'shop' | 'root', Client>> = {};
-/** Handles, in the order of opening. */
+/** Account handles, in the order in which the accounts were opened. */
 const [SHOP_1, SHOP_2, BANK, ALICE] = [1, 2, 3, 4];
 
 beforeEach(async () => {
@@ -95,7 +98,7 @@ async function ask(who: 'shop' | 'root', method: AnyMethod, request: object): Pr
 const shop = (method: AnyMethod, request: object): Promise<any> => ask('shop', method, request);
 const root = (method: AnyMethod, request: object): Promise<any> => ask('root', method, request);
 
-/** What the shop is told when it may not. */
+/** Returns the error that the shop gets for a request that it may not make. */
 async function refusal(method: AnyMethod, request: object): Promise<string> {
   const { code, message, reason } = await failureOf(shop(method, request));
   expect([code, reason]).toEqual([7, 'NOT_PERMITTED']);
@@ -156,7 +159,7 @@ describe('transfers', () => {
     const unknown = await refusal(LEDGER.CreateTransfers, settle('p3', 'nothing'));
     expect(unknown).toContain('Name the accounts');
     expect(await refusal(LEDGER.CreateTransfers, settle('p2', 'theirs'))).toBe(unknown);
-    // The money of t1 came from the bank to the shop, and may go back; that of t2 is Alice's.
+    // t1 paid the shop from the bank, so the shop may reverse it. The money of t2 belongs to Alice.
     const reverse = (id: string, of: string) => ({ transfers: [{ id, reverses: of }] });
     expect((await shop(LEDGER.CreateTransfers, reverse('r1', 't1'))).results[0].result.result).toBe('ok');
     expect(await refusal(LEDGER.CreateTransfers, reverse('r2', 't2'))).toBe(unknown);

@@ -1,4 +1,6 @@
-/** A caller with rights to some streams: what each call lets it do with them, and what with others. */
+/**
+ * Tests what each call allows a caller with permissions on some streams to do, both with those streams and with others.
+ */
 import { type Client, Metadata, status } from '@grpc/grpc-js';
 import { clientDefinition } from '../../src/proto/load';
 import { systemClock } from '../../src/platform/environment';

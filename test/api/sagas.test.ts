@@ -8,7 +8,10 @@ import { HttpDoorUnderTest } from '../support/doors';
 let cluster: ClusterOfDoors;
 let http: HttpDoorUnderTest;
 
-/** Partition 0, with a payment that is posted here and not there yet, one that is undecided, and one that has arrived. */
+/**
+ * Sets up partition 0 with three cross-partition payments: one posted here but not yet in the payee's partition, one
+ * undecided, and one incoming.
+ */
 beforeEach(async () => {
   cluster = await ClusterOfDoors.start(1);
   http = await new HttpDoorUnderTest(cluster.shared).listen();

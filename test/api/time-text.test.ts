@@ -82,13 +82,14 @@ describe('a place in the history', () => {
     [20_240_531, 'to', '2024-05-31'],
     [1_717_113_600, 'to', '2024-05-31'],
     [2024, 'from', '2024-01-01'],
-    // The first 2024 of a log that has fewer, and ends that are open, or still to come.
+    // These are not mistaken dates: the first 2024 records of a shorter log, future dates, and numbers that mean "no
+    // limit".
     [2024, 'to', undefined],
     [20_270_531, 'to', undefined],
     [1_000_000_000, 'to', undefined],
     [2 ** 31 - 1, 'to', undefined],
     [999_999_999, 'to', undefined],
-    // There, or the next one.
+    // The last offset of the log and the next one are valid offsets.
     [12, 'from', undefined],
     [13, 'from', undefined],
   ] as const)('offset %d as %s where the log ends with 12: %s', (offset, end, meant) => {

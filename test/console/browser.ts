@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { type Browser, chromium } from 'playwright-core';
 
-/** Without the last four, Chromium looks for its makers' servers at every start. */
+/** Without the last four flags, Chromium contacts its vendor's servers at every start. */
 const FLAGS = [
   ...['--disable-gpu', '--disable-quic', '--no-first-run'],
   ...['--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-extensions'],
@@ -13,7 +13,7 @@ export const CHROMIUM = ['chromium', 'google-chrome', 'chromium-browser'].find(
   (name) => spawnSync(name, ['--version'], { stdio: 'ignore' }).error === undefined,
 );
 
-/** Opens the Chromium of this machine. */
+/** Launches the locally installed Chromium. */
 export function openBrowser(): Promise<Browser> {
   const found = spawnSync('which', [CHROMIUM ?? 'chromium'], { encoding: 'utf8' }).stdout.trim();
   return chromium.launch({ executablePath: found, args: FLAGS, timeout: START_MILLIS });

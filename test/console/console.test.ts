@@ -12,7 +12,7 @@ let postgres, cluster, browser, page, url, keys;
 const errors = [];
 
 async function startCluster() {
-  // One node with rows is enough for statements, and starts sooner.
+  // One node with a projection is enough for statements, and the cluster starts faster.
   postgres = await startPostgres();
   cluster = await ClusterProcess.start({ nodes: 3, databases: [postgres.url, 'off', 'off'], flags: STEADY });
   const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
@@ -26,7 +26,7 @@ async function startCluster() {
   await client.hold({ id: 'hold-1', debitAccount: 'Alice', creditAccount: 'Bob', amount: '2' });
   const both = ['rent', 'deposit'].map((id) => ({ id, debitAccount: 'bank', creditAccount: 'Bob', amount: '3' }));
   await client.transaction({ id: 'flat', transfers: both });
-  // A page does not ask again when the database is not there yet.
+  // Wait for the database, because a page does not retry if it is not ready yet.
   await client.listTransfers({ account: 'Alice', timeoutMs: 240_000 });
   await client.close();
   keys = parseKeys((await ledger(['--addr', cluster.addresses.join(','), '--timeout', '60s', 'keys'])).stdout);

@@ -5,7 +5,7 @@ import { CHROMIUM, openBrowser } from './browser';
 
 const PATIENCE = 120_000;
 
-/** What `./scripts/quickstart` runs once everything is installed and built. */
+/** Starts the program that `./scripts/quickstart` runs once everything is installed and built. */
 async function startQuickstart() {
   const quickstart = spawn(process.execPath, ['scripts/quickstart.mjs'], { stdio: ['ignore', 'pipe', 'inherit'] });
   let said = '';

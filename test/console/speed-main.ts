@@ -52,7 +52,9 @@ async function untilRowsAreThere(node) {
   });
 }
 
-/** The pages, by what their address says after `#/`, with what has to be there. */
+/**
+ * Returns the pages to measure, each with its title, its route after `#/`, and a selector for the content to wait for.
+ */
 async function pagesOf(node) {
   const { accounts } = await ask(node, '/api/v1/accounts?page_size=1');
   const { transfers } = await ask(node, '/api/v1/transfers?newest_first=true&page_size=1');
@@ -81,12 +83,12 @@ function timePage([place, content]) {
       else requestAnimationFrame(look);
     };
     location.hash = `#/${place}`;
-    // The page is drawn again only after this turn.
+    // The page is re-rendered only after this turn of the event loop.
     requestAnimationFrame(look);
   });
 }
 
-/** Runs in the browser. The requests since the last call, each with its milliseconds. */
+/** Runs in the browser. Returns the requests made since the last call, each with its duration in milliseconds. */
 function requestsSince() {
   const found = performance.getEntriesByType('resource').map(({ name, duration }) => [name, duration]);
   performance.clearResourceTimings();
@@ -103,7 +105,7 @@ async function measure(node, page) {
     const drawn = [];
     const requests = new Map();
     for (let round = 0; round < ROUNDS; round++) {
-      // A page without tables, figures and lists lies between.
+      // Visit a page without tables, figures or lists first, so that old content cannot match the selector.
       await page.evaluate(() => (location.hash = '#/nothing'));
       await page.getByText('There is no such page').waitFor();
       await page.evaluate(requestsSince);
@@ -135,7 +137,7 @@ export async function main() {
     new NodeProcess('node-1', { rpc, gossip, http }, folder, ['--database-url', database], {
       ...{ first: ['--bootstrap'], again: [] },
     });
-  // Rows are written much faster when all transfers are there before.
+  // Fill the ledger without a database first, because the projection catches up much faster in bulk.
   const filling = nodeWith('off');
   const node = nodeWith(postgres.url);
   let browser;

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 
-/** The projection's process needs the built files. */
+/** This runs as a separate program, because the projection's process needs the built files. */
 const PROGRAM = `
   require(process.argv[1]).startLedger({ databaseUrl: 'embedded', dev: true }).then(async ({ client, stop }) => {
     const ledgers = await client.sql('SELECT code FROM ledgers');

@@ -1,11 +1,11 @@
 /** Waits for the next record, with a timeout. */
 import { type GroupPort } from '../../group/node-port';
 
-/** The time that a feed goes by. A simulator supplies another one. */
+/** The clock that a record feed uses. The simulator supplies its own. */
 export interface FeedTime {
-  /** Milliseconds on a clock that only goes forward. */
+  /** Returns monotonic time in milliseconds. */
   now(): number;
-  /** Runs `task` once, unless the returned function is called before. */
+  /** Runs `task` once after the delay. Returns a function that cancels it. */
   after(millis: number, task: () => void): () => void;
 }
 
@@ -19,7 +19,7 @@ export const systemTime: FeedTime = {
 };
 
 /**
- * Resolves to true when the record at `offset` exists, or to false after `millis` milliseconds. Rejects when `signal` is
+ * Resolves to true when the record at `offset` exists, or to false after `ms` milliseconds. Rejects when `signal` is
  * aborted or the node stops.
  */
 export async function arrivalWithin(

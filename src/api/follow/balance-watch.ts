@@ -16,19 +16,19 @@ import { arrivalWithin } from './arrival';
 
 /** Minimum time between two checks of one watch, in milliseconds, so that a busy ledger doesn't trigger one per change. */
 const LOOK_EVERY_MS = 10;
-/** Added to it for each watched account, so that large watches cost no more than small ones. */
+/** Added to the check interval for each watched account, so that large watches use no more CPU than small ones. */
 const LOOK_MS_PER_ACCOUNT = 0.1;
-/** How often a reader is told that nothing has changed, in milliseconds. */
+/** Interval between heartbeats while nothing changes, in milliseconds. */
 const QUIET_MS = 10_000;
 
 export interface WatchedBalance {
-  /** As it was asked for. */
+  /** The account name that was requested. */
   readonly name: string;
-  /** Undefined: there is no such account. */
+  /** Undefined if the account does not exist. */
   readonly state: AccountState | undefined;
 }
 
-/** The balances that changed since the last update: all of them at first, none as a sign of life. */
+/** The balances that changed since the last update. The first update has all balances, and a heartbeat has none. */
 export interface BalanceChanges {
   readonly balances: readonly WatchedBalance[];
   readonly position: ReadPosition;
@@ -36,16 +36,16 @@ export interface BalanceChanges {
 
 export interface WatchOptions {
   readonly port: NodePort;
-  /** Of the reader, who may lose it meanwhile. */
+  /** The reader's permissions, which may be revoked during the watch. */
   readonly access: Access;
-  /** Of the first answer. */
+  /** Consistency level of the first update. */
   readonly consistency: Consistency;
   readonly budget: Budget;
-  /** Aborted when the reader leaves or the door closes; then the watch throws. */
+  /** Aborted when the reader disconnects or the server closes, which makes the watch throw. */
   readonly signal: AbortSignal;
 }
 
-/** Normalises the names to watch. Throws INVALID_ARGUMENT for none, for too many, and for invalid names. */
+/** Normalises the names to watch. Throws INVALID_ARGUMENT if the list is empty, is too long or has an invalid name. */
 export function watchedNames(names: readonly string[], limits: Limits): readonly string[] {
   if (names.length === 0) throw invalid('accounts', 'ACCOUNTS_REQUIRED', 'Name at least one account to watch.');
   if (names.length > limits.pageItems) {
@@ -59,7 +59,7 @@ export function watchedNames(names: readonly string[], limits: Limits): readonly
   });
 }
 
-/** Runs until it throws. */
+/** Yields balance updates indefinitely; it ends only by throwing. */
 export async function* watchBalances(
   names: readonly string[],
   { port: node, access, consistency, budget, signal }: WatchOptions,

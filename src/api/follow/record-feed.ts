@@ -1,6 +1,6 @@
 /**
- * Follows the log from an offset on, for every API: at most one page ahead of the reader, optionally filtered, with progress
- * messages in between.
+ * Follows the log from a given offset, for both APIs. The feed reads at most one page ahead of the reader, optionally
+ * filters the records, and sends progress messages between them.
  */
 import { type Budget, within } from '../deadline';
 import { type Lease } from '../limits/lease';
@@ -24,16 +24,19 @@ export interface FeedItem {
 export interface FeedOptions {
   readonly port: GroupPort;
   readonly filter: RecordFilter | undefined;
-  /** For one page. */
+  /** Returns the time budget for reading one page. */
   readonly budget: () => Budget;
-  /** Aborted when the reader leaves or the door closes; then the feed throws. */
+  /** Aborted when the reader disconnects or the server closes, which makes the feed throw. */
   readonly signal: AbortSignal;
   readonly time?: FeedTime;
-  /** Of the call whose buffer holds the pages. */
+  /** The lease of the call, against which the memory of the pages is counted. */
   readonly lease?: Lease | undefined;
 }
 
-/** Runs until it throws: OUT_OF_RANGE below the retained log, or whatever the node throws. */
+/**
+ * Yields records indefinitely. It ends by throwing OUT_OF_RANGE if the offset is no longer retained, or any error of
+ * the node.
+ */
 export async function* recordFeed(from: number, options: FeedOptions): AsyncGenerator<FeedItem, never, undefined> {
   const { port, filter, signal, time = systemTime } = options;
   const progress = new Progress(from, time);
@@ -61,7 +64,7 @@ export async function* recordFeed(from: number, options: FeedOptions): AsyncGene
   }
 }
 
-/** The last progress that the reader was told of. */
+/** Tracks the last offset that was reported to the reader. */
 class Progress {
   private told: number;
   private toldAt = -Infinity;
@@ -73,12 +76,12 @@ class Progress {
     this.told = from;
   }
 
-  /** Whether the reader is to be told, though there is no record for it. */
+  /** Whether a progress message is due, even though there is no record to send. */
   isDue(next: number): boolean {
     return next > this.told && this.time.now() >= this.toldAt + PROGRESS_MS;
   }
 
-  /** Milliseconds until the reader is to be told; undefined: it knows. */
+  /** Returns the milliseconds until the next progress message, or undefined if the reader is up to date. */
   dueIn(next: number): number | undefined {
     return next > this.told ? Math.max(1, this.toldAt + PROGRESS_MS - this.time.now()) : undefined;
   }
@@ -90,7 +93,9 @@ class Progress {
   }
 }
 
-/** A page from a peer may run ahead of this node's state, which then lacks the accounts. */
+/**
+ * A page fetched from a peer may be ahead of this node's state, which then lacks the accounts that the filter needs.
+ */
 async function untilApplied(port: GroupPort, records: readonly LogRecordView[], signal: AbortSignal): Promise<void> {
   const last = records.at(-1)!.offset;
   if (port.position().offset < last) await port.waitForOffset(last, signal);

@@ -14,9 +14,9 @@ export interface FilterRequest {
   readonly types: readonly number[];
   readonly commands: readonly string[];
   readonly ledgers: readonly string[];
-  /** Names. */
+  /** Account names. */
   readonly accounts: readonly string[];
-  /** Decimal text. */
+  /** Account handles as decimal strings. */
   readonly handles: readonly string[];
   readonly results: readonly string[];
 }
@@ -26,7 +26,7 @@ const COMMANDS = new Set([
 ]);
 const TYPES: ReadonlySet<number> = new Set([RecordType.Value, RecordType.Ledger]);
 
-/** The filter of one reader. */
+/** A validated record filter for one reader. */
 export class RecordFilter {
   private readonly types: ReadonlySet<number>;
   private readonly commands: ReadonlySet<string>;
@@ -39,7 +39,7 @@ export class RecordFilter {
   private readonly wantsLedgerOnly: boolean;
   private readonly wantsAccounts: boolean;
 
-  /** Throws INVALID_ARGUMENT for what no record can ever be. */
+  /** Throws INVALID_ARGUMENT for a criterion that no record could ever match. */
   constructor(request: FilterRequest, limits: Limits) {
     checkCount(request, limits);
     this.types = new Set(request.types.map(checkedType));
@@ -53,13 +53,13 @@ export class RecordFilter {
     this.wantsLedgerOnly = this.wantsAccounts || this.commands.size + this.ledgers.size + this.results.size > 0;
   }
 
-  /** @param ledger a state that is at least as new as the record, so that every account in it has its handle */
+  /** @param ledger a state at least as new as the record, so that every account in the record has a handle */
   matches(record: LogRecordView, ledger: LedgerReader): boolean {
     if (this.types.size > 0 && !this.types.has(record.type)) return false;
     if (!this.wantsLedgerOnly) return true;
     if (record.type !== RecordType.Ledger) return false;
     const content = decodeLogRecord(record.value);
-    if (content === undefined) throw new Error(`The record at offset ${record.offset} is no LogRecord.`);
+    if (content === undefined) throw new Error(`The record at offset ${record.offset} is not a LogRecord.`);
     const { command, outcome } = content;
     if (this.commands.size > 0 && !this.commands.has(commandName(command))) return false;
     if (this.ledgers.size > 0 && !this.ledgers.has(outcome?.ledger ?? '')) return false;
@@ -111,22 +111,22 @@ function checkCount(request: FilterRequest, limits: Limits): void {
 
 function checkedType(type: number): number {
   if (TYPES.has(type)) return type;
-  throw unfit('types', `There are records of the types 0 and 1, not ${type}.`);
+  throw unfit('types', `The record type must be 0 or 1, not ${type}.`);
 }
 
 function checkedCommand(command: string): string {
   if (COMMANDS.has(command)) return command;
-  throw unfit('commands', `There is no command ${JSON.stringify(command)}; there are ${[...COMMANDS].join(', ')}.`);
+  throw unfit('commands', `There is no command ${JSON.stringify(command)}; use one of ${[...COMMANDS].join(', ')}.`);
 }
 
 function checkedLedger(code: string): string {
   if (isLedgerCode(code)) return code;
-  throw unfit('ledgers', `${JSON.stringify(code)} is no code of a ledger.`);
+  throw unfit('ledgers', `${JSON.stringify(code)} is not a valid ledger code.`);
 }
 
 function checkedResult(name: string): string {
   if (resultCodeByName(name) !== undefined) return name;
-  throw unfit('results', `There is no result ${JSON.stringify(name)} in the log; docs/errors.md names them.`);
+  throw unfit('results', `There is no result ${JSON.stringify(name)} in the log; docs/errors.md lists the results.`);
 }
 
 function checkedName(name: string): string {
@@ -138,7 +138,7 @@ function checkedName(name: string): string {
 function checkedHandle(text: string): number {
   const handle = Number(text);
   if (/^\d{1,16}$/.test(text) && Number.isSafeInteger(handle) && handle > 0) return handle;
-  throw unfit('handles', `${JSON.stringify(text)} is no handle of an account.`);
+  throw unfit('handles', `${JSON.stringify(text)} is not a valid account handle.`);
 }
 
 function unfit(field: string, message: string): Error {

@@ -1,6 +1,6 @@
 /**
- * The interceptor of every call. It authenticates the caller from the headers and applies its quotas before any of the request is
- * read, and counts the call's memory until it is over.
+ * The interceptor for every call. It authenticates the caller from the headers and applies the caller's quotas before
+ * any of the request is read. It also tracks the call's memory until the call ends.
  */
 import { constants, type ServerHttp2Stream } from 'node:http2';
 import {
@@ -18,7 +18,7 @@ import { type Door } from './door';
 import { RequestReader, type RequestSink } from './request-reader';
 import { type ServedMethod } from './served-method';
 
-/** The same as Node.js allows an HTTP/1.1 request. */
+/** The same limit that Node.js applies to the headers of an HTTP/1.1 request. */
 const MAX_HEADER_BYTES = 16 * 1024;
 /** How long a caller may go on sending after its call has ended, before the stream is reset (RFC 9113, 8.1). */
 const LINGER_MS = 1000;
@@ -26,14 +26,17 @@ const LINGER_MS = 1000;
 type Listener = Parameters<ServerInterceptingCallInterface['start']>[0];
 type Status = Parameters<ServerInterceptingCallInterface['sendStatus']>[0];
 
-/** What the calls of one server share. */
+/** Dependencies shared by all calls of one server. */
 export interface CallEnvironment {
   readonly door: Door;
   readonly limiter: Limiter;
   readonly connections: ConnectionCallers;
 }
 
-/** grpc-js has no public way to see partial messages or to reset a stream whose reader has stalled. */
+/**
+ * Private fields of a grpc-js call. There is no public way to see partial messages or to reset a stream whose reader
+ * has stalled.
+ */
 interface Transport {
   readonly stream: ServerHttp2Stream;
   readonly incomingEncoding: string;
@@ -73,7 +76,7 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
     this.listener = listener;
     this.base.start({
       onReceiveMetadata: (metadata) => this.admit(metadata),
-      // grpc-js is never asked to read, so it has neither to report.
+      // RequestReader reads the stream instead of grpc-js, so these two callbacks are never called.
       onReceiveMessage: () => undefined,
       onReceiveHalfClose: () => undefined,
       onCancel: () => this.onOver(),
@@ -142,7 +145,7 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
   }
 
   abort(): void {
-    // A status would queue behind the responses that the caller does not read.
+    // Reset the stream, because a status would be queued behind the responses that the caller is not reading.
     this.stream.close(constants.NGHTTP2_CANCEL);
     this.stream.destroy();
   }
@@ -183,13 +186,13 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
     this.listener?.onReceiveMetadata(metadata);
   }
 
-  /** The status has been sent, or the caller has left. */
+  /** Called when the status has been sent or the caller has disconnected. */
   private onOver(): void {
     const { stream, lease, reader } = this;
     this.isOver = true;
     reader?.stop();
     this.listener?.onCancel();
-    // Work that has begun keeps its memory, so cancelling calls must not make space for more.
+    // Work in progress still holds its memory, so cancelling a call must not free capacity for more calls.
     if (reader?.hasUnanswered && !this.hasStatus) {
       setTimeout(() => lease?.close(), this.environment.door.limits.deadlineMs).unref();
     } else if (!this.isWorking) lease?.close();

@@ -32,7 +32,7 @@ export class AdmittedServices {
     });
   }
 
-  /** The only way to add a service. */
+  /** Adds a service. Services must not be added to the server directly, because that would bypass admission. */
   add(definition: ServiceDefinition, handlers: UntypedServiceImplementation): void {
     const asBytes: Record<string, MethodDefinition<unknown, Buffer>> = {};
     const admitted: Record<string, AnyHandler> = {};
@@ -55,7 +55,10 @@ export class AdmittedServices {
     return method;
   }
 
-  /** A caller may hold its request back until its credentials or permissions are gone. */
+  /**
+   * Rechecks access before the handler runs, because a caller could delay its request until its credentials or
+   * permissions have been revoked.
+   */
   private renewingFirst({ name }: ServedMethod, handler: AnyHandler): AnyHandler {
     const { door } = this.environment;
     return (call, callback) => {

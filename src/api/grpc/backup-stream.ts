@@ -8,7 +8,7 @@ import { drained, lifetimeOf, StreamEnded } from './stream-writer';
 
 type Call = ServerWritableStream<object, BackupChunkOut>;
 
-/** A message has at most 4 MiB. */
+/** Chunk size, well below the 4 MiB limit of a gRPC message. */
 const CHUNK_BYTES = 1024 * 1024;
 
 export function backupStream(door: Door): (call: Call) => void {

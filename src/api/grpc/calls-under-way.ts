@@ -20,7 +20,7 @@ export class CallsUnderWay {
     return this.stop.signal;
   }
 
-  /** Call the returned function when the call is answered. Calling it again does nothing. */
+  /** Registers a call. Returns an idempotent function that must be called when the call has been answered. */
   enter(): () => void {
     this.count++;
     let left = false;
@@ -32,7 +32,7 @@ export class CallsUnderWay {
     };
   }
 
-  /** Tells all streams to end, and resolves once nothing is under way. */
+  /** Tells all streams to end, and resolves once no call is in flight. */
   drain(): Promise<void> {
     this.stop.abort();
     if (this.count === 0) return Promise.resolve();

@@ -1,4 +1,4 @@
-/** `cluster.v1.Cluster`: for operators. */
+/** `cluster.v1.Cluster`: the service for operators. */
 import { type handleUnaryCall, type UntypedServiceImplementation } from '@grpc/grpc-js';
 import {
   type AccessKeyRequest,
@@ -69,7 +69,7 @@ export function clusterService(door: Door): UntypedServiceImplementation {
 }
 
 function status(door: Door, request: StatusRequest, access: Access): StatusResponseOut {
-  // That reads the whole state, and nothing else is done meanwhile.
+  // Hashing reads the whole state and blocks the node meanwhile, so only admins may request it.
   if (request.state_hash) access.demand('admin');
   const { info } = door.port;
   const view = door.port.status({ stateHash: request.state_hash, allGroups: true });
@@ -133,7 +133,7 @@ async function removeMember(door: Door, request: NodeNameRequest, { access, budg
 
 const CALL = /^\s*call\b/i;
 const NO_CALLS =
-  'Nothing can be called here. To wait for an answer of the ledger, give its token beside the statement that reads (ledger sql --token).';
+  'CALL statements are not allowed. To wait for a write, pass its consistency token with the query (ledger sql --token).';
 
 function cancellableSql(door: Door): handleUnaryCall<SqlRequest, SqlResponseOut> {
   return (call, callback) => {
@@ -151,9 +151,9 @@ async function sql(door: Door, request: SqlRequest, budget: Budget, signal: Abor
   if (door.port.readRows === undefined) throw notBuilt('Sql');
   const { statement, token } = request;
   const maxRows = request.max_rows === 0 ? SQL_ROWS : request.max_rows;
-  if (statement.trim() === '') throw invalid('statement', 'SQL_REFUSED', 'Say what is to be read.');
+  if (statement.trim() === '') throw invalid('statement', 'SQL_REFUSED', 'The SQL statement is empty.');
   if (CALL.test(statement)) throw invalid('statement', 'SQL_REFUSED', NO_CALLS);
-  if (maxRows > MOST_SQL_ROWS) throw invalid('max_rows', 'SQL_REFUSED', `An answer has at most ${MOST_SQL_ROWS} rows.`);
+  if (maxRows > MOST_SQL_ROWS) throw invalid('max_rows', 'SQL_REFUSED', `A result has at most ${MOST_SQL_ROWS} rows.`);
   if (request.parameters.length > MAX_SQL_PARAMETERS) {
     throw invalid('parameters', 'SQL_REFUSED', `A statement has at most ${MAX_SQL_PARAMETERS} parameters.`);
   }
@@ -180,6 +180,6 @@ async function listAccessKeys(door: Door, budget: Budget): Promise<ListAccessKey
 }
 
 function required(name: string): string {
-  if (name === '') throw invalid('node_name', 'NODE_NAME_REQUIRED', 'Name the node that is meant.');
+  if (name === '') throw invalid('node_name', 'NODE_NAME_REQUIRED', 'A node name is required.');
   return boundedName(name);
 }

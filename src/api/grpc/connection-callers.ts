@@ -10,7 +10,7 @@ export interface ClientConnection {
   readonly connection: Connection;
 }
 
-/** Who opened each connection. It is read from the certificate once, not with every call. */
+/** Records the caller of each connection, so that its certificate is read once and not for every call. */
 export class ConnectionCallers {
   private readonly byPeer = new Map<string, ClientConnection>();
   private readonly bySession = new WeakMap<Http2Session, ClientConnection>();
@@ -22,17 +22,17 @@ export class ConnectionCallers {
     const client = { peer, caller: callerOfCertificate(socket), connection };
     this.byPeer.set(key, client);
     socket.once('close', () => {
-      // The next connection may have come from the same port already.
+      // A new connection from the same port may already have replaced this entry.
       if (this.byPeer.get(key) === client) this.byPeer.delete(key);
     });
   }
 
-  /** Undefined if the connection has closed. */
+  /** Returns undefined if the connection has closed. */
   of(session: Http2Session | undefined): ClientConnection | undefined {
     if (session === undefined) return undefined;
     let client = this.bySession.get(session);
     if (client === undefined && !session.destroyed) {
-      // A session shows only a proxy of its socket.
+      // A session exposes only a proxy of its socket, so look the connection up by address.
       client = this.byPeer.get(keyOf(session.socket));
       if (client) this.bySession.set(session, client);
     }
@@ -40,7 +40,9 @@ export class ConnectionCallers {
   }
 }
 
-/** One client port can be connected to several addresses of this machine at once. */
+/**
+ * The key includes the local address, because one client port can be connected to several addresses of this machine.
+ */
 function keyOf({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress}:${remotePort} ${localAddress}`;
 }

@@ -1,4 +1,4 @@
-/** `log.v1.Log.ConsumeStream`: records from an offset on, without end, optionally filtered. */
+/** `log.v1.Log.ConsumeStream`: an endless stream of records from a given offset, optionally filtered. */
 import { type ConsumeRequest, type ConsumeResponseOut } from '../../proto/log-v1';
 import { streamObject } from '../../security/rights/objects';
 import { type FeedItem, recordFeed } from '../follow/record-feed';

@@ -1,6 +1,6 @@
 /**
- * What all gRPC methods share: the node, limits, deadlines, response metadata, and the count of calls that a clean shutdown
- * waits for.
+ * State and helpers shared by all gRPC methods: the node, limits, deadlines, response metadata, and the count of
+ * in-flight calls that a graceful shutdown waits for.
  */
 import {
   type handleUnaryCall,
@@ -29,7 +29,7 @@ import { faultOfUndecoded } from './undecoded-request';
 
 /** `domain` of every google.rpc.ErrorInfo. */
 export const ERROR_DOMAIN = 'ledger-node';
-/** Metadata that names the leader. */
+/** Metadata key whose value is the name of the leader. */
 export const LEADER_KEY = 'ledger-leader';
 
 type AnyCall =
@@ -49,7 +49,10 @@ export class Door {
   readonly transfers: TransferWrites;
   readonly partitions: Partitions;
   readonly time: FeedTime = systemTime;
-  /** The permissions and the lease of each admitted call, by its metadata, which the interceptor and the handler share. */
+  /**
+   * The permissions and the lease of each admitted call. The key is the call's metadata, because both the interceptor
+   * and the handler have that object.
+   */
   readonly admitted = new WeakMap<Metadata, { readonly access: Access; readonly lease: Lease }>();
 
   constructor(
@@ -65,7 +68,10 @@ export class Door {
     this.partitions = new Partitions(port);
   }
 
-  /** A unary method: decodes, keeps the time, answers what `handler` resolves to or what it throws as a status. */
+  /**
+   * Wraps a unary handler: checks that the request was decoded, sets the time budget, and sends the handler's result,
+   * or its error as a status.
+   */
   unary<Request, Response>(name: string, handler: UnaryHandler<Request, Response>): handleUnaryCall<Request, Response> {
     return (call, callback) => {
       const leave = this.calls.enter();
@@ -75,7 +81,7 @@ export class Door {
           callback(null, response, this.leaderMetadata());
         })
         .catch((error: unknown) => callback(this.failure(error, name)))
-        // Only a response that can't be sent ends here, and then the caller is gone.
+        // This is reached only if the response cannot be sent, which means that the caller is gone.
         .catch((error: unknown) => this.onUnforeseen(error, name))
         .finally(leave);
     };
@@ -113,7 +119,7 @@ export class Door {
   ): CallContext {
     const access = this.accessOf(call);
     const { caller } = access;
-    // Without its port: all connections of a caller count as one.
+    // Strip the port, so that all connections from one address share a quota.
     const owner = quotaOwner(caller, call.getPeer().replace(/:\d+$/, ''));
     return { caller, access, quotaOwner: owner, budget, receivedAt: performance.now(), trace };
   }
@@ -124,12 +130,12 @@ export class Door {
     return access;
   }
 
-  /** Undefined where handlers run without a server, as in the simulator. */
+  /** Returns undefined if the handlers run without a server, as in the simulator. */
   leaseOf({ metadata }: { readonly metadata: Metadata }): Lease | undefined {
     return this.admitted.get(metadata)?.lease;
   }
 
-  /** For one step of a stream that lives on. */
+  /** Returns the time budget for one step of a long-lived stream. */
   stepBudget(call: AnyCall): Budget {
     return stepBudget(remainingMs(call), this.limits.deadlineMs);
   }

@@ -1,4 +1,6 @@
-/** Dry runs as messages of ledger.proto. For streams, the dry run's own thread decodes and encodes them. */
+/**
+ * Converts dry runs to and from the messages of ledger.proto. For streams, this runs on the dry run's worker thread.
+ */
 import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
 import { serverDefinition } from '../../proto/load';
 import { type DryRunRequest, type DryRunResponse, type ReadPosition } from '../../proto/ledger-v1';
@@ -30,12 +32,15 @@ export function dryRunRefusal(fault: Fault, position: ReadPosition<Int64>): DryR
 
 type DryRunMethod = MethodDefinition<DryRunRequest, DryRunResponse<Int64>>;
 
-/** Throws a Fault if the bytes are not a DryRunRequest. */
+/** Throws an ApiError if the bytes are not a DryRunRequest. */
 export function decodeDryRun(bytes: Buffer): DryRunRequest {
   return decoded(method().requestDeserialize(bytes));
 }
 
-/** Also of a request with too many items, which is refused alone while its stream goes on. Throws like `decodeDryRun`. */
+/**
+ * Returns the consistency level of a request. This also works for a request with too many items, which is refused
+ * without ending its stream. Otherwise it throws like `decodeDryRun`.
+ */
 export function consistencyOfDryRun(bytes: Buffer): DryRunRequest['consistency'] {
   const request = method().requestDeserialize(bytes);
   const rest = request instanceof Oversized && request.excess.unit === 'items' ? request.rest() : undefined;
@@ -53,7 +58,10 @@ function method(): DryRunMethod {
   return known;
 }
 
-/** Passed on as bytes: decoding 8,190 transfers would create megabytes of objects on the main thread. */
+/**
+ * Leaves the messages of DryRunStream as bytes, because decoding 8,190 transfers would create megabytes of objects on
+ * the main thread.
+ */
 export function withDryRunsAsBytes(definition: ServiceDefinition): ServiceDefinition {
   const { DryRunStream } = definition;
   if (!DryRunStream) throw new Error('The .proto files define no DryRunStream.');

@@ -1,4 +1,6 @@
-/** The main file of a dry run's thread (DryRunThread): handles the requests of `DryRunStream` on a copy of the state. */
+/**
+ * Entry point of the dry-run worker thread (DryRunThread). It handles `DryRunStream` requests on a copy of the state.
+ */
 import { runDryRunWorker } from '../../group/dry-run/dry-run-worker';
 import { DryRunCopy } from '../dry-run-copy';
 import { Fault } from '../errors';

@@ -1,6 +1,6 @@
 /**
- * `ledger.v1.Ledger.DryRunStream`: tries more writes than fit one call, in order, on a copy of the state. Passes bytes to and
- * from the thread that does the work, and releases the copy whatever happens to the caller.
+ * `ledger.v1.Ledger.DryRunStream`: evaluates more writes than fit in one call, in order, on a copy of the state. This
+ * file passes bytes to and from the worker thread, and releases the copy however the call ends.
  */
 import { join } from 'node:path';
 import { type ServerDuplexStream } from '@grpc/grpc-js';
@@ -13,10 +13,10 @@ import { drained, lifetimeOf, StreamEnded } from './stream-writer';
 
 type Call = ServerDuplexStream<Buffer, Buffer>;
 
-/** Main file of the thread that handles the requests. */
+/** Entry point of the worker thread that handles the requests. */
 export const DRY_RUN_PROGRAM = join(__dirname, 'dry-run-program.js');
 
-/** Requests that wait for the previous one to finish. */
+/** Maximum number of queued requests. At this limit the stream is paused. */
 const MOST_WAITING = 2;
 
 export function dryRunStream(door: Door): (call: Call) => void {
@@ -38,7 +38,7 @@ class DryRunSession {
   private readonly requests: Buffer[] = [];
   private isComplete = false;
   private wake: (() => void) | undefined;
-  /** Aborted with what the stream ends with before its time. */
+  /** Aborted if the stream ends early. The abort reason is the error. */
   private readonly ending = new AbortController();
   private idle: NodeJS.Timeout | undefined;
 
@@ -117,7 +117,7 @@ class DryRunSession {
     this.wake?.();
   }
 
-  /** The next request; undefined where there will be none. */
+  /** Resolves to the next request, or to undefined if there are no more. */
   private async next(): Promise<Buffer | undefined> {
     this.ending.signal.throwIfAborted();
     if (this.requests.length === 0 && !this.isComplete) {
@@ -133,7 +133,7 @@ class DryRunSession {
     if (!this.call.write(answer)) await this.inTime(drained(this.call, this.ending.signal));
   }
 
-  /** Rejects when the stream ends first; what is under way is closed by `tryAll`. */
+  /** Settles like `work`, but rejects if the stream ends first. `runDryRun` then closes the work in progress. */
   private unlessEnded<T>(work: Promise<T>): Promise<T> {
     const { signal } = this.ending;
     return new Promise((resolve, reject) => {
@@ -144,10 +144,10 @@ class DryRunSession {
     });
   }
 
-  /** While the caller is waited for: others want to try something, too. */
+  /** Limits how long the session waits for the caller, because other dry runs may be waiting for the slot. */
   private async inTime<T>(work: Promise<T>): Promise<T> {
     const { dryRunIdleMs } = this.door.limits;
-    const message = `The caller sent or took nothing for ${dryRunIdleMs} ms; nothing was done. Begin the dry run again.`;
+    const message = `The caller sent or read nothing for ${dryRunIdleMs} ms; nothing was changed. Start the dry run again.`;
     this.idle = setTimeout(
       () => this.ending.abort(new Fault('DEADLINE_EXCEEDED', 'DRY_RUN_IDLE', message)),
       dryRunIdleMs,
@@ -162,6 +162,6 @@ class DryRunSession {
 
 /** Without a limit, a client that sends one request a minute would hold the only slot for ever. */
 function tooLong(millis: number): Fault {
-  const message = `A dry run lasts at most ${millis} ms, since others on this node wait for it; nothing was done. Try a part of it.`;
+  const message = `A dry run lasts at most ${millis} ms, because other dry runs on this node wait for it; nothing was changed. Try fewer items.`;
   return new Fault('DEADLINE_EXCEEDED', 'DRY_RUN_TOO_LONG', message);
 }

@@ -10,12 +10,12 @@ import { drained, lifetimeOf, StreamEnded } from './stream-writer';
 import { faultOfUndecoded } from './undecoded-request';
 
 export abstract class DuplexSession<Request, Response> {
-  /** Why nothing more is taken from the caller: it half-closed, something was at fault, or the door closes. */
+  /** Set once no more requests are accepted: the caller half-closed, an error occurred, or the server is closing. */
   private ending: { readonly fault: Error | undefined } | undefined;
   private wake: (() => void) | undefined;
   private readonly lifetime: ReturnType<typeof lifetimeOf>;
 
-  /** @param name of the method, for what is logged of a fault that nobody foresaw */
+  /** @param name the method name, which is logged with unexpected errors */
   constructor(
     protected readonly door: Door,
     protected readonly call: ServerDuplexStream<Request, Response>,
@@ -27,22 +27,28 @@ export abstract class DuplexSession<Request, Response> {
     call.on('end', () => this.endWith(undefined));
   }
 
-  /** Keeps what the caller sent. What it throws ends the stream. */
+  /** Queues a request. If this throws, the stream ends with that error. */
   protected abstract take(request: Request): void;
-  /** Whether so much waits that the caller is to send no more for now. */
+  /** Whether the queue is full, so that reading from the caller must pause. */
   protected abstract isFull(): boolean;
-  /** Answers the next of what was taken. @returns false when nothing waits */
+  /**
+   * Answers the next queued request.
+   * @returns false if the queue is empty
+   */
   protected abstract answerNext(): Promise<boolean>;
-  /** Handles a request that was too large to decode. Unless a session can refuse it alone, it ends the stream. */
+  /**
+   * Handles a request that was too large to decode. By default this ends the stream; a subclass may refuse only that
+   * request.
+   */
   protected takeOversized(request: Oversized): void {
     throw faultOfUndecoded(request);
   }
-  /** What the caller is told when the stream fails. */
+  /** Returns the error to send to the caller when the stream fails. */
   protected failure(error: unknown): Error {
     return this.door.fault(error, this.name);
   }
 
-  /** Serves the call to its end. */
+  /** Serves the call until it ends. */
   serve(): void {
     const leave = this.door.calls.enter();
     this.run()
@@ -53,13 +59,13 @@ export abstract class DuplexSession<Request, Response> {
       });
   }
 
-  /** @returns what to wait for before the next response, where the caller reads more slowly than it is answered */
+  /** @returns a promise to await before the next write if there is backpressure, otherwise undefined */
   protected write(response: Response): Promise<void> | undefined {
     this.expectCaller();
     return this.call.write(response) ? undefined : drained(this.call, this.lifetime.signal);
   }
 
-  /** To be called when something that waited was answered. */
+  /** Subclasses call this after removing requests from their queue. */
   protected resumeUnlessFull(): void {
     if (this.ending === undefined && !this.isFull()) this.call.resume();
   }

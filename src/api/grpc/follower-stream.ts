@@ -1,4 +1,4 @@
-/** What all open-ended streams share: a way to end, and back-pressure. */
+/** Shutdown and backpressure handling shared by all open-ended server streams. */
 import { type ServerWritableStream } from '@grpc/grpc-js';
 import { shuttingDown } from '../errors';
 import { decoded, type Door, failStream } from './door';
@@ -6,7 +6,7 @@ import { drained, lifetimeOf, StreamEnded } from './stream-writer';
 
 export type FollowerCall<Request, Response> = ServerWritableStream<Request, Response>;
 
-/** @param follow runs until it throws; its `signal` is aborted when the reader leaves or the server closes */
+/** @param follow runs until it throws. Its `signal` is aborted when the reader disconnects or the server closes. */
 export function followerStream<Request, Response>(
   door: Door,
   name: string,
@@ -42,7 +42,10 @@ export async function writeTo<Response>(
   if (!call.write(answer)) await drained(call, signal);
 }
 
-/** Resolves when the response has left this process. For large responses, of which `writeTo` would queue sixteen. */
+/**
+ * Resolves when the response has left this process. Use it for large responses, because `writeTo` would buffer up to
+ * sixteen.
+ */
 export function writeAndFlush<Response>(
   call: FollowerCall<unknown, Response>,
   response: Response,

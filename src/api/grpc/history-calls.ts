@@ -1,4 +1,4 @@
-/** `GetBalance` of a point in time, and `ListTransfers`. */
+/** Handlers for `GetBalance` at a past point in time and for `ListTransfers`. */
 import { SHAPE_ERRORS } from '../../ledger/commands/result-codes';
 import { isTimeNumber } from '../../ledger/commands/time-numbers';
 import { type BalanceQuestion, type PastBalance, type TimeBasis } from '../../ledger/history';
@@ -127,7 +127,7 @@ function basisIn(by: number): TimeBasis {
   throw invalid('by', 'FILTER_INVALID', `There is no time basis ${by}.`);
 }
 
-/** An offset: a safe integer, not negative. */
+/** Parses an offset, which must be a non-negative safe integer. */
 function numberIn(text: string | undefined, field: string): number | undefined {
   if (text === undefined) return undefined;
   const value = Number(text);
@@ -137,5 +137,5 @@ function numberIn(text: string | undefined, field: string): number | undefined {
 
 function timeIn(text: string | undefined, field: string): number | undefined {
   if (text === undefined || isTimeNumber(Number(text))) return text === undefined ? undefined : Number(text);
-  throw invalid(field, 'MOMENT_INVALID', `${text} is no time. ${SHAPE_ERRORS.time_invalid.message}`);
+  throw invalid(field, 'MOMENT_INVALID', `${text} is not a valid time. ${SHAPE_ERRORS.time_invalid.message}`);
 }

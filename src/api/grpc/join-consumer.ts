@@ -1,6 +1,6 @@
 /**
- * `log.v1.Log.JoinConsumer`: one member of a named consumer. It sends the records of all partitions that the member has. When the
- * caller half-closes, what it has reported as done is committed before the call ends.
+ * `log.v1.Log.JoinConsumer`: one member of a named consumer. The call sends the records of all partitions assigned to
+ * the member. When the caller half-closes, the offsets that it has reported as done are committed before the call ends.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { type JoinConsumerRequest, type JoinConsumerResponseOut } from '../../proto/log-v1';
@@ -55,7 +55,9 @@ class ConsumerCall {
   private failure: Error | undefined;
   private stream = '';
   private member: ConsumerMembership | undefined;
-  /** The offset after the last record that was sent, by partition, also of those that the member has lost. */
+  /**
+   * Offset after the last record sent, by partition. It includes partitions that are no longer assigned to the member.
+   */
   private readonly sent = new Map<number, number>();
   private readonly feeds = new Map<AssignedPartition, Feed>();
 
@@ -65,7 +67,7 @@ class ConsumerCall {
     private readonly lifetime: AbortSignal,
   ) {}
 
-  /** Resolves when the caller has half-closed, and what it has done is committed. */
+  /** Resolves when the caller has half-closed and its reported offsets are committed. */
   async serve(): Promise<void> {
     const { door, call, lifetime } = this;
     const end = (): void => this.over.abort();
@@ -76,7 +78,7 @@ class ConsumerCall {
       this.stream = stream;
       door.accessOf(call).demand('consume', streamObject(stream));
       if (isConsumerOfWebhook(consumer)) {
-        throw invalid('consumer', 'CONSUMER_NAME_INVALID', 'Names that begin with "webhook." are those of webhooks.');
+        throw invalid('consumer', 'CONSUMER_NAME_INVALID', 'Names that begin with "webhook." are reserved for webhooks.');
       }
       if (!door.port.joinConsumer) throw notBuilt('JoinConsumer');
       this.member = await door.port.joinConsumer(consumer, stream, door.stepBudget(call).workMs);
@@ -90,19 +92,19 @@ class ConsumerCall {
     }
   }
 
-  /** What the caller sends later goes to `take`. */
+  /** Resolves to the first request. Later requests go to `handleRequest`. */
   private firstRequest(): Promise<JoinConsumerRequest> {
     const { call, over } = this;
     return new Promise((resolve, reject) => {
       over.signal.addEventListener('abort', () => reject(new StreamEnded()), { once: true });
       call.once('data', (first: JoinConsumerRequest) => {
-        // Until it is a member, nothing can be done.
+        // Further requests cannot be handled until the caller has joined the consumer.
         call.pause();
         call.on('data', (request: JoinConsumerRequest) => this.receive(request));
         resolve(first);
       });
       call.on('end', () => {
-        // The first of these is without effect if there was a message.
+        // The rejection has no effect if a first message has already arrived.
         reject(invalid('consumer', 'CONSUMER_NAME_INVALID', 'The first message has to name a consumer.'));
         over.abort();
       });
@@ -127,16 +129,16 @@ class ConsumerCall {
     for (const { partition, next } of positions) this.member?.done(partition, next);
   }
 
-  /** Whoever commits more than he got would leave records out. */
+  /** Rejects an offset beyond the records sent, because committing it would skip records. */
   private demandSent(partition: number, next: number): void {
     const sent = this.sent.get(partition);
     if (sent !== undefined && next <= sent) return;
-    const what = sent === undefined ? 'nothing' : `only what is before offset ${sent}`;
-    const message = `This call has sent ${what} of partition ${partition}, so offset ${next} cannot be reached there.`;
+    const what = sent === undefined ? 'nothing' : `only records before offset ${sent}`;
+    const message = `This call has sent ${what} of partition ${partition}, so offset ${next} cannot be committed.`;
     throw invalid('done', 'POSITION_INVALID', message);
   }
 
-  /** @param next offset after what the caller has */
+  /** @param next the offset after the last record that the caller has */
   private reach(partition: number, next: number): void {
     this.sent.set(partition, Math.max(next, this.sent.get(partition) ?? 0));
   }
@@ -175,7 +177,10 @@ class ConsumerCall {
     for (const one of added) this.read(one.partition, this.feeds.get(one)!);
   }
 
-  /** A consumer that begins, or was away for long, begins with the first record that is retained. */
+  /**
+   * Returns the start offset. A new consumer, or one that has fallen behind retention, starts at the first retained
+   * record.
+   */
   private async startOf({ partition, nextOffset }: AssignedPartition): Promise<number> {
     const budget = this.door.stepBudget(this.call);
     const log = await this.door.partitions.find(this.stream, partition, budget);

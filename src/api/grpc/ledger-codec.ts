@@ -64,7 +64,7 @@ export function groupResult(group: GroupRun, outcomes: readonly (OutcomeRow | It
   const { id, first, count } = group;
   const deciding = decidingMember(group, outcomes);
   const outcome = outcomes[deciding];
-  if (outcome === undefined) throw new Error('A linked group was answered without outcomes.');
+  if (outcome === undefined) throw new Error('A transaction has no outcomes.');
   const isDone = !(outcome instanceof ItemFault) && outcome.result === ResultCode.OK;
   return { group: id, result: itemResult(outcome), first, count, failed: isDone ? -1 : deciding };
 }

@@ -176,7 +176,7 @@ async function getBalances(
   const names = request.accounts;
   if (names.length === 0) context.access.judgeNothing();
   if (names.length > door.limits.pageItems) {
-    const message = `At most ${door.limits.pageItems} accounts can be asked for at once, not ${names.length}.`;
+    const message = `At most ${door.limits.pageItems} accounts can be requested at once, not ${names.length}.`;
     throw invalid('accounts', 'PAGE_TOO_LARGE', message);
   }
   const { value, position } = await readAt(door.port, consistencyIn(request.consistency), context.budget, (reader) =>

@@ -1,4 +1,4 @@
-/** `log.v1.Log`: the log for anything. */
+/** `log.v1.Log`: the general-purpose log service. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import {
   type ConsumeRequest,

@@ -24,7 +24,10 @@ export class MessageFramer {
     this.at = 0;
   }
 
-  /** The announced length of the next message; undefined until its prefix has arrived. Nothing is allocated for it yet. */
+  /**
+   * Returns the length of the next message, or undefined until its prefix has arrived. No memory is allocated for the
+   * body yet.
+   */
   nextLength(): number | undefined {
     for (; this.prefixBytes < PREFIX_BYTES; this.prefixBytes++) {
       if (!this.hasUnread) return undefined;
@@ -35,9 +38,9 @@ export class MessageFramer {
     return this.length;
   }
 
-  /** The message that `nextLength` announced; undefined until all of it has arrived. */
+  /** Returns the message whose length `nextLength` reported, or undefined until all of it has arrived. */
   nextBody(): Buffer | undefined {
-    // A copy does not keep the much larger read buffer of the socket alive.
+    // Copy the bytes, so that the message does not keep the socket's much larger read buffer alive.
     const body = (this.body ??= Buffer.allocUnsafe(this.length));
     const count = Math.min(this.length - this.filled, this.chunk.length - this.at);
     if (count > 0) this.chunk.copy(body, this.filled, this.at, this.at + count);
@@ -50,7 +53,7 @@ export class MessageFramer {
     return body;
   }
 
-  /** Frees what has arrived. */
+  /** Discards all buffered data. */
   clear(): void {
     this.chunk = EMPTY;
     this.body = undefined;

@@ -1,9 +1,10 @@
 /**
- * `log.v1.Log.ProduceStream`: values in, offsets out, in order. Values that arrive while others are being committed are
- * committed together, so fast producers get large chunks and slow ones the latency of a single commit.
+ * `log.v1.Log.ProduceStream`: receives values and returns their offsets in the same order. Values that arrive while
+ * others are being committed are committed together, so fast producers get large chunks and slow ones the latency of a
+ * single commit.
  *
- * Each partition gets one chunk at a time, and a chunk is committed whole or not at all. So when the stream ends at an error,
- * nothing behind the failed value is in its partition.
+ * Each partition gets one chunk at a time, and a chunk is committed atomically. So when the stream ends with an error,
+ * no value after the failed one has been written to the same partition.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { type ProducedRecord } from '../../log/produced-record';
@@ -30,12 +31,12 @@ interface Waiting {
   readonly place: RecordPlace;
 }
 
-/** What goes to one partition at a time. */
+/** The records that are appended to one partition together. */
 interface Chunk {
   readonly port: GroupPort;
   readonly partition: number;
   readonly records: ProducedRecord[];
-  /** Where they are, or why they were not committed. */
+  /** The positions of the committed records, or the error that prevented the commit. */
   places: readonly AppendedRecord[] | Error;
   answered: number;
 }
@@ -45,7 +46,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
   private queuedBytes = 0;
   private committed = 0;
   private lastOffset = -1;
-  /** Whether records behind the one that failed may be in other partitions. */
+  /** Whether records sent after the failed one may have been committed to other partitions. */
   private othersMayBeThere = false;
 
   protected take(request: ProduceRequest): void {
@@ -65,7 +66,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
     return true;
   }
 
-  /** As many of the waiting records as one chunk holds, at least one. */
+  /** Dequeues as many records as fit in one chunk, and at least one. */
   private next(): Waiting[] {
     let bytes = 0;
     let count = 0;
@@ -117,7 +118,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
     return this.write(placeOut(place, partition));
   }
 
-  /** The fault, with how much of the stream is committed. */
+  /** Adds to the error how many records of the stream were committed. */
   protected override failure(error: unknown): Fault {
     const fault = this.door.fault(error, 'ProduceStream');
     const done =
@@ -126,7 +127,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
         : `the first ${this.committed} of this stream are committed, the last at offset ${this.lastOffset}`;
     const { othersMayBeThere } = this;
     const isUnknown = fault.reason === 'OUTCOME_UNKNOWN' || othersMayBeThere;
-    const unknown = isUnknown ? '; whether those sent next are is not known' : '';
+    const unknown = isUnknown ? '; the outcome of later records is unknown' : '';
     const [code, reason] = othersMayBeThere
       ? (['UNAVAILABLE', 'OUTCOME_UNKNOWN'] as const)
       : [fault.code, fault.reason];
@@ -138,7 +139,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
   }
 }
 
-/** Whether records of the chunk that were not answered may be in the log. */
+/** Whether unacknowledged records of the chunk may be in the log. */
 function mayBeThere({ places, answered, records }: Chunk): boolean {
   if (!(places instanceof Error)) return answered < records.length;
   return places instanceof NodeError && places.reason === 'OUTCOME_UNKNOWN';

@@ -1,4 +1,4 @@
-/** Records of the log between their wire form and the node's. */
+/** Converts log records between their protobuf form and the node's internal form. */
 import { type ProduceRequest, type ProduceResponseOut, type RecordOut } from '../../proto/log-v1';
 import { type ProducedRecord, type ProducerSequence } from '../../log/produced-record';
 import { checkProduced } from '../append-records';
@@ -8,14 +8,14 @@ import { type AppendedRecord } from '../../group/append-once';
 import { type Limits } from '../../group/limits';
 import { type LogRecordView } from '../../group/node-port';
 
-/** Where a record is to go. */
+/** Returns the destination of a record: its stream, and the partition or the key that selects one. */
 export function placeOf(request: ProduceRequest, { key, idempotencyKey, producer }: ProducedRecord): RecordPlace {
   const { stream, partition } = request;
   if (producer && stream !== '' && partition === undefined && key.length === 0) {
-    const message = 'The records of a producer are counted in each partition: name the partition, or give a key.';
+    const message = 'Producer sequence numbers are tracked per partition: specify the partition or a key.';
     throw invalid('partition', 'PRODUCER_INVALID', message);
   }
-  // A repeat is only recognised by the partition that has the record.
+  // Without a key, route by the idempotency key, because only the partition that has a record can detect its duplicate.
   return {
     stream,
     partition,
@@ -42,7 +42,7 @@ export function producedRecord(request: ProduceRequest, limits: Limits): Produce
   return produced;
 }
 
-/** Zeros are left out: written, they would take bytes of every answer. */
+/** Omits default values, which would otherwise take up bytes in every response. */
 export function placeOut({ offset, replayed }: AppendedRecord, partition: number): ProduceResponseOut {
   return partition === 0 && !replayed ? { offset } : { offset, partition, replayed };
 }
@@ -54,12 +54,12 @@ function producerOf({
 }: ProduceRequest): ProducerSequence | undefined {
   if (id === '0') {
     if (epoch === 0 && sequence === '0') return undefined;
-    const message = 'An epoch and a sequence number belong to a producer id, which is not 0.';
+    const message = 'An epoch or a sequence number requires a producer id other than 0.';
     throw invalid('producer_id', 'PRODUCER_INVALID', message);
   }
   const number = Number(sequence);
   if (Number.isSafeInteger(number)) return { id: BigInt(id), epoch, sequence: number };
-  throw invalid('sequence', 'PRODUCER_INVALID', 'A sequence number is below 2^53.');
+  throw invalid('sequence', 'PRODUCER_INVALID', 'A sequence number must be below 2^53.');
 }
 
 export function recordOut(view: LogRecordView): RecordOut {

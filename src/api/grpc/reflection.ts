@@ -1,4 +1,4 @@
-/** Server reflection, v1 and v1alpha: any gRPC tool can list and call the services with no file at hand. */
+/** Server reflection, v1 and v1alpha, so that any gRPC tool can list and call the services without the .proto files. */
 import { type handleBidiStreamingCall, type ServiceDefinition, type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { type PackageDefinition } from '@grpc/proto-loader';
 import { ReflectionService } from '@grpc/reflection';
@@ -18,7 +18,7 @@ interface Service {
 let described: readonly Service[] | undefined;
 
 export function addReflection(services: AdmittedServices, door: Door): void {
-  // To describe everything takes as long as many other steps of a start together. So that waits for the first call.
+  // Building the descriptors would add noticeably to startup time, so it is deferred until the first call.
   for (const [at, { definition, handlers }] of servicesOf({}).entries()) {
     const tended = Object.keys(handlers).map((name) => {
       const handler: Handler = (call) => {
@@ -31,7 +31,7 @@ export function addReflection(services: AdmittedServices, door: Door): void {
   }
 }
 
-/** One for each version of the protocol, always in the same order. */
+/** Returns one service per version of the reflection protocol, always in the same order. */
 function servicesOf(definitions: PackageDefinition): readonly Service[] {
   const services: Service[] = [];
   new ReflectionService(definitions).addToServer({
@@ -43,8 +43,8 @@ function servicesOf(definitions: PackageDefinition): readonly Service[] {
 }
 
 /**
- * The library decodes the files of each definition, and each definition has all files of its package. With hundreds of them
- * that takes a second.
+ * Drops definitions that add no new file. The library decodes the files of every definition, and each definition lists
+ * all files of its package, so hundreds of definitions would take a second.
  */
 function oncePerFile(definitions: PackageDefinition): PackageDefinition {
   const seen = new Set<Buffer>();
@@ -57,7 +57,10 @@ function oncePerFile(definitions: PackageDefinition): PackageDefinition {
   return Object.fromEntries(distinct);
 }
 
-/** The library ignores back-pressure and never ends a stream; this wrapper does both properly. */
+/**
+ * The library ignores backpressure and never ends a stream. This wrapper adds backpressure and ends the stream on
+ * shutdown.
+ */
 function tend(handler: Handler, door: Door): Handler {
   return (call) => {
     const { calls } = door;

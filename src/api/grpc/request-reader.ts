@@ -10,10 +10,12 @@ import { BufferShare, ITEM_BYTES, type Lease, SMALL_MESSAGE_BYTES } from '../lim
 import { MessageFramer } from './message-framer';
 import { type ServedMethod } from './served-method';
 
-/** The heap that a decoded request, and a text or number in one of its lists, takes beyond its size on the wire. */
+/**
+ * Estimated heap overhead, beyond the size on the wire, of a decoded request and of each string or number in its lists.
+ */
 const REQUEST_BYTES = 512;
 const SCALAR_BYTES = 256;
-/** A stream reads no further ahead once it has more unanswered requests than both of these. */
+/** A stream stops reading ahead when its unanswered requests exceed both of these limits. */
 const READ_AHEAD = { requests: 10, bytes: 16 * 1024 * 1024 };
 const MAX_BACKOFF_MS = 1000;
 
@@ -25,9 +27,9 @@ const DECOMPRESSORS = new Map([
 export interface RequestSink {
   onRequest(request: unknown): void;
   onHalfClose(): void;
-  /** The caller is at a limit. */
+  /** Called when the caller has reached a limit. */
   refuse(fault: Fault): void;
-  /** The bytes are not a message. These errors have no reason, like those of any other gRPC server. */
+  /** Called when the bytes are not a valid message. As on any other gRPC server, these errors carry no reason. */
   fail(code: status, details: string): void;
 }
 
@@ -38,7 +40,7 @@ export class RequestReader {
   private length = 0;
   private claimed = 0;
   private body: Buffer | undefined;
-  /** The bytes claimed for each unanswered request of a stream, from `answered` on. */
+  /** Bytes claimed for each request of a stream. The entries from index `answered` on are still unanswered. */
   private unanswered: number[] = [];
   private answered = 0;
   private unansweredBytes = 0;
@@ -70,7 +72,7 @@ export class RequestReader {
     return this.unansweredBytes > 0;
   }
 
-  /** Asks for one more request, or for the end of them. */
+  /** Asks for the next request, or for the half-close if there are no more. */
   demand(): void {
     this.isWanted = true;
     this.read();
@@ -89,7 +91,7 @@ export class RequestReader {
     this.read();
   }
 
-  /** Discards whatever else arrives. */
+  /** Stops reading and discards any further data. */
   stop(): void {
     if (this.isStopped) return;
     this.isStopped = true;
@@ -101,7 +103,7 @@ export class RequestReader {
   }
 
   private read(): void {
-    // The sink may demand the next request while it is being given one.
+    // Guard against reentry: the sink may ask for the next request while it is handling one.
     if (this.isReading) return;
     this.isReading = true;
     try {
@@ -110,7 +112,7 @@ export class RequestReader {
       this.isReading = false;
     }
     if (this.isStopped) return;
-    // Flow control holds the caller back while the stream is paused.
+    // While the stream is paused, HTTP/2 flow control applies backpressure to the caller.
     if (this.framer.hasUnread) this.stream.pause();
     else if (this.stream.isPaused()) this.stream.resume();
   }
@@ -146,7 +148,7 @@ export class RequestReader {
     const delayMs = this.isFirst ? 0 : this.lease.takeRequest();
     if (delayMs > 0) {
       this.isWaiting = true;
-      // Many streams may compete for the next request. Backing off keeps them from polling for it.
+      // Many streams may compete for the same rate limit. Exponential backoff keeps them from busy polling.
       this.backoffMs = Math.max(delayMs, Math.min(2 * this.backoffMs, MAX_BACKOFF_MS));
       setTimeout(() => this.goOn(), this.backoffMs).unref();
       return false;
@@ -225,7 +227,10 @@ export class RequestReader {
     this.sink.onRequest(request);
   }
 
-  /** Synchronous, so that one message at most is inflated before it is counted. Undefined if the call has failed. */
+  /**
+   * Decompresses synchronously, so that at most one inflated message is uncounted at a time. Returns undefined if the
+   * call has failed.
+   */
   private decompress(body: Buffer): Buffer | undefined {
     const { encoding, sink } = this;
     if (encoding === 'identity') return body;
@@ -245,7 +250,10 @@ export class RequestReader {
   }
 }
 
-/** Estimates the heap of a decoded request from the lengths of its lists. Items of lists have no long lists themselves. */
+/**
+ * Estimates the heap size of a decoded request from the lengths of its lists. List items contain no long lists
+ * themselves.
+ */
 function heapBytesOf(request: unknown): number {
   if (typeof request !== 'object' || request === null || Buffer.isBuffer(request)) return 0;
   let bytes = REQUEST_BYTES;

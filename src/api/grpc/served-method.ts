@@ -1,15 +1,15 @@
-/** What the server has to know about a method in order to admit its calls and count their memory. */
+/** The properties of a method that the server needs to admit its calls and track their memory. */
 import { type MethodDefinition } from '@grpc/grpc-js';
 import { type Limits } from '../../group/limits';
 import { SMALL_MESSAGE_BYTES } from '../limits/lease';
 import { type CallClass, classOfCall } from '../limits/limiter';
 
-/** Streams that keep each request until they have sent its response. Others use a request at once. */
+/** Streams that keep each request in memory until its response is sent. Other streams consume a request immediately. */
 const ANSWERS_EACH_REQUEST = /\/(SubmitBatches|ProduceStream|DryRunStream|ServerReflectionInfo)$/;
 const READS = /\/(Get\w+|List\w+|Describe\w+|Consume|DryRun|Sql)$/;
 
 export interface ServedMethod {
-  /** As CALL_RIGHTS has it: `log.v1.Log/Produce`. */
+  /** The name as it appears in the table of required permissions, such as `log.v1.Log/Produce`. */
   readonly name: string;
   readonly callClass: CallClass;
   readonly requestStream: boolean;
@@ -37,7 +37,7 @@ export function servedMethod(definition: MethodDefinition<unknown, unknown>, lim
     isSubscription: responseStream && !requestStream,
     answersEachRequest: ANSWERS_EACH_REQUEST.test(path),
     isUnaryRead: !responseStream && READS.test(path),
-    // Health and reflection requests hold one name.
+    // Health and reflection requests contain only a name, so a small limit is enough.
     maxRequestBytes: needsNoCredentials ? SMALL_MESSAGE_BYTES : limits.messageBytes,
     decode: definition.requestDeserialize,
     encode: definition.responseSerialize,

@@ -1,6 +1,6 @@
 /**
- * The gRPC server: log, ledger, cluster, health and reflection. It doesn't listen itself: clients and peers share a port, whose
- * owner hands over the sockets.
+ * The gRPC server, with the log, ledger, cluster, health and reflection services. It does not listen itself: clients
+ * and peers share a port, and the listener on that port hands over the client sockets.
  */
 import { type Socket } from 'node:net';
 import { logVerbosity, type Server, ServerCredentials, type ServerOptions, setLogVerbosity } from '@grpc/grpc-js';
@@ -32,27 +32,27 @@ const KEEPALIVE_MS = 30_000;
 
 export interface GrpcServerOptions {
   readonly limits?: Partial<Limits>;
-  /** Overrides after how many milliseconds a connection is asked for a sign of life. */
+  /** Overrides the keepalive ping interval, in milliseconds. */
   readonly keepaliveMs?: number;
-  /** Says who may make which call. */
+  /** Authenticates callers and authorizes their calls. */
   readonly admission: Admission;
-  /** Of refusals that cost memory; the HTTP door of the same node has the same one. */
+  /** Limits refused transfers, which use memory. It is shared with the node's HTTP server. */
   readonly refusalQuota?: RefusalQuota;
-  /** Applies the quotas of callers; the HTTP server of the same node has the same one. */
+  /** Applies the quotas of callers. It is shared with the node's HTTP server. */
   readonly limiter?: Limiter;
   /** Undefined if the node sends no traces. */
   readonly tracer?: CallTracer | undefined;
-  /** Told of every exception that nobody foresaw; the caller has been answered INTERNAL. */
+  /** Called for every unexpected exception. The caller receives INTERNAL. */
   readonly onUnforeseen: OnUnforeseen;
 }
 
 export interface GrpcServer {
   readonly server: Server;
-  /** Takes over a connection that speaks HTTP/2, from its first byte on. */
+  /** Takes over an HTTP/2 connection. None of its bytes may have been consumed. */
   injectConnection(socket: Socket): void;
-  /** What health says; not serving until told. */
+  /** Sets the status that the health service reports. The initial status is not serving. */
   setServing(serving: boolean): void;
-  /** Lets calls finish and ends streams; what is left after `graceMs` milliseconds is cut. */
+  /** Lets calls finish and ends streams. Connections still open after `graceMs` milliseconds are closed forcibly. */
   close(graceMs: number): Promise<void>;
 }
 
@@ -109,7 +109,7 @@ function serverOptions(keepaliveMs: number): ServerOptions {
   };
 }
 
-/** Resolves when the last answers are sent. Never resolves while a stream stays open. */
+/** Resolves when the last responses are sent. Never resolves while a stream stays open. */
 function orderlyShutdown(server: Server): Promise<void> {
   return new Promise((resolve) => server.tryShutdown(() => resolve()));
 }

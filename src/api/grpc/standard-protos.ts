@@ -16,12 +16,12 @@ const HEALTH = {
   },
   Health: {
     methods: {
-      Check: { requestType: 'HealthCheckRequest', responseType: 'HealthCheckResponse', comment: 'Now.' },
+      Check: { requestType: 'HealthCheckRequest', responseType: 'HealthCheckResponse', comment: 'Returns the current status.' },
       Watch: {
         requestType: 'HealthCheckRequest',
         responseType: 'HealthCheckResponse',
         responseStream: true,
-        comment: 'Now, and each time it changes.',
+        comment: 'Streams the current status and every change.',
       },
     },
   },
@@ -48,7 +48,7 @@ const ERROR_DETAILS = {
   },
 };
 
-/** Definitions of both, for reflection. */
+/** Returns the definitions of both protocols, for reflection. */
 export function standardPackage(): PackageDefinition {
   return fromJSON(
     {

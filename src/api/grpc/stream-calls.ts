@@ -1,4 +1,4 @@
-/** Managing streams and their consumers: the part of `log.v1.Log` that has no records. */
+/** The methods of `log.v1.Log` that manage streams and their consumers. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { type CatalogStream } from '../../ledger/tables/catalog-table';
 import {

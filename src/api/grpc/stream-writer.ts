@@ -2,8 +2,8 @@
 import { type ServerDuplexStream, type ServerWritableStream } from '@grpc/grpc-js';
 
 /**
- * Resolves when the stream can take more. Rejects when `signal` is aborted or the stream is closed, since a reader that left
- * never drains it.
+ * Resolves when the stream can accept more writes. Rejects when `signal` is aborted, because a stream whose reader has
+ * disconnected never drains.
  */
 export function drained(
   call: ServerWritableStream<unknown, unknown> | ServerDuplexStream<unknown, unknown>,
@@ -23,7 +23,7 @@ export function drained(
   });
 }
 
-/** The reader left or the server is closing: stop writing. */
+/** Thrown to stop writing when the reader has disconnected or the server is closing. */
 export class StreamEnded extends Error {
   override readonly name = 'StreamEnded';
 
@@ -32,7 +32,10 @@ export class StreamEnded extends Error {
   }
 }
 
-/** Aborted when the caller leaves or the deadline passes, or when one of `outer` is. `release` undoes the listening. */
+/**
+ * Returns a signal that is aborted when the caller disconnects, the deadline passes, or any of the `outer` signals is
+ * aborted. `release` removes the listeners.
+ */
 export function lifetimeOf(
   call: ServerWritableStream<unknown, unknown> | ServerDuplexStream<unknown, unknown>,
   ...outer: readonly AbortSignal[]

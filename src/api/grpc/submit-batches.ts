@@ -36,7 +36,7 @@ export function submitBatches(door: Door): (call: Call) => void {
 }
 
 class BatchSession extends DuplexSession<SubmitBatchRequest, Response> {
-  /** Answers of the batches in flight, in the order of the batches. None of them rejects. */
+  /** Responses to the batches in flight, in request order. These promises never reject. */
   private readonly answers: Promise<Response>[] = [];
 
   protected take(request: SubmitBatchRequest): void {
@@ -56,7 +56,7 @@ class BatchSession extends DuplexSession<SubmitBatchRequest, Response> {
     this.answers.push(Promise.resolve({ ...failed(rest, fault), ...(count !== undefined && { count }) }));
   }
 
-  /** Callers of a batch may belong to several traces. */
+  /** A batch may combine transfers from several callers, so it can have several trace parents. */
   private traceOf(tracer: CallTracer, { traceparents }: SubmitBatchRequest): CallTrace | undefined {
     if (traceparents.length === 0) return undefined;
     return tracer.begin(this.call.getPath().slice(1), traceparents);
@@ -152,10 +152,10 @@ function failed(request: SubmitBatchRequest, fault: Fault): Response {
 }
 
 function tooMany(count: number, limit: number): string {
-  return `The batch has ${Math.floor(count)} items; at most ${limit} are taken.`;
+  return `The batch has ${Math.floor(count)} items; at most ${limit} are allowed.`;
 }
 
-/** Picks out refused and repeated rows. New successful ones, the vast majority, cost one comparison each. */
+/** Collects the refused and replayed rows. New successful rows, the vast majority, cost one comparison each. */
 function sortRows(outcomes: Buffer): { refused: RowResult<Int64>[]; repeats: RowResult<Int64>[] } {
   const refused: RowResult<Int64>[] = [];
   const repeats: RowResult<Int64>[] = [];

@@ -12,16 +12,16 @@ export function faultOfUndecoded(request: Malformed): Fault {
   if (unit === 'bytes') {
     return invalid(field, field === 'policy' ? 'POLICY_TOO_LARGE' : 'FIELD_TOO_LARGE', `The field ${request.why}.`);
   }
-  // These are the reasons that the handlers give for a list that is a little too long.
+  // Use the same reasons that the handlers return for a list that is only slightly too long.
   const { pageItems } = DEFAULT_LIMITS;
   if (field.startsWith('filter.')) {
     return invalid('filter', 'FILTER_TOO_LARGE', `A filter has at most ${pageItems} items.`);
   }
   if (holdsMessages && size !== undefined) {
-    return invalid(field, 'BATCH_TOO_LARGE', `The batch has ${size} items; at most ${limit} are taken.`);
+    return invalid(field, 'BATCH_TOO_LARGE', `The batch has ${size} items; at most ${limit} are allowed.`);
   }
   if (field === 'accounts' || field === 'ids') {
-    return invalid(field, 'PAGE_TOO_LARGE', `At most ${pageItems} ${field} can be asked for at once.`);
+    return invalid(field, 'PAGE_TOO_LARGE', `At most ${pageItems} ${field} can be requested at once.`);
   }
   return invalid(field, 'FIELD_TOO_LARGE', `The field ${request.why}.`);
 }

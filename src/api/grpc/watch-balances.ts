@@ -1,4 +1,4 @@
-/** `ledger.v1.Ledger.WatchBalances`: the balances of some accounts, now and whenever they have changed. */
+/** `ledger.v1.Ledger.WatchBalances`: streams the current balances of some accounts, and then their changes. */
 import { type WatchBalancesRequest, type WatchBalancesResponse } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
 import { type BalanceChanges, watchBalances, watchedNames } from '../follow/balance-watch';

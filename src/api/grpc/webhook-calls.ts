@@ -1,4 +1,4 @@
-/** The part of `log.v1.Log` that is about webhooks. */
+/** The methods of `log.v1.Log` that manage webhooks. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import {
   type CreateWebhookRequest,

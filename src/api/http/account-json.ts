@@ -4,7 +4,7 @@ import { type AccountState } from '../reads';
 
 export interface BalanceJson {
   readonly posted: string;
-  /** Null where the account has no lower limit. */
+  /** Null if the account has no lower limit. */
   readonly available: string | null;
   readonly debits_posted: string;
   readonly credits_posted: string;
@@ -26,7 +26,7 @@ export function balanceJson({ account, balance }: AccountState): BalanceJson {
   };
 }
 
-/** Adds the names of account and ledger, for answers with several balances. */
+/** Returns the balance with its account name and ledger code, for responses with several balances. */
 export function namedBalanceJson(state: AccountState): object {
   return { account: state.account.name, ledger: state.account.ledger.code, ...balanceJson(state) };
 }

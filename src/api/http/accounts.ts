@@ -1,4 +1,4 @@
-/** `/api/v1/accounts`: opening them, listing them, their balances. */
+/** `/api/v1/accounts`: opens, updates and lists accounts, and returns their balances. */
 import { type OpenAccountCommand, type UpdateAccountCommand } from '../../ledger/commands/command-codec';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type LedgerReader } from '../../ledger/reader';
@@ -71,7 +71,7 @@ async function updateAccount(port: NodePort, limits: Limits, request: HttpReques
   return writeAccount(port, limits, request, command, request.params['name'] ?? '');
 }
 
-/** Opens or changes an account and returns it: 201 if it may be new, 200 if it existed. */
+/** Opens or updates an account and returns it, with status 201 for an opening and 200 for an update. */
 async function writeAccount(
   port: NodePort,
   limits: Limits,
@@ -82,7 +82,7 @@ async function writeAccount(
   const { outcomes, position } = await submitItems(port, limits, [command], 'account', context);
   const outcome = decisionOf(outcomes);
   if (outcome.result !== ResultCode.OK) throw faultOfResult(resultInfo(outcome.result));
-  // The leader has applied it; wait until this node has, too.
+  // The leader has applied the write; wait until this node has applied it too.
   const { value, position: at } = await readAt(
     port,
     { level: 'AT_LEAST', token: position.token },
@@ -102,13 +102,13 @@ function stateNamed(reader: LedgerReader, name: string): AccountState {
   return stateOf(reader, account);
 }
 
-/** Changes the fields that are present; the others stay as they are. */
+/** Parses an account update. Fields that are absent stay unchanged. */
 function updateIn(body: JsonObject, account: string): AccountUpdate {
   const min = limitIn(body, 'min_balance');
   const max = limitIn(body, 'max_balance');
   // null could mean either closing or reopening, so refuse it.
   if (isNull(body, 'closed'))
-    throw invalid('closed', 'JSON_INVALID', 'closed is true or false, not null; left out, it stays as it is.');
+    throw invalid('closed', 'JSON_INVALID', 'closed must be true or false, not null. Omit it to leave it unchanged.');
   const closed = Object.hasOwn(body, 'closed') ? { closed: optionalFlag(body, 'closed') } : {};
   refuseUnknownFields(body, CHANGE_FIELDS);
   return {
@@ -117,7 +117,7 @@ function updateIn(body: JsonObject, account: string): AccountUpdate {
   };
 }
 
-/** Decimal text, `default` for the ledger's own limit, null for none. */
+/** Parses a limit: decimal text, `default` for the ledger's default, or null for no limit. */
 function limitIn(body: JsonObject, field: string): { readonly change: number; readonly text: string } {
   if (!Object.hasOwn(body, field)) return { change: LimitChange.KEEP, text: '' };
   const value = body[field];
@@ -128,7 +128,7 @@ function limitIn(body: JsonObject, field: string): { readonly change: number; re
     : { change: LimitChange.SET, text: value };
 }
 
-/** null means no limit, as in the accounts we return; an absent field means the ledger's default. */
+/** Parses a new account. A null limit means no limit, as in responses; an absent one means the ledger's default. */
 function specIn(body: JsonObject): AccountSpec {
   const min = optionalText(body, 'min_balance');
   const max = optionalText(body, 'max_balance');

@@ -36,7 +36,7 @@ function namesIn(query: URLSearchParams, limits: Limits): string[] {
   const asked = query.getAll('account');
   if (asked.length === 0) throw invalid('account', 'QUERY_INVALID', 'Name the accounts: ?account=Alice&account=Bob.');
   if (asked.length > limits.pageItems) {
-    const message = `At most ${limits.pageItems} accounts can be asked for at once, not ${asked.length}.`;
+    const message = `At most ${limits.pageItems} accounts can be requested at once, not ${asked.length}.`;
     throw invalid('account', 'PAGE_TOO_LARGE', message);
   }
   return asked.map((text) => {

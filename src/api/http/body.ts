@@ -1,22 +1,25 @@
-/** Reading a request's body within its limit, and JSON out of it. */
+/** Reads request bodies within a size limit and parses their JSON fields. */
 import { type IncomingMessage } from 'node:http';
 import { MAX_TEXT_BYTES } from '../../proto/field-limits';
 import { Fault, invalid } from '../errors';
 import { JsonTextError, parseJson } from '../json-text';
 import { fieldTooLarge, quoted } from './query';
 
-/** Oversized bodies are read up to this size, so that the caller sees our answer and not a broken connection. */
+/**
+ * An oversized body is read up to this many bytes past the limit, so that the caller sees the 413 and not a broken
+ * connection.
+ */
 const DISCARD_BYTES = 16 * 1024 * 1024;
 
-/** The size that the headers announce; undefined for a body in chunks. */
+/** Returns the body size that the headers declare, or undefined for a chunked body. */
 export function announcedBytes({ headers }: IncomingMessage): number | undefined {
   return headers['transfer-encoding'] === undefined ? Number(headers['content-length'] ?? 0) : undefined;
 }
 
-/** Rejects with 413 beyond `limit` bytes, and if the caller disconnects. */
+/** Rejects with 413 if the body exceeds `limit` bytes, and with 400 if the caller disconnects. */
 export async function readBody(request: IncomingMessage, limit: number): Promise<Buffer> {
   const announced = announcedBytes(request);
-  // Parts are copied as they arrive: a list of very small ones would take far more memory than their bytes.
+  // Copy the parts as they arrive, because a list of very small buffers would use far more memory than their content.
   let body = Buffer.allocUnsafe(Math.min(announced ?? 0, limit));
   let bytes = 0;
   await receive(request, limit, (part) => {
@@ -31,7 +34,7 @@ export function discardBody(request: IncomingMessage, limit: number): Promise<vo
   return receive(request, limit, () => undefined);
 }
 
-/** @param take gets the parts that are within the limit */
+/** @param onPart called with each part of the body that is within the limit */
 function receive(request: IncomingMessage, limit: number, take: (part: Buffer) => void): Promise<void> {
   return new Promise((resolve, reject) => {
     let bytes = 0;
@@ -49,7 +52,7 @@ function receive(request: IncomingMessage, limit: number, take: (part: Buffer) =
     };
     request.on('error', cutOff);
     request.on('close', cutOff);
-    // The caller may have left while its request was being admitted.
+    // The caller may have disconnected while its request was being admitted.
     if (request.destroyed) cutOff();
   });
 }
@@ -62,22 +65,23 @@ export function bodyTooLarge(limit: number): Fault {
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 /**
- * The fault of a body that isn't the expected JSON, wrong types included. The message is fixed by the API of payments.
+ * Returns the error for a body that is not the expected JSON, including fields of the wrong type. The message is fixed,
+ * because clients of the payment API rely on it.
  *
- * @param detail what is wrong, such as `amount must be text`
+ * @param detail the specific problem, such as `amount must be text`
  */
 export function notTheJson(detail: string): Fault {
   return new Fault('INVALID_ARGUMENT', 'JSON_INVALID', 'problems parsing JSON', { detail });
 }
 
-/** A JSON object inside another one. */
+/** Returns the value as a JSON object, or throws if it is not one. */
 export function asObject(value: unknown): JsonObject {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw notTheJson('a JSON object is expected');
   return value as JsonObject;
 }
 
-/** The object in a body. Whatever the content type: curl sends another one unless it is told. */
+/** Parses the body as a JSON object. The content type is ignored, because curl sends a different one by default. */
 export function parseObject(body: Buffer): JsonObject {
   try {
     return asObject(parseJson(body));
@@ -87,9 +91,9 @@ export function parseObject(body: Buffer): JsonObject {
 }
 
 /**
- * Refuses unknown fields: a typo must not pass for an absent field.
+ * Refuses unknown fields, so that a misspelled field is not treated as absent.
  *
- * @param where the object is, such as `in transfers[1]`
+ * @param where location of the object for the error message, such as `in transfers[1]`
  */
 export function refuseUnknownFields(object: JsonObject, known: readonly string[], where = 'here'): void {
   for (const name of Object.keys(object)) {
@@ -108,15 +112,15 @@ export function isNull(object: JsonObject, field: string): boolean {
 const EXAMPLES: Readonly<Record<string, string>> = { amount: '"0.50"', user_data: '"42"', metadata: '"dmlw"' };
 
 /**
- * Fields whose validators check the size first and have an error code of their own for it, and the values of records. All other
- * fields have at most MAX_TEXT_BYTES.
+ * Fields that are exempt from MAX_TEXT_BYTES: record keys and values, and fields whose validators check the size first
+ * and have their own error code for it.
  */
 const OWN_SIZE_LIMIT = new Set([
   ...['id', 'request_id', 'pending_id', 'reverses', 'name', 'from', 'to', 'amount', 'ledger', 'metadata'],
   ...['value', 'value_base64', 'key', 'key_base64'],
 ]);
 
-/** A text field; null is the same as absent. */
+/** Reads a text field. Null is treated as absent. */
 export function optionalText(object: JsonObject, field: string): string | undefined {
   const value = Object.hasOwn(object, field) ? object[field] : undefined;
   if (value === undefined || value === null) return undefined;
@@ -132,7 +136,7 @@ export function optionalFlag(object: JsonObject, field: string): boolean {
   return value;
 }
 
-/** A whole number that JSON holds exactly; null is the same as absent. */
+/** Reads a non-negative safe integer. Null is treated as absent. */
 export function optionalInteger(object: JsonObject, field: string): number | undefined {
   const value = Object.hasOwn(object, field) ? object[field] : undefined;
   if (value === undefined || value === null) return undefined;
@@ -142,7 +146,9 @@ export function optionalInteger(object: JsonObject, field: string): number | und
   return value;
 }
 
-/** 64 bits without a sign, as text: JSON's numbers are not exact beyond 2^53. `0` where it is absent. */
+/**
+ * Reads an unsigned 64-bit integer, given as text because JSON numbers are not exact beyond 2^53. The default is `0`.
+ */
 export function uint64Text(object: JsonObject, field: string): string {
   const text = optionalText(object, field) ?? '0';
   if (!/^\d{1,20}$/.test(text) || BigInt(text) >= 1n << 64n) {
@@ -151,7 +157,7 @@ export function uint64Text(object: JsonObject, field: string): string {
   return text;
 }
 
-/** Base64 of RFC 4648 with its padding; empty where it is absent. */
+/** Reads a field in padded base64 (RFC 4648). Returns an empty buffer if the field is absent. */
 export function base64Bytes(object: JsonObject, field: string): Buffer {
   const text = optionalText(object, field) ?? '';
   if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text)) {

@@ -1,4 +1,4 @@
-/** What the HTTP server keeps for each connection. */
+/** Per-connection state of the HTTP server. */
 import { type ServerResponse } from 'node:http';
 import { type Socket } from 'node:net';
 import { callerOfCertificate, type ConnectionCaller } from '../../security/connection-caller';
@@ -17,19 +17,19 @@ export class ClientSockets {
 
   constructor(private readonly limiter: Limiter) {}
 
-  /** Call it once the TLS handshake is done. */
+  /** Registers a connection. Call it once the TLS handshake is done. */
   add(socket: Socket): ClientSocket {
     const queued = new Set<ServerResponse>();
     const client = { connection: this.limiter.connect(socket), caller: callerOfCertificate(socket), queued };
     this.clients.set(socket, client);
     socket.once('close', () => {
-      // Node.js closes only the response that has the socket. The others would hold their quotas for ever.
+      // Node.js closes only the response that owns the socket. Queued responses would never release their quotas.
       for (const response of queued) response.destroy().emit('close');
     });
     return client;
   }
 
-  /** The connection of a new request, which also makes sure that its response reports `close`. */
+  /** Returns the connection of a new request, and makes sure that its response emits `close` even if it is queued. */
   of(response: ServerResponse): ClientSocket {
     const { socket } = response.req;
     const client = this.clients.get(socket) ?? this.add(socket);

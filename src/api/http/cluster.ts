@@ -1,4 +1,4 @@
-/** `/api/v1/cluster` and `/api/v1/access`: the state of the cluster, what operators change about it, and who may. */
+/** `/api/v1/cluster` and `/api/v1/access`: cluster status, cluster operations, and the caller's permissions. */
 import { type NodePort } from '../../group/node-port';
 import { type WriteTimes } from '../../group/write-times';
 import { type Access } from '../../security/access';
@@ -25,7 +25,7 @@ export function clusterRoutes(port: NodePort): Record<string, Methods> {
     '/api/v1/cluster/snapshots': {
       POST: endpoint(NO_PARAMETERS, async ({ body, budget }) => {
         refuseUnknownFields(parseObject(body), []);
-        // A large state takes longer than other calls may, and the caller can always leave.
+        // No timeout here: a snapshot of a large state outlasts the usual one, and the caller can always disconnect.
         return ok({ index: await snapshotNow(port, { ...budget, patienceMs: Infinity }) }, 201);
       }),
     },
@@ -33,7 +33,10 @@ export function clusterRoutes(port: NodePort): Record<string, Methods> {
   };
 }
 
-/** Rights to single objects are left out: there may be very many. But a caller can ask whether it may make one payment. */
+/**
+ * Permissions on individual objects are omitted, because there may be very many. Instead, a caller can ask whether it
+ * may make one specific payment.
+ */
 function accessJson({ caller, grants }: Access, query: URLSearchParams): object {
   const [ledger, from, to] = PAYMENT.once.map((name) => query.get(name) ?? '') as [string, string, string];
   const asked = ledger !== '' && from !== '' && to !== '';

@@ -1,4 +1,4 @@
-/** `/`: the console, as `npm run build` has made it from src/console. */
+/** `/`: serves the web console, which `npm run build` builds from src/console. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { notFound } from '../errors';
@@ -15,7 +15,9 @@ const TYPES: Readonly<Record<string, string>> = {
   '.js': 'text/javascript; charset=utf-8',
 };
 
-/** Allows only the page's own files, and requests to the nodes of the cluster. */
+/**
+ * Content Security Policy that allows only the page's own files. `pageHeaders` adds the nodes that the page may call.
+ */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -27,11 +29,14 @@ const POLICY = [
   "frame-ancestors 'none'",
 ].join('; ');
 
-/** A policy never changes while its page is open. So the page calls nodes that joined later through this one, see reach.ts. */
+/**
+ * The Content Security Policy of an open page cannot change, so the console calls nodes that joined later through this
+ * empty page in a frame. See src/console/reach.ts.
+ */
 const REACH = '<!doctype html><title>Calls of other nodes</title>';
 const REACH_POLICY = "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'self'";
 
-/** The name of an asset changes with its content. */
+/** Assets can be cached indefinitely, because their names change with their content. */
 const ASSET_HEADERS = { 'Cache-Control': 'public, max-age=31536000, immutable' };
 
 /** The files are read once. They never change while a node runs. */
@@ -48,7 +53,7 @@ export function consoleRoutes(pages: Pick<MemberPages, 'urls'>): Record<string, 
       GET: endpoint(NO_PARAMETERS, ({ params }) => {
         const name = params['file'] ?? '';
         const content = assets.get(name);
-        if (content === undefined) throw notFound('NOT_FOUND', 'There is no such file; load the page again.');
+        if (content === undefined) throw notFound('NOT_FOUND', 'There is no such file; reload the page.');
         return text(content, typeOf(extname(name)), ASSET_HEADERS);
       }),
     },

@@ -10,7 +10,7 @@ import { type Lease } from '../limits/lease';
 const HEARTBEAT_MS = 15_000;
 /** How long a reader may take to drain what was written, in milliseconds. */
 const STALL_MS = 60_000;
-/** The reconnection delay that readers are told, in milliseconds. */
+/** Reconnection delay that is sent to readers, in milliseconds. */
 const RETRY_MS = 1_000;
 
 /** The reply of a route that streams events; `follow` runs until it throws. */
@@ -19,10 +19,10 @@ export interface EventReply {
 }
 
 export interface ServerSentEvent {
-  /** Where to go on from; the reader sends the newest one as `Last-Event-ID` when it comes again. */
+  /** The resume position. On reconnecting, the reader sends the latest id as `Last-Event-ID`. */
   readonly id: string;
   readonly event?: string;
-  /** Left out: only the id is new, and the reader is not woken. */
+  /** If omitted, only the id is updated and the reader receives no event. */
   readonly data?: object;
 }
 
@@ -36,7 +36,7 @@ export class EventStream {
   private readonly heartbeat: NodeJS.Timeout;
   private stalled = false;
 
-  /** @param stop aborted when the door closes */
+  /** @param stop aborted when the server closes */
   constructor(
     private readonly response: ServerResponse,
     private readonly lease: Lease,
@@ -52,19 +52,21 @@ export class EventStream {
     this.heartbeat.unref();
   }
 
-  /** Aborted when the reader has left, or the door closes. */
+  /** Aborted when the reader has disconnected or the server closes. */
   get signal(): AbortSignal {
     return this.over.signal;
   }
 
-  /** Resolves when more may be written: no faster than the reader. Rejects when the stream is over. */
+  /** Sends an event and waits while there is backpressure. Rejects if the stream has ended. */
   async send(event: ServerSentEvent): Promise<void> {
     this.signal.throwIfAborted();
     this.heartbeat.refresh();
     if (!this.response.write(encode(event))) await this.drained();
   }
 
-  /** The last event, named `fault`, says why; the reader may come again with `Last-Event-ID`. */
+  /**
+   * Ends the stream with an event named `fault` that gives the reason. The reader may reconnect with `Last-Event-ID`.
+   */
   end(fault: Fault): void {
     clearInterval(this.heartbeat);
     this.stop.removeEventListener('abort', this.leave);

@@ -38,7 +38,7 @@ async function balanceEvents(port: NodePort, limits: Limits, request: HttpReques
   const { access, query, params, lastEventId, budget } = request;
   const consistency: Consistency = lastEventId === undefined ? consistencyOf(query) : atLeast(lastEventId);
   const names = watchedNames([params['name'] ?? ''], limits);
-  // Refuse before the stream begins, while we can still send a status.
+  // Refuse before the stream begins, while an HTTP status can still be sent.
   const { position } = await readAt(portOfAccount(port, names[0]!), consistency, budget, (reader) =>
     readableAccount(reader, access, names[0]!, 'name'),
   );
@@ -49,7 +49,7 @@ async function balanceEvents(port: NodePort, limits: Limits, request: HttpReques
   return { follow };
 }
 
-/** The event of one account. Without data if nothing changed: only the resume position is new. */
+/** Builds the event for one account. If nothing changed, it has no data and only advances the resume position. */
 function balanceEvent({ balances, position }: BalanceChanges): Parameters<EventStream['send']>[0] {
   const { token: id, offset } = position;
   const state = balances[0]?.state;
@@ -94,14 +94,14 @@ async function recordEvents(partitions: Partitions, limits: Limits, request: Htt
   return { follow };
 }
 
-/** Starts at `from`, by default at the end of the log. */
+/** Returns the `from` parameter, or by default the end of the log. */
 async function start(port: GroupPort, { query, budget }: HttpRequest): Promise<number> {
   return query.has('from') ? wholeNumber(query, 'from') : port.leaderOffset(budget.workMs);
 }
 
 function afterEvent(lastEventId: string): number {
   if (/^\d{1,15}$/.test(lastEventId)) return Number(lastEventId) + 1;
-  const message = 'Last-Event-ID is the id of an event of this stream: the offset of a record.';
+  const message = 'Last-Event-ID must be the id of an event of this stream, which is a record offset.';
   throw invalid('Last-Event-ID', 'EVENT_ID_INVALID', message);
 }
 

@@ -1,6 +1,6 @@
 /**
- * Keeps web pages from using this server through a visitor's browser. `Origin` reveals pages of other sites, `Host` names that
- * were made to resolve to this machine (DNS rebinding).
+ * Keeps web pages from using this server through a visitor's browser. The `Origin` header identifies pages of other
+ * sites, and the `Host` header exposes foreign names that were made to resolve to this machine (DNS rebinding).
  */
 import { isIP } from 'node:net';
 import { type IncomingMessage } from 'node:http';
@@ -11,14 +11,14 @@ const WILDCARDS = new Set(['0.0.0.0', '::']);
 
 export class RequestGuard {
   private readonly names: ReadonlySet<string>;
-  /** With a dot in front. */
+  /** Allowed domain suffixes, each with a leading dot. */
   private readonly domains: readonly string[];
   private readonly anyAddress: boolean;
 
   /**
-   * @param pages of the cluster, which may read
-   * @param bindHost the configured address
-   * @param allowedHosts more names under which this server is known, without ports; `*.example.com` is every name below example.com
+   * @param cors decides which other origins may read: the consoles of the cluster's members
+   * @param bindHost the configured listen address
+   * @param allowedHosts additional host names of this server, without ports; `*.example.com` matches every subdomain
    */
   constructor(
     private readonly pages: Pick<MemberPages, 'mayRead'>,
@@ -40,7 +40,7 @@ export class RequestGuard {
       throw new Fault(
         'PERMISSION_DENIED',
         'HOST_NOT_ALLOWED',
-        `This server is not known as ${JSON.stringify(host)}. Name it in --http-allowed-hosts if it is.`,
+        `This server is not known as ${JSON.stringify(host)}. To allow that name, add it to --http-allowed-hosts.`,
       );
     }
     const { origin } = request.headers;

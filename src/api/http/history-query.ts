@@ -17,10 +17,10 @@ export const LIST_PARAMETERS: QueryNames = {
 export function basisOf(query: URLSearchParams): TimeBasis {
   const by = query.get('by') ?? 'posting';
   if (by === 'posting' || by === 'effective') return by;
-  throw invalid('by', 'QUERY_INVALID', `by is posting or effective, not ${JSON.stringify(by)}.`);
+  throw invalid('by', 'QUERY_INVALID', `by must be posting or effective, not ${JSON.stringify(by)}.`);
 }
 
-/** `at`: an offset, a day or a time. Undefined, meaning now, if it is absent. */
+/** Parses `at`, which is an offset, a date or a time. Returns undefined, meaning now, if it is absent. */
 export function momentIn(query: URLSearchParams): Moment | undefined {
   const by = basisOf(query);
   if (query.has('at')) {
@@ -28,10 +28,10 @@ export function momentIn(query: URLSearchParams): Moment | undefined {
     return 'offset' in point ? momentOf(point.offset, undefined, by) : momentOf(undefined, point.time, by);
   }
   if (by === 'posting') return undefined;
-  throw invalid('by', 'MOMENT_INVALID', 'The balance by effective time is one of a moment: name it with at.');
+  throw invalid('by', 'MOMENT_INVALID', 'A balance by effective time needs a point in time: specify it with at.');
 }
 
-/** @param account the account of a statement; lists name theirs in the query */
+/** @param account the account of a statement; undefined for transfer lists, which take it from the query */
 export function askedIn(query: URLSearchParams, account: string | undefined): TransfersAsked {
   const { from, to } = rangeIn(query);
   const text = (name: string): string => query.get(name) ?? '';
@@ -51,13 +51,13 @@ export function askedIn(query: URLSearchParams, account: string | undefined): Tr
 export function newestFirstIn(query: URLSearchParams): boolean {
   const text = query.get('newest_first') ?? 'false';
   if (text === 'true' || text === 'false') return text === 'true';
-  throw invalid('newest_first', 'QUERY_INVALID', `newest_first is true or false, not ${JSON.stringify(text)}.`);
+  throw invalid('newest_first', 'QUERY_INVALID', `newest_first must be true or false, not ${JSON.stringify(text)}.`);
 }
 
 function codeOf(text: string): number {
   const code = /^\d{1,10}$/.test(text) ? Number(text) : Number.NaN;
   if (code <= MOST_CODE) return code;
-  throw invalid('code', 'QUERY_INVALID', `A code is a whole number of 32 bits, not ${JSON.stringify(text)}.`);
+  throw invalid('code', 'QUERY_INVALID', `A code must be an unsigned 32-bit integer, not ${JSON.stringify(text)}.`);
 }
 
 /** An empty parameter, as a web form sends it, leaves that end open. */

@@ -22,7 +22,7 @@ import { ok, type Reply, text } from './reply';
 import { type HttpRequest } from './router';
 import { viewJson } from './transfer-json';
 
-/** A response is built in memory, on the main thread. */
+/** Row limit of a CSV response, which is built in memory on the main thread. */
 const MAX_CSV_ROWS = 10_000;
 
 export async function getPastBalance(port: NodePort, request: HttpRequest, at: Moment): Promise<Reply> {
@@ -65,7 +65,9 @@ async function listed(port: NodePort, limits: Limits, request: HttpRequest, name
   return { account, answer, nextPageToken: checked.nextToken(asOf, next), position };
 }
 
-/** All pages as one, for a CSV file. Beyond the limits of rows and time it has a next page like any other. */
+/**
+ * Combines all pages into one, for a CSV file. If the row or time limit is reached, the result has a next page token.
+ */
 async function listedWhole(port: NodePort, limits: Limits, request: HttpRequest, name: string): Promise<Listed> {
   const query = new URLSearchParams(request.query);
   query.set('page_size', String(limits.pageItems));
@@ -95,12 +97,12 @@ export async function getStatement(port: NodePort, limits: Limits, request: Http
   const { params, query } = request;
   const format = query.get('format') ?? 'json';
   if (format !== 'json' && format !== 'csv') {
-    throw invalid('format', 'QUERY_INVALID', `format is json or csv, not ${JSON.stringify(format)}.`);
+    throw invalid('format', 'QUERY_INVALID', `format must be json or csv, not ${JSON.stringify(format)}.`);
   }
   const isWhole = format === 'csv' && !query.has('page_size') && !query.has('page_token');
   const list = isWhole ? listedWhole : listed;
   const { account, answer, nextPageToken, position } = await list(port, limits, request, params['name'] ?? '');
-  if (!account) throw new Error('A statement was answered without its account.');
+  if (!account) throw new Error('A statement has no account.');
   if (format === 'csv') return csv(answer, query, nextPageToken, position);
   const entries = answer.transfers.map((past) => ({
     ...{ offset: past.offset, timestamp: past.timestamp, effective_time: past.effectiveTime ?? past.timestamp },
@@ -111,8 +113,8 @@ export async function getStatement(port: NodePort, limits: Limits, request: Http
 }
 
 /**
- * The first page has the opening balance and the last one the closing balance; with the newest first it is the other way round.
- * Headers carry what JSON has beside the entries.
+ * The first page has the opening balance and the last page the closing balance, or the reverse with `newest_first`. The
+ * position and the next page token, which are fields in JSON, are sent as headers.
  */
 function csv(answer: TransfersAnswer, query: URLSearchParams, nextPageToken: string, position: ReadPosition): Reply {
   const { opening, closing, transfers } = answer;

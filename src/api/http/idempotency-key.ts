@@ -6,7 +6,7 @@ import { type JsonObject, optionalText } from './body';
 
 const HEADER = 'Idempotency-Key';
 
-/** These writes have an id in their bodies, and the header is another way to give it. */
+/** These writes have an id in their body, and the header is an alternative way to supply it. */
 const TAKES_IDEMPOTENCY_KEY: ReadonlySet<string> = new Set([
   'POST /api/v1/transfers',
   'POST /api/v1/transfers/{request_id}/post',
@@ -18,8 +18,9 @@ const TAKES_IDEMPOTENCY_KEY: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The key of a write; undefined if it has none. Throws INVALID_ARGUMENT if the call cannot honour it.
- * @param call method and pattern, see Match
+ * Returns the idempotency key of a write, or undefined if it has none. Throws INVALID_ARGUMENT if the call cannot
+ * honour it.
+ * @param call the method and route pattern; see Match
  */
 export function idempotencyKeyOf(request: IncomingMessage, call: string): string | undefined {
   if (request.headers['idempotency-key'] === undefined || call.startsWith('GET ')) return undefined;
@@ -34,7 +35,7 @@ export function idempotencyKeyOf(request: IncomingMessage, call: string): string
   throw invalidIdempotencyKey(`Give ${HEADER} once, in printable ASCII without quotes or backslashes inside.`);
 }
 
-/** The body with the key as its id. Throws INVALID_ARGUMENT if the body has another id. */
+/** Returns the body with the key as its id. Throws INVALID_ARGUMENT if the body has a different id. */
 export function withIdempotencyKey(
   body: JsonObject,
   field: 'request_id' | 'id' | 'idempotency_key',
@@ -47,7 +48,7 @@ export function withIdempotencyKey(
   throw invalidIdempotencyKey(`${HEADER} and ${field} differ. Give only one of them, or the same value in both.`);
 }
 
-/** A UUID has several spellings. */
+/** Normalises an id for comparison, because a UUID has several spellings. */
 function canonicalId(text: string): string {
   const id = normaliseId(text);
   return id === undefined ? text : formatId(id);

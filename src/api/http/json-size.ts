@@ -1,24 +1,24 @@
-/** Counts what a JSON document holds without building it. The document need not be valid. */
+/** Estimates the size of a JSON document without parsing it into objects. The document need not be valid. */
 import { DEFAULT_LIMITS } from '../../group/limits';
 import { type Fault, invalid } from '../errors';
 import { ITEM_BYTES } from '../limits/lease';
 import { notTheJson } from './body';
 
-/** No request is nested deeper than three levels. */
+/** Maximum nesting depth. No valid request is nested deeper than three levels. */
 const MAX_DEPTH = 64;
-/** Values in one body. A body of 1 MiB that is a valid request has fewer. */
+/** Maximum number of values in one body. A valid request of 1 MiB has fewer. */
 const MAX_VALUES = 250_000;
-/** The heap that a parsed text or number takes, with its key. */
+/** Estimated heap size of a parsed string or number, including its key. */
 const VALUE_BYTES = 32;
 
 const [QUOTE, BACKSLASH, COMMA, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = Buffer.from('"\\,[]{}');
 
 /**
- * Returns an estimate of the heap that handling the document takes. Throws INVALID_ARGUMENT if it has too many values.
- * @param maxItems of one list
+ * Returns an estimate of the heap needed to handle the document. Throws INVALID_ARGUMENT if it has too many values.
+ * @param maxItems maximum number of items in one list
  */
 export function checkJsonSize(body: Buffer, maxItems = DEFAULT_LIMITS.batchItems): number {
-  /** The commas of the enclosing lists so far. Objects count from -Infinity. */
+  /** Comma counts of the enclosing containers. Objects start at -Infinity, so that they never reach `maxItems`. */
   const outer: number[] = [];
   let commas = -Infinity;
   let containers = 0;

@@ -24,7 +24,7 @@ import { NO_PARAMETERS } from './query';
 import { endpoint, type HttpRequest, type Methods } from './router';
 import { REPLAYED } from './transfers';
 
-/** Indexed by their number in ledger.proto. */
+/** Rounding modes, indexed by their number in ledger.proto. */
 const ROUNDINGS = ['reject', 'half_up'] as const;
 const FIELDS = [
   ...['code', 'scale', 'auto_open', 'rounding'],
@@ -42,18 +42,18 @@ async function createLedger(port: NodePort, limits: Limits, request: HttpRequest
   const { outcomes, position } = await submitItems(port, limits, [command], 'ledger', request);
   const outcome = decisionOf(outcomes);
   if (outcome.result !== ResultCode.OK) throw faultOfResult(resultInfo(outcome.result));
-  // The leader has applied it; wait until this node has, too.
+  // The leader has applied the write; wait until this node has applied it too.
   const { value, position: at } = await readAt(
     port,
     { level: 'AT_LEAST', token: position.token },
     request.budget,
     (reader) => reader.ledger(command.code),
   );
-  if (value === undefined) throw new Error(`The ledger ${command.code} was made and is not there.`);
+  if (value === undefined) throw new Error(`The ledger ${command.code} was created but cannot be found.`);
   return ok({ ...ledgerJson(value), ...at }, 201, outcome.replayed ? REPLAYED : {});
 }
 
-/** `scale` is required: a ledger can't be changed later, so we don't guess. */
+/** `scale` has no default, because a ledger cannot be changed after it is created. */
 function specIn(body: JsonObject): LedgerSpec {
   const scale = optionalInteger(body, 'scale');
   const min = optionalText(body, 'default_min_balance');

@@ -1,4 +1,7 @@
-/** Applies the caller's quotas to one HTTP request, and counts its body and its response until they are out of memory. */
+/**
+ * Applies the caller's quotas to one HTTP request, and counts the memory of its body and response until they are
+ * released.
+ */
 import { type IncomingMessage, type ServerResponse } from 'node:http';
 import { type Access } from '../../security/access';
 import { type Connection } from '../limits/connections';
@@ -11,7 +14,7 @@ import { type Reply } from './reply';
 const NO_BODY = Buffer.alloc(0);
 
 export class LimitedRequest implements LeaseHolder {
-  /** Whether the body has been read or discarded, or that has begun. */
+  /** Whether reading or discarding the body has started. */
   isBodyTaken = false;
   private lease: Lease | undefined;
   private access: Access | undefined;
@@ -29,7 +32,7 @@ export class LimitedRequest implements LeaseHolder {
     response.once('close', () => this.finish());
   }
 
-  /** Rejects with the refusal of the admission, or with RESOURCE_EXHAUSTED. */
+  /** Rejects if admission refuses the caller, or with RESOURCE_EXHAUSTED if the caller is over a quota. */
   async admit(call: string, admission: Access | Promise<Access>): Promise<{ access: Access; lease: Lease }> {
     const { connection, limiter, request } = this;
     const headerBytes = request.rawHeaders.reduce((sum, text) => sum + text.length, request.url?.length ?? 0);
@@ -68,19 +71,19 @@ export class LimitedRequest implements LeaseHolder {
     return discardBody(this.request, maxBytes);
   }
 
-  /** Counts the items of a body before they are built, and waits for space to build them. */
+  /** Estimates the memory of the parsed body before it is parsed, and waits until that much is available. */
   async reserveItems(lease: Lease, body: Buffer, maxItems: number | undefined): Promise<void> {
     if (body.length > SMALL_MESSAGE_BYTES) await claim(lease, BufferShare.WORK, checkJsonSize(body, maxItems));
   }
 
-  /** Serializes the reply. Throws RESOURCE_EXHAUSTED for the large response of a read while the buffer is full. */
+  /** Serializes the reply. Throws RESOURCE_EXHAUSTED if a read has a large response while the buffer is full. */
   encode(reply: Reply): Reply {
     const body = typeof reply.body === 'string' ? reply.body : JSON.stringify(reply.body);
     if (this.isRead && body.length > SMALL_MESSAGE_BYTES) this.lease?.requireSpace();
     return { ...reply, body };
   }
 
-  /** The whole response has been handed to the connection. */
+  /** Called when the whole response has been handed to the connection. */
   onResponded(): void {
     this.lease?.endReceiving();
     const unsent = this.response.writableLength;

@@ -1,7 +1,7 @@
 /**
- * Lets the console that one member serves read from the others, so that it goes on when its own node is gone (CORS, Fetch Standard
- * 3.2). No other page may, and none may change anything. Cookies and client certificates of the browser are never asked for: a
- * caller shows a token.
+ * Lets the console served by one member read from the other members, so that it keeps working when its own node is down
+ * (CORS, Fetch Standard 3.2). Other origins are not allowed, and no origin may write. The browser's cookies and client
+ * certificates are never requested: the caller presents an access token.
  */
 import { isIP } from 'node:net';
 import { type IncomingMessage } from 'node:http';
@@ -9,24 +9,24 @@ import { type NodePort } from '../../group/node-port';
 import { type Reply, text } from './reply';
 
 const READING = new Set(['GET', 'HEAD', 'OPTIONS']);
-/** How long a browser may remember that it may ask, in seconds. */
+/** How long a browser may cache a preflight response, in seconds. */
 const REMEMBERED = '600';
 
 export class MemberPages {
   constructor(private readonly port: Pick<NodePort, 'members'>) {}
 
-  /** Of the members in the log: gossip alone makes nobody one. */
+  /** Returns the console URLs of the Raft members. Nodes that are known only through gossip do not count. */
   urls(): string[] {
     const members = this.port.members().filter(({ suffrage }) => suffrage !== 'none');
     return members.flatMap(({ pageUrl }) => pageUrl ?? []);
   }
 
-  /** Whether the request reads, and comes from the page of a member. */
+  /** Whether the request is a read that comes from a member's console. */
   mayRead({ method = '', headers: { origin } }: IncomingMessage): boolean {
     return origin !== undefined && READING.has(method) && this.urls().some((url) => isSamePlace(origin, url));
   }
 
-  /** What lets the page see the answer. */
+  /** Returns the CORS headers that let the console read the response. */
   headersFor(request: IncomingMessage): Readonly<Record<string, string>> {
     const { origin = '' } = request.headers;
     if (!this.mayRead(request)) return {};
@@ -37,7 +37,7 @@ export class MemberPages {
     };
   }
 
-  /** The answer to a browser that asks whether the page may send a token; undefined for other requests. */
+  /** Returns the reply to a CORS preflight request from a member's console, or undefined for other requests. */
   answerToPreflight(request: IncomingMessage): Reply | undefined {
     if (request.method !== 'OPTIONS' || request.headers['access-control-request-method'] === undefined)
       return undefined;
@@ -50,7 +50,7 @@ export class MemberPages {
   }
 }
 
-/** All names of the loopback interface are the same place. */
+/** Compares two origins, treating all names of the loopback interface as the same host. */
 function isSamePlace(origin: string, url: string): boolean {
   if (origin === url) return true;
   if (!URL.canParse(origin)) return false;

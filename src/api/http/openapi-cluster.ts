@@ -1,4 +1,4 @@
-/** The cluster as the description of the API has it. */
+/** OpenAPI paths and schemas for the cluster. */
 import { ACTIONS } from '../../security/rights/objects';
 import { content, error, json, query, unavailable } from './openapi-parts';
 import { MICROSECONDS, NUMBER, object, request, TEXT } from './openapi-types';
@@ -8,7 +8,7 @@ const MEMBER = object({
   node_id: TEXT,
   rpc_addr: TEXT,
   gossip_addr: TEXT,
-  page_url: { type: ['string', 'null'], description: 'Where the node serves its console, if this node knows that.' },
+  page_url: { type: ['string', 'null'], description: 'URL of the console of the member; null if unknown.' },
   suffrage: { type: 'string', enum: ['voter', 'learner', 'none'] },
   liveness: { type: 'string', enum: ['alive', 'suspect', 'failed', 'left', 'unknown'] },
   is_leader: { type: 'boolean' },
@@ -26,7 +26,7 @@ const GROUP = object({
   snapshot_index: NUMBER,
   snapshot: {
     type: ['object', 'null'],
-    description: 'Length of the newest snapshot, and the time of the last entry in it.',
+    description: 'Size of the newest snapshot, and the time of the last entry in it.',
     properties: { bytes: NUMBER, time: MICROSECONDS },
   },
   next_offset: NUMBER,
@@ -41,7 +41,7 @@ const WRITE_SECONDS = {
     sum: { type: ['number', 'integer'] },
   }),
   description:
-    'How long this node took to answer requests with transfers: how many took up to each bound, without those up to the one before; the last number is of those beyond all bounds.',
+    'Latency histogram of requests with transfers on this node. The counts are per bucket, not cumulative; the last one counts requests above all bounds.',
 };
 
 const CLUSTER = {
@@ -57,15 +57,15 @@ const CLUSTER = {
 
 export const CLUSTER_SCHEMAS: Readonly<Record<string, object>> = {
   Cluster: object(CLUSTER),
-  LeaderRequest: request({ node: { ...TEXT, description: 'Its name; left out: the leader chooses one.' } }, []),
+  LeaderRequest: request({ node: { ...TEXT, description: 'Name of the new leader. If omitted, the leader chooses one.' } }, []),
   Leader: object({ leader: TEXT }),
   SnapshotRequest: request({}, []),
-  Snapshot: object({ index: { ...NUMBER, description: 'Of the last entry in it.' } }),
+  Snapshot: object({ index: { ...NUMBER, description: 'Index of the last entry in the snapshot.' } }),
   Access: object(
     {
-      subject: { ...TEXT, description: 'Who is asking; empty without credentials.' },
+      subject: { ...TEXT, description: 'Identity of the caller; empty without credentials.' },
       everywhere: { type: 'array', items: { type: 'string', enum: ACTIONS } },
-      transfer: { type: 'boolean', description: 'Whether it may make the payment that the parameters describe.' },
+      transfer: { type: 'boolean', description: 'Whether the caller may make the payment that the parameters describe.' },
     },
     ['subject', 'everywhere'],
   ),
@@ -77,14 +77,14 @@ export function clusterPaths(): Record<string, object> {
     '/api/v1/cluster': {
       get: {
         operationId: 'getCluster',
-        summary: 'Members and state',
+        summary: 'Get the members and the state of the cluster',
         responses: { 200: json('Cluster', 'The cluster as this node sees it.') },
       },
     },
     '/api/v1/cluster/leader': {
       post: {
         operationId: 'transferLeadership',
-        summary: 'Let another node lead',
+        summary: 'Transfer leadership to another node',
         requestBody: { required: true, content: content('LeaderRequest', { node: 'node-2' }) },
         responses: {
           200: json('Leader', 'The new leader.', { leader: 'node-2' }),
@@ -96,7 +96,7 @@ export function clusterPaths(): Record<string, object> {
     '/api/v1/cluster/snapshots': {
       post: {
         operationId: 'takeSnapshot',
-        summary: 'Let this node take a snapshot now',
+        summary: 'Take a snapshot on this node now',
         requestBody: { required: true, content: content('SnapshotRequest', {}) },
         responses: { 201: json('Snapshot', 'The newest snapshot.', { index: 1041 }), ...unavailable() },
       },
@@ -104,14 +104,14 @@ export function clusterPaths(): Record<string, object> {
     '/api/v1/access': {
       get: {
         operationId: 'getAccess',
-        summary: 'Who is asking, and what that caller may do to everything',
+        summary: 'Get the identity and the global permissions of the caller',
         parameters: [
-          query('ledger', 'Also say whether the caller may make a payment in this ledger,', TEXT, 'USD'),
-          query('from', 'from this account', TEXT, 'Alice'),
-          query('to', 'to this one.', TEXT, 'Bob'),
+          query('ledger', 'With `from` and `to`: also check whether the caller may make a payment in this ledger.', TEXT, 'USD'),
+          query('from', 'The paying account of the payment to check.', TEXT, 'Alice'),
+          query('to', 'The receiving account of the payment to check.', TEXT, 'Bob'),
         ],
         responses: {
-          200: json('Access', 'Rights to single objects are left out.', { subject: 'shop', everywhere: ['read'] }),
+          200: json('Access', 'Permissions on individual objects are omitted.', { subject: 'shop', everywhere: ['read'] }),
         },
       },
     },

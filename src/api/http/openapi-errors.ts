@@ -1,4 +1,4 @@
-/** Adds the errors that the server reports before any handler runs to every operation that can have them. */
+/** Adds to each OpenAPI operation the errors that the server can return before the operation's handler runs. */
 import { classOfCall } from '../limits/limiter';
 
 const ERROR = { $ref: '#/components/responses/Error' };
@@ -24,7 +24,7 @@ export function withCommonErrors(paths: object): object {
 function commonStatuses(call: string, { requestBody }: Operation): number[] {
   const callClass = classOfCall(call);
   if (callClass === 'health') return [];
-  // Every operation refuses unknown parameters, except the one for collectors of metrics.
+  // Every operation except the metrics endpoint refuses unknown parameters.
   const invalid = call === 'GET /metrics' ? [] : [400];
   const credentials = callClass === 'public' ? [] : [401, 503];
   return [...invalid, ...credentials, ...(requestBody ? [413] : []), 429];

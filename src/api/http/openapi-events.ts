@@ -1,15 +1,15 @@
-/** The streams of events as the description of the API has them. */
+/** OpenAPI paths for server-sent events. */
 import { consistency, error, json, noAccount, path, query, unavailable } from './openapi-parts';
 
 const LAST_EVENT_ID = {
   name: 'Last-Event-ID',
   in: 'header',
   required: false,
-  description: 'The id of the last event that was seen: the stream goes on behind it.',
+  description: 'The id of the last event received. The stream resumes after it.',
   schema: { type: 'string' },
 };
 
-const NO_BEGINNING = 'The request has a fault, or the log does not begin that early any more.';
+const NO_BEGINNING = 'The request is invalid, or the offset is no longer retained.';
 
 export function eventPaths(): Record<string, object> {
   return {
@@ -26,10 +26,10 @@ function balanceEvents(): object {
   const example = 'id: opaque-token\nevent: balance\ndata: {"account":"Alice","ledger":"USD","posted":"9.50"}\n\n';
   return {
     operationId: 'watchBalance',
-    summary: 'The balance of an account now, and again whenever it has changed, as server-sent events',
+    summary: 'Stream the current balance of an account and its changes as server-sent events',
     parameters: [path('name', 'The name, percent-encoded.', 'Alice'), ...consistency(), LAST_EVENT_ID],
     responses: {
-      200: stream('Events `balance`: the balance, its offset and token.', example),
+      200: stream('`balance` events, each with the balance, its offset and a consistency token.', example),
       404: noAccount(),
       ...unavailable(),
     },
@@ -44,21 +44,21 @@ function recordEvents(): object {
   });
   return {
     operationId: 'followRecords',
-    summary: 'The records of the log from an offset on, without end, as server-sent events',
+    summary: 'Stream the records of the log from an offset as server-sent events',
     parameters: [
-      query('stream', "Of this stream; of the ledger's log if left out.", { type: 'string' }, 'orders'),
-      query('partition', 'Its partition; 0 if left out.', { type: 'integer' }, 0),
-      query('from', 'The first offset; what comes from now on if left out.', { type: 'integer' }, 0),
+      query('stream', "The stream to read; the ledger's log if omitted.", { type: 'string' }, 'orders'),
+      query('partition', 'The partition to read; 0 if omitted.', { type: 'integer' }, 0),
+      query('from', 'The first offset. If omitted, only new records are sent.', { type: 'integer' }, 0),
       many('account', 'Only records that concern this account.', 'Alice'),
-      many('handle', 'The same by its handle.', '1'),
+      many('handle', 'Only records that concern the account with this handle.', '1'),
       many('ledger', 'Only records of this ledger.', 'USD'),
       many('command', 'Only this command.', 'transfer'),
       many('result', 'Only records with this result.', 'ok'),
-      many('type', 'Only this type of record: 0 values, 1 of the ledger.', '1'),
+      many('type', 'Only this type of record: 0 for values, 1 for ledger records.', '1'),
       LAST_EVENT_ID,
     ],
     responses: {
-      200: stream('Events `record`: the record with command and outcome.', example),
+      200: stream('`record` events, each with a command and its outcome.', example),
       400: json('Error', NO_BEGINNING, error('filter_invalid', 'There is no result "fine" in the log.')),
       ...unavailable(),
     },

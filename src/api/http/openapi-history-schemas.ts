@@ -1,4 +1,4 @@
-/** The schemas of openapi-past.ts. */
+/** OpenAPI schemas for the operations in openapi-history.ts. */
 import { TRANSFER_SCHEMAS } from './openapi-transfer-schemas';
 import {
   DECIMAL,
@@ -13,7 +13,7 @@ import {
   USER_DATA,
 } from './openapi-types';
 
-const NULL_BY_EFFECT = { type: ['string', 'null'], description: 'Decimal text; null by effective time.' };
+const NULL_BY_EFFECT = { type: ['string', 'null'], description: 'Decimal text; null with `by=effective`.' };
 
 export const PAST_BALANCE = {
   posted: DECIMAL,
@@ -27,11 +27,11 @@ export const PAST_BALANCE = {
 const ENTRY = {
   side: { type: 'string', enum: ['debit', 'credit'] },
   other_account: TEXT,
-  change: { ...DECIMAL, description: 'Of the posted balance.' },
-  pending_change: { ...DECIMAL, description: 'Of what is pending on that side.' },
-  balance: { type: ['string', 'null'], description: 'Posted, after it; null where filters leave something out.' },
+  change: { ...DECIMAL, description: 'Change of the posted balance.' },
+  pending_change: { ...DECIMAL, description: 'Change of the pending amount on that side.' },
+  balance: { type: ['string', 'null'], description: 'Posted balance after this entry; null if filters omit entries.' },
 };
-const NEXT = { type: 'string', description: 'Empty on the last page; a short page may have a next one.' };
+const NEXT = { type: 'string', description: 'Empty on the last page; a short page is not always the last.' };
 const ENDS = { opening: ref('PastBalance'), closing: ref('PastBalance') };
 
 function listedTransfer(): object {
@@ -49,7 +49,7 @@ export const PAST_SCHEMAS: Readonly<Record<string, object>> = {
         type: 'array',
         items: object({
           ...{ offset: NUMBER, timestamp: MICROSECONDS, effective_time: MICROSECONDS },
-          request_id: { type: ['string', 'null'], description: 'Null: an expiry of a hold.' },
+          request_id: { type: ['string', 'null'], description: 'Null for the expiry of a hold.' },
           ...{ kind: TEXT, ...ENTRY, code: NUMBER, user_data: USER_DATA },
         }),
       },

@@ -1,4 +1,4 @@
-/** Balances of the past, statements and lists of transfers as the description of the API has them. */
+/** OpenAPI operations for historical balances, statements and transfer lists. */
 import { consistency, error, json, noAccount, path, POSITION, query, unavailable, UUID } from './openapi-parts';
 
 const TEXT = { type: 'string' };
@@ -12,27 +12,27 @@ const OPENING = {
 };
 const TIMESTAMP = 1700000000000000;
 const ENTRY = { side: 'debit', other_account: 'Bob', change: '-0.50', pending_change: '0.00', balance: '9.50' };
-const FAULT = 'A parameter cannot be read, or asks for what has not come yet.';
+const FAULT = 'A parameter is invalid, or refers to a point that the log has not reached.';
 
-export const BY = query('by', 'The order, and what times are about.', {
+export const BY = query('by', 'Whether ordering and times refer to posting time or effective time.', {
   type: 'string',
   enum: ['posting', 'effective'],
   default: 'posting',
 });
 
 export function pastBalanceParameters(): object[] {
-  const at = 'A balance of the past: an offset, a day or a time. Only then are the totals in the answer.';
+  const at = 'Returns the balance at this offset, date or time. Only such responses include the totals.';
   return [query('at', at, TEXT), BY];
 }
 
 function range(): object[] {
   return [
-    query('from', 'From here on: an offset, a day or a time.', TEXT),
-    query('to', 'Before there.', TEXT),
+    query('from', 'Start of the range, inclusive: an offset, a date or a time.', TEXT),
+    query('to', 'End of the range: only entries before it are returned.', TEXT),
     BY,
-    query('newest_first', 'The reverse order.', { type: 'boolean' }, false),
+    query('newest_first', 'Reverses the order.', { type: 'boolean' }, false),
     query('page_size', 'At most 1,000; 100 if left out.', { type: 'integer', maximum: 1000 }, 100),
-    query('page_token', '`next_page_token` of the answer before.', TEXT),
+    query('page_token', '`next_page_token` of the previous response.', TEXT),
     ...consistency(),
   ];
 }
@@ -53,11 +53,11 @@ export function getStatement(): object {
   const head = 'offset,time,effective_time,id,kind,side,other_account,change,pending_change,balance,code,user_data\r\n';
   return {
     operationId: 'getStatement',
-    summary: 'What moved on an account, with its balance before, after each and at the end',
+    summary: 'Get the entries of an account with opening, running and closing balances',
     parameters: [
       path('name', 'The name, percent-encoded.', 'Alice'),
       ...range(),
-      query('format', 'csv: `Ledger-Next-Page-Token`, `Ledger-Offset` and `Ledger-Token` are headers.', {
+      query('format', 'With csv, `Ledger-Next-Page-Token`, `Ledger-Offset` and `Ledger-Token` are headers.', {
         type: 'string',
         enum: ['json', 'csv'],
         default: 'json',
@@ -99,17 +99,17 @@ export function listTransfers(): object {
   });
   return {
     operationId: 'listTransfers',
-    summary: 'Transfers that pass some filters, in pages that stay as they are while others are made',
+    summary: 'List the transfers that match the filters; new transfers do not affect the pages',
     parameters: [
-      query('account', 'Only what it pays or receives.', TEXT),
-      query('side', 'With an account.', { type: 'string', enum: ['debit', 'credit'] }),
-      query('ledger', "Only this ledger's.", TEXT),
-      repeated('id', 'Any of these; at most 1,000.'),
+      query('account', 'Only transfers that debit or credit this account.', TEXT),
+      query('side', 'Only this side of the account. Requires `account`.', { type: 'string', enum: ['debit', 'credit'] }),
+      query('ledger', "Only transfers of this ledger.", TEXT),
+      repeated('id', 'Only transfers with one of these ids; at most 1,000.'),
       repeated('kind', 'plain, pending, post, void, reversal, expiry.'),
       repeated('result', 'Names of results, or `any`; `ok` if left out.'),
-      repeated('code', 'Any of these.'),
-      query('min_amount', 'Inclusive.', TEXT),
-      query('max_amount', 'Inclusive.', TEXT),
+      repeated('code', 'Only transfers with one of these codes.'),
+      query('min_amount', 'Minimum amount, inclusive.', TEXT),
+      query('max_amount', 'Maximum amount, inclusive.', TEXT),
       ...range(),
     ],
     responses: {

@@ -1,10 +1,10 @@
-/** The making of ledgers as the description of the API has it. */
+/** OpenAPI path and schemas for creating ledgers. */
 import { content, json, optionalField, POSITION, refusal, unavailable } from './openapi-parts';
 import { DECIMAL_OR_NULL, MICROSECONDS, object, OFFSET, request, TEXT, TOKEN } from './openapi-types';
 
 const ROUNDING = optionalField({ type: 'string', enum: ['reject', 'half_up'] }, 'reject');
 const SCALE = { type: 'integer', minimum: 0, maximum: 18, description: 'Digits after the decimal point.' };
-const AUTO_OPEN = optionalField({ type: 'boolean', description: 'Accounts appear at first use.' }, false);
+const AUTO_OPEN = optionalField({ type: 'boolean', description: 'Accounts are opened on first use.' }, false);
 const CODE = { ...TEXT, description: '1 to 32 bytes: letters, digits, `_`, `-`, `.`.' };
 
 export const LEDGER_SCHEMAS: Readonly<Record<string, object>> = {
@@ -16,12 +16,12 @@ export const LEDGER_SCHEMAS: Readonly<Record<string, object>> = {
       rounding: ROUNDING,
       default_min_balance: {
         type: ['string', 'null'],
-        description: 'Of its accounts: at most zero; null: no limit. Left out: 0.',
+        description: 'Default lower limit of its accounts: at most zero, or null for no limit. 0 if omitted.',
       },
-      default_no_min_balance: optionalField({ type: 'boolean', description: 'As `default_min_balance: null`.' }, false),
+      default_no_min_balance: optionalField({ type: 'boolean', description: 'Same as `default_min_balance: null`.' }, false),
       default_max_balance: {
         type: ['string', 'null'],
-        description: 'Of its accounts: at least zero. Null or left out: no limit.',
+        description: 'Default upper limit of its accounts: at least zero. No limit if null or omitted.',
       },
     },
     ['code', 'scale'],
@@ -49,12 +49,12 @@ function createLedger(): object {
   const made = { ...asked, auto_open: false, ...limits, created_at: 1700000000000000, ...POSITION };
   return {
     operationId: 'createLedger',
-    summary: 'Make a ledger; the same request again gets the same ledger, and it never changes',
+    summary: 'Create a ledger, which cannot be changed later; repeating the request returns the same ledger',
     requestBody: { required: true, content: content('LedgerRequest', asked) },
     responses: {
       201: json('Ledger', 'The ledger.', made),
-      400: json('Error', 'The request has a fault.', refusal('scale_invalid')),
-      409: json('Error', 'The code belongs to a ledger with other content.', refusal('exists_with_different_scale')),
+      400: json('Error', 'The request is invalid.', refusal('scale_invalid')),
+      409: json('Error', 'A ledger with this code exists with different settings.', refusal('exists_with_different_scale')),
       ...unavailable(),
     },
   };

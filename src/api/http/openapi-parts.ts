@@ -1,4 +1,4 @@
-/** The pieces that the descriptions of calls are made of. */
+/** Building blocks for OpenAPI operations. */
 import { resultInfoByName } from '../../ledger/commands/result-codes';
 
 export const UUID = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
@@ -34,14 +34,14 @@ export function unavailable(): object {
 }
 
 /**
- * A field of a body that may be left out, and what it is then. Not as the keyword `default`: generators of types take a field that
- * has one for a field that is always there.
+ * Describes an optional body field and its default. The default goes into the description and not into the keyword
+ * `default`, because type generators treat a field with that keyword as always present.
  */
 export function optionalField(
   schema: { readonly description?: string; readonly [key: string]: unknown },
   meaning: unknown,
 ): object {
-  const then = `${JSON.stringify(meaning)} where it is left out.`;
+  const then = `Default: ${JSON.stringify(meaning)}.`;
   return { ...schema, description: schema.description === undefined ? then : `${schema.description} ${then}` };
 }
 
@@ -56,11 +56,11 @@ export function query(name: string, description: string, schema: object, example
 export function consistency(): object[] {
   const levels = { type: 'string', enum: ['linearizable', 'at_least', 'stale'], default: 'linearizable' };
   return [
-    query('consistency', 'How new the answer must be.', levels, 'linearizable'),
-    query('token', 'For at_least: the token of an earlier answer.', { type: 'string' }),
+    query('consistency', 'How up to date the response must be.', levels, 'linearizable'),
+    query('token', 'For at_least: the consistency token of an earlier response.', { type: 'string' }),
     query(
       'max_staleness_ms',
-      'For stale: refuse when the leader was heard of longer ago; 0: no bound.',
+      'For stale: maximum time since the last contact with the leader; 0 for no limit.',
       { type: 'integer' },
       0,
     ),

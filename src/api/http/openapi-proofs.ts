@@ -1,4 +1,4 @@
-/** Proofs and heads as the description of the API has them. */
+/** OpenAPI paths for proofs, signed heads and checkpoints. */
 import { consistency, error, json, path, query, unavailable, UUID } from './openapi-parts';
 
 const HEAD = {
@@ -31,7 +31,7 @@ export function proofPaths(): Record<string, object> {
     '/api/v1/transfers/{request_id}/proof': {
       get: {
         operationId: 'getProof',
-        summary: 'The proof that a transfer is in the log and what was decided of it; `ledger verify-proof` checks it',
+        summary: 'Get a proof that a transfer and its outcome are in the log; `ledger verify-proof` checks it',
         parameters: [path('request_id', 'The id, percent-encoded.', UUID), ...consistency()],
         responses: {
           200: json(
@@ -47,7 +47,7 @@ export function proofPaths(): Record<string, object> {
     '/api/v1/head': {
       get: {
         operationId: 'getHead',
-        summary: 'What this node says of the whole log up to what it has applied, signed with its key',
+        summary: 'Get the head of the log that this node has applied, signed with its key',
         parameters: [PARTITION],
         responses: { 200: json('Head', 'The signed head.', HEAD), 404: NO_PARTITION, ...unavailable() },
       },
@@ -56,10 +56,10 @@ export function proofPaths(): Record<string, object> {
       get: {
         operationId: 'getConsistencyProof',
         summary:
-          'The proof that the log continues what an older head says of it; with that head as `older`, `ledger verify-proof` checks it',
+          'Get a proof that the log extends an older head; with that head as `older`, `ledger verify-proof` checks it',
         parameters: [
           { ...query('from', 'The size of the older head.', { type: 'integer', minimum: 1 }, 42), required: true },
-          query('to', 'The size of the newer head; left out: the node signs one.', { type: 'integer' }),
+          query('to', 'The size of the newer head. If omitted, the node signs a new head.', { type: 'integer' }),
           PARTITION,
           ...consistency(),
         ],
@@ -71,7 +71,7 @@ export function proofPaths(): Record<string, object> {
           }),
           400: json(
             'Error',
-            'No size.',
+            'The size is missing or invalid.',
             error('head_size_invalid', 'The size of the older head is missing; it is at least 1.'),
           ),
           404: NO_PARTITION,

@@ -1,4 +1,4 @@
-/** Transfers between partitions as the description of the API has them. */
+/** OpenAPI path and schemas for cross-partition transfers. */
 import { consistency, error, json, POSITION, query, unavailable, UUID } from './openapi-parts';
 import { DECIMAL, MICROSECONDS, object, OFFSET, TEXT, TOKEN } from './openapi-types';
 
@@ -7,7 +7,7 @@ const STATUSES = ['trying', 'posting', 'cancelling', 'held', 'refused', 'posted'
 const SAGA = object({
   side: { type: 'string', enum: ['payer', 'payee'] },
   from: { type: 'integer', description: "The payer's partition." },
-  start: { type: 'integer', description: 'Offset there of the record that began the transfer.' },
+  start: { type: 'integer', description: 'Offset of the record that began the transfer, in the partition `from`.' },
   status: { type: 'string', enum: STATUSES },
   reason: { ...TEXT, description: 'Why it was refused or is cancelled; empty if it was not.' },
   out_of_order: { type: 'boolean', description: "Cancelled on the payee's side before it arrived there." },
@@ -36,7 +36,7 @@ export function sagaPaths(): Record<string, object> {
     '/api/v1/sagas': {
       get: {
         operationId: 'listSagas',
-        summary: 'Transfers between partitions of the ledger that are under way, as one partition knows them',
+        summary: 'List the cross-partition transfers in progress, as seen by one partition',
         parameters: [
           query('partition', 'Number of the partition; 0 by default.', { type: 'integer', minimum: 0 }),
           query(

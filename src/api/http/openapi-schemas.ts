@@ -1,4 +1,4 @@
-/** The schemas of openapi.ts. */
+/** The component schemas of the OpenAPI document in openapi.ts. */
 import { CLUSTER_SCHEMAS } from './openapi-cluster';
 import { optionalField } from './openapi-parts';
 import { PAST_BALANCE, PAST_SCHEMAS } from './openapi-history-schemas';
@@ -24,7 +24,7 @@ import {
 } from './openapi-types';
 
 const TEXT_OR_NULL = { type: ['string', 'null'] };
-const LIMIT_CHANGE = "Decimal text; `default`: the ledger's; null: no limit; left out: as it is.";
+const LIMIT_CHANGE = "Decimal text, `default` for the ledger's default, or null for no limit. Unchanged if omitted.";
 
 const ACCOUNT = {
   name: TEXT,
@@ -57,7 +57,7 @@ const HEAD = object({
   cluster: TEXT,
   group: NUMBER,
   node: TEXT,
-  size: { type: 'integer', description: 'Entries 1 to size of the log are under the root.' },
+  size: { type: 'integer', description: 'The root hash covers log entries 1 to size.' },
   root: TEXT,
   offset: OFFSET,
   time: NUMBER,
@@ -73,8 +73,8 @@ export const SCHEMAS: Readonly<Record<string, object>> = {
   ...SAGA_SCHEMAS,
   Error: object(
     {
-      message: { type: 'string', description: 'One sentence for people.' },
-      code: { type: 'string', description: "The fault's or the result's name, lower snake case." },
+      message: { type: 'string', description: 'A human-readable message.' },
+      code: { type: 'string', description: "Name of the error or result, in lower snake case." },
       detail: { type: 'string', description: 'Which field is wrong, if the JSON is not as expected.' },
     },
     ['message', 'code'],
@@ -101,7 +101,7 @@ export const SCHEMAS: Readonly<Record<string, object>> = {
       },
       user_data: USER_DATA,
       metadata: METADATA,
-      imported_time: { ...MICROSECONDS, description: 'Import of history: when it was opened in other books.' },
+      imported_time: { ...MICROSECONDS, description: 'For imports: when the account was opened in the source system.' },
     },
     ['name'],
   ),
@@ -129,7 +129,7 @@ export const SCHEMAS: Readonly<Record<string, object>> = {
         ...{ debits_posted: DECIMAL_OR_NULL, credits_posted: DECIMAL_OR_NULL },
         ...{ debits_pending: DECIMAL_OR_NULL, credits_pending: DECIMAL_OR_NULL, version: NUMBER },
       }),
-      description: 'In the order of the question; of an account that is not there all is null.',
+      description: 'In the order of the request. The ledger and amounts are null for an account that does not exist.',
     },
     offset: OFFSET,
     token: TOKEN,
@@ -148,7 +148,7 @@ export const SCHEMAS: Readonly<Record<string, object>> = {
   Proof: object({
     format: TEXT,
     id: TEXT,
-    record: { type: 'integer', description: 'Place of the record in the batch.' },
+    record: { type: 'integer', description: 'Index of the record in the batch.' },
     batch: { type: 'string', description: 'Base64: the batch as it is in the log, or a signed excerpt of it.' },
     outcomes: { type: 'string', description: 'Base64: 64 bytes for each record of the batch.' },
     path: { type: 'array', items: TEXT, description: 'Hashes from the leaf of the batch to the root.' },

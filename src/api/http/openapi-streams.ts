@@ -1,4 +1,4 @@
-/** Streams as the description of the API has them. */
+/** OpenAPI paths and schemas for streams and their consumers. */
 import { content, error, json, optionalField, path, unavailable } from './openapi-parts';
 import { MICROSECONDS, NUMBER, object, request, TEXT } from './openapi-types';
 
@@ -6,7 +6,7 @@ const NAME = { ...TEXT, description: '1 to 128 letters, digits, `.`, `_` and `-`
 
 const STREAM = object({
   name: NAME,
-  partitions: { type: 'integer', description: 'How many; they are numbered from 0.' },
+  partitions: { type: 'integer', description: 'Number of partitions. They are numbered from 0.' },
   created_at: MICROSECONDS,
 });
 
@@ -15,15 +15,15 @@ const PARTITION = object({
   group: { type: 'integer', description: 'Number of its Raft group.' },
   leader: { type: ['string', 'null'], description: 'The leading node; null if unknown.' },
   members: { type: 'array', items: TEXT },
-  first_offset: { type: 'integer', description: 'Of the first record that is retained.' },
-  next_offset: { type: 'integer', description: 'That the next record will have.' },
+  first_offset: { type: 'integer', description: 'Offset of the first retained record.' },
+  next_offset: { type: 'integer', description: 'Offset that the next record will get.' },
 });
 
 const POSITION = object({
   consumer: TEXT,
   partition: NUMBER,
-  next_offset: { type: 'integer', description: 'Everything before it is done.' },
-  lag: { type: 'integer', description: 'Records that are not done.' },
+  next_offset: { type: 'integer', description: 'All records before this offset have been processed.' },
+  lag: { type: 'integer', description: 'Number of records not yet processed.' },
 });
 
 export const STREAM_SCHEMAS: Readonly<Record<string, object>> = {
@@ -59,10 +59,10 @@ export const STREAM_SCHEMAS: Readonly<Record<string, object>> = {
       value_base64: { ...optionalField(TEXT, ''), description: 'Instead of `value`, for bytes that are not UTF-8.' },
       key: { ...optionalField(TEXT, ''), description: 'Records with the same key are in the same partition.' },
       key_base64: { ...optionalField(TEXT, ''), description: 'Instead of `key`.' },
-      partition: { type: ['integer', 'null'], minimum: 0, description: 'Default: the key decides.' },
+      partition: { type: ['integer', 'null'], minimum: 0, description: 'By default, the key selects the partition.' },
       idempotency_key: {
         ...optionalField(TEXT, ''),
-        description: 'A record that is sent again with it is appended once.',
+        description: 'A record that is resent with the same key is appended only once.',
       },
     },
     [],
@@ -102,12 +102,12 @@ function createStream(): object {
   const exists = error('stream_exists', 'There is a stream "orders" with 8 partitions. Their number never changes.');
   return {
     operationId: 'createStream',
-    summary: 'Create a stream; the same request again gets the same stream',
+    summary: 'Create a stream; repeating the request returns the same stream',
     requestBody: { required: true, content: content('StreamRequest', { name: 'orders', partitions: 4 }) },
     responses: {
       201: json('Stream', 'The stream.', EXAMPLE),
-      400: json('Error', 'The request has a fault.', error('stream_name_invalid', 'A stream has a name.')),
-      409: json('Error', 'The stream has another number of partitions.', exists),
+      400: json('Error', 'The request is invalid.', error('stream_name_invalid', 'The stream name is invalid.')),
+      409: json('Error', 'The stream exists with a different number of partitions.', exists),
       ...unavailable(),
     },
   };
@@ -116,7 +116,7 @@ function createStream(): object {
 function listStreams(): object {
   return {
     operationId: 'listStreams',
-    summary: 'The streams that the caller has a right to, by name',
+    summary: 'List the streams that the caller may access, ordered by name',
     responses: { 200: json('Streams', 'The streams.', { streams: [EXAMPLE] }), ...unavailable() },
   };
 }
@@ -129,7 +129,7 @@ function describeStream(): object {
   const positions = [{ consumer: 'billing', partition: 0, next_offset: 40, lag: 2 }];
   return {
     operationId: 'describeStream',
-    summary: 'Where the partitions of a stream are, and how far they go',
+    summary: 'Get the nodes and offsets of the partitions of a stream',
     parameters: [path('name', 'The name.', 'orders')],
     responses: {
       200: json('StreamDescription', 'The stream.', { ...EXAMPLE, partitions: [partition], positions }),
@@ -144,11 +144,11 @@ function deleteStream(): object {
     operationId: 'deleteStream',
     summary: 'Delete a stream with all its records',
     parameters: [path('name', 'The name.', 'orders')],
-    responses: { 200: json('DeletedStream', 'It is gone.', { deleted: 'orders' }), 404: noStream(), ...unavailable() },
+    responses: { 200: json('DeletedStream', 'Deleted.', { deleted: 'orders' }), 404: noStream(), ...unavailable() },
   };
 }
 
-/** @param stream its parameter; none for the log of the ledger */
+/** @param stream the stream's path parameter; empty for the ledger's log */
 function resetConsumer(operationId: string, stream: readonly object[]): object {
   const positions = [{ consumer: 'billing', partition: 0, next_offset: 0, lag: 42 }];
   return {
@@ -165,15 +165,15 @@ function deleteConsumer(operationId: string, stream: readonly object[]): object 
     operationId,
     summary: 'Delete a named consumer that has no members',
     parameters: [...stream, path('consumer', 'The name of the consumer.', 'billing')],
-    responses: { 200: json('DeletedConsumer', 'It is gone.', { deleted: 'billing' }), ...consumerErrors() },
+    responses: { 200: json('DeletedConsumer', 'Deleted.', { deleted: 'billing' }), ...consumerErrors() },
   };
 }
 
 function consumerErrors(): object {
   return {
-    400: json('Error', 'The request has a fault.', error('consumer_name_invalid', 'A consumer has a name.')),
+    400: json('Error', 'The request is invalid.', error('consumer_name_invalid', 'The consumer name is invalid.')),
     404: json('Error', 'No such consumer.', error('consumer_not_found', 'This stream has no consumer "billing".')),
-    422: json('Error', 'It has members.', error('consumer_active', 'The consumer "billing" has members.')),
+    422: json('Error', 'The consumer has active members.', error('consumer_active', 'The consumer "billing" has members.')),
     ...unavailable(),
   };
 }
@@ -188,10 +188,10 @@ function produce(): object {
       content: content('ProduceRequest', { records: [{ value: 'paid', key: 'order-7' }] }),
     },
     responses: {
-      201: json('Produced', 'Where each record is, in the order of the request.', {
+      201: json('Produced', 'The partition and offset of each record, in the order of the request.', {
         records: [{ partition: 0, offset: 42 }],
       }),
-      400: json('Error', 'The request has a fault.', error('record_too_large', 'The value has 2000000 bytes.')),
+      400: json('Error', 'The request is invalid.', error('record_too_large', 'The value has 2000000 bytes.')),
       409: json(
         'Error',
         'An idempotency key belongs to another record.',

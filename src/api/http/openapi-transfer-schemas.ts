@@ -1,4 +1,4 @@
-/** The schemas of transfers and transactions in openapi.ts. */
+/** OpenAPI schemas for transfers and transactions. */
 import { optionalField } from './openapi-parts';
 import {
   DECIMAL,
@@ -22,25 +22,25 @@ const AMOUNT = { type: 'string', description: 'Decimal text, never a JSON number
 const KIND = optionalField({ type: 'string', enum: ['plain', 'pending', 'post', 'void'] }, 'plain');
 const PAYMENT = { request_id: UUID, from: TEXT, amount: DECIMAL, to: TEXT };
 
-/** What the ledger keeps beside the money. */
+/** Fields that the ledger stores without interpreting them. */
 const KEPT = {
-  code: optionalField({ type: 'integer', description: '32 bits without a sign.' }, 0),
+  code: optionalField({ type: 'integer', description: 'An unsigned 32-bit integer.' }, 0),
   user_data: USER_DATA,
   metadata: METADATA,
   effective_time: {
     ...MICROSECONDS,
     description: 'When it counts as having happened, in microseconds since the Unix epoch.',
   },
-  imported_time: { ...MICROSECONDS, description: 'Import of history: when it happened in other books.' },
+  imported_time: { ...MICROSECONDS, description: 'For imports: when the transfer happened in the source system.' },
 };
 
 const NEW = {
   timeout_ms: {
     type: 'integer',
-    description: 'Of a pending one: it expires so many milliseconds after its timestamp.',
+    description: 'A pending transfer expires this many milliseconds after its timestamp.',
   },
   balancing: optionalField(
-    { type: 'boolean', description: 'Move, or hold, what the payer has, up to the amount.' },
+    { type: 'boolean', description: 'Move or hold as much as the payer has available, up to the amount.' },
     false,
   ),
 };
@@ -64,16 +64,16 @@ const HOLD = {
     status: { type: 'string', enum: ['pending', 'posted', 'voided', 'expired'] },
     expires_at: {
       type: ['integer', 'null'],
-      description: 'From then on it cannot be posted, whatever its status says yet.',
+      description: 'From this time the hold cannot be posted, even if its status is still pending.',
     },
     resolved_by: { type: ['string', 'null'], description: 'The transfer that posted or voided it.' },
   }),
   type: ['object', 'null'],
 };
 
-/** The transfer that another one is about. */
+/** Fields by which a transfer refers to another transfer. */
 const REFERS = {
-  pending_id: { ...ID, description: 'Of a post or a void: the pending transfer.' },
+  pending_id: { ...ID, description: 'For a post or a void: the id of the pending transfer.' },
   reverses: { ...ID, description: 'The transfer that is reversed.' },
 };
 
@@ -88,7 +88,7 @@ export const TRANSFER_SCHEMAS: Readonly<Record<string, object>> = {
         ledger: {
           type: 'string',
           description:
-            'If left out: that of the accounts if both exist, otherwise USD. A post, void or reversal has that of its transfer.',
+            'Defaults to the ledger of the accounts if both exist, otherwise USD. A post, void or reversal uses the ledger of the original transfer.',
         },
         kind: KIND,
         ...REFERS,
@@ -98,7 +98,7 @@ export const TRANSFER_SCHEMAS: Readonly<Record<string, object>> = {
       ['request_id'],
     ),
     description:
-      'from, to and amount are required, but of a transfer that posts, voids or reverses another one: it has that one’s where they are left out.',
+      'from, to and amount are required, except in a post, void or reversal, where they default to those of the original transfer.',
   },
   Payment: object(PAYMENT),
   DoneTransfer: object({ ...DONE, token: TOKEN }),
@@ -106,7 +106,7 @@ export const TRANSFER_SCHEMAS: Readonly<Record<string, object>> = {
   FollowRequest: request(
     {
       request_id: ID,
-      amount: { ...AMOUNT, description: 'Part of it; left out: all of it.' },
+      amount: { ...AMOUNT, description: 'A partial amount. If omitted, the full amount.' },
       from: TEXT,
       to: TEXT,
       ledger: TEXT,
@@ -118,7 +118,7 @@ export const TRANSFER_SCHEMAS: Readonly<Record<string, object>> = {
     {
       id: ID,
       transfers: { type: 'array', items: ref('TransactionMember') },
-      dry_run: optionalField({ type: 'boolean', description: 'Say what it would come to, and do nothing.' }, false),
+      dry_run: optionalField({ type: 'boolean', description: 'Return the result without committing anything.' }, false),
     },
     ['id', 'transfers'],
   ),
@@ -129,7 +129,7 @@ export const TRANSFER_SCHEMAS: Readonly<Record<string, object>> = {
       from: TEXT,
       to: TEXT,
       amount: AMOUNT,
-      ledger: { type: 'string', description: 'Needed where the transfer is to open an account.' },
+      ledger: { type: 'string', description: 'Required if the transfer opens an account.' },
       ...REFERS,
       ...NEW,
       ...KEPT,
@@ -146,9 +146,9 @@ export const TRANSFER_SCHEMAS: Readonly<Record<string, object>> = {
   TransactionDryRun: object({
     id: ID,
     dry_run: { type: 'boolean', enum: [true] },
-    result: { type: 'string', description: 'What the transaction would say: `ok`, or the `code` of its refusal.' },
+    result: { type: 'string', description: 'The result that the transaction would have: `ok`, or the `code` of its refusal.' },
     message: TEXT,
-    replayed: { type: 'boolean', description: 'It was decided before: nothing would happen now.' },
+    replayed: { type: 'boolean', description: 'The transaction was already processed, so nothing would change.' },
     transfers: {
       type: 'array',
       items: object({
@@ -159,15 +159,15 @@ export const TRANSFER_SCHEMAS: Readonly<Record<string, object>> = {
     balances: {
       type: 'array',
       items: ref('NamedBalance'),
-      description: 'Of every account that is named and would be there afterwards, as it would be afterwards.',
+      description: 'The resulting balance of every named account that would exist afterwards.',
     },
     offset: OFFSET,
     token: TOKEN,
   }),
   TransactionError: object(
     {
-      message: { type: 'string', description: 'One sentence for people.' },
-      code: { type: 'string', description: 'The result of the transfer that failed it, lower snake case.' },
+      message: { type: 'string', description: 'A human-readable message.' },
+      code: { type: 'string', description: 'The result of the transfer that caused the failure, in lower snake case.' },
       detail: { type: 'string', description: 'Which field is wrong, if the JSON is not as expected.' },
       id: ID,
       transfers: { type: 'array', items: object({ request_id: TEXT, result: TEXT, message: TEXT }) },
@@ -189,11 +189,11 @@ export const TRANSFER_SCHEMAS: Readonly<Record<string, object>> = {
     effective_time: MICROSECONDS_OR_NULL,
     imported_time: MICROSECONDS_OR_NULL,
     timeout_ms: { type: ['integer', 'null'] },
-    pending_id: { ...TEXT_OR_NULL, description: 'Of a post or a void: the pending transfer.' },
+    pending_id: { ...TEXT_OR_NULL, description: 'For a post or a void: the id of the pending transfer.' },
     reverses: { ...TEXT_OR_NULL, description: 'The transfer that it reverses.' },
     reversed_by: { type: 'array', items: TEXT, description: 'The transfers that reverse it, in the order of the log.' },
-    transaction: { ...TEXT_OR_NULL, description: 'The transaction that it came in.' },
-    subject: { ...TEXT_OR_NULL, description: 'Who asked for it; null without credentials.' },
+    transaction: { ...TEXT_OR_NULL, description: 'The transaction that it belongs to.' },
+    subject: { ...TEXT_OR_NULL, description: 'The caller that submitted it; null without credentials.' },
     hold: HOLD,
     as_of: object({ token: TOKEN, offset: OFFSET }),
   }),

@@ -1,4 +1,4 @@
-/** The calls about transfers and transactions in openapi.ts. */
+/** OpenAPI paths for transfers and transactions. */
 import { listTransfers } from './openapi-history';
 import { consistency, content, error, json, path, POSITION, refusal, unavailable, UUID } from './openapi-parts';
 
@@ -9,26 +9,26 @@ export function transferPaths(): Record<string, object> {
   return {
     '/api/v1/transfers': { get: listTransfers(), post: createTransfer() },
     '/api/v1/transfers/{request_id}': { get: getTransfer() },
-    '/api/v1/transfers/{request_id}/post': { post: follow('postTransfer', 'Post a hold, all of it or a part', 'post') },
-    '/api/v1/transfers/{request_id}/void': { post: follow('voidTransfer', 'Let go of a hold', 'void') },
+    '/api/v1/transfers/{request_id}/post': { post: follow('postTransfer', 'Post a hold in full or in part', 'post') },
+    '/api/v1/transfers/{request_id}/void': { post: follow('voidTransfer', 'Void a hold', 'void') },
     '/api/v1/transfers/{request_id}/reverse': {
-      post: follow('reverseTransfer', 'Send back what a transfer moved, all of it or a part', 'reversal'),
+      post: follow('reverseTransfer', 'Reverse a transfer in full or in part', 'reversal'),
     },
     '/api/v1/transactions': { post: createTransaction() },
   };
 }
 
-/** A transfer as the longer answers show it. */
+/** Example of a completed transfer in the detailed response format. */
 function done(id: string, kind: string, moved: string): object {
   const names = { from: 'Alice', to: 'Bob', ledger: 'USD' };
   const amounts = { amount_moved: moved, amount_held: '0.00' };
   return { request_id: id, kind, result: 'ok', ...names, ...amounts, offset: 41, timestamp: TIMESTAMP };
 }
 
-/** `Idempotency-Replayed`. */
+/** Description of the `Idempotency-Replayed` response header. */
 const REPLAYED = {
   'Idempotency-Replayed': {
-    description: '`true` where the same request was done before: nothing moved now.',
+    description: '`true` if the same request was already processed, so that no money moved this time.',
     schema: { type: 'string', enum: ['true'] },
   },
 };
@@ -42,12 +42,12 @@ function createTransfer(): object {
     requestBody: { required: true, content: content('TransferRequest', body) },
     responses: {
       201: {
-        ...json('Transfer', 'Done, now or by the same request before.', answer),
+        ...json('Transfer', 'Completed, by this request or by an identical earlier one.', answer),
         headers: REPLAYED,
       },
       400: json(
         'Error',
-        'The request has a fault; nothing was recorded.',
+        'The request is invalid; nothing was recorded.',
         error('from_required', 'transfer sender account is required'),
       ),
       409: json('Error', 'The request_id belongs to another transfer.', refusal('exists_with_different_amount')),
@@ -56,7 +56,7 @@ function createTransfer(): object {
         'The body is too large.',
         error('body_too_large', 'A request body has at most 1048576 bytes.'),
       ),
-      422: json('Error', 'Refused by the rules of money.', refusal('insufficient_funds')),
+      422: json('Error', 'Refused by the rules of the ledger.', refusal('insufficient_funds')),
       ...unavailable(),
     },
   };
@@ -91,15 +91,15 @@ function getTransfer(): object {
   };
   return {
     operationId: 'getTransfer',
-    summary: 'A transfer that was done, or was refused for good',
+    summary: 'Get a transfer that was completed or permanently refused',
     parameters: [path('request_id', 'The UUID, in any spelling.', UUID), ...consistency()],
     responses: {
       200: json('TransferView', 'The transfer.', transfer),
-      400: json('Error', 'The path holds no id.', refusal('id_invalid')),
+      400: json('Error', 'The id in the path is invalid.', refusal('id_invalid')),
       404: json(
         'Error',
         'No such transfer.',
-        error('transfer_not_found', 'No transfer with this id was done or refused for good.'),
+        error('transfer_not_found', 'No transfer with this id was completed or permanently refused.'),
       ),
       ...unavailable(),
     },
@@ -117,25 +117,25 @@ function follow(operationId: string, summary: string, kind: string): object {
   return {
     operationId,
     summary,
-    parameters: [path('request_id', 'The id of the transfer that this is about.', UUID)],
+    parameters: [path('request_id', 'The id of the original transfer.', UUID)],
     requestBody: { required: true, content: content('FollowRequest', request) },
     responses: {
       201: {
-        ...json('DoneTransfer', 'Done, now or by the same request before.', {
+        ...json('DoneTransfer', 'Completed, by this request or by an identical earlier one.', {
           ...done(OTHER_UUID, kind, moved),
           token: POSITION.token,
         }),
         headers: REPLAYED,
       },
-      400: json('Error', 'The request has a fault.', refusal('id_invalid')),
+      400: json('Error', 'The request is invalid.', refusal('id_invalid')),
       409: json('Error', 'The request_id belongs to another transfer.', refusal('exists_with_different_flags')),
-      422: json('Error', 'Refused by the rules of money.', refused),
+      422: json('Error', 'Refused by the rules of the ledger.', refused),
       ...unavailable(),
     },
   };
 }
 
-/** The answer to a dry run. */
+/** Example of the response to a dry run. */
 function wouldBe(): object {
   const ok = { result: 'ok', message: '' };
   const totals = { debits_posted: '10.00', credits_posted: '10.00', debits_pending: '0.00', credits_pending: '0.00' };
@@ -163,12 +163,12 @@ function createTransaction(): object {
   };
   return {
     operationId: 'createTransaction',
-    summary: 'Several transfers, of any kind: all of them are done or none',
+    summary: 'Apply several transfers of any kind atomically',
     requestBody: { required: true, content: content('TransactionRequest', { id: 'sale-1', transfers }) },
     responses: {
-      200: json('TransactionDryRun', 'With `dry_run`: what it would come to. Nothing was done.', wouldBe()),
+      200: json('TransactionDryRun', 'With `dry_run`: the result that it would have. Nothing was committed.', wouldBe()),
       201: {
-        ...json('Transaction', 'Done, now or by the same request before.', {
+        ...json('Transaction', 'Completed, by this request or by an identical earlier one.', {
           id: 'sale-1',
           result: 'ok',
           transfers: answers,
@@ -176,13 +176,13 @@ function createTransaction(): object {
         }),
         headers: REPLAYED,
       },
-      400: json('TransactionError', 'The request has a fault.', error('json_invalid', 'problems parsing JSON')),
+      400: json('TransactionError', 'The request is invalid.', error('json_invalid', 'problems parsing JSON')),
       409: json(
         'TransactionError',
-        'The id, or that of a transfer, belongs to something else.',
+        'The transaction id or a transfer id was already used with different content.',
         refusal('exists_with_different_transfers'),
       ),
-      422: json('TransactionError', 'Refused by the rules of money.', failed),
+      422: json('TransactionError', 'Refused by the rules of the ledger.', failed),
       ...unavailable(),
     },
   };

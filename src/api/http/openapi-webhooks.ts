@@ -1,4 +1,4 @@
-/** Webhooks as the description of the API has them. */
+/** OpenAPI paths and schemas for webhooks. */
 import { content, error, json, path, query, unavailable } from './openapi-parts';
 import { MICROSECONDS, NUMBER, object, request, TEXT } from './openapi-types';
 
@@ -13,20 +13,20 @@ const FILTER = {
     },
     [],
   ),
-  description: 'One item of each list has to fit a record. Left out: all records.',
+  description: 'A record must match one item of each list. If omitted, all records match.',
 };
 
 export const WEBHOOK_SCHEMAS: Readonly<Record<string, object>> = {
   WebhookRequest: request(
     {
       name: NAME,
-      url: { ...TEXT, description: 'Where records are posted to.' },
+      url: { ...TEXT, description: 'The URL that records are posted to.' },
       filter: FILTER,
       from: { type: 'integer', description: 'Offset of the first record. Left out: the next one that is written.' },
     },
     ['name', 'url'],
   ),
-  NewWebhook: object({ name: NAME, secret: { ...TEXT, description: 'Signs what is sent. Shown only now.' } }),
+  NewWebhook: object({ name: NAME, secret: { ...TEXT, description: 'The secret that signs deliveries. It is shown only once.' } }),
   Webhooks: object({
     webhooks: {
       type: 'array',
@@ -37,14 +37,14 @@ export const WEBHOOK_SCHEMAS: Readonly<Record<string, object>> = {
           filter: FILTER,
           state: { type: 'string', enum: ['active', 'failing', 'paused'] },
           reason: { ...TEXT, description: 'Why it is not active.' },
-          since: { ...MICROSECONDS, description: 'When it got its state, in microseconds since the Unix epoch.' },
-          next_offset: { type: 'integer', description: 'Everything before it is done, in partition 0 of the ledger.' },
+          since: { ...MICROSECONDS, description: 'When it entered this state, in microseconds since the Unix epoch.' },
+          next_offset: { type: 'integer', description: 'All earlier records of partition 0 of the ledger have been processed.' },
           next_offsets: {
             type: 'array',
             items: { type: 'integer' },
             description: 'The same for each partition of the ledger.',
           },
-          lag: { type: 'integer', description: 'Records that are not done, whether they fit the filter or not.' },
+          lag: { type: 'integer', description: 'Number of unprocessed records, whether or not they match the filter.' },
           created_at: MICROSECONDS,
           created_by: TEXT,
         },
@@ -88,10 +88,10 @@ export function webhookPaths(): Record<string, object> {
       delete: change('deleteWebhook', 'Delete a webhook', 'DeletedWebhook', { deleted: 'shop' }),
     },
     '/api/v1/webhooks/{name}/pause': {
-      post: change('pauseWebhook', 'Send nothing until it is resumed', 'PausedWebhook', { paused: 'shop' }),
+      post: change('pauseWebhook', 'Pause the deliveries of a webhook', 'PausedWebhook', { paused: 'shop' }),
     },
     '/api/v1/webhooks/{name}/resume': {
-      post: change('resumeWebhook', 'Go on where it was paused', 'ResumedWebhook', { resumed: 'shop' }),
+      post: change('resumeWebhook', 'Resume deliveries from where they were paused', 'ResumedWebhook', { resumed: 'shop' }),
     },
     '/api/v1/webhooks/{name}/rotate-secret': { post: rotateSecret() },
   };
@@ -103,11 +103,11 @@ function createWebhook(): object {
   const notAllowed = error('webhook_not_allowed', 'The nodes send nothing to the name shop.example.');
   return {
     operationId: 'createWebhook',
-    summary: 'Post records to a URL as they come',
+    summary: 'Create a webhook, which posts new records to a URL',
     requestBody: { required: true, content: content('WebhookRequest', { name, url, filter }) },
     responses: {
-      201: json('NewWebhook', 'It is created.', { name, secret: SECRET }),
-      400: json('Error', 'The request has a fault, or the nodes may not send there.', notAllowed),
+      201: json('NewWebhook', 'The webhook was created.', { name, secret: SECRET }),
+      400: json('Error', 'The request is invalid, or the URL is not allowed.', notAllowed),
       409: json('Error', 'The name is taken.', exists),
       ...unavailable(),
     },
@@ -124,7 +124,7 @@ function rotateSecret(): object {
 function listWebhooks(): object {
   return {
     operationId: 'listWebhooks',
-    summary: 'The webhooks, and how far they are',
+    summary: 'List the webhooks and their progress',
     parameters: [query('full_urls', 'Also shows the parts of URLs that may be credentials.', { type: 'boolean' })],
     responses: { 200: json('Webhooks', 'The webhooks.', { webhooks: [EXAMPLE] }), ...unavailable() },
   };
@@ -136,7 +136,7 @@ function change(operationId: string, summary: string, schema: string, example: o
     parameters: [path('name', 'The name.', 'shop')],
     responses: {
       200: json(schema, 'Done.', example),
-      400: json('Error', 'The request has a fault.', error('webhook_name_invalid', 'A webhook has a name.')),
+      400: json('Error', 'The request is invalid.', error('webhook_name_invalid', 'The webhook name is invalid.')),
       404: json('Error', 'No such webhook.', error('webhook_not_found', 'There is no webhook "shop".')),
       ...unavailable(),
     },

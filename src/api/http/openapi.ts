@@ -1,4 +1,4 @@
-/** `/openapi.json`: what this server takes and gives, for tools. OpenAPI 3.1. */
+/** `/openapi.json`: the OpenAPI 3.1 description of this server. */
 import { NO_PARAMETERS } from './query';
 import { endpoint, type Methods } from './router';
 import { ok } from './reply';
@@ -83,7 +83,7 @@ function document(version: string): object {
     }),
     components: {
       schemas: SCHEMAS,
-      responses: { Error: json('Error', 'Refused.', error('no_leader', 'Why, for people.')) },
+      responses: { Error: json('Error', 'Refused.', error('no_leader', 'A human-readable message.')) },
     },
   };
 }
@@ -91,15 +91,15 @@ function document(version: string): object {
 function openAccount(): object {
   return {
     operationId: 'openAccount',
-    summary: 'Open an account; the same request again gets the same account',
+    summary: 'Open an account; repeating the request returns the same account',
     requestBody: {
       required: true,
       content: content('AccountRequest', { name: 'Alice', ledger: 'USD', min_balance: '-100.00' }),
     },
     responses: {
       201: json('Account', 'The account.', { ...ACCOUNT, ...POSITION }),
-      400: json('Error', 'The request has a fault.', refusal('account_name_invalid')),
-      409: json('Error', 'The name belongs to an account with other content.', refusal('exists_with_different_limits')),
+      400: json('Error', 'The request is invalid.', refusal('account_name_invalid')),
+      409: json('Error', 'An account with this name exists with different settings.', refusal('exists_with_different_limits')),
       422: json('Error', 'There is no such ledger.', refusal('ledger_not_found')),
       ...unavailable(),
     },
@@ -112,9 +112,9 @@ function listAccounts(): object {
     summary: 'Accounts in the order in which they were opened',
     parameters: [
       query('page_size', 'At most 1,000; 100 if left out.', { type: 'integer', maximum: 1000 }, 100),
-      query('page_token', '`next_page_token` of the answer before.', { type: 'string' }),
-      query('ledger', "Only this ledger's.", { type: 'string' }, 'USD'),
-      query('prefix', 'Only names that begin with it; a page may then be short.', { type: 'string' }, 'users:'),
+      query('page_token', '`next_page_token` of the previous response.', { type: 'string' }),
+      query('ledger', "Only accounts of this ledger.", { type: 'string' }, 'USD'),
+      query('prefix', 'Only names with this prefix. Pages may then be short.', { type: 'string' }, 'users:'),
       ...consistency(),
     ],
     responses: {
@@ -141,12 +141,12 @@ function updateAccount(): object {
   const violated = refusal('limit_violated');
   return {
     operationId: 'updateAccount',
-    summary: 'Close an account, open it again, give it other limits; what is not named stays',
+    summary: 'Close or reopen an account, or change its limits; omitted fields stay unchanged',
     parameters: [path('name', 'The name, percent-encoded.', 'Alice')],
     requestBody: { required: true, content: content('AccountUpdate', { closed: true, max_balance: null }) },
     responses: {
       200: json('Account', 'The account.', { ...ACCOUNT, closed: true, ...POSITION }),
-      400: json('Error', 'The request has a fault.', refusal('change_empty')),
+      400: json('Error', 'The request is invalid.', refusal('change_empty')),
       422: json('Error', 'No such account, or its balance is outside the new limits.', violated),
       ...unavailable(),
     },
@@ -163,7 +163,7 @@ function getBalance(): object {
       200: json('Balance', 'The balance.', balance),
       400: json(
         'Error',
-        'The point in time cannot be read, or has not come.',
+        'The point in time is invalid or has not been reached.',
         error('offset_not_reached', 'There is no record at offset 99 yet; the last one is at 41.'),
       ),
       404: noAccount(),
@@ -179,13 +179,13 @@ function getBalances(): object {
   const balances = [{ account: 'Alice', ledger: 'USD', ...BALANCE }];
   return {
     operationId: 'getBalances',
-    summary: 'The balances of several accounts, all of one state',
+    summary: 'The balances of several accounts at the same point in the log',
     parameters: [{ ...accounts, required: true, style: 'form', explode: true }, ...consistency()],
     responses: {
       200: json('Balances', 'The balances.', { balances, ...POSITION }),
       400: json(
         'Error',
-        'The request has a fault.',
+        'The request is invalid.',
         error('query_invalid', 'Name the accounts: ?account=Alice&account=Bob.'),
       ),
       ...unavailable(),

@@ -1,16 +1,16 @@
-/** Chooses the ledger of a payment that names none. */
+/** Chooses the ledger for a payment that does not specify one. */
 import { type NodePort } from '../../group/node-port';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type Transfer } from '../../proto/ledger-v1';
 import { type CallContext } from '../call-context';
 import { within } from '../deadline';
 
-/** The ledger of requests that name none, unless their accounts say otherwise. */
+/** The ledger for requests that do not specify one, unless it can be inferred from their accounts. */
 export const DEFAULT_LEDGER = 'USD';
 
 /**
- * The ledger of both accounts if they exist, and otherwise the default. An account that the caller may not use in this
- * payment counts as missing, so that no error about the amount reveals its existence or its ledger.
+ * Returns the ledger that both accounts belong to, or otherwise the default. An account that the caller may not use in
+ * this payment counts as missing, so that no error about the amount reveals its existence or its ledger.
  */
 export async function ledgerOfAccounts(port: NodePort, item: Transfer, context: CallContext): Promise<string> {
   const { access, budget } = context;
@@ -21,7 +21,7 @@ export async function ledgerOfAccounts(port: NodePort, item: Transfer, context: 
     const account = port.ledger.account(name);
     return account && access.grants.allowsAccount(deed, account) ? account.ledger.code : undefined;
   };
-  // An account never changes its ledger, so what this node knows is final. Undefined: an account may be missing here.
+  // An account never changes its ledger, so a local match is final. Undefined means that this node may lack an account.
   const decide = (): string | undefined => {
     const ledgers = [ledgerOf('debit', from), ledgerOf('credit', to)];
     if (ledgers.includes(DEFAULT_LEDGER)) return DEFAULT_LEDGER;

@@ -1,4 +1,4 @@
-/** `POST /api/v1/records` and `/api/v1/streams/{name}/records`: appends records of the caller's own. */
+/** `POST /api/v1/records` and `/api/v1/streams/{name}/records`: appends application-defined records. */
 import { type AppendedRecord } from '../../group/append-once';
 import { type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
@@ -24,7 +24,7 @@ import { endpoint, type HttpRequest, type Methods } from './router';
 import { REPLAYED } from './transfers';
 
 const FIELDS = ['value', 'value_base64', 'key', 'key_base64', 'partition', 'idempotency_key'];
-/** More than fit a body of 1 MiB, unless they are empty. */
+/** Maximum number of records per request. A body of 1 MiB cannot hold this many unless they are empty. */
 const MAX_RECORDS = 80_000;
 
 export function produceRoutes(port: NodePort, limits: Limits, partitions: Partitions): Record<string, Methods> {
@@ -46,7 +46,7 @@ async function produce(port: NodePort, limits: Limits, partitions: Partitions, r
   if (!Array.isArray(given)) throw notTheJson('records must be a list');
   if (given.length === 0) throw invalid('records', 'RECORD_REQUIRED', 'Give at least one record.');
   if (request.idempotencyKey !== undefined && given.length > 1) {
-    throw invalidIdempotencyKey('Idempotency-Key names one record. Give each of several its own idempotency_key.');
+    throw invalidIdempotencyKey('Idempotency-Key applies to a single record. With several records, give each its own idempotency_key.');
   }
   const places: RecordPlace[] = [];
   const records = given.map((item: unknown, i) => {
@@ -54,7 +54,8 @@ async function produce(port: NodePort, limits: Limits, partitions: Partitions, r
     refuseUnknownFields(fields, FIELDS, `in records[${i}]`);
     const record = recordIn(fields);
     checkProduced(record, limits);
-    // A repeat is only recognised by the partition that has the record.
+    // Without a key, route by the idempotency key, because only the partition that has a record can detect its
+    // duplicate.
     const key = record.key.length > 0 ? record.key : Buffer.from(record.idempotencyKey, 'utf8');
     places.push({ stream, partition: optionalInteger(fields, 'partition'), key });
     return record;
@@ -86,7 +87,9 @@ function recordIn(fields: JsonObject): ProducedRecord {
   };
 }
 
-/** Text, or base64 for what is not UTF-8: the names are those by which records are read. */
+/**
+ * Reads a field given as text, or as `<name>_base64` for bytes that are not UTF-8. Consumers see the same field names.
+ */
 function bytesIn(fields: JsonObject, name: string): Buffer {
   const text = utf8TextIn(fields, name);
   const encoded = `${name}_base64`;
@@ -95,7 +98,9 @@ function bytesIn(fields: JsonObject, name: string): Buffer {
   throw notTheJson(`a record has ${name} or ${encoded}, not both`);
 }
 
-/** JSON can have half a character (`"\\ud83d"`), which has no UTF-8. Different keys would become the same. */
+/**
+ * Refuses unpaired surrogates. JSON allows them, but UTF-8 cannot encode them, so different keys would become equal.
+ */
 function utf8TextIn(fields: JsonObject, name: string): string | undefined {
   const text = optionalText(fields, name);
   if (text !== undefined && /\p{Surrogate}/u.test(text)) throw notTheJson(`${name} has an unpaired surrogate`);

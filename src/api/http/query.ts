@@ -10,7 +10,7 @@ export const CONSISTENCY: readonly string[] = ['consistency', 'token', 'max_stal
 /** The parameters that a call accepts. */
 export interface QueryNames {
   readonly once: readonly string[];
-  /** Those that may be given several times. */
+  /** Parameters that may be given several times. */
   readonly lists?: readonly string[];
 }
 
@@ -19,7 +19,7 @@ export const NO_PARAMETERS: QueryNames = { once: [] };
 export const ANY_PARAMETERS = 'any';
 export const CONSISTENCY_ONLY: QueryNames = { once: CONSISTENCY };
 
-/** Refuses unknown and repeated parameters: ignoring a typo would answer another question. */
+/** Refuses unknown and repeated parameters, because ignoring a typo would silently run a different query. */
 export function refuseUnknownParameters(query: URLSearchParams, { once, lists = [] }: QueryNames): void {
   for (const name of query.keys()) {
     if (lists.includes(name)) continue;
@@ -32,7 +32,7 @@ export function refuseUnknownParameters(query: URLSearchParams, { once, lists = 
   }
 }
 
-/** Characters of a parameter that is not a token. */
+/** Maximum number of characters in a parameter other than a token. */
 const MAX_PARAMETER_LENGTH = 1024;
 
 /** Refuses path and query parameters that are longer than any valid one, before a handler looks at them. */
@@ -47,7 +47,7 @@ export function fieldTooLarge(name: string, limit: number): Fault {
   return invalid(name, 'FIELD_TOO_LARGE', `${name} has more than ${limit} characters.`);
 }
 
-/** How much of a caller's own text an error message quotes. */
+/** Maximum number of characters of the caller's input that an error message quotes. */
 const MAX_QUOTED = 64;
 
 export function quoted(word: string): string {
@@ -66,17 +66,17 @@ export function consistencyOf(query: URLSearchParams): Consistency {
     case 'stale':
       return { level: 'STALE', maxStalenessMs: wholeNumber(query, 'max_staleness_ms') };
     default: {
-      const message = `consistency is linearizable, at_least or stale, not ${JSON.stringify(level)}.`;
+      const message = `consistency must be linearizable, at_least or stale, not ${JSON.stringify(level)}.`;
       throw invalid('consistency', 'CONSISTENCY_INVALID', message);
     }
   }
 }
 
-/** A whole number of at most 15 digits; 0 if the parameter is absent. */
+/** Parses a whole number of at most 15 digits. Returns 0 if the parameter is absent. */
 export function wholeNumber(query: URLSearchParams, name: string): number {
   const value = query.get(name) ?? '0';
   if (!/^\d{1,15}$/.test(value)) {
-    throw invalid(name, 'QUERY_INVALID', `${name} is a whole number, not ${JSON.stringify(value)}.`);
+    throw invalid(name, 'QUERY_INVALID', `${name} must be a whole number, not ${JSON.stringify(value)}.`);
   }
   return Number(value);
 }

@@ -15,7 +15,9 @@ const AMOUNTS_OF_OUTCOME: ReadonlySet<string> = new Set(['amount_moved', 'amount
 const SIGNED_MINOR: ReadonlySet<string> = new Set(['default_min_balance', 'default_max_balance']);
 const UUIDS: ReadonlySet<string> = new Set(['id', 'pending_id', 'reverses', 'group_id', 'hold_id']);
 
-/** @param start for a step of a cross-partition transfer that does not contain the transfer: the record that does */
+/**
+ * @param start the record that began a cross-partition transfer, for steps that do not contain the transfer themselves
+ */
 export function recordJson(
   { offset, term, timestamp, type, value, subject, key }: LogRecordView,
   start?: LogRecordView,
@@ -52,7 +54,9 @@ function ledgerJson(value: Buffer, start: Buffer | undefined): object {
   };
 }
 
-/** The steps of a cross-partition transfer contain the transfer. Its fields are given as those of any other transfer. */
+/**
+ * Returns the fields of the transfer embedded in a cross-partition step, in the same form as for any other transfer.
+ */
 function transferIn(step: unknown): Record<string, Plain> {
   return isMessage(step) && isMessage(step['transfer']) ? plain(step['transfer']) : {};
 }
@@ -70,7 +74,7 @@ function outcomeJson(outcome: WireMessage): Record<string, Plain> {
   return { ...plain(outcome), ...Object.fromEntries(amounts), result: resultName(Number(outcome['result'])) };
 }
 
-/** Omits empty fields. */
+/** Converts the scalar fields of a message to JSON values, omitting empty ones. */
 function plain(message: WireMessage): Record<string, Plain> {
   const out: Record<string, Plain> = {};
   for (const [name, value] of Object.entries(message)) {

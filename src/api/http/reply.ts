@@ -1,10 +1,10 @@
-/** Replies of routes, and how they are sent. */
+/** The replies that route handlers return, and the code that sends them. */
 import { type ServerResponse } from 'node:http';
 import { type Fault } from '../errors';
 
 export interface Reply {
   readonly status: number;
-  /** Sent as JSON; a string goes out as it is, with `contentType`. */
+  /** An object is sent as JSON. A string is sent unchanged, with `contentType`. */
   readonly body: object | string;
   readonly contentType?: string;
   readonly headers?: Readonly<Record<string, string>>;
@@ -18,10 +18,10 @@ export function text(body: string, contentType: string, headers: Readonly<Record
   return { status: 200, body, contentType, headers };
 }
 
-/** Codes after which the caller should retry. That is always safe, because every write here has an id. */
+/** HTTP statuses after which the caller should retry. Retrying is safe, because every write here has an id. */
 const ALWAYS_RETRY = new Set([429, 503]);
 
-/** `{"message": …, "code": …}`; where waiting helps, with Retry-After in whole seconds. */
+/** Builds the reply `{"message": …, "code": …}`, with Retry-After in whole seconds if a retry can help. */
 export function replyOfFault(fault: Fault, headers: Readonly<Record<string, string>> = {}): Reply {
   const retry = fault.retryAfterMs ?? (ALWAYS_RETRY.has(fault.httpStatus) ? 1000 : undefined);
   return {

@@ -10,13 +10,13 @@ export interface HttpRequest extends CallContext {
   /** Percent-decoded parts of the path, by their name in the pattern. */
   readonly params: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;
-  /** The header `Last-Event-ID`, of a reader of events that comes again. */
+  /** The `Last-Event-ID` header, which an event reader sends when it reconnects. */
   readonly lastEventId?: string | undefined;
-  /** The header `Idempotency-Key`, of the writes that take it; see idempotency-key.ts. */
+  /** The `Idempotency-Key` header, for writes that accept it; see idempotency-key.ts. */
   readonly idempotencyKey?: string | undefined;
-  /** Empty for a method without one. */
+  /** Empty if the request has no body. */
   readonly body: Buffer;
-  /** What the request holds of its caller's quotas. */
+  /** Tracks the request's use of its caller's quotas. */
   readonly lease: Lease;
 }
 
@@ -26,7 +26,7 @@ export type Handler = (request: HttpRequest) => Promise<Reply | EventReply> | Re
 export interface Endpoint {
   readonly parameters: QueryNames | typeof ANY_PARAMETERS;
   readonly handler: Handler;
-  /** Items of a list in the body, if more are allowed than a batch has. */
+  /** Maximum number of items in a list in the body, for endpoints that allow more than the batch limit. */
   readonly maxItems?: number;
 }
 
@@ -54,7 +54,7 @@ export interface Match {
 export class Router {
   private readonly routes: readonly Route[];
 
-  /** By pattern: `/api/v1/accounts/{name}`. */
+  /** @param patterns the endpoints by path pattern, such as `/api/v1/accounts/{name}` */
   constructor(patterns: Readonly<Record<string, Methods>>) {
     this.routes = Object.entries(patterns).map(([pattern, methods]) => ({
       pattern,
@@ -63,7 +63,7 @@ export class Router {
     }));
   }
 
-  /** Throws 404, or 405 with the methods that there are, or 400 for a path that does not decode. */
+  /** Throws 404 for an unknown path, 405 with the allowed methods, or 400 for a path that cannot be decoded. */
   match(method: string, url: string): Match {
     const mark = url.indexOf('?');
     const path = mark < 0 ? url : url.slice(0, mark);
@@ -77,7 +77,7 @@ export class Router {
       const call = `${verb} ${route.pattern}`;
       return { call, endpoint: found, params: paramsOf(route.segments, segments), query };
     }
-    throw new Fault('NOT_FOUND', 'NOT_FOUND', 'There is nothing at this path; /openapi.json says what there is.');
+    throw new Fault('NOT_FOUND', 'NOT_FOUND', 'There is nothing at this path; /openapi.json lists the endpoints.');
   }
 }
 

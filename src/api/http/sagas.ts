@@ -1,4 +1,4 @@
-/** `/api/v1/sagas`: transfers between partitions that are under way. */
+/** `/api/v1/sagas`: cross-partition transfers that are in progress. */
 import { type NodePort } from '../../group/node-port';
 import { sagasOf } from '../sagas';
 import { CONSISTENCY, consistencyOf, wholeNumber } from './query';

@@ -45,22 +45,27 @@ import { addTls } from './tls';
 import { transferRoutes } from './transfers';
 import { webhookRoutes } from './webhooks';
 
-/** How long a caller may take to send its headers, its whole request, and its next one on the same connection. */
+/** How long a caller may take to send its headers, and to send its whole request. */
 const HEADERS_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 30_000;
-/** Load balancers reuse a connection for a minute; one that is closed here first costs them a request. */
+/**
+ * Load balancers reuse an idle connection for a minute. If the server closed it first, their next request would fail.
+ */
 const KEEP_ALIVE_MS = 75_000;
 const CHECK_INTERVAL_MS = 1_000;
 /** Safe methods, which a stopping node still answers. */
 const READING = new Set(['GET', 'HEAD']);
-/** Asked by probes and collectors under whatever name or address they have for this server; they tell nothing of anybody's money. */
+/**
+ * Paths exempt from the Host and Origin checks. Probes and metrics collectors call them under any name or address, and
+ * they expose no account data.
+ */
 const FOR_ANY_HOST = /^\/(healthz|readyz|metrics)(\?|$)/;
 
 export interface HttpServerOptions {
-  /** Where to listen; port 0 takes a free one. */
+  /** Address to listen on. Port 0 selects a free port. */
   readonly host: string;
   readonly port: number;
-  /** More names, without ports, under which callers may know this server. */
+  /** Additional host names, without ports, under which callers may reach this server. */
   readonly allowedHosts?: readonly string[];
   readonly limits?: Partial<Limits>;
   /** Overrides how long a caller may take to send its headers and its whole request. */
@@ -68,26 +73,26 @@ export interface HttpServerOptions {
   readonly requestTimeoutMs?: number;
   /** Overrides how long a connection may wait for its next request. */
   readonly keepAliveMs?: number;
-  /** Overrides how often a stream of events that is silent gives a sign of life, and how long a reader may take nothing. */
+  /** Overrides the heartbeat interval and the stall timeout of event streams. */
   readonly events?: EventStreamTimes;
-  /** Says who may make which call. */
+  /** Authenticates callers and authorizes their calls. */
   readonly admission: Admission;
-  /** Of refusals that cost memory; the gRPC door of the same node has the same one. */
+  /** Limits refused transfers, which use memory. It is shared with the node's gRPC server. */
   readonly refusalQuota?: RefusalQuota;
-  /** Applies the quotas of callers; the gRPC server of the same node has the same one. */
+  /** Applies the quotas of callers. It is shared with the node's gRPC server. */
   readonly limiter?: Limiter;
   /** Undefined if the node sends no traces. */
   readonly tracer?: CallTracer | undefined;
-  /** Given for HTTPS. */
+  /** If set, the server speaks HTTPS. */
   readonly tls?: LiveCertificates;
-  /** Told of every exception that nobody foresaw; the caller has been answered 500. */
+  /** Called for every unexpected exception. The caller receives status 500. */
   readonly onUnforeseen: OnUnforeseen;
 }
 
 export interface HttpServer {
-  /** Resolves to the address that is listened on; rejects where it cannot be. */
+  /** Resolves to the bound address. Rejects if the server cannot listen. */
   listen(): Promise<AddressInfo>;
-  /** Lets requests finish; what is left after `graceMs` milliseconds is cut. */
+  /** Lets requests finish. Connections still open after `graceMs` milliseconds are closed forcibly. */
   close(graceMs: number): Promise<void>;
 }
 
@@ -103,7 +108,7 @@ export function createHttpServer(port: NodePort, options: HttpServerOptions): Ht
     },
     (request, response) => door.serve(request, response),
   );
-  // This comes before TLS is added, which then passes on the connections whose handshake is done.
+  // Register this before `addTls`, which takes over the existing listeners and calls them after the handshake.
   server.on('connection', (socket) => door.sockets.add(socket));
   server.on('checkContinue', (request, response) => door.serveAfterContinue(request, response));
   server.on('clientError', refuseConnection);
@@ -165,14 +170,14 @@ class HttpDoor {
     return this.stop.signal.aborted;
   }
 
-  /** Nothing new is begun, and streams of events end. */
+  /** Refuses new writes and ends event streams. */
   close(): void {
     this.stop.abort();
   }
 
   /** @param awaitsContinue whether the caller sends its body only after `100 Continue` */
   serve(request: IncomingMessage, response: ServerResponse, awaitsContinue = false): void {
-    // Also for faults: a page has to see that a token is needed.
+    // Set the CORS headers on errors too, so that the console can see that it needs an access token.
     for (const [name, value] of Object.entries(this.pages.headersFor(request))) response.setHeader(name, value);
     const { connection, caller } = this.sockets.of(response);
     const limited = new LimitedRequest(request, response, connection, this.limiter);
@@ -183,7 +188,7 @@ class HttpDoor {
         return replyOfFault(fault, faultHeaders(fault));
       })
       .then((reply) => ('follow' in reply ? this.stream(reply, request, response) : this.respond(reply, limited)))
-      // Only a reply that can't be written ends here: the connection is useless.
+      // This is reached only if the reply cannot be written, which makes the connection unusable.
       .catch((error: unknown) => {
         this.options.onUnforeseen(error, placeOf(request));
         response.destroy();
@@ -191,7 +196,7 @@ class HttpDoor {
       .finally(() => limited.onResponded());
   }
 
-  /** Says no to a body that is announced too large before it is sent (RFC 9110, 10.1.1). */
+  /** Refuses a body whose declared size is too large before the caller sends it (RFC 9110, 10.1.1). */
   serveAfterContinue(request: IncomingMessage, response: ServerResponse): void {
     if ((announcedBytes(request) ?? 0) > this.limits.bodyBytes) {
       response.setHeader('Connection', 'close');
@@ -213,7 +218,7 @@ class HttpDoor {
     send(response, reply);
   }
 
-  /** Resolves when the stream is over: the reader has left, the door closes, or the node can give no more. */
+  /** Resolves when the stream ends: the reader has disconnected, the server is closing, or an error occurred. */
   private async stream(reply: LeasedEvents, request: IncomingMessage, response: ServerResponse): Promise<void> {
     if (request.method === 'HEAD') {
       response.writeHead(200, EVENT_HEADERS).end();
@@ -225,7 +230,7 @@ class HttpDoor {
     try {
       await reply.follow(stream);
     } catch (error) {
-      // A stream that ends because the reader left or the server closes didn't fail.
+      // A stream that ends because the reader disconnected or the server is closing has not failed unexpectedly.
       const cause: unknown = permission.lost.reason ?? (stream.signal.aborted ? shuttingDown() : error);
       stream.end(faultOf(cause, placeOf(request), this.options.onUnforeseen));
     } finally {
@@ -264,7 +269,7 @@ class HttpDoor {
       refuseLongParameters([...Object.entries(params), ...query]);
     }
     await limited.reserveItems(lease, body, endpoint.maxItems);
-    // A caller may hold its body back until its credentials or permissions are gone.
+    // Recheck access, because a caller could delay its body until its credentials or permissions have been revoked.
     access.renew();
     if (this.stopping && !READING.has(request.method ?? '')) throw shuttingDown();
     const idempotencyKey = idempotencyKeyOf(request, match.call);
@@ -288,7 +293,7 @@ class HttpDoor {
   }
 }
 
-/** Names a request in the log. */
+/** Describes a request for log messages. */
 function placeOf({ method, url = '' }: IncomingMessage): string {
   return `${method} ${shortened(url)}`;
 }

@@ -4,9 +4,9 @@ import type { LiveCertificates } from '../../security/live-certificates';
 import { TlsAcceptor } from '../../security/tls-acceptor';
 
 /**
- * Puts TLS between the port and the HTTP server. `node:https` does the same, but closes connections without TLS without a word;
- * here their requests are answered with the reason.
- * @returns gives up the handshakes that are under way
+ * Adds TLS in front of the HTTP server. `node:https` does the same, but silently closes plaintext connections; here
+ * they get a response that explains the problem.
+ * @returns a function that aborts the handshakes in progress
  */
 export function addTls(server: Server, certificates: LiveCertificates): () => void {
   const listeners = server.listeners('connection') as ((socket: Socket) => void)[];

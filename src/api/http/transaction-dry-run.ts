@@ -1,4 +1,4 @@
-/** Tries a transaction against this node's state without doing it. */
+/** Evaluates a transaction against this node's state without committing it. */
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type Transfer } from '../../proto/ledger-v1';
@@ -13,9 +13,9 @@ import { ok, type Reply } from './reply';
 import { infoOf } from './transfer-json';
 
 /**
- * Always answers 200: `result` has what the transaction would have returned.
+ * Returns status 200 even if the transaction would be refused; the field `result` has its would-be result.
  *
- * @param items all of one group
+ * @param items the transfers of one transaction
  */
 export async function dryRunTransaction(
   port: NodePort,
@@ -27,7 +27,7 @@ export async function dryRunTransaction(
   const answer = await dryRun(port, limits, asked, { level: 'LINEARIZABLE' }, context);
   const [group] = answer.groups;
   const deciding = group && answer.transfers[decidingMember(group, answer.transfers)];
-  if (group === undefined || deciding === undefined) throw new Error('The transfers of a transaction are no group.');
+  if (group === undefined || deciding === undefined) throw new Error('The transfers do not form a transaction.');
   const { name: result, message } = infoOf(deciding);
   const replayed = !(deciding instanceof ItemFault) && deciding.replayed;
   return ok({

@@ -52,14 +52,14 @@ async function createTransaction(
   if (isDryRun) return dryRunTransaction(port, limits, items, request);
   const { commands, groups } = transferBatch(items, port.ledger);
   const group = groups[0];
-  if (group === undefined) throw new Error('The transfers of a transaction are no group.');
+  if (group === undefined) throw new Error('The transfers do not form a transaction.');
   const { outcomes, position } = await transfers.submit(commands, 'transfers', request);
   const deciding = outcomes[decidingMember(group, outcomes)];
-  if (deciding === undefined) throw new Error('A transaction was answered without outcomes.');
+  if (deciding === undefined) throw new Error('A transaction has no outcomes.');
   const info = infoOf(deciding);
   const replayed = !(deciding instanceof ItemFault) && deciding.replayed ? REPLAYED : {};
   if (info.name !== 'ok') return refusal(group, items, outcomes, info, replayed);
-  // The leader has applied it; wait until this node can name the accounts.
+  // The leader has applied the write; wait until this node has too, so that it can look up the account names.
   const at = { level: 'AT_LEAST', token: position.token } as const;
   const { value } = await readAt(port, at, request.budget, (reader) =>
     outcomes.map((outcome, i) => doneJson(commands[i] as TransferItem, outcome as OutcomeRow, reader)),
@@ -68,7 +68,7 @@ async function createTransaction(
   return ok({ id: group.id, result: 'ok', transfers: value, offset, token }, 201, replayed);
 }
 
-/** The transfers of the body as members of one linked group. */
+/** Parses the transfers of the body as members of one transaction. */
 function itemsIn(body: JsonObject): Transfer[] {
   const group = optionalText(body, 'id') ?? '';
   const transfers = Object.hasOwn(body, 'transfers') ? body['transfers'] : undefined;
@@ -78,7 +78,7 @@ function itemsIn(body: JsonObject): Transfer[] {
   return transfers.map((transfer: unknown, i) => ({ ...memberIn(transfer, `transfers[${i}]`), group }));
 }
 
-/** @param place of the transfer in the body */
+/** @param path location of the transfer in the body, such as `transfers[1]` */
 function memberIn(transfer: unknown, place: string): Transfer {
   try {
     return transferIn(asObject(transfer), TRANSFER_FIELDS, `in ${place}`);
@@ -87,7 +87,7 @@ function memberIn(transfer: unknown, place: string): Transfer {
   }
 }
 
-/** Why the transaction was refused, with the result of each transfer. */
+/** Builds the reply to a refused transaction, with the reason and the result of each transfer. */
 function refusal(
   group: GroupRun,
   items: readonly Transfer[],

@@ -37,12 +37,12 @@ export const TRANSFER_FIELDS: readonly string[] = [...PARTIES, ...FURTHER_FIELDS
 export const FOLLOWING_FIELDS: readonly string[] = [...PARTIES, ...KEPT_FIELDS];
 const MAX_U32 = 0xffff_ffff;
 
-/** Whether a payment uses more than the basic four fields, and so gets the longer answer. */
+/** Whether a payment uses more than the four basic fields, and so gets the detailed response. */
 export function saysMore(body: JsonObject): boolean {
   return FURTHER_FIELDS.some((field) => Object.hasOwn(body, field) && body[field] !== null);
 }
 
-/** Whether it posts, voids or reverses another transfer, and so may omit accounts, ledger and amount. */
+/** Whether the transfer posts, voids or reverses another one, and so may omit accounts, ledger and amount. */
 export function refersToAnother({ kind, reverses }: Transfer): boolean {
   return kind === TransferKind.POST || kind === TransferKind.VOID || reverses !== '';
 }
@@ -50,12 +50,12 @@ export function refersToAnother({ kind, reverses }: Transfer): boolean {
 /**
  * Reads a transfer from a request body. Reports invalid JSON first, then unknown fields.
  *
- * @param where the transfer is, for error messages: `in transfers[1]`
+ * @param where location of the transfer for error messages, such as `in transfers[1]`
  */
 export function transferIn(body: JsonObject, known = TRANSFER_FIELDS, where?: string): Transfer {
   const transfer = fieldsIn(body);
   refuseUnknownFields(body, known, where);
-  // An empty id must not count as absent: a reversal of nothing would be a payment.
+  // An empty id must not count as absent, or the reversal would be treated as an ordinary payment.
   if (body['reverses'] === '') throw faultOfResult(refusalInfo('reverses_invalid'), 'reverses');
   if (body['pending_id'] === '') throw faultOfResult(refusalInfo('pending_id_invalid'), 'pending_id');
   return transfer;
@@ -97,12 +97,12 @@ function kindIn(body: JsonObject): number {
   return kind;
 }
 
-/** The result of a transfer. */
+/** Returns the description of a transfer's result. */
 export function infoOf(outcome: OutcomeRow | ItemFault): ResultInfo {
   return outcome instanceof ItemFault ? outcome.info : resultInfo(outcome.result);
 }
 
-/** The transfer as it was done. A repeat differs only in its token. */
+/** Returns the JSON of a completed transfer. The response to a replay differs only in its consistency token. */
 export function doneJson(command: TransferItem, outcome: OutcomeRow, reader: LedgerReader): object {
   const { amount, amountMoved, debitHandle, creditHandle, effect, offset, scale, timestamp } = outcome;
   const name = (handle: number): string | null => reader.accountByHandle(handle)?.name ?? null;

@@ -27,7 +27,7 @@ import { ok, type Reply, replyOfFault } from './reply';
 import { endpoint, type HttpRequest, type Methods } from './router';
 import { doneJson, FOLLOWING_FIELDS, refersToAnother, saysMore, transferIn, viewJson } from './transfer-json';
 
-/** Marks the answer to a repeated request. */
+/** Header that marks the response to a repeated request. */
 export const REPLAYED = { 'Idempotency-Replayed': 'true' };
 
 export function transferRoutes(port: NodePort, limits: Limits, transfers: TransferWrites): Record<string, Methods> {
@@ -60,7 +60,8 @@ async function createTransfer(port: NodePort, transfers: TransferWrites, request
   let submitted = await transfers.submit([command], 'transfer', request);
   const isInferred = named === undefined && ledger !== DEFAULT_LEDGER;
   if (isInferred && decisionOf(submitted.outcomes).result === ResultCode.EXISTS_WITH_DIFFERENT_LEDGER) {
-    // An earlier attempt came before its accounts existed, so it had the default ledger. The id is used: nothing can move.
+    // An earlier attempt may have used the default ledger because its accounts did not exist yet. Resubmit with that
+    // ledger to get its result. The id is already taken, so no money can move.
     submitted = await transfers.submit([{ ...command, ledger: DEFAULT_LEDGER }], 'transfer', request);
   }
   if (saysMore(body)) return detailedReply(port, request, command, submitted);
@@ -114,7 +115,7 @@ async function detailedReply(
   const outcome = decisionOf(outcomes);
   const replayed = outcome.replayed ? REPLAYED : {};
   if (outcome.result !== ResultCode.OK) return replyOfFault(faultOfResult(resultInfo(outcome.result)), replayed);
-  // The leader has applied it; wait until this node can name the accounts.
+  // The leader has applied the write; wait until this node has too, so that it can look up the account names.
   const { value } = await readAt(port, { level: 'AT_LEAST', token: position.token }, context.budget, (reader) =>
     doneJson(command, outcome, reader),
   );
@@ -126,7 +127,7 @@ interface NamedTransfer extends TransferCommand {
   readonly credit: { readonly name: string };
 }
 
-/** Validates a payment. Clients rely on which fault is reported first, so the order of the checks is fixed. */
+/** Validates a payment. Clients rely on which error is reported first, so the order of the checks is fixed. */
 async function readPayment(port: NodePort, id: TransferId, item: Transfer, budget: Budget): Promise<NamedTransfer> {
   const from = item.debit_account.trim();
   const to = item.credit_account.trim();

@@ -47,7 +47,7 @@ export function webhookRoutes(port: NodePort): Record<string, Methods> {
 
 async function list(port: NodePort, request: HttpRequest): Promise<Reply> {
   const full = request.query.get('full_urls') ?? 'false';
-  if (full !== 'true' && full !== 'false') throw invalid('full_urls', 'QUERY_INVALID', 'full_urls is true or false.');
+  if (full !== 'true' && full !== 'false') throw invalid('full_urls', 'QUERY_INVALID', 'full_urls must be true or false.');
   return ok({ webhooks: (await listWebhooks(port, request, full === 'true')).map(viewJson) });
 }
 

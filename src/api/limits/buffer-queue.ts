@@ -1,5 +1,5 @@
 /**
- * Calls that wait for buffer space, in the order of their arrival. A short wait absorbs bursts. While a buffer is short of space,
+ * A FIFO queue of calls that wait for buffer space. A short wait absorbs bursts. While a buffer is short of space,
  * calls whose caller has stopped sending or reading are aborted to free it.
  */
 import { type Fault } from '../errors';
@@ -7,7 +7,7 @@ import { BufferShare, type Lease, SMALL_MESSAGE_BYTES, type SpaceRequest } from 
 import { type Usage } from './usage';
 
 export interface BufferTimes {
-  /** A call that can be refused waits at most this long while its queue stands still, and ten times as long in all. */
+  /** Maximum wait of a refusable call while its queue makes no progress. The total wait is at most ten times this. */
   readonly maxWaitMs: number;
   /** A call counts as stalled once its caller has made no progress for this long. */
   readonly stallMs: number;
@@ -16,13 +16,13 @@ export interface BufferTimes {
 export const DEFAULT_BUFFER_TIMES: BufferTimes = { maxWaitMs: 3000, stallMs: 10_000 };
 
 /**
- * Waiting is measured in sweeps rather than by the clock. A node whose event loop is busy neither reads nor writes, and must not
- * blame that time on its callers.
+ * Waiting time is measured in sweeps rather than by the clock. A node whose event loop is busy neither reads nor
+ * writes, and that time must not be counted against its callers.
  */
 const SWEEP_INTERVAL_MS = 100;
 /** A call is aborted only after this many sweeps have found it without progress. Sweeps that ran late do not count. */
 const MIN_STALLED_SWEEPS = 20;
-/** The transport holds up to 64 KiB for each waiting call, so their number is limited too. */
+/** The transport buffers up to 64 KiB for each waiting call, so the number of waiting calls is limited too. */
 const MAX_WAITING = { caller: 1024, public: 1024, node: 4096 } as const;
 
 export interface BufferQueueOptions {
@@ -36,16 +36,16 @@ export interface BufferQueueOptions {
 
 interface Waiter extends SpaceRequest {
   readonly lease: Lease;
-  /** The number of sweeps when it began to wait. */
+  /** The sweep count when the call began to wait. */
   readonly since: number;
 }
 
 export class BufferQueue {
   private readonly waiters = new Set<Waiter>();
   private sweeps = 0;
-  /** How many sweeps have found each call stalled since the same moment. */
+  /** For each call, when its current stall began and how many sweeps have observed that stall. */
   private readonly stalls = new WeakMap<Lease, { readonly since: number; sweeps: number }>();
-  /** The number of sweeps when a call last left the queue of each buffer with space. */
+  /** For each buffer, the sweep count when a waiting call last got space in it. */
   private readonly movedAt = new WeakMap<Usage, number>();
   private isWakeScheduled = false;
   private isSweepScheduled = false;
@@ -88,7 +88,7 @@ export class BufferQueue {
   }
 
   private wake(): void {
-    // A call that proceeds may queue again. It has to wait for the next round then.
+    // Iterate over a copy, so that a call that proceeds and queues again waits for the next round.
     for (const waiter of [...this.waiters]) {
       if (!waiter.lease.isClosed && waiter.lease.fullBuffer(waiter.share)) continue;
       this.remove(waiter);
@@ -120,7 +120,7 @@ export class BufferQueue {
   }
 
   /**
-   * Aborts the largest stalled calls first, and only as many as it takes.
+   * Aborts the largest stalled calls first, and only as many as necessary.
    * @returns whether a buffer is still over its limit
    */
   private abortStalled(): boolean {

@@ -1,26 +1,29 @@
 /**
- * Counts the connections of clients. A connection belongs to the caller of its first authenticated call, because an address alone
- * does not tell an operator from the caller who has exhausted the limit. Until then it is unclaimed: it may use any free slot, and
- * is closed when a newer connection needs that slot.
+ * Counts client connections. A connection belongs to the caller of its first authenticated call, because an address
+ * alone cannot distinguish an operator from a caller that has exhausted the limit. Until then the connection is
+ * unclaimed: it may use any free slot, and is closed when a newer connection needs that slot.
  */
 import { type Socket } from 'node:net';
 import { OPERATOR_RESERVE, type Quotas } from './quotas';
 import { type Usage } from './usage';
 
-/** Unclaimed connections beyond all limits. They serve health checks, and tell other callers why they are refused. */
+/**
+ * Extra unclaimed connections allowed beyond the limits, for health checks and for telling callers why they are
+ * refused.
+ */
 export const SPARE_CONNECTIONS = 256;
 
 export interface Connection {
   /** The client's IP address. */
   readonly address: string;
   readonly socket: Socket;
-  /** The usages that count it; undefined while it is unclaimed. */
+  /** The usages that this connection counts against; undefined while it is unclaimed. */
   owners: readonly Usage[] | undefined;
 }
 
 export class Connections {
   private total = 0;
-  /** The least recently used one comes first, also in the sets of each address. */
+  /** Unclaimed connections, least recently used first. The per-address sets have the same order. */
   private readonly unclaimed = new Set<Connection>();
   private readonly unclaimedByAddress = new Map<string, Set<Connection>>();
 
@@ -32,7 +35,7 @@ export class Connections {
   add(socket: Socket): Connection {
     const address = socket.remoteAddress?.replace(/^::ffff:/, '') ?? 'unknown';
     const connection: Connection = { address, socket, owners: undefined };
-    // A socket that is closed already may never report it.
+    // A socket that is already destroyed may never emit `close`.
     if (socket.destroyed) return connection;
     this.makeSpace(address);
     this.total++;
@@ -41,7 +44,7 @@ export class Connections {
     return connection;
   }
 
-  /** The caller has checked that `owners` have a free slot. */
+  /** Assigns an unclaimed connection to `owners`, which must each have a free slot. */
   claim(connection: Connection, owners: readonly Usage[]): void {
     if (!this.unlist(connection)) return;
     connection.owners = owners;
@@ -78,7 +81,7 @@ export class Connections {
     this.unclaimedByAddress.set(connection.address, neighbours.add(connection));
   }
 
-  /** @returns whether it was unclaimed and open */
+  /** @returns whether the connection was open and unclaimed */
   private unlist(connection: Connection): boolean {
     if (!this.unclaimed.delete(connection)) return false;
     const neighbours = this.unclaimedByAddress.get(connection.address);

@@ -1,17 +1,17 @@
-/** What one call holds of its caller's and the node's quotas, from its admission until it is over. */
+/** A lease tracks one call's use of its caller's and the node's quotas, from admission until the call ends. */
 import { type Fault } from '../errors';
 import { type Claimant, type Usage } from './usage';
 
 export type CallKind = 'calls' | 'streams';
 
 /**
- * The share of a buffer up to which each kind of work may begin. Earlier steps of a call stop sooner than later ones, so that a
- * buffer full of received requests still has space to decode and answer them.
+ * The fill level of a buffer up to which each kind of work may start. Earlier steps of a call have lower thresholds
+ * than later ones, so that a buffer full of received requests still has space to decode and answer them.
  */
 export const BufferShare = {
   /** Reading a full page of records ahead of a stream's reader. */
   FULL_PAGE: 0.25,
-  /** Decoding the request of a stream that keeps it for as long as it is open. */
+  /** Decoding the request of a subscription, which stays in memory while the stream is open. */
   SUBSCRIBE: 0.5,
   /** Receiving a large request, or reading a small page of records. */
   RECEIVE: 0.75,
@@ -22,20 +22,23 @@ export const BufferShare = {
 /** Requests and responses up to this size are sent and received without waiting for buffer space. */
 export const SMALL_MESSAGE_BYTES = 4096;
 
-/** The heap that one item of a batch takes until it is answered: its message, command, outcome and result. */
+/** Estimated heap size of one batch item until it is answered: its message, command, outcome and result. */
 export const ITEM_BYTES = 1024;
 
-/** A caller who sends this much of a request has made progress. */
+/** Receiving this many bytes of a request counts as progress. */
 const PROGRESS_BYTES = 16 * 1024;
-/** The progress of a response is not visible, so it gets the time that it takes at this rate before it counts as stalled. */
+/**
+ * The progress of a response cannot be observed, so it counts as stalled only after the time that it would take at this
+ * rate.
+ */
 const MIN_SEND_BYTES_PER_MS = 512;
 
 /** A call that waits for buffer space. */
 export interface SpaceRequest {
   readonly share: number;
-  /** Has to claim its bytes before it returns, so that the next waiting call sees them. */
+  /** Called when there is space. It must claim its bytes before it returns, so that the next waiting call sees them. */
   readonly proceed: () => void;
-  /** Given if the call is to be refused rather than wait for long. */
+  /** If set, the call is refused through this callback instead of waiting indefinitely. */
   readonly refuse?: ((fault: Fault) => void) | undefined;
 }
 
@@ -44,7 +47,7 @@ export interface LeaseHost {
   now(): number;
   /** Counts and logs a refusal, and returns it. */
   refuse(fault: Fault, owner: string): Fault;
-  /** Whether calls wait for buffer space. */
+  /** Whether any calls are waiting for buffer space. */
   hasQueue(): boolean;
   enqueue(lease: Lease, request: SpaceRequest): void;
   onSpaceFreed(): void;
@@ -53,12 +56,12 @@ export interface LeaseHost {
 }
 
 export interface LeaseHolder extends Claimant {
-  /** Breaks off the call and frees what the transport holds for it. */
+  /** Aborts the call and frees the memory that the transport holds for it. */
   abort(): void;
 }
 
 export class Lease {
-  /** Bytes of the buffers that this call holds. */
+  /** Buffer bytes that this call holds. */
   bytes = 0;
   isClosed = false;
   private receivingSince = Infinity;
@@ -68,8 +71,8 @@ export class Lease {
   private flushListeners: (() => void)[] | undefined;
 
   /**
-   * The caller has checked that `usages` have a free slot.
-   * @param owner names the caller in the log
+   * Each of `usages` must have a free slot.
+   * @param owner identifies the caller in log messages
    */
   constructor(
     private readonly host: LeaseHost,
@@ -81,12 +84,12 @@ export class Lease {
     for (const usage of usages) usage[kind]++;
   }
 
-  /** Since when the call has waited in vain for its caller to send or read; Infinity if it does not. */
+  /** The time since which the call has been waiting for its caller to send or read; Infinity if it is not waiting. */
   get stalledSince(): number {
     return Math.min(this.receivingSince, this.sendingSince + this.unsentBytes / MIN_SEND_BYTES_PER_MS);
   }
 
-  /** For an HTTP request whose response is a stream. Throws RESOURCE_EXHAUSTED. */
+  /** Counts an HTTP request as a stream from now on. Throws RESOURCE_EXHAUSTED if a stream quota is used up. */
   becomeStream(): void {
     if (this.isClosed) return;
     const full = this.usages.find((usage) => !usage.isBelow('streams', this.holder));
@@ -98,7 +101,7 @@ export class Lease {
     this.kind = 'streams';
   }
 
-  /** Counts a further message of a stream and returns 0, or returns the milliseconds until the rate allows it. */
+  /** Counts another message of a stream and returns 0, or returns the milliseconds until the rate limit allows it. */
   takeRequest(): number {
     const now = this.host.now();
     for (const usage of this.usages) {
@@ -109,7 +112,7 @@ export class Lease {
     return 0;
   }
 
-  /** The first buffer that is filled beyond `share`, if any. */
+  /** Returns the first usage whose buffer is filled to `share` or beyond, if any. */
   fullBuffer(share: number): Usage | undefined {
     for (const usage of this.usages) if (!usage.isBelow('bufferBytes', this.holder, share)) return usage;
     return undefined;
@@ -128,12 +131,12 @@ export class Lease {
     throw this.host.refuse(full.refusal('bufferBytes'), this.owner);
   }
 
-  /** Also proceeds if the lease is closed meanwhile, when claims have no effect any more. */
+  /** Queues the request. It also proceeds if the lease is closed meanwhile, but claims then have no effect. */
   waitForSpace(request: SpaceRequest): void {
     this.host.enqueue(this, request);
   }
 
-  /** Always succeeds: a buffer may exceed its limit by the message that was admitted last. */
+  /** Claims buffer bytes. This always succeeds, so the last admitted message may take a buffer over its limit. */
   claim(bytes: number): void {
     if (this.isClosed) return;
     this.bytes += bytes;
@@ -150,7 +153,7 @@ export class Lease {
     this.host.onSpaceFreed();
   }
 
-  /** The rest of a message has yet to arrive. */
+  /** Marks that the call is waiting for the rest of a message. */
   beginReceiving(): void {
     this.receivingSince = this.host.now();
     this.receivedBytes = 0;
@@ -173,7 +176,7 @@ export class Lease {
     this.claim(bytes);
   }
 
-  /** The operating system has taken everything that was being sent. */
+  /** Called when all pending response bytes have been flushed to the operating system. */
   endSending(): void {
     this.release(this.unsentBytes);
     this.unsentBytes = 0;
@@ -190,7 +193,7 @@ export class Lease {
     (this.flushListeners ??= []).push(listener);
   }
 
-  /** Returns everything that the call holds. Calling it again does nothing. */
+  /** Releases everything that the call holds. Calling it again does nothing. */
   close(): void {
     if (this.isClosed) return;
     this.release(this.bytes);

@@ -13,28 +13,35 @@ import { type QuotaOverrides, type Quotas, quotasOf } from './quotas';
 import { Usage } from './usage';
 
 /**
- * Which quotas a call counts against:
+ * Determines which quotas a call counts against:
  * - `health`: none, so that probes succeed on a busy node
- * - `public`: those of calls that need no credentials
- * - `operations`: like `ordinary`, but apart from the other calls of an anonymous caller at the same address
+ * - `public`: the quotas for calls that need no credentials
+ * - `operations`: like `ordinary`, but counted separately from other anonymous calls from the same address
+ * - `ordinary`: the quotas of the caller and of the node
  */
 export type CallClass = 'health' | 'public' | 'operations' | 'ordinary';
 
 const HEALTH_CHECKS = new Set(['grpc.health.v1.Health/Check', 'GET /healthz', 'GET /readyz']);
 const OPERATIONS = /^(cluster\.v1\.Cluster\/|GET \/metrics$|\w+ \/api\/v1\/cluster(\/|$))/;
-/** Health checks in flight. They take no time unless their caller stalls, so the oldest is aborted beyond this number. */
+/**
+ * Maximum number of health checks in flight. They finish at once unless the caller stalls, so the oldest is aborted at
+ * the limit.
+ */
 const MAX_HEALTH_CHECKS = 1024;
-/** Idle callers are forgotten once there are this many, or twice as many as remained the last time. */
+/** Idle callers are pruned once this many callers are tracked, or twice as many as remained after the last pruning. */
 const MIN_CALLERS_TO_PRUNE = 1024;
 
-/** @param call as CALL_RIGHTS names it */
+/** @param call the name of the call, as in the table of required permissions */
 export function classOfCall(call: string): CallClass {
   if (HEALTH_CHECKS.has(call)) return 'health';
   if (CALL_RIGHTS[call]?.needs === 'nothing') return 'public';
   return OPERATIONS.test(call) ? 'operations' : 'ordinary';
 }
 
-/** On a node that requires no credentials every caller may do everything, so only calls about the cluster get the reserve there. */
+/**
+ * Whether the call may use the capacity reserved for operators. On a node that requires no credentials every caller is
+ * an admin, so there only cluster operations may use it.
+ */
 export function mayUseReserve(access: Access, callClass: CallClass): boolean {
   const isEligible = callClass === 'operations' || (callClass === 'ordinary' && access.caller.subject !== '');
   return isEligible && access.isAdmin();
@@ -44,7 +51,7 @@ export interface LimiterOptions {
   readonly quotas?: QuotaOverrides;
   readonly times?: Partial<BufferTimes>;
   readonly log?: Pick<EventLog, 'warn'>;
-  /** Milliseconds on a clock that only goes forward. */
+  /** Returns monotonic time in milliseconds. */
   readonly now?: () => number;
 }
 
@@ -53,17 +60,17 @@ export interface NewCall {
   readonly kind: CallKind;
   readonly caller: Caller;
   readonly connection: Connection;
-  /** The size of its headers, which stay in memory as long as the call. */
+  /** Size of the call's headers, which stay in memory until the call ends. */
   readonly headerBytes: number;
   readonly holder: LeaseHolder;
 }
 
 export class Limiter {
   readonly quotas: Quotas;
-  /** What all callers together use. */
+  /** Combined usage of all callers. */
   readonly node: Usage;
   private readonly publicCalls: Usage;
-  /** The usages that a caller's calls count against, its own first. */
+  /** For each caller, the usages that its calls count against. The caller's own usage comes first. */
   private readonly subjects = new Map<string, readonly Usage[]>();
   private readonly addresses = new Map<string, readonly Usage[]>();
   private pruneAt = MIN_CALLERS_TO_PRUNE;
@@ -80,7 +87,7 @@ export class Limiter {
     this.publicCalls = new Usage('public', this.quotas.caller, now());
     this.warnings = log && new LogAllowance({ monotonicMillis: now }, log);
     this.connections = new Connections(this.quotas, ({ address }) =>
-      this.note('CONNECTION_DROPPED', address, 'closed a connection without an authenticated call for a newer one'),
+      this.note('CONNECTION_DROPPED', address, 'closed an unauthenticated connection to admit a newer one'),
     );
     const refuse = (fault: Fault, owner: string): Fault => {
       this.note(fault.reason, owner, `a call was refused: ${fault.message}`);
@@ -131,8 +138,8 @@ export class Limiter {
   }
 
   /**
-   * Waits for an admission that is not decided at once, such as one that needs the keys of an identity provider. Meanwhile the call
-   * counts against its address. Rejects with RESOURCE_EXHAUSTED if too many are waiting.
+   * Waits for an asynchronous admission decision, such as one that needs the keys of an identity provider. Meanwhile
+   * the call counts against its address. Rejects with RESOURCE_EXHAUSTED if too many calls are waiting.
    */
   async whileAdmitting<T>(
     admission: Promise<T>,
@@ -143,7 +150,7 @@ export class Limiter {
       (usage) => !usage.isBelow('calls', ANY_OPERATOR) || lacksHeaderSpace(usage, call.headerBytes, ANY_OPERATOR),
     );
     if (full) {
-      // The admission counts and logs its own refusal, and this call gets another one.
+      // Ignore the admission's result: it logs and counts its own refusal, and the caller gets the quota error below.
       admission.catch(() => undefined);
       const resource = full.isBelow('calls', ANY_OPERATOR) ? 'bufferBytes' : 'calls';
       throw this.host.refuse(full.refusal(resource), call.connection.address);
@@ -187,7 +194,7 @@ export class Limiter {
   ): readonly Usage[] {
     if (this.subjects.size + this.addresses.size >= this.pruneAt) this.prune(now);
     const { caller } = this.quotas;
-    // One address must not take all that calls without credentials share.
+    // One address gets at most half of the quota that all calls without credentials share.
     const half = { ...caller, calls: Math.ceil(caller.calls / 2), streams: Math.ceil(caller.streams / 2) };
     const usages = [new Usage('caller', shared.includes(this.publicCalls) ? half : caller, now), ...shared];
     callers.set(key, usages);
@@ -213,7 +220,7 @@ export class Limiter {
   }
 }
 
-/** A caller who is not identified yet may turn out to be an operator. */
+/** A caller that has not been authenticated yet may turn out to be an operator. */
 const ANY_OPERATOR = { isOperator: (): boolean => true };
 
 function refusalBy(usage: Usage, call: NewCall, claimsConnection: boolean, now: number): Fault | undefined {

@@ -1,10 +1,13 @@
-/** Counts the page of records that a stream has read ahead against its caller's buffer, and reads less when that fills up. */
+/**
+ * Counts a stream's read-ahead page against its caller's buffer, and switches to smaller pages when the buffer fills
+ * up.
+ */
 import { type RecordPage } from '../../group/node-port';
 import { BufferShare, type Lease } from './lease';
 
 /** Small pages let many slow readers share a buffer, at the price of more reads. */
 const SMALL_PAGE_BYTES = 32 * 1024;
-/** Claimed while a page is being read: even a small page needs a whole batch of the log and its outcomes. */
+/** Bytes claimed while a page is being read, because even a small page needs a whole log batch and its outcomes. */
 const READ_BYTES = 2 * 1024 * 1024;
 /** The heap that a record takes in addition to its value and key. */
 const RECORD_BYTES = 256;
@@ -20,7 +23,7 @@ export class PageBuffer {
     signal.addEventListener('abort', () => this.hold(0), { once: true });
   }
 
-  /** Replaces the previous page, once that has been sent. Rejects when the signal is aborted. */
+  /** Reads the next page once the previous one has been sent. Rejects when the signal is aborted. */
   async next(fullPageBytes: number, read: (maxBytes: number) => Promise<RecordPage>): Promise<RecordPage> {
     const { lease } = this;
     while (lease.isSending) await this.until((done) => lease.onceFlushed(done));

@@ -3,17 +3,17 @@ import { getHeapStatistics } from 'node:v8';
 
 const MIB = 1024 * 1024;
 
-/** Infinity switches a limit off. */
+/** A set of limits. Infinity disables a limit. */
 export interface Quota {
   /** Open gRPC and HTTP connections. */
   readonly connections: number;
-  /** Calls in flight that have one request and one response. */
+  /** Unary calls in flight. */
   readonly calls: number;
   /** Open gRPC streams and streams of server-sent events. */
   readonly streams: number;
   /** Memory for requests that are not answered yet, and for responses that are not sent yet. */
   readonly bufferBytes: number;
-  /** Calls, and messages sent on streams, per second. One second's worth may arrive at once. */
+  /** Calls and stream messages per second. A burst may be as large as one second's worth. */
   readonly requestRate: number;
 }
 
@@ -27,20 +27,20 @@ export interface QuotaOverrides {
   readonly node?: Partial<Quota>;
 }
 
-/** Operators may exceed each limit of the node by this share. */
+/** Operators may exceed each node-wide limit by this fraction. */
 export const OPERATOR_RESERVE = 1 / 8;
 
-/** A smaller buffer could fill up with one largest request and its response. */
+/** A smaller buffer could be filled by a single request of maximum size and its response. */
 export const MIN_BUFFER_BYTES = 32 * MIB;
 const MAX_DEFAULT_BUFFER_BYTES = 1024 * MIB;
 
-/** The defaults of a caller are high because many programs without credentials may share one address. */
+/** The per-caller defaults are high, because many programs without credentials may share one address. */
 export const DEFAULT_COUNTS = {
   caller: { connections: 4096, calls: 10_000, streams: 2000, requestRate: 200_000 },
   node: { connections: 8192, calls: 20_000, streams: 5000, requestRate: 400_000 },
 } as const;
 
-/** Fills in the defaults. Those of the buffers follow the heap, since decoded requests live there. */
+/** Fills in the defaults. The buffer defaults scale with the heap limit, because decoded requests are on the heap. */
 export function quotasOf(overrides: QuotaOverrides = {}, heapBytes = getHeapStatistics().heap_size_limit): Quotas {
   const nodeBytes = overrides.node?.bufferBytes ?? Math.min(MAX_DEFAULT_BUFFER_BYTES, Math.floor(heapBytes / 2));
   const callerBytes = Math.max(MIN_BUFFER_BYTES, Math.floor(nodeBytes / 4));

@@ -1,13 +1,15 @@
-/** What one caller, or a whole node, uses at the moment, and the errors for using more than its quota. */
+/** Tracks the current resource usage of one caller or of a whole node, and builds the errors for exceeding a quota. */
 import { Fault } from '../errors';
 import { OPERATOR_RESERVE, type Quota } from './quotas';
 
 export type Counted = 'connections' | 'calls' | 'streams';
 
-/** Whose usage it is. `public` is that of all calls that need no credentials. */
+/** The scope of a usage. `public` covers all calls that need no credentials. */
 export type Scope = 'caller' | 'public' | 'node';
 
-/** The permissions of a caller are consulted only when the node is at a limit. */
+/**
+ * Tells whether a caller is an operator. It is a method so that permissions are checked only when a limit is reached.
+ */
 export interface Claimant {
   isOperator(): boolean;
 }
@@ -31,7 +33,7 @@ export class Usage {
   calls = 0;
   streams = 0;
   bufferBytes = 0;
-  /** Calls that wait for buffer space. */
+  /** Number of calls that are waiting for buffer space. */
   waiting = 0;
   /** The token bucket of the request rate. It is negative while operators draw on their reserve. */
   private tokens: number;
@@ -52,7 +54,7 @@ export class Usage {
     return used < limit * share || used < limit * (share + this.reserveOf(claimant));
   }
 
-  /** Milliseconds until the rate allows another request; 0 if it does now. */
+  /** Returns the milliseconds until the rate limit allows another request, or 0 if it does now. */
   rateDelayMs(now: number, claimant: Claimant): number {
     const rate = this.quota.requestRate;
     if (rate === Infinity) return 0;
@@ -67,7 +69,7 @@ export class Usage {
     this.tokens--;
   }
 
-  /** Whether a new Usage would be the same as this one. */
+  /** Whether this usage is the same as a new one, so that it can be discarded. */
   isIdle(now: number): boolean {
     const isRefilled = now - this.refilledAt >= 1000;
     return isRefilled && this.connections + this.calls + this.streams + this.bufferBytes + this.waiting === 0;

@@ -35,7 +35,7 @@ test('a key that was made is known to the doors by its name, until it is revoked
   expect(response.keys).toEqual([
     { name: 'shop', created_at: expect.stringMatching(/^17\d+$/) as string, created_by: '' },
   ]);
-  // Nothing that was written lets anybody enter.
+  // The key itself must never be written to the log.
   expect(port.submitted.some(({ chunk }) => chunk.includes(key))).toBe(false);
   await call(cluster, RevokeAccessKey, { name: 'shop' });
   expect(keys.find(key)).toBeUndefined();

@@ -112,7 +112,7 @@ describe('ConsumeStream', () => {
       before = served;
       return still;
     });
-    // 50 MiB are there; the reader's window and the buffers between hold a part of that.
+    // The log has 50 MiB. The reader's flow-control window and the intermediate buffers hold only part of that.
     expect(served).toBeLessThan(100);
     stream.call.resume();
     expect(await stream.first(100)).toHaveLength(100);

@@ -40,7 +40,7 @@ describe('a node that does not answer', () => {
 
   beforeEach(async () => {
     port = new SingleNodePort();
-    // For callers who name no deadline of their own: only the server's clock counts then, however slow the machine is.
+    // Use the server's default deadline, so that only the server's clock matters, however slow the machine is.
     door = await new GrpcDoor(port, { limits: { deadlineMs: 40 } }).listen();
     log = door.client('log.v1.Log');
   });
@@ -67,7 +67,7 @@ describe('a node that does not answer', () => {
       return submit(request, deadlineMs);
     };
     await call(log, Produce, VALUE, { deadlineMs: HOUR });
-    // What the call has taken until here is missing: seconds on a slow machine, and no half hour.
+    // The time that the call has already taken is subtracted: seconds on a slow machine, but never half an hour.
     expect(given[0]).toBeLessThanOrEqual(0.8 * HOUR);
     expect(given[0]).toBeGreaterThan(0.4 * HOUR);
   });

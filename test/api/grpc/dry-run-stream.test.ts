@@ -50,7 +50,7 @@ const one = (id: string, amount = '1'): DryRunRequestOut => ({ transfers: [{ ...
 const isTaken = (): boolean => (port.dryRuns as unknown as { isTaken: boolean }).isTaken;
 const results = ({ transfers }: DryRunResponse): string[] => transfers.map(({ result }) => result!.result);
 
-/** All answers to these requests, one after the other, and the balances behind them. */
+/** Returns the responses to these requests in order, followed by the balances. */
 async function tried(
   requests: readonly DryRunRequestOut[],
 ): Promise<{ answers: DryRunResponse[]; pages: Balance[][] }> {
@@ -70,7 +70,7 @@ const PARTS: TransferOut[][] = [
     { ...pay, id: '1', amount: '4' },
     { ...pay, id: 'hold', kind: TransferKind.PENDING, amount: '5' },
   ],
-  // What the first part left: 1.00 available, an id that is known, a hold.
+  // The first part left 1.00 available, a used id and a hold.
   [
     { ...pay, id: '2', amount: '2' },
     { ...pay, id: '1', amount: '4' },

@@ -72,7 +72,7 @@ test('answers as the real run right after it does, with the balances that it lea
   expect(said.transfers.slice(0, -1)).toEqual(
     done.results.slice(0, -1).map((one) => ({ ...one, result: { ...one.result, offset: '-1', timestamp: '0' } })),
   );
-  // What was done before has its first answer.
+  // A transfer that was already committed returns its original result.
   expect(said.transfers.at(-1)).toEqual(done.results.at(-1));
   expect(said.transfers.at(-1)!.result).toMatchObject({ replayed: true, offset: '3' });
   const [group] = done.groups;

@@ -109,7 +109,7 @@ describe('WatchBalances', () => {
       const looks = position.mock.calls.length;
       const more = transfers.map((transfer, i) => ({ ...transfer, id: `more-${round}-${i}` }));
       await call(ledger, LEDGER.CreateTransfers, { transfers: more });
-      // Until the watch has looked at this round, or has stopped looking for good, since nobody takes what it has.
+      // Wait until the watch has checked this round, or has stopped checking because of backpressure.
       for (let i = 0; i < 10 && position.mock.calls.length < looks + 2; i++) await tick();
     }
     stream.call.resume();
@@ -118,7 +118,7 @@ describe('WatchBalances', () => {
       const last = stream.received.at(-1)!.balances;
       return last.length > 0 && last.every(({ posted }) => posted === newest);
     });
-    // Each answer has some 40 KB: all of them would not have fitted between the two.
+    // Each response has about 40 KB, so the buffers between server and client cannot have held all of them.
     expect(stream.received.length).toBeLessThan(rounds);
     stream.call.cancel();
   });
@@ -188,8 +188,9 @@ describe('ConsumeStream with a filter', () => {
     await pay('Nobody', 'Kenji', '1', 'e');
   });
 
-  // 0 JPY, 1 Kenji, 2 Alice to Bob, 3 a value, 4 Bob to Carol, 5 Kenji to Carol: another ledger, 6 Carol closes,
-  // 7 Alice to Carol: closed, 8 Nobody to Kenji: another ledger.
+  // Records by offset: 0 creates JPY, 1 opens Kenji, 2 Alice pays Bob, 3 is a value, 4 Bob pays Carol, 5 Kenji pays
+  // Carol (refused: different ledger), 6 closes Carol, 7 Alice pays Carol (refused: closed), 8 Nobody pays Kenji
+  // (refused: different ledger).
   test.each<[Partial<RecordFilter>, number[]]>([
     [{}, [0, 1, 2, 3, 4, 5, 6, 7, 8]],
     [{ types: [0] }, [3]],
@@ -228,7 +229,7 @@ describe('ConsumeStream with a filter', () => {
     port.readRecords = read;
     await peer.submit(openingOf('Late'), 1000);
     const { handle } = peer.ledger.account('Late')!;
-    // By handle: the record itself does not name the account.
+    // The payment uses a handle, so the record itself does not contain the account's name.
     await peer.submit(packedPayment(1, handle), 1000);
     const stream = filtered({ accounts: ['Late'] }, port.position().offset + 1);
     await eventually('the stream to wait for the state', () => port.waiters === 1);

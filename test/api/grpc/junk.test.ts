@@ -1,6 +1,7 @@
 /**
- * No message, whatever its bytes, ends the process or leaves a call without an answer.
- * A failure names its seed; to repeat it: API_SEED=… npx jest test/api/grpc/junk
+ * Fuzz test: no message, whatever its bytes, may crash the process or leave a call without a response.
+ *
+ * A failure prints its seed. To reproduce it: API_SEED=… npx jest test/api/grpc/junk
  */
 import { connect as connectHttp2, constants, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
 import { connect, type Socket } from 'node:net';
@@ -27,7 +28,7 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  // Whatever was sent, the next caller is served.
+  // Whatever was sent, the server must still serve the next caller.
   const { response } = await call(log, Produce, { record: { value: Buffer.from('x') } });
   expect(Number(response.offset)).toBeGreaterThanOrEqual(0);
   session.destroy();
@@ -35,7 +36,7 @@ afterEach(async () => {
   expect(door.unforeseen.errors).toEqual([]);
 });
 
-/** A message in its frame of HTTP/2 data (gRPC over HTTP/2, Length-Prefixed-Message). */
+/** Adds the gRPC length prefix to a message (gRPC over HTTP/2, Length-Prefixed-Message). */
 function framed(message: Buffer, compressed = 0): Buffer {
   const head = Buffer.alloc(5);
   head[0] = compressed;
@@ -49,7 +50,7 @@ interface Answer {
   readonly http: number;
 }
 
-/** The status of one call made of raw bytes; -1 where the stream was reset. */
+/** Makes a call from raw bytes and returns its status, or -1 if the stream was reset. */
 function rawCall(path: string, body: Buffer, headers: Record<string, string> = {}): Promise<Answer> {
   return new Promise((resolve) => {
     const stream = session.request({
@@ -191,7 +192,7 @@ describe('a caller’s fault', () => {
 });
 
 describe('connections that do not speak HTTP/2', () => {
-  /** Soon closes connections that do not answer its pings. */
+  /** A server that quickly closes connections that do not answer its pings. */
   let strict: GrpcDoor;
 
   beforeEach(async () => {
@@ -204,7 +205,7 @@ describe('connections that do not speak HTTP/2', () => {
     expect(strict.unforeseen.errors).toEqual([]);
   });
 
-  /** False where a slow machine has not answered a ping in time: then the caller has to come again. */
+  /** Returns false if a slow machine missed a ping, in which case the caller must retry. */
   async function serves(one: GrpcDoor): Promise<boolean> {
     try {
       await call(one.client('log.v1.Log'), Produce, { record: { value: Buffer.from('x') } });

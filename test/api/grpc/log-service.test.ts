@@ -164,7 +164,7 @@ describe('Consume refuses', () => {
 });
 
 test('Consume asks the leader before it says that there is no such record', async () => {
-  // A follower that has not yet heard of the record it is asked for.
+  // Simulate a follower that has not yet received the requested record.
   const behind = Object.create(port) as SingleNodePort;
   let asked = false;
   behind.leaderOffset = async () => {

@@ -26,7 +26,7 @@ afterEach(async () => {
   expect(door.unforeseen.errors).toEqual([]);
 });
 
-/** Lets one chunk through at each call, from now on. */
+/** Blocks all further commits. Each call of `release` lets one chunk through. */
 function holdUp(): { release: () => void; waiting: () => boolean } {
   let next: (() => void) | undefined;
   port.beforeCommit = () => new Promise<void>((resolve) => (next = resolve));

@@ -8,7 +8,7 @@ import { describeFailure } from '../../support/doors';
 /** The status of a call; its code is -1 if the stream was reset without one. */
 export type RawStatus = ReturnType<typeof describeFailure>;
 
-/** The five bytes that announce a message. */
+/** Builds the five-byte length prefix of a message. */
 export function prefix(length: number, isCompressed = false): Buffer {
   const bytes = Buffer.from([isCompressed ? 1 : 0, 0, 0, 0, 0]);
   bytes.writeUInt32BE(length, 1);
@@ -27,7 +27,7 @@ export class RawCall {
   readonly messages: Buffer[] = [];
   private readonly framer = new MessageFramer();
 
-  /** Nothing of the response is read before `read` or `finish`. */
+  /** The response is not read until `read` or `finish` is called. */
   constructor(session: ClientHttp2Session, path: string, headers: Readonly<Record<string, string>> = {}) {
     const standard = { ':method': 'POST', ':path': path, te: 'trailers', 'content-type': 'application/grpc' };
     this.stream = session.request({ ...standard, ...headers });

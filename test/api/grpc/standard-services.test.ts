@@ -90,7 +90,7 @@ interface ReflectionResponse {
   errorResponse?: { errorCode: number };
 }
 
-/** A client of reflection, made of the library's own copy of the protocol. */
+/** Opens a reflection stream, using the library's own copy of the protocol definition. */
 function reflection(version: 'v1' | 'v1alpha'): StreamUnderTest<object, ReflectionResponse> {
   const folder = join(dirname(require.resolve('@grpc/reflection/package.json')), 'build', 'proto');
   const file = join(folder, 'grpc', 'reflection', version, 'reflection.proto');

@@ -165,14 +165,14 @@ describe('ProduceStream', () => {
     port.group(broken).beforeCommit = () => {
       throw new NodeError('UNAVAILABLE', 'NO_LEADER', 'No leader.');
     };
-    // Called for each message that the server receives.
+    // The server calls this method once for each message that it receives.
     const received = jest.spyOn(Access.prototype, 'demand');
     let release: (() => void) | undefined;
     port.beforeCommit = () => new Promise<void>((resolve) => (release = resolve));
     const stream = openStream(log, LOG.ProduceStream);
     stream.call.write({ record: record('default') });
     await eventually('the first record to be submitted', () => release !== undefined);
-    // These wait, and are committed together.
+    // These records are queued and then committed together.
     for (const partition of [1, 0, 1]) stream.call.write({ record: record('x'), stream: 'orders', partition });
     await eventually('the others to arrive', () => received.mock.calls.length === 4);
     release!();

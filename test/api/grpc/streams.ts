@@ -1,4 +1,4 @@
-/** A client's side of a stream, as a test reads it. */
+/** The client side of a gRPC stream, for tests. */
 import {
   type Client,
   type ClientDuplexStream,
@@ -25,7 +25,7 @@ export class StreamUnderTest<Request, Response> {
       this.notify();
     });
     call.on('end', () => {
-      // A failed call ends too, and says so after.
+      // A failed call also emits `end`, and reports its error only afterwards.
       setImmediate(() => {
         this.ended ??= 'OK';
         this.notify();
@@ -37,7 +37,7 @@ export class StreamUnderTest<Request, Response> {
     for (const watcher of [...this.watchers]) watcher();
   }
 
-  /** Resolves once `condition` holds of what has come; the test's own time limit is the deadline. */
+  /** Resolves once `condition` is true of the messages received. The only deadline is the test's own timeout. */
   private when(condition: () => boolean): Promise<void> {
     return new Promise((resolve) => {
       const check = (): void => {
@@ -75,7 +75,7 @@ export function openStream<Request, Response>(
   return new StreamUnderTest(call);
 }
 
-/** A stream of answers to one request. */
+/** Opens a server-streaming call. */
 export function follow<Request, Response>(
   client: Client,
   method: MethodDefinition<Request, Response>,
@@ -87,7 +87,7 @@ export function follow<Request, Response>(
   return stream;
 }
 
-/** Resolves once `condition` holds; rejects, naming `what`, when it does not within a hundred seconds. */
+/** Resolves once `condition` is true. Rejects after a hundred seconds with an error that names `what`. */
 export async function eventually(what: string, condition: () => boolean): Promise<void> {
   const deadline = Date.now() + 100_000;
   while (!condition()) {

@@ -98,7 +98,7 @@ describe('SubmitBatches', () => {
     const hundred = Buffer.concat([Buffer.of(100), Buffer.alloc(15)]);
     expect(answer).toMatchObject({
       amounts: [{ row: 0, amount: hundred }],
-      // Nothing was left for the second one.
+      // The first balancing transfer left no funds for the second.
       refused: [{ row: 1, result: 6 }],
     });
     expect(again).toMatchObject({ amounts: [{ row: 0, amount: hundred }], refused: [{ row: 1, replayed: true }] });
@@ -173,7 +173,7 @@ describe('SubmitBatches, pipelined', () => {
     for (let i = 0; i < 20; i++) stream.call.write({ sequence: i, rows: range(1 + 10 * i, 10) });
     stream.call.end();
     await eventually('as many batches in flight as may be', () => waiting.length >= 8);
-    // The last that came is done first.
+    // Complete the batches in reverse order of arrival.
     for (let done = 0; done < 20;) {
       await eventually('a batch in flight', () => waiting.length > 0);
       expect(waiting.length).toBeLessThanOrEqual(8 + 1);

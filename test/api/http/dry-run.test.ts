@@ -29,7 +29,7 @@ async function post(path: string, body: object): Promise<Answer> {
 
 const hash = (): string => port.status({ stateHash: true }).groups[0]!.stateHash!;
 
-/** The answer of a transaction that is only tried; nothing of it may remain. */
+/** Returns the response to a dry run of a transaction, which must leave no trace in the state. */
 async function dryRun(transaction: object): Promise<Answer> {
   const before = [hash(), port.submitted.length];
   const answer = await post('/transactions', { ...transaction, dry_run: true });

@@ -30,7 +30,7 @@ interface ServerSentEvent {
   readonly data?: Record<string, unknown>;
 }
 
-/** A reader of events as the standard has it: comments are for nobody, an empty line ends an event. */
+/** Parses server-sent events as the standard specifies: comments are ignored, and an empty line ends an event. */
 class EventReader {
   readonly events: ServerSentEvent[] = [];
   comments = 0;

@@ -27,7 +27,7 @@ test('every operation describes 400, 401, 413 and 429 if it answers them', async
     for (const [method, { responses, requestBody }] of Object.entries(operations)) {
       const line = `${method.toUpperCase()} ${path.replace(/\{\w+\}/g, 'x')}?unknown=1`;
       now += 1000;
-      // The second request of a caller within a second is beyond its rate.
+      // A caller's second request within a second exceeds its rate limit.
       const requests = [head('root', line), head('root', line), head('-', line)];
       if (requestBody) requests.push(head('root', line, { 'content-length': 2_000_000, expect: '100-continue' }));
       for (const request of requests) {

@@ -43,7 +43,9 @@ beforeAll(async () => {
 
 afterAll(() => door.close());
 
-/** What is wrong with a value by a schema; nothing where it fits, and no field is missing from the schema. */
+/**
+ * Returns the ways in which a value violates a schema. A field that the schema does not describe is a violation too.
+ */
 function faults(value: unknown, schema: Schema, where: string): string[] {
   const name = schema.$ref?.replace('#/components/schemas/', '');
   if (name !== undefined) {

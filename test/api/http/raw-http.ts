@@ -1,4 +1,4 @@
-/** HTTP as it is on the wire: node's own client sends no foreign Host and nothing that is broken. */
+/** Sends raw HTTP, because the Node.js client refuses to send a foreign Host header or malformed requests. */
 import { connect, type Socket } from 'node:net';
 
 export interface RawAnswer {
@@ -7,7 +7,7 @@ export interface RawAnswer {
   readonly body: string;
 }
 
-/** Sends bytes, and resolves to all that came back when the server has closed the connection. */
+/** Sends bytes, and resolves to everything received once the server has closed the connection. */
 export function exchange(port: number, bytes: Buffer | string): Promise<string> {
   return new Promise((resolve) => {
     const parts: Buffer[] = [];

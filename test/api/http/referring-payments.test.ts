@@ -52,7 +52,8 @@ describe('a payment that refers to another transfer', () => {
       status: 422,
       body: { code: 'reversed_transfer_amount_exceeded' },
     });
-    // What it leaves out is that of the transfer that it reverses: here all of it, which is too much by now.
+    // Omitted fields default to those of the reversed transfer. Here that is the full amount, which is more than
+    // remains.
     expect(await post('/transfers', { reverses: A, request_id: C })).toMatchObject({
       status: 422,
       body: { code: 'reversed_transfer_amount_exceeded' },
@@ -92,7 +93,7 @@ describe('a payment that refers to another transfer', () => {
     ['reverses_invalid', { kind: 'pending', reverses: A }],
     ['reverses_invalid', { kind: 'post', pending_id: A, reverses: A }],
     ['reverses_invalid', { reverses: 'x'.repeat(65) }],
-    // No id is not the same as no field: it would be a payment of its own.
+    // An empty id must not be treated as an absent field, or the request would become an ordinary payment.
     ['reverses_invalid', { reverses: '' }],
     ['pending_id_invalid', { pending_id: '' }],
     ['pending_id_invalid', { kind: 'post', pending_id: '' }],

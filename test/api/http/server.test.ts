@@ -120,7 +120,7 @@ test('a connection that waits for its next request outlives the time that header
   const request = `GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n`;
   socket.write(request);
   await until('the first answer is there', () => answers.join('').includes('{"status":"ok"}'));
-  // Three looks of the server at its connections.
+  // Wait long enough for the server to check its connections for timeouts three times.
   await new Promise((resolve) => setTimeout(resolve, 800));
   socket.write(request);
   await until('the second answer is there', () => answers.join('').split('{"status":"ok"}').length === 3);
@@ -268,7 +268,7 @@ describe('connections', () => {
   test('that send junk are answered 400 or closed', async () => {
     await start();
     const junk = junkOf('http');
-    // Line ends alone are no junk: they may stand before a request, which the server would wait for.
+    // Line breaks alone are not malformed: they may precede a request, so the server would keep waiting.
     const end = Buffer.from('x\r\n\r\n');
     const answers = await Promise.all(
       Array.from({ length: 100 }, () => exchange(door.port, Buffer.concat([junk.bytes(1 + junk.below(100)), end]))),

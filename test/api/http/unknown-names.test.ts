@@ -42,7 +42,7 @@ interface Refusal {
 }
 
 async function ask(method: string, path: string, body?: object): Promise<Refusal> {
-  // A stream of events that is not refused would go on for ever.
+  // An event stream that is wrongly accepted would never end.
   const signal = AbortSignal.timeout(60_000);
   const init = body === undefined ? { method, signal } : { method, signal, body: JSON.stringify(body) };
   const answer = await fetch(door.url + path, init);
@@ -52,15 +52,15 @@ async function ask(method: string, path: string, body?: object): Promise<Refusal
 
 const description = async (): Promise<Document> => (await (await fetch(`${door.url}/openapi.json`)).json()) as Document;
 
-/** The path with something in the place of each of its parameters. */
+/** Replaces each parameter in a path pattern with a sample value. */
 const concrete = (pattern: string): string => pattern.replaceAll(/\{[a-z_]+\}/g, UUID);
 
 const sorted = (names: readonly string[]): string[] => [...new Set(names)].sort();
 
-/** The names that a refusal says there are. */
+/** Extracts the list of valid names from an error message. */
 const named = (message: string): string[] => sorted(/, only (.*)\.$/.exec(message)?.[1]?.split(', ') ?? []);
 
-/** Some add parameters of their own. */
+/** These paths accept any parameters, because some probes add their own. */
 const ASKED_BY_PROBES = ['/healthz', '/readyz', '/metrics'];
 
 test('no call takes a parameter that its description does not name, and the refusal names those', async () => {
@@ -83,7 +83,7 @@ test('a parameter is given once, unless its description says that there may be s
   for (const [pattern, operationsOfPath] of Object.entries((await description()).paths)) {
     for (const [method, { parameters = [] }] of Object.entries(operationsOfPath)) {
       for (const { name, schema } of parameters.filter((parameter) => parameter.in === 'query')) {
-        // The second name is not known: what it answers says whether the first fault was the repetition.
+        // `acount` is unknown, so the request always fails. The message shows whether the repetition was refused first.
         const { status, message } = await ask(
           method.toUpperCase(),
           `${concrete(pattern)}?${name}=1&${name}=2&acount=3`,

@@ -1,4 +1,4 @@
-/** The memory that slow senders, slow readers and bursts can hold, over real sockets. */
+/** Tests over real sockets how much memory slow senders, slow readers and bursts can hold. */
 import { deflateSync, gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
 import { type BufferTimes } from '../../../src/api/limits/buffer-queue';
@@ -16,10 +16,10 @@ const LARGE = { record: { value: Buffer.alloc(MIB / 2, 'v') } };
 const NEVER = 3_600_000;
 
 let node: LimitedNode;
-/** The most that the node has buffered at any time. */
+/** The peak number of bytes that the node has buffered. */
 let peak: number;
 
-/** Sweeps of the buffers count only if they are punctual by this clock, which they also are on a busy machine. */
+/** Buffer sweeps count only if they run on time. By this slowed clock they do, even on a busy machine. */
 const slowClock = (): number => performance.now() / 4;
 
 async function start(times: BufferTimes, now = slowClock): Promise<void> {
@@ -38,7 +38,7 @@ async function produce(count: number): Promise<void> {
 const aborted = (): number => node.limiter.refused().get('CALL_STALLED') ?? 0;
 
 describe('slow senders', () => {
-  /** Fills the share of a's buffer that large requests may use. */
+  /** Fills the part of caller a's buffer that large requests may use. */
   async function stall(): Promise<void> {
     for (let i = 0; i < 2; i++) node.begin('a', Produce.path).stream.write(prefix(1.25 * MIB));
     node.socket(head('a', 'POST /api/v1/records', { 'content-length': MIB }));
@@ -87,7 +87,7 @@ describe('slow readers', () => {
   test('of gRPC and event streams are aborted when a reader of the same caller needs the space', async () => {
     await start({ maxWaitMs: NEVER, stallMs: 10 });
     await produce(40);
-    // More than the buffers of the operating system take.
+    // Request more data than the operating system's socket buffers can hold.
     for (let i = 0; i < 3; i++) node.socket(head('a', 'GET /api/v1/records/events?from=0'));
     await eventually('event streams to open', () => node.limiter.node.streams === 3);
     const stalled = Array.from({ length: 4 }, () => node.send('a', ConsumeStream, { offset: 0 }));

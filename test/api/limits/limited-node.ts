@@ -1,4 +1,7 @@
-/** A gRPC and an HTTP server that share a limiter, with callers whose token is their name. Only `root` is an operator. */
+/**
+ * A gRPC and an HTTP server that share a limiter. Each caller's access token is its name, and only `root` is an
+ * operator.
+ */
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { type MethodDefinition } from '@grpc/grpc-js';
@@ -23,7 +26,7 @@ const SESSION_OPTIONS = { maxSessionMemory: 1000 };
 export class LimitedNode {
   readonly port = new SingleNodePort();
   readonly limiter: Limiter;
-  /** Names whose token is valid. */
+  /** Callers whose access token is valid. */
   readonly callers = new Set(['a', 'b', 'c', 'root']);
   private grpc!: GrpcDoor;
   private http!: HttpDoorUnderTest;
@@ -58,7 +61,10 @@ export class LimitedNode {
     });
   }
 
-  /** Begins a call. @param who the caller, and optionally a name for its connection: `a`, `a/2`; `-` has no token */
+  /**
+   * Starts a call.
+   * @param who the caller, optionally with a connection name, as in `a` or `a/2`; `-` has no access token
+   */
   begin(who: string, path: string, headers: Readonly<Record<string, string>> = {}): RawCall {
     let session = this.sessions.get(who);
     if (!session) this.sessions.set(who, (session = connectHttp2(`http://${this.grpc.address}`, SESSION_OPTIONS)));
@@ -81,7 +87,7 @@ export class LimitedNode {
     this.sessions.delete(who);
   }
 
-  /** A connection that has sent `text`. It reads only once `received` has been called. */
+  /** Opens a connection and sends `text`. Nothing is read until `received` is called. */
   socket(
     text: string,
     server: 'grpc' | 'http' = 'http',
@@ -104,7 +110,7 @@ export class LimitedNode {
     return this.socket(head(who, `GET ${path}`)).received(/\r\n\r\n/);
   }
 
-  /** Checks that nothing stays counted once the callers have left. */
+  /** Checks that all quotas are released once the callers have disconnected. */
   async close(): Promise<void> {
     for (const one of [...this.sessions.values(), ...this.sockets]) one.destroy();
     const { node } = this.limiter;
@@ -120,7 +126,7 @@ function tokenOf(who: string): Record<string, string> {
   return who.startsWith('-') ? {} : { authorization: `Bearer ${who.split('/')[0]}` };
 }
 
-/** The head of an HTTP request. */
+/** Builds the request line and headers of an HTTP request. */
 export function head(who: string, line: string, headers: Readonly<Record<string, string | number>> = {}): string {
   const lines = Object.entries({ host: 'localhost', ...tokenOf(who), ...headers }).map((pair) => pair.join(': '));
   return `${line} HTTP/1.1\r\n${lines.join('\r\n')}\r\n\r\n`;

@@ -1,4 +1,4 @@
-/** Validators look at the size of a text first. Without that, each of these calls would take hours. */
+/** Validators must check the length of a text first. Otherwise each of these calls would take hours. */
 import { checkJsonSize } from '../../../src/api/http/json-size';
 import { minorFromRest, normaliseAmount } from '../../../src/ledger/commands/amounts';
 import { normaliseName } from '../../../src/ledger/commands/identifiers';
