@@ -1,17 +1,18 @@
 import { encodeProducedChunk, type ProducedRecord } from '../log/produced-record';
 import { type Committed, type GroupPort, NodeError } from './node-port';
 
-/** Where a producer's record is in the log. */
+/** Position of a producer's record in the log. */
 export interface AppendedRecord {
   readonly offset: number;
-  /** It had been there before this call. */
+  /** True if the record was already in the log before this call. */
   readonly replayed: boolean;
 }
 
 /**
- * Appends records of producers, in order and without others between them. Those that are in the log already keep their
- * offsets. Rejects with a NodeError; if only some records were repeats, those before the refused one may have been appended.
- * @param millisLeft until the deadline
+ * Appends producer records in order and contiguously. Records that are already in the log keep their offsets. If only
+ * some records are duplicates, all records are resubmitted one at a time, so other writes may come between them, and a
+ * refusal may leave the earlier ones appended. Rejects with a NodeError.
+ * @param remainingMs returns the time left until the deadline
  */
 export async function appendOnce(
   port: Pick<GroupPort, 'submit'>,

@@ -1,4 +1,4 @@
-/** Runs `task` once after this many milliseconds, unless the returned function is called first. */
+/** Runs `task` once after `millis` milliseconds. Returns a function that cancels the timer. */
 export type After = (millis: number, task: () => void) => () => void;
 
 export const systemAfter: After = (millis, task) => {
@@ -13,7 +13,7 @@ export class ChangeSignal {
 
   constructor(private readonly after: After = systemAfter) {}
 
-  /** Wakes all waiters. Each of them then checks whether this was the change that it needs. */
+  /** Wakes all waiters. Each waiter must then recheck its own condition. */
   notify(): void {
     if (this.waiters.size === 0) return;
     const woken = this.waiters;

@@ -7,9 +7,9 @@ import { ReplicaError } from '../raft/replica/errors';
 import type { GroupRuntime } from './group-runtime';
 
 interface FirstLedgerOptions {
-  /** For trying things out: accounts open by themselves and may be overdrawn. */
+  /** Development mode: accounts are opened on first use and may be overdrawn. */
   readonly dev: boolean;
-  /** Milliseconds for which the cluster remembers ids; undefined to remember them for ever. */
+  /** How long the cluster remembers ids, in milliseconds. Undefined means forever. */
   readonly dedupAge: number | undefined;
 }
 
@@ -19,8 +19,8 @@ const DEADLINE_MILLIS = 10_000;
 const RETRY_MILLIS = 50;
 
 /**
- * Creates the ledger `USD` with two decimal places, and switches on the newest rules. Resolves when the ledger exists. After a
- * crash it can be called again, and does only what is missing. The records are system records, which take no offset.
+ * Creates the ledger `USD` with two decimal places, and activates the newest rules. Resolves when the ledger exists. It
+ * is idempotent, so it can be called again after a crash. The records are system records, which have no offset.
  */
 export async function createFirstLedger(
   group: GroupRuntime,
@@ -36,14 +36,15 @@ export async function createFirstLedger(
     defaultMinBalance: dev ? undefined : 0n,
     defaultMaxBalance: undefined,
   });
-  // Both are in one entry. Otherwise an id could be used before the limit holds, and be forgotten too early.
+  // The dedup age and the ledger go into one entry. Otherwise an id could be used before the age is set, and be
+  // forgotten too early.
   const limit = dedupAge === undefined ? [] : [encodeCommand({ kind: 'set_dedup_age', ageMs: dedupAge })];
   const records = [...limit, usd];
   const chunk = encodeValues(RecordType.Ledger, records);
   const { machine, replica } = group;
   while (machine.reader.ledger('USD') === undefined) {
     try {
-      // Another founder may have created it, or this node before a restart.
+      // Another bootstrap member may have created the ledger, or this node may have done so before a restart.
       await replica.linearizable(DEADLINE_MILLIS);
       if (machine.reader.ledger('USD') !== undefined) break;
       if (machine.rulesVersion < machine.rules.newest) {
@@ -59,7 +60,10 @@ export async function createFirstLedger(
   warnOfOtherAge(machine.reader.dedupAgeMs(), dedupAge, events);
 }
 
-/** If the founders were started with different ages, the cluster has that of the one that created the ledger. */
+/**
+ * Warns if `--dedup-age` had no effect. If the bootstrap members were started with different values, the cluster uses
+ * the value of the member that created the ledger.
+ */
 function warnOfOtherAge(actual: number, wanted: number | undefined, events: EventLog): void {
   if (wanted === undefined || wanted === actual) return;
   const age = actual === 0 ? 'for ever' : `for ${actual} ms`;
@@ -67,8 +71,8 @@ function warnOfOtherAge(actual: number, wanted: number | undefined, events: Even
 }
 
 /**
- * Whether this node founded the cluster, and the cluster has no ledger yet.
- * @param firstConfiguration of the cluster, if this node knows it
+ * Whether this node is a bootstrap member of a cluster that has no ledger yet.
+ * @param firstConfiguration the cluster's initial configuration, if this node knows it
  */
 export function needsFirstLedger(group: GroupRuntime, firstConfiguration?: Configuration): boolean {
   const { id } = group.replica;

@@ -9,15 +9,15 @@ interface FullDiskOptions {
   readonly space: Pick<DiskSpace, 'full'>;
   readonly replica: Pick<Replica, 'isLeader' | 'status'>;
   readonly call: AskMember;
-  /** Starts to hand leadership over. Rejects if that is impossible now. */
+  /** Starts a leadership transfer. Rejects if a transfer is not possible now. */
   readonly handOver: (to: NodeId) => Promise<void>;
   readonly nameOf: (id: NodeId) => string;
   readonly events: EventLog;
 }
 
 /**
- * Hands leadership over when the leader's disk is full, because it can't accept writes. The new leader is the voter with free disk
- * space that has most of the log. If there is none, this node keeps leading, so that reads still work.
+ * Transfers leadership when the leader's disk is full, because such a leader can't accept writes. The new leader is the
+ * most up-to-date voter with free disk space. If there is none, this node stays leader, so that reads still work.
  */
 export class FullDisk {
   private busy = false;
@@ -48,7 +48,7 @@ export class FullDisk {
       if (!(await this.hasRoom(voter))) continue;
       const { space, replica, events, nameOf, handOver } = this.options;
       if (!space.full || !replica.isLeader) return;
-      events.warn({ to: nameOf(voter) }, 'the disk is full: handing leadership over to a voter that has room');
+      events.warn({ to: nameOf(voter) }, 'the disk is full: handing leadership over to a voter with free space');
       await handOver(voter);
       return;
     }
@@ -61,13 +61,13 @@ export class FullDisk {
     return able.sort((a, b) => b.match - a.match).map((peer) => peer.id);
   }
 
-  /** False also if the voter does not answer, or runs a version without this call. */
+  /** Also resolves to false if the voter does not respond, or runs a version that lacks this call. */
   private async hasRoom(voter: NodeId): Promise<boolean> {
     try {
       return decodeJson(await this.options.call(voter, PEER_CALLS.disk, encodeJson({})))['full'] === false;
     } catch (error) {
       if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
-      this.options.events.debug({ peer: voter, err: error }, 'a voter did not say whether its disk has room');
+      this.options.events.debug({ peer: voter, err: error }, 'a voter did not report its disk status');
       return false;
     }
   }

@@ -15,14 +15,14 @@ export interface GroupBackupOptions {
   readonly owner: () => Pick<BackupHeader, 'clusterId' | 'nodeName' | 'nodeId' | 'partitions'>;
   readonly log: SegmentedLog;
   readonly replica: Pick<Replica, 'appliedIndex' | 'configurationAt'>;
-  /** Resolves when everything that was acknowledged before the call is applied here. Rejects with NodeError. */
+  /** Resolves when this node has applied every write that was acknowledged before the call. Rejects with NodeError. */
   readonly caughtUp: (deadlineMs: number) => Promise<void>;
   readonly snapshots: Pick<SnapshotStore, 'newestValid' | 'read'>;
   readonly attachments: Pick<AttachmentStore, 'check' | 'read'>;
   readonly snapshotter: Pick<Snapshotter, 'holdLog'>;
-  /** As for RecordReader. */
+  /** See `RecordReaderOptions.readOutcomes`. */
   readonly readOutcomes: OutcomeKeeper['read'];
-  /** Replaces damaged outcomes with those of a peer. Resolves to false if no peer has sent them. */
+  /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided one. */
   readonly repairOutcomes: (damage: OutcomeDamageError) => Promise<boolean>;
   /** The offset after the last applied record. */
   readonly nextOffset: () => number;
@@ -34,13 +34,16 @@ const RETRY_AFTER_MILLIS = 5_000;
 /** The last entry of a backup, and the offset after its records. */
 type BackupEnd = Pick<BackupHeader, 'lastIndex' | 'nextOffset'>;
 
-/** A backup that can begin: from now on the log is not trimmed. */
+/** A backup that is ready to start. The log is not trimmed until the backup is closed. */
 export interface PreparedBackup {
-  /** Resolves to the end of the log when everything that was acknowledged before the call is applied here. Rejects with NodeError. */
+  /**
+   * Waits until this node has applied every write that was acknowledged before the call, and resolves to the applied
+   * position. Rejects with NodeError.
+   */
   end(deadlineMs: number): Promise<BackupEnd>;
-  /** Entries that are applied here, in parts. */
+  /** Reads a range of applied entries, about PART_BYTES at a time. */
   entries(from: number, to: number): AsyncIterable<readonly Buffer[]>;
-  /** @param end not before the snapshot, which was applied before the first call of `end` */
+  /** @param end must not be before the backup's snapshot, which was applied before the first call of `end` */
   run(end: BackupEnd): RunningBackup;
   close(): Promise<void>;
 }
@@ -59,7 +62,7 @@ export class GroupBackup {
     return this.options.log.segmentViews().reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** Rejects with NodeError. */
+  /** Prepares and starts a backup. Rejects with NodeError. */
   async begin(deadlineMs: number): Promise<RunningBackup> {
     const prepared = await this.prepare();
     try {
@@ -70,7 +73,7 @@ export class GroupBackup {
     }
   }
 
-  /** Rejects with NodeError. */
+  /** Pins the log and opens the newest snapshot. Rejects with NodeError. */
   async prepare(): Promise<PreparedBackup> {
     if (this.running) {
       const message = 'This node is already making a backup; wait until it is done, or ask another node.';
@@ -194,7 +197,7 @@ function headerOf({ meta, bytes }: SnapshotReader): BackupHeader['snapshot'] {
   return { index, term, bytes, attachments };
 }
 
-/** Reads outcomes and repairs damaged ones, since a backup can't be restored without them. */
+/** Reads outcomes and repairs corrupt ones, since a backup can't be restored without them. */
 async function soundOutcomes(
   { readOutcomes, repairOutcomes }: GroupBackupOptions,
   offset: number,
@@ -214,7 +217,10 @@ async function soundOutcomes(
   }
 }
 
-/** If the leader replaces this node's log by a snapshot during the backup, the caller has to start again. */
+/**
+ * Converts a LogRangeError into a retryable NodeError. It occurs when a snapshot from the leader replaces this node's
+ * log during the backup.
+ */
 async function* withNodeErrors(bytes: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, undefined> {
   try {
     yield* bytes;
@@ -230,7 +236,7 @@ function logReplaced(cause?: unknown): NodeError {
   return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MILLIS, cause });
 }
 
-/** End of the log before its first entry. */
+/** Returns the position just before the first entry of the log. */
 function startOf(log: SegmentedLog): LogBoundary {
   const [first] = log.segmentViews();
   if (!first) throw new Error('An open log must have a segment.');

@@ -35,13 +35,13 @@ interface GroupElsewhereOptions {
   readonly clusterId: () => string;
   /** The group's members besides this node, live ones first. */
   readonly members: () => readonly NodeId[];
-  /** The group on this node, if it has opened meanwhile. */
+  /** Returns the local replica of the group, if one has been opened in the meantime. */
   readonly local: () => GroupRuntime | undefined;
-  /** Throws a NodeError if this node answers no calls. */
+  /** Throws a NodeError if this node is not serving requests. */
   readonly assertRunning: () => void;
   readonly call: CallMember;
   readonly nameOf: (id: NodeId) => string;
-  /** A group that is elsewhere has no accounts. */
+  /** An empty ledger state, since a remote group has no accounts. */
   readonly emptyReader: LedgerReader;
   readonly events: EventLog;
   readonly environment: GroupEnvironment;
@@ -49,15 +49,15 @@ interface GroupElsewhereOptions {
 
 const ASK_MILLIS = 1_000;
 const PAUSE_MILLIS = 25;
-/** For how long a member waits for the next record before it answers. */
+/** How long a member waits for the next record before it responds. */
 const LONG_POLL_MILLIS = 10_000;
-/** Errors that another member, or the same one a little later, may not have. */
+/** Error codes that are worth retrying, on another member or a little later. */
 const TEMPORARY: ReadonlySet<string> = new Set(['UNAVAILABLE', 'INTERNAL', 'RESOURCE_EXHAUSTED', 'DEADLINE_EXCEEDED']);
 const UNKNOWN: MemberPosition = { leader: '', appliedIndex: 0, firstOffset: 0, nextOffset: 0, members: [], names: [] };
 
-/** A group of which this node has no replica, or none that is open yet: its members are asked. */
+/** Proxy for a group of which this node has no open replica. Calls go to the group's members. */
 export class GroupElsewhere implements GroupPort {
-  /** The most recent answer of a member. */
+  /** The most recent position that a member reported. */
   private known = UNKNOWN;
   private readonly moved: ChangeSignal;
   private readonly now: () => number;
@@ -85,7 +85,7 @@ export class GroupElsewhere implements GroupPort {
       call,
       nameOf,
       now,
-      // Such groups begin with these rules.
+      // Every group except group 0 starts with this rules version, and group 0 is never remote.
       rulesVersion: () => KEEPS_ACCESS,
       leaderChange: (millis) => this.findLeader(millis),
     });
@@ -125,7 +125,7 @@ export class GroupElsewhere implements GroupPort {
       ? await local.records.page(from, maxBytes, left)
       : await this.records.records(from, maxBytes, left);
     if (page) return page;
-    // Another member may have dropped less of its log.
+    // Refresh the first offset, because another member may have retained more of its log.
     await this.ask({}, Math.max(1, until - this.now()));
     if (from < this.known.firstOffset) return { records: [], firstOffset: this.known.firstOffset, nextOffset };
     throw new NodeError(
@@ -158,17 +158,17 @@ export class GroupElsewhere implements GroupPort {
     return this.options.local()?.replica.leaderId ?? this.known.leader;
   }
 
-  /** The position of another member that knows everything that was committed before the call. */
+  /** Resolves to the position of another member that has applied everything committed before the call. */
   newestPosition(deadlineMs: number): Promise<MemberPosition> {
     return this.askMembers({ consistency: { level: 'LINEARIZABLE' } }, deadlineMs);
   }
 
-  /** Wakes everyone who waits, because this node stops. */
+  /** Wakes all waiters. Called when this node stops. */
   notify(): void {
     this.moved.notify();
   }
 
-  /** Asks for the next record for everyone who waits for one. */
+  /** Long-polls the members for new records, on behalf of all callers of `waitForOffset`. */
   private async follow(): Promise<void> {
     while (this.followers > 0) {
       const { nextOffset } = this.known;
@@ -176,7 +176,7 @@ export class GroupElsewhere implements GroupPort {
         await this.ask({ offset: nextOffset }, LONG_POLL_MILLIS);
       } catch (error) {
         if (!(error instanceof NodeError)) throw error;
-        this.options.events.debug({ group: this.options.group, err: error }, 'no member told how far its log is');
+        this.options.events.debug({ group: this.options.group, err: error }, 'no member reported its log position');
         this.moved.notify();
         await this.moved.next(ASK_MILLIS);
       }
@@ -193,11 +193,11 @@ export class GroupElsewhere implements GroupPort {
     }
     const { leader } = this.known;
     if (leader !== '' && leader !== before) return;
-    // Otherwise a group without a leader would be asked without a pause.
+    // Wait out the interval, so that a group without a leader is not polled in a tight loop.
     await this.moved.next(Math.max(1, millis - (this.now() - startedAt)));
   }
 
-  /** Asks until a member answers. Rejects with NodeError. */
+  /** Queries the position, and retries until a member responds or the deadline passes. Rejects with NodeError. */
   private async ask(question: PositionQuestion, deadlineMs: number): Promise<MemberPosition> {
     const until = this.now() + deadlineMs;
     for (;;) {
@@ -217,7 +217,7 @@ export class GroupElsewhere implements GroupPort {
     return here ? this.learn(await positionIn(here, question, deadlineMs)) : this.askMembers(question, deadlineMs);
   }
 
-  /** Asks each member at most once. */
+  /** Queries the members in order, each at most once, and returns the first response. */
   private async askMembers(question: PositionQuestion, deadlineMs: number): Promise<MemberPosition> {
     const { group, members, call } = this.options;
     const until = this.now() + deadlineMs;
@@ -237,7 +237,7 @@ export class GroupElsewhere implements GroupPort {
     throw last;
   }
 
-  /** A member that is behind says nothing new, except who leads. */
+  /** Updates the known position. From a member that is behind, only the leader is taken. */
   private learn(position: MemberPosition): MemberPosition {
     const isNewer = position.appliedIndex >= this.known.appliedIndex;
     this.known = isNewer ? position : { ...this.known, leader: position.leader };

@@ -9,11 +9,14 @@ import {
 import { upkeepTimers } from '../platform/upkeep-timers';
 import { systemAfter, type After } from './change-signal';
 
-/** The clock, timers and randomness of a node's Raft groups. The simulator gives each of its processes its own. */
+/**
+ * The clock, timers and random source of a node's Raft groups. The simulator provides a separate one for each simulated
+ * process.
+ */
 export interface GroupEnvironment {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
-  /** Runs the work that is done about once a second. */
+  /** Schedules maintenance tasks, which run about once a second. */
   readonly upkeep: Pick<Scheduler, 'every'>;
   readonly after: After;
   readonly random: Random;

@@ -14,7 +14,7 @@ import type { StableStore } from '../raft/stable';
 import { LogRepair, type RepairPeers } from './log-repair';
 import { StartupError } from '../platform/startup-error';
 
-/** The data directory of the node, as far as a group uses it. */
+/** The part of the node's data directory that a group uses. */
 export interface GroupDirectory {
   readonly files: FileSystem;
   readonly stable: StableStore;
@@ -27,35 +27,40 @@ export interface GroupRecoveryOptions {
   readonly group: number;
   readonly config: {
     readonly segmentBytes: number;
-    /** Milliseconds; undefined to keep the log whatever its age. */
+    /** Maximum age of log entries in milliseconds. Undefined means no age limit. */
     readonly retentionAge?: number | undefined;
-    /** The newest entries that stay in memory. */
+    /** Size of the in-memory cache of the newest entries. */
     readonly cacheBytes?: number | undefined;
   };
   readonly data: GroupDirectory;
   readonly events: EventLog;
   readonly fatal: (error: unknown) => void;
-  /** Who can provide lost entries. Without peers, damage that needs them is refused. */
+  /**
+   * Peers that can provide lost entries. Without peers, corruption that can't be repaired locally fails the startup.
+   */
   readonly peers?: RepairPeers | undefined;
-  /** Whether the disk is full. Without it, a full disk ends the process. Whoever opened it closes it. */
+  /** Reports whether the disk is full. Without it, a full disk ends the process. The caller must close it. */
   readonly space?: WatchedDisk | undefined;
 }
 
-/** A node may have a thousand partitions of streams, and many of them hold little. */
+/**
+ * Stream logs start with small segments, because a node may have a thousand stream partitions, many of them nearly
+ * empty.
+ */
 const STREAM_LOG = { firstSegmentBytes: 64 << 10, usedBeforeNext: 1 / 8 };
 
 const WEEK_MILLIS = 7 * 24 * 3_600_000;
 
 /**
- * Opens the log at a start, even if the disk has lost some of it. Damage is repaired with entries of the peers. If that is
- * impossible, the damaged segments are set aside, and the node continues with the rest and a record of how much it may have
- * lost. docs/internals/stable-storage.md explains why that is safe.
+ * Opens the log at startup, even if part of it was lost. Corruption is repaired with entries from peers. If that is
+ * impossible, the corrupt segments are quarantined, and the node continues with the rest of the log and a loss mark
+ * that records how much it may have lost. docs/internals/stable-storage.md explains why that is safe.
  */
 export class GroupRecovery {
   private readonly dir: string;
-  /** The place that was last repaired with entries of the peers. */
+  /** The location (file and position) that was last repaired with entries from peers. */
   private repaired: string | undefined;
-  /** Places that were repaired without peers. If one is damaged again, that wasn't enough. */
+  /** Locations for which a local repair was attempted. If one is still corrupt, peers are needed. */
   private readonly repairedAlone = new Set<string>();
 
   constructor(
@@ -65,7 +70,7 @@ export class GroupRecovery {
     this.dir = join(options.data.groupFolder(options.group), 'log');
   }
 
-  /** Opens the log and repairs it as often as necessary. Rejects with StartupError if nobody can help. */
+  /** Opens the log, repairing it as often as necessary. Rejects with StartupError if no repair is possible. */
   async openLog(): Promise<SegmentedLog> {
     for (;;) {
       try {
@@ -79,17 +84,18 @@ export class GroupRecovery {
   }
 
   /**
-   * Sets the whole log aside, because it continues no usable snapshot. The leader will send everything.
-   * @returns false if there is no other node that could
+   * Quarantines the whole log, because there is no usable snapshot that it continues. The leader will resend
+   * everything.
+   * @returns false if there is no other node to get the data from
    */
   async startOver(why: string): Promise<boolean> {
     const { group, peers, data, events } = this.options;
     if (!peers || peers.alone()) return false;
     const mark = await this.markLoss();
     const setAside = await setSegmentsAside({ ...this.place, fromIndex: 1, lostIndex: mark.index });
-    // With a configuration older than the lost log, this node could elect itself.
+    // Clear the configuration. With one that is older than the lost log, this node could elect itself.
     await data.stable.saveSnapshot(group, { index: 0, term: 0, file: '', configuration: EMPTY_CONFIGURATION });
-    events.warn({ why, setAside, mark }, 'this node starts over, and gets everything from its leader');
+    events.warn({ why, setAside, mark }, 'this node starts over and will resync everything from the leader');
     return true;
   }
 
@@ -133,7 +139,7 @@ export class GroupRecovery {
     if (await this.repairAlone(damage)) return;
     if (!peers || peers.alone()) throw new StartupError(error.message, 1);
     events.warn({ ...damage, err: error }, 'the log is damaged; asking the peers for the entries');
-    // If the same place is damaged again, the disk doesn't keep what is written, or the entries don't fit.
+    // If the same location is corrupt again, either the disk loses writes or the fetched entries don't match the log.
     const place = placeOf(damage);
     const isRepeated = this.repaired === place;
     this.repaired = place;
@@ -142,18 +148,19 @@ export class GroupRecovery {
     const mark = await this.markLoss();
     const fromIndex = firstIndexOf(basename(damage.file)) ?? 1;
     const setAside = await setSegmentsAside({ ...this.place, fromIndex, lostIndex: mark.index });
-    // The rest of the log may end before the configuration changed, and with the first one this node could elect itself.
+    // The remaining log may end before a configuration change, and under the initial configuration this node could
+    // elect itself.
     const pointer = data.stable.snapshot(group);
     if (pointer?.index === 0) {
       await data.stable.saveSnapshot(group, { ...pointer, configuration: EMPTY_CONFIGURATION });
     }
     events.warn(
       { ...damage, setAside, mark },
-      'no peer has the missing entries: the damaged part of the log is set aside',
+      'no peer has the missing entries: the damaged part of the log is quarantined',
     );
   }
 
-  /** Flush marks and segment headers can be restored from the entries around them. */
+  /** Tries a repair without peers. Flush marks and segment headers can be rebuilt from the entries around them. */
   private async repairAlone(damage: LogDamage): Promise<boolean> {
     const place = placeOf(damage);
     if (this.repairedAlone.has(place)) return false;
@@ -173,8 +180,8 @@ export class GroupRecovery {
   }
 
   /**
-   * Stores the highest position that this node can have acknowledged, before anything is set aside. That is the highest index
-   * in the log, the snapshot pointer and earlier marks, and the stored term.
+   * Persists the highest position that this node may have acknowledged. Must be called before anything is quarantined.
+   * The position consists of the stored term and the highest index in the log, the snapshot pointer and earlier marks.
    */
   private async markLoss(): Promise<LogPosition> {
     const { group, data } = this.options;
@@ -192,10 +199,10 @@ export class GroupRecovery {
 }
 
 /**
- * Without retention by age, a segment still ends after a week. Otherwise a node with few records would write to one segment for
- * years, and only finished segments are scrubbed, or dropped by size.
- * @param retentionAge milliseconds
- * @returns microseconds
+ * Returns the age at which a segment is rolled over. Without age-based retention it is one week. Otherwise a node with
+ * little traffic would write to one segment for years, and only finished segments are scrubbed or dropped by size.
+ * @param retentionAge in milliseconds
+ * @returns the age in microseconds
  */
 function segmentAgeOf(retentionAge = WEEK_MILLIS * SEGMENTS_PER_AGE): number {
   return (retentionAge * 1_000) / SEGMENTS_PER_AGE;

@@ -49,48 +49,54 @@ import { type CrossingWrites, WriteForwarding, type WriteTracing } from './write
 
 export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly config: GroupStorageOptions['config'] & {
-    /** Bytes per second for each member that is behind. */
+    /** Catch-up rate limit for each lagging member, in bytes per second. */
     readonly catchUpBytes: number;
-    /** Milliseconds. */
+    /** In milliseconds, like `electionTimeout`. */
     readonly heartbeatInterval: number;
     readonly electionTimeout: readonly [number, number];
   };
   readonly data: GroupDirectory & { readonly nodeName: string; readonly partitions: number };
   readonly transport: Pick<PeerTransport, 'send' | 'call' | 'isLinked' | 'handleInGroup' | 'closeGroup'>;
-  /** Signs heads of the log. Without it there are no proofs. */
+  /** Key that signs log heads. Without it, proofs are unavailable. */
   readonly signingKey?: KeyObject | undefined;
   readonly nameOf: (id: NodeId) => string;
-  /** Called for each member in a new configuration, which says where the member can be reached. */
+  /** Called for each member of a new configuration, so that the node learns the member's address. */
   readonly onMember: (server: Server) => void;
   /** The other members, live ones first. */
   readonly livePeers: () => readonly NodeId[];
-  /** The disk, if the node watches it already. */
+  /** The node's disk space monitor, if there is one already. Otherwise the group opens its own. */
   readonly disk?: WatchedDisk | undefined;
-  /** For transfers to other partitions. */
+  /** Hooks for cross-partition transfers. */
   readonly crossings?: CrossingWrites | undefined;
-  /** Undefined if the node sends no traces. */
+  /** Resumes the traces of a forwarded write. Undefined if tracing is off. */
   readonly resumeTraces?: WriteTracing['resume'] | undefined;
-  /** Writes that wait in several groups of the node. */
+  /** The size limit that the proposal queues of several groups on this node share. */
   readonly sharedQueue?: SharedQueue | undefined;
-  /** Runs what the replica does regularly. That of the environment by default. */
+  /** Schedules the replica's periodic work. Defaults to the environment's scheduler. */
   readonly scheduler?: Scheduler | undefined;
-  /** Runs what is done about once a second. */
+  /** Schedules maintenance tasks, which run about once a second. */
   readonly upkeep?: Pick<Scheduler, 'every'> | undefined;
-  /** The system's by default. */
+  /** Defaults to `systemEnvironment`. */
   readonly environment?: GroupEnvironment | undefined;
   /** Replaces `new Replica`. The simulator uses it to set smaller limits and to observe the replica. */
   readonly createReplica?: ((options: ReplicaOptions, storage: GroupStorage) => Replica) | undefined;
 }
 
 const HAND_OVER_POLL_MILLIS = 10;
-/** Time limit for small questions to a member. It is asked again later. */
+/** Timeout of small queries to a member. A query that times out is retried later. */
 const ASK_MILLIS = 2_000;
-/** Interval at which states are compared, and a leader with a full disk or a wrong state looks for a better one. */
+/**
+ * Interval at which states are compared, and at which a leader with a full disk or a diverged state tries to transfer
+ * leadership.
+ */
 const UPKEEP_MILLIS = 1_000;
 const HEARTBEAT_TICKS = 5;
-/** Time without work after which a group rests. Waking costs a little, so pauses between calls are no reason. */
+/**
+ * Idle time after which a group becomes quiescent. Waking up has a cost, so short gaps between calls should not trigger
+ * it.
+ */
 const REST_MILLIS = 3_000;
-/** While a group rests, its regular work is done at least this often. */
+/** Maximum interval between maintenance runs of a quiescent group. */
 const REST_UPKEEP_MILLIS = 10_000;
 
 type CheckedOutcomes = Pick<GroupBackupOptions, 'readOutcomes' | 'repairOutcomes'>;
@@ -103,7 +109,7 @@ export class GroupRuntime {
   readonly machine: LedgerMachine;
   /** Notified when the applied state has changed. */
   readonly appliedSignal: ChangeSignal;
-  /** Notified when there is another leader. */
+  /** Notified when the leader changes. */
   readonly leaderSignal: ChangeSignal;
   readonly writes: WriteForwarding;
   readonly barrier: ReadBarrier;
@@ -203,7 +209,10 @@ export class GroupRuntime {
     return newest && { bytes: newest.bytes, time: newest.meta.time };
   }
 
-  /** Of a group that rests, there is little to look after. Group 0 also looks after the node. */
+  /**
+   * A scheduler that runs maintenance less often while the group is quiescent. Group 0 is exempt, because it also runs
+   * node-wide maintenance.
+   */
   private get upkeepScheduler(): Pick<Scheduler, 'every'> {
     const { upkeep = this.environment.upkeep } = this.options;
     return {
@@ -223,7 +232,10 @@ export class GroupRuntime {
     return this.storage.snapshotter.newestIndex;
   }
 
-  /** Opens the storage and starts the replica. Rejects with StartupError if the disk does not allow it. */
+  /**
+   * Opens the storage and starts the replica. Rejects with StartupError if the data on disk is unusable or the disk is
+   * full.
+   */
   static async open(options: GroupOptions): Promise<GroupRuntime> {
     const space = options.disk?.share() ?? (await watchDisk(options));
     try {
@@ -233,7 +245,7 @@ export class GroupRuntime {
       storage.snapshotter.attach(group.replica);
       group.replica.start();
       group.startUpkeep();
-      // A stream has no accounts.
+      // Streams have no accounts, and therefore no holds.
       if (options.group < FIRST_STREAM_GROUP) group.holdExpiry.start();
       return group;
     } catch (error) {
@@ -243,8 +255,8 @@ export class GroupRuntime {
   }
 
   /**
-   * Gives leadership to another voter before this node stops, so that the others need no election. Resolves when that is done, or
-   * at the deadline.
+   * Transfers leadership to another voter before this node stops, so that the others need not wait for an election
+   * timeout. Resolves when the transfer is done, or at the deadline.
    */
   async handOverBeforeStop(deadlineMs: number): Promise<void> {
     const until = this.now() + deadlineMs;
@@ -261,7 +273,7 @@ export class GroupRuntime {
     this.appliedSignal.notify();
     this.stopUpkeep?.();
     const stopping = [this.upkeep.stop(), this.holdExpiry.stop(), this.replica.stop()];
-    // The replica waits for the disk. On a full disk it would wait for ever.
+    // Close the disk monitor now. The stopping replica waits for its writes, which would block forever on a full disk.
     this.space.close();
     await Promise.all(stopping);
     this.options.transport.closeGroup(this.id);
@@ -360,7 +372,7 @@ export class GroupRuntime {
     };
   }
 
-  /** Asks a member a small question. */
+  /** Sends a small query to a member, with a short timeout. */
   private ask(to: NodeId, method: number, body: Buffer): Promise<Buffer> {
     return this.options.transport.call(to, this.id, method, body, { deadlineMs: ASK_MILLIS });
   }
@@ -389,7 +401,7 @@ export class GroupRuntime {
       appliedIndex: () => this.replica.appliedIndex,
       retentionAge: config.retentionAge,
       space: this.space,
-      // One for the whole node.
+      // The node has a single reserve file, which group 0 maintains.
       ...(this.id === 0 && { keepBallast: () => keepBallast(data.files, config.dataDir) }),
       logMicros: () => this.replica.logMicros(),
       scheduler: this.upkeepScheduler,
@@ -490,14 +502,14 @@ function watchDisk({ config, data, events, environment = systemEnvironment }: Gr
     reserveBytes: reserveFor(config.segmentBytes),
     every: (millis, task) => environment.upkeep.every(millis, task),
     onChange: (full, freeBytes) => {
-      if (full) events.error({ freeBytes, directory }, 'the disk is full: reads go on, but no writes; make room');
-      else events.info({ freeBytes, directory }, 'the disk has room again: writes are accepted');
+      if (full) events.error({ freeBytes, directory }, 'the disk is full: reads continue, but writes are refused; free some disk space');
+      else events.info({ freeBytes, directory }, 'the disk has free space again: writes are accepted');
     },
     onUnknown: (error) => events.warn({ err: error, directory }, 'the free space of the disk could not be read'),
   });
 }
 
-/** Converts the intervals to ticks, of which a heartbeat interval has five. */
+/** Converts the configured intervals to ticks. A heartbeat interval is HEARTBEAT_TICKS ticks. */
 function timingOf({ heartbeatInterval, electionTimeout }: GroupOptions['config']): ReplicaTiming {
   const tickMillis = heartbeatInterval / HEARTBEAT_TICKS;
   const [low, high] = electionTimeout;

@@ -23,12 +23,12 @@ export interface GroupStorageOptions extends GroupRecoveryOptions {
   readonly config: GroupRecoveryOptions['config'] & {
     readonly dataDir: string;
     readonly snapshotBytes: number;
-    /** May change while the group runs. */
+    /** Size limit of the log. It may change while the group runs. */
     readonly retentionBytes: number | undefined;
   };
-  /** The rules of money that this program can apply. By default the real ones. */
+  /** The versions of the ledger rules that this program can apply. Only tests replace the default. */
   readonly rules?: Rules | undefined;
-  /** How ids are stored. Tests use smaller runs, and no thread on a simulated disk. */
+  /** Options of the id store. Tests use smaller runs, and no worker thread on a simulated disk. */
   readonly ids?: Pick<IdStoreOptions, 'runRows' | 'keptRows' | 'runExtras' | 'keptExtras' | 'maker'> | undefined;
   /** See OutcomeStoreOptions. */
   readonly scheduler?: Pick<Scheduler, 'every'> | undefined;
@@ -45,7 +45,7 @@ export class GroupStorage {
   readonly ids: IdStore;
   readonly snapshots: SnapshotStore;
   readonly snapshotter: Snapshotter;
-  /** The parts of the log that retention keeps longer because something has to read them. */
+  /** Tracks the parts of the log that retention must keep because a reader still needs them. */
   readonly unread: UnreadLog;
   readonly hardState: HardState;
   /** The snapshot that the state was restored from. */
@@ -73,7 +73,7 @@ export class GroupStorage {
     this.mayHaveLost = parts.mayHaveLost;
   }
 
-  /** Rejects with StartupError if the node cannot take part with what is on its disk, and no peer can help. */
+  /** Rejects with StartupError if the data on disk is unusable and no peer can repair it. */
   static async open(options: GroupStorageOptions): Promise<GroupStorage> {
     try {
       return await GroupStorage.openParts(options);
@@ -81,7 +81,7 @@ export class GroupStorage {
       if (!lacksRoom(error)) throw error;
       const what = error instanceof Error ? error.message : '';
       throw new StartupError(
-        `${options.config.dataDir}: the disk is full (${what}) Make room on it, and start again`,
+        `${options.config.dataDir}: the disk is full (${what}) Free some disk space, and start again`,
         1,
         { cause: error },
       );
@@ -97,7 +97,8 @@ export class GroupStorage {
     const log = await recovery.openLog();
     reportLog(log, options);
     const outcomes = await OutcomeStore.open({ log, files: data.files, space, scheduler: options.scheduler });
-    // Each node has its own seed, so that nobody can choose ids and names that collide in all hash tables.
+    // Each node has its own seed, so that an attacker can't choose ids and names that collide in the hash tables of all
+    // nodes.
     const hashSeed = Number.parseInt(data.nodeId.slice(0, HASH_SEED_DIGITS), 16);
     const ids = await openIds(options, hashSeed);
     const machine = new LedgerMachine(outcomes, hashSeed, rules, ids, firstRulesOf(group));
@@ -124,7 +125,7 @@ export class GroupStorage {
       throw new StartupError(`${config.dataDir}: ${snapshotMeta.message}`, 1);
     }
     events.debug({ index: snapshotMeta.index, offset: machine.nextOffset }, 'the state is restored');
-    // A snapshot that is being received needs its attachments, and is not in the list yet.
+    // A partly received snapshot is not listed yet, so its attachments would be mistaken for orphans.
     if (!(await snapshots.isReceiving())) await ids.removeOrphans(attachmentsOf(snapshots));
     ids.beginMerging();
     const configurations = await readConfigurations(log, snapshotMeta.index, rules, config.dataDir);
@@ -145,7 +146,9 @@ export class GroupStorage {
     });
   }
 
-  /** Deletes the record of lost entries, once this node has them again or it is certain that they were never committed. */
+  /**
+   * Deletes the loss mark, once this node has the lost entries again or it is certain that they were never committed.
+   */
   async settleLoss(): Promise<void> {
     const { group, data } = this.options;
     await this.log.settleLoss();
@@ -159,13 +162,16 @@ export class GroupStorage {
     try {
       await this.log.close();
     } catch (error) {
-      // Entries that were waiting for free space had not been acknowledged.
+      // Entries that were waiting for free space were never acknowledged, so it is safe to lose them.
       if (!(error instanceof DiskFullError)) throw error;
     }
     await this.rememberEnd();
   }
 
-  /** Stores where the log ends. If its end is missing at the next start, the log alone may not show it. */
+  /**
+   * Persists the end position of the log. If the tail is missing at the next startup, the log alone may not reveal
+   * that.
+   */
   private async rememberEnd(): Promise<void> {
     const { group, data } = this.options;
     const { durableIndex: index } = this.log;
@@ -174,7 +180,7 @@ export class GroupStorage {
     try {
       await data.stable.saveLogEnd(group, { index, term });
     } catch (error) {
-      // The previous value stays. It is an older end of the same log, so it is still true.
+      // The previous value remains. It is an earlier end of the same log, so it is still a valid lower bound.
       if (!lacksRoom(error)) throw error;
     }
   }
@@ -183,7 +189,7 @@ export class GroupStorage {
 function reportLog(log: SegmentedLog, { events }: GroupStorageOptions): void {
   const { torn } = log.recovery;
   if (torn) {
-    const copy = torn.keptAs ? 'its bytes are kept aside' : 'there was no room to keep it aside';
+    const copy = torn.keptAs ? 'a copy of its bytes was saved' : 'there was no space to save a copy';
     events.warn({ ...torn }, `a torn tail was cut off the log; ${copy}`);
   }
   events.debug({ firstIndex: log.firstIndex, lastIndex: log.lastIndex }, 'the log is open');
@@ -216,7 +222,10 @@ function lacksRoom(error: unknown): boolean {
   return error instanceof DiskFullError || isDiskFull(error);
 }
 
-/** Returns the error if no snapshot can be used, since the node may be able to start over. */
+/**
+ * Restores the newest snapshot. If none is usable, returns the error instead of throwing it, since the node may be able
+ * to resync from its peers.
+ */
 async function restoreState(snapshotter: Snapshotter, dataDir: string): Promise<SnapshotMeta | NoUsableSnapshotError> {
   try {
     return await snapshotter.restoreNewest();
@@ -227,8 +236,8 @@ async function restoreState(snapshotter: Snapshotter, dataDir: string): Promise<
 }
 
 /**
- * Reads the configurations in the log above the snapshot. Also checks that this program knows all rules that the log switches on.
- * Otherwise the node would start, and end as soon as it applies that entry.
+ * Reads the configurations in the log after the snapshot. Also checks that this program supports every rules version
+ * that the log activates. Otherwise the node would start, and then exit as soon as it applies that entry.
  */
 async function readConfigurations(
   log: SegmentedLog,
@@ -269,8 +278,8 @@ function voteUnknown(dataDir: string, why: string): StartupError {
   );
 }
 
-/** The error of a query that needs a damaged file of ids. */
+/** Returns the error for a query that needs a corrupt id file. */
 export function idsDamaged(damage: IdFileDamageError): NodeError {
-  const message = `${damage.message} Ask another node, or this one again.`;
+  const message = `${damage.message} Retry on this node or on another one.`;
   return new NodeError('UNAVAILABLE', 'IDS_DAMAGED', message, { cause: damage });
 }

@@ -11,21 +11,21 @@ type HoldReader = Pick<LedgerReader, 'nextExpiry' | 'holdsDue'>;
 
 interface HoldExpiryOptions {
   readonly replica: Pick<Replica, 'isLeader' | 'submit' | 'logMicros'>;
-  /** A function, because a snapshot may replace the state. */
+  /** Returns the current state. This is a function because a snapshot may replace the state. */
   readonly reader: () => HoldReader;
   readonly events: EventLog;
   readonly environment?: GroupEnvironment;
 }
 
-/** Holds that expire within this time are released together. */
+/** Minimum timer delay, so that holds that expire close together are released in one batch. */
 const GATHER_MILLIS = 100;
 const LOOK_MILLIS = 1_000;
-/** Maximum number of holds in one batch. Batches of clients have the same limit by default. */
+/** Maximum number of holds in one batch. Client batches have the same limit by default. */
 const MAX_HOLDS = 8190;
 const DEADLINE_MILLIS = 10_000;
 const EXPIRE_HOLD = encodeCommand({ kind: 'expire_hold' });
 
-/** Records that release the money of expired holds, one record for each. Undefined if no hold has expired. */
+/** Builds one record for each expired hold, to release its funds. Returns undefined if no hold has expired. */
 export function expiryRecords(
   reader: HoldReader,
   nowMicros: number,
@@ -38,13 +38,14 @@ export function expiryRecords(
 }
 
 /**
- * On the leader, writes the records that release expired holds. A hold expires at its time even without its record, which only
- * decides when the money is available again. So it does no harm if a leader is late, and a superfluous record has no effect.
+ * Runs on the leader and writes the records that release expired holds. A hold expires on time even without its record,
+ * which only determines when the funds become available again. So a late leader does no harm, and a superfluous record
+ * has no effect.
  */
 export class HoldExpiry {
   private readonly environment: GroupEnvironment;
   private cancelTimer: (() => void) | undefined;
-  /** Log time at which the timer's hold expires. */
+  /** Log time of the expiry for which the timer is set. */
   private timerFor = Infinity;
   private running: Promise<void> | undefined;
   private stopLooking: (() => void) | undefined;
@@ -65,7 +66,7 @@ export class HoldExpiry {
     await this.running;
   }
 
-  /** Prepares for the next hold that expires. Called every second, and after each change of the state. */
+  /** Sets the timer if a hold expires within the next second. Called every second, and after each state change. */
   look(): void {
     const { replica, reader } = this.options;
     const next = this.stopLooking && replica.isLeader ? reader().nextExpiry() : undefined;
@@ -85,7 +86,7 @@ export class HoldExpiry {
     });
   }
 
-  /** Releases what has expired by now. Never rejects: the next step or the next leader tries again. */
+  /** Releases the holds that have expired by now. Never rejects: the next step or the next leader retries. */
   async step(): Promise<void> {
     const { replica, reader, events } = this.options;
     if (!replica.isLeader) return;

@@ -9,7 +9,7 @@ interface LeadershipOptions {
   readonly call: CallMember;
 }
 
-/** Hands leadership to another voter: for an operator, and before the leader stops. */
+/** Transfers leadership to another voter, at an operator's request or before the leader stops. */
 export class Leadership {
   constructor(private readonly options: LeadershipOptions) {}
 
@@ -56,7 +56,7 @@ export class Leadership {
   }
 }
 
-/** The voter that has most of the log, among those that have answered recently. */
+/** Returns the most up-to-date voter among those that have responded recently. */
 export function bestSuccessor(status: CoreStatus): NodeId | undefined {
   const voters = new Set(status.configuration.voters);
   const able = status.peers.filter((peer) => voters.has(peer.id) && peer.recentActive);

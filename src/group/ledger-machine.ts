@@ -18,12 +18,15 @@ import type { DryRunSource } from './dry-run/dry-run-thread';
 
 const NO_OUTCOMES = Buffer.alloc(0);
 
-/** The rules under which the state of a group begins. Groups besides the first one exist since version 3. */
+/** Returns the initial rules version of a group. Groups other than group 0 require version 3, so they start with it. */
 export function firstRulesOf(group: number): number {
   return group === 0 ? 1 : KEEPS_ACCESS;
 }
 
-/** The ledger as the state machine of a Raft group. Its outcomes are stored beside the log, for everyone who reads records. */
+/**
+ * The ledger as the state machine of a Raft group. Outcomes are stored next to the log, so that readers of records can
+ * get them.
+ */
 export class LedgerMachine implements StateMachine {
   private state: LedgerState;
   private records = 0;
@@ -34,7 +37,7 @@ export class LedgerMachine implements StateMachine {
 
   constructor(
     private readonly outcomes: Pick<OutcomeStore, 'write' | 'sync'> & Partial<Pick<OutcomeStore, 'backlog'>>,
-    /** Differs between nodes, so that nobody can choose ids and names that collide in the hash tables. */
+    /** Differs between nodes, so that an attacker can't choose ids and names that collide in the hash tables. */
     private readonly hashSeed: number,
     readonly rules: Rules = new Rules(),
     /** Stores old transfer rows on the disk. Without it, all rows stay in memory. */
@@ -45,12 +48,12 @@ export class LedgerMachine implements StateMachine {
     this.state = this.emptyState(ids?.archive);
   }
 
-  /** Don't keep it: a snapshot may replace the state, and its reader. */
+  /** Don't cache the reader: a snapshot may replace the state, and the reader with it. */
   get reader(): LedgerReader {
     return this.state.reader;
   }
 
-  /** Don't keep it either. */
+  /** Don't cache the tree: a snapshot may replace it. */
   get logTree(): LogTree {
     return this.entries;
   }
@@ -66,17 +69,17 @@ export class LedgerMachine implements StateMachine {
     return count - rows.first;
   }
 
-  /** Bytes in memory for the texts and metadata of transfers. */
+  /** Memory used by the text fields and metadata of transfers, in bytes. */
   get extrasInMemory(): number {
     return this.state.transfers.extras.table.bytes;
   }
 
-  /** The version of the rules that are in force. Version entries in the log raise it. */
+  /** The active rules version. Version entries in the log raise it. */
   get rulesVersion(): number {
     return this.state.rulesVersion;
   }
 
-  /** Looks up the ids of the batch that is applied next. Undefined if nothing has to be read from the disk. */
+  /** Prefetches the ids of the next batch to be applied. Returns undefined if nothing has to be read from disk. */
   prepare(batch: Buffer, header: BatchHeader): Promise<void> | undefined {
     const { ids, state } = this;
     const holdsRecords = header.kind === BatchKind.Records || header.kind === BatchKind.System;
@@ -123,7 +126,8 @@ export class LedgerMachine implements StateMachine {
   }
 
   private store(batch: Buffer, baseOffset: number, rows: Buffer): void {
-    // A node can go back to the first release until newer rules are switched on, and that release reads no rows for chunks.
+    // Until newer rules are activated, a node can be downgraded to the first release, which can't read the compact
+    // one-row-per-chunk format.
     if (this.rulesVersion < KEEPS_ACCESS) return this.outcomes.write(baseOffset, rows);
     for (const part of rowsToStore(batch, rows)) this.outcomes.write(part.offset, part.rows);
   }
@@ -133,12 +137,14 @@ export class LedgerMachine implements StateMachine {
     return this.state.dryRun(time, payload, look);
   }
 
-  /** See LedgerState.tryOut. */
+  /** Like `dryRun`, but for several chunks in sequence. Delegates to LedgerState. */
   tryOut<T>(time: number, work: (apply: (chunk: Buffer) => Buffer) => T): T {
     return this.state.tryOut(time, work);
   }
 
-  /** The current state, for a copy. The caller must read `frames` to the end or close it, as for a snapshot. */
+  /**
+   * Captures the current state for a dry run. The caller must read `frames` to the end or close it, as for a snapshot.
+   */
   dryRunSource(): DryRunSource {
     const { state, ids, hashSeed } = this;
     const archive = ids?.archive;
@@ -152,7 +158,7 @@ export class LedgerMachine implements StateMachine {
         const found = (await ids?.lookUpToRead(names)) ?? [];
         if (this.state !== state || ids?.archive !== archive)
           throw dryRunEnded("a snapshot has replaced this node's state");
-        // Rows that were archived later are in the copy.
+        // Skip rows that were archived after the capture, because the copy already has them.
         return found.filter(({ row }) => row < archived);
       },
     };
@@ -171,13 +177,13 @@ export class LedgerMachine implements StateMachine {
   }
 
   async restore(chunks: AsyncIterable<Buffer>, at: Omit<RestorePoint, 'index'>): Promise<void> {
-    // A look-up for the old state reads files that are closed below. Its caller handles the error.
+    // Wait for a running lookup, because it reads files that are closed below. Its own caller handles any error.
     await this.lookingUp?.catch(() => undefined);
     const archive = await this.ids?.restore(at.attachments ?? []);
     try {
       await this.restoreState(archive, chunks, at);
     } catch (error) {
-      // If no other snapshot follows, the empty state must not have the archive of this one.
+      // If no other snapshot is restored, the empty state must not keep the archive of the failed one.
       if (this.records === 0) this.state = this.emptyState(await this.ids?.restore([]));
       throw error;
     }
@@ -214,7 +220,7 @@ export class LedgerMachine implements StateMachine {
     this.records = at.nextOffset;
   }
 
-  /** Closes the stored ids. The outcomes belong to the caller. */
+  /** Closes the id store. The caller owns the outcome store and must close it. */
   async close(): Promise<void> {
     await this.ids?.stop();
   }
@@ -238,7 +244,10 @@ export class LedgerMachine implements StateMachine {
     return this.state.hash();
   }
 
-  /** Throws if this program does not know the new rules. With the old ones, the state would differ from that of other nodes. */
+  /**
+   * Throws if this program does not support the new rules. Continuing with the old ones would make the state diverge
+   * from that of other nodes.
+   */
   private switchRules(version: number, index: number): void {
     this.rules.check(version, `Entry ${index} of the log switches on`);
     this.state.switchRules(version);

@@ -1,24 +1,30 @@
-/** Limits of the gRPC and HTTP APIs. An error about one of them names it. */
+/** Limits of the gRPC and HTTP APIs. The error for an exceeded limit names that limit. */
 export interface Limits {
-  /** Bytes of one produced record. */
+  /** Maximum size of one produced record in bytes. */
   readonly recordBytes: number;
-  /** Items of one call. */
+  /** Maximum number of items in one call. */
   readonly batchItems: number;
-  /** Bytes of one encoded batch. */
+  /** Maximum size of one encoded batch in bytes. */
   readonly batchBytes: number;
-  /** Bytes of one gRPC request. */
+  /** Maximum size of one gRPC request in bytes. */
   readonly messageBytes: number;
-  /** Bytes of the body of one HTTP request. */
+  /** Maximum size of an HTTP request body in bytes. */
   readonly bodyBytes: number;
-  /** Items of one page of a list. */
+  /** Maximum number of items in one page of a list. */
   readonly pageItems: number;
   /** Default deadline of a call in milliseconds. */
   readonly deadlineMs: number;
-  /** Batches of one SubmitBatches stream that are in progress at the same time. */
+  /** Maximum number of batches in flight on one SubmitBatches stream. */
   readonly batchesInFlight: number;
-  /** A stream of dry runs ends if its caller sends no request, or reads no answer, for this many milliseconds. */
+  /**
+   * Idle timeout of a dry-run stream in milliseconds. The stream ends if its caller sends no request, or reads no
+   * response, for this long.
+   */
   readonly dryRunIdleMs: number;
-  /** Maximum duration of a stream of dry runs in milliseconds, since other callers have to wait for it. */
+  /**
+   * Maximum duration of a dry-run stream in milliseconds. It is limited because other callers have to wait for the
+   * stream.
+   */
   readonly dryRunLifeMs: number;
 }
 
@@ -35,5 +41,5 @@ export const DEFAULT_LIMITS: Limits = {
   dryRunLifeMs: 600_000,
 };
 
-/** Default number of items of a page. */
+/** Default page size. */
 export const DEFAULT_PAGE_ITEMS = 100;

@@ -17,10 +17,10 @@ import type { Quarantine } from './quarantine';
 import { encodeToken } from './token';
 import type { TransferProofs } from './transfer-proofs';
 
-/** The parts of a group that answer calls. */
+/** The parts of a group that serve requests. */
 export interface AnsweringGroup extends Pick<GroupRuntime, 'machine' | 'writes' | 'barrier' | 'records' | 'replica'> {
   readonly appliedSignal: Pick<ChangeSignal, 'next' | 'notify'>;
-  /** Blocks all answers if the state of this node is wrong. */
+  /** Blocks all requests if this node's state has diverged from that of its peers. */
   readonly quarantine?: Quarantine;
   readonly proofs?: TransferProofs | undefined;
 }
@@ -28,11 +28,11 @@ export interface AnsweringGroup extends Pick<GroupRuntime, 'machine' | 'writes' 
 interface LocalGroupOptions {
   readonly group: number;
   readonly clusterId: () => string;
-  /** The group if it answers calls now. Throws a NodeError that says why not. */
+  /** Returns the group if it is serving requests. Otherwise throws a NodeError with the reason. */
   readonly running: () => AnsweringGroup;
-  /** The group as soon as it is open, even if it answers no calls. */
+  /** Returns the group once it is open, even if it is not serving requests yet. */
   readonly open: () => AnsweringGroup | undefined;
-  /** What a reader sees before the group is open. */
+  /** The empty state that readers see before the group is open. */
   readonly emptyReader: LedgerReader;
 }
 

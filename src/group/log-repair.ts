@@ -9,14 +9,14 @@ import { CallError } from '../raft/transport';
 import { decodeEntries, encodeEntriesRequest, type PeerEntries } from './peer-entries';
 import { type CallMember, PEER_CALLS, PeerBodyError } from './peer-calls';
 
-/** The nodes that may have what this node's disk has lost. */
+/** Access to the peers that may have the entries that this node has lost. */
 export interface RepairPeers {
-  /** Ids of the other members that are known now, probably live ones first. */
+  /** Ids of the other known members. Those that are probably alive come first. */
   readonly peers: () => readonly NodeId[];
-  /** True if neither the disk nor gossip has ever known another member, so waiting for one is pointless. */
+  /** True if no other member was ever known, from disk or from gossip, so waiting for one is pointless. */
   readonly alone: () => boolean;
   readonly call: CallMember;
-  /** Rejects when the node is told to stop. */
+  /** Sleeps for `millis`. Rejects if the node is stopped. */
   readonly pause: (millis: number) => Promise<void>;
 }
 
@@ -32,20 +32,20 @@ interface LogRepairOptions {
 const CALL_MILLIS = 3_000;
 const PAUSE_MILLIS = { least: 100, most: 2_000 };
 /**
- * Rounds with at least one answer before the repair gives up. An entry may become known as committed when the others have elected
- * a leader, and a peer that is down now may answer later.
+ * Number of rounds with at least one response after which the repair gives up. Several are needed, because an entry may
+ * only be known as committed once the peers have elected a leader, and a peer that is down now may respond later.
  */
 const ANSWERED_ROUNDS = 8;
 /** Maximum number of entries that are fetched for one repair. No segment has more. */
 const MAX_ENTRIES = 1_000_000;
 
-/** Repairs one damaged place of a closed log with entries of the peers. Waits until a peer answers. */
+/** Repairs one corrupt location in a closed log with entries from peers. Waits until a peer responds. */
 export class LogRepair {
   constructor(private readonly options: LogRepairOptions) {}
 
   /**
-   * Resolves to 'unavailable' if the peers have answered repeatedly, but their entries are gone or don't fit. Rejects when the
-   * node is told to stop, and if the file system fails.
+   * Resolves to 'unavailable' if peers responded repeatedly, but their entries are gone or don't match. Rejects if the
+   * node is stopped or the file system fails.
    */
   async run(damage: LogDamage): Promise<'repaired' | 'unavailable'> {
     const { peers, events } = this.options;
@@ -87,7 +87,7 @@ export class LogRepair {
   /** Resolves to false if the peer does not have the missing entries. */
   private async repairWith(fetched: FetchedEntries, damage: LogDamage): Promise<boolean> {
     const { dir, files, group } = this.options;
-    // If the segment's header is damaged, the entry before it says what the segment continues.
+    // Fetch the preceding entry too. If the segment header is corrupt, it is rebuilt from that entry.
     let [from, to] = [Math.max(1, damage.fromIndex - 1), damage.toIndex];
     for (;;) {
       if (!(await fetched.fetch(from, to, damage.fromIndex))) return false;
@@ -104,7 +104,7 @@ export class LogRepair {
         });
         return true;
       } catch (error) {
-        // The segment has more damage, which needs more entries.
+        // The segment is corrupt at another location as well, so fetch those entries next.
         if (!(error instanceof LogDamageError) || fetched.get(error.damage.fromIndex)) throw error;
         [from, to] = [error.damage.fromIndex, error.damage.toIndex];
       }
@@ -133,8 +133,8 @@ class FetchedEntries {
   }
 
   /**
-   * Fetches the entries `from` to `to`. Those before `needed` are optional.
-   * @returns false if the peer lacks some of the others
+   * Fetches the entries `from` to `to`. Entries before `needed` are optional.
+   * @returns false if the peer lacks a required entry
    */
   async fetch(from: number, to: number, needed: number): Promise<boolean> {
     let next = from;

@@ -1,17 +1,18 @@
 /**
- * The log tree: a Merkle tree over all applied entries and their outcomes, which proofs use. At every 256th entry it also takes a
- * check of the state, which nodes compare with each other.
+ * The log tree: a Merkle tree over all applied entries and their outcomes, used for proofs. At every 256th entry it
+ * also records a state check, which is a digest that nodes compare to detect divergence.
  *
- * A snapshot contains it before the ledger: u32 magic "LNHT", u32 version 1, u64 number of entries, and the hashes of the tree.
+ * In a snapshot, the tree precedes the ledger: u32 magic "LNHT", u32 version 1, u64 number of entries, and the hashes
+ * of the tree.
  */
 import { createHash } from 'node:crypto';
 import type { BatchHeader } from '../log/batch';
 import { SnapshotFormatError } from '../ledger/snapshot/snapshot-format';
 import { HASH_BYTES, MerkleTree, leafOf } from '../proof/merkle-tree';
 
-/** A check is taken at every entry whose index is a multiple of this. */
+/** A state check is recorded at every entry whose index is a multiple of this. */
 export const CHECK_EVERY = 256;
-/** Number of checks that are kept, for peers that are behind. */
+/** Number of recent state checks that are kept, so that lagging peers can still compare theirs. */
 export const CHECKS_KEPT = 64;
 
 const MAGIC = 0x5448_4e4c;
@@ -19,7 +20,7 @@ const VERSION = 1;
 const HEAD_BYTES = 16;
 const MAX_ENTRIES = 2 ** 48;
 
-/** A hash of the state after entry `index`. If it differs between nodes, one of them is wrong. */
+/** A hash of the state after entry `index`. If it differs between nodes, one of them has diverged. */
 export interface StateCheck {
   readonly index: number;
   readonly digest: Buffer;
@@ -36,9 +37,9 @@ export class LogTree {
   }
 
   /**
-   * Adds an entry that was applied.
-   * @param outcomes its outcome rows; ignored unless it is a batch of records
-   * @param slice returns the hash of a part of the current state
+   * Adds an applied entry.
+   * @param outcomes the entry's outcome rows; ignored unless the entry is a batch of records
+   * @param slice returns the hash of one slice of the current state
    */
   append(header: BatchHeader, outcomes: Buffer, slice: (number: number) => Buffer): void {
     const { tree } = this;
@@ -55,7 +56,7 @@ export class LogTree {
     if (this.kept.length > CHECKS_KEPT) this.kept.shift();
   }
 
-  /** The tree as it is now, for a snapshot. Entries that are added later don't change it. */
+  /** Serializes the current tree for a snapshot. Entries that are added later don't affect the result. */
   capture(): Iterable<Buffer> {
     const { size, hashes } = this.tree.capture();
     const head = Buffer.alloc(HEAD_BYTES);
@@ -76,7 +77,10 @@ export class LogTreeReader {
   private missing = 0;
   private entries: number | undefined;
 
-  /** Returns the rest of the chunk, which belongs to the ledger. Throws SnapshotFormatError if there is no log tree. */
+  /**
+   * Consumes the tree's bytes and returns the rest of the chunk, which belongs to the ledger. Throws
+   * SnapshotFormatError if the snapshot has no log tree.
+   */
   take(chunk: Buffer): Buffer {
     let rest = chunk;
     if (this.entries === undefined) {
@@ -87,7 +91,7 @@ export class LogTreeReader {
       this.entries = entriesIn(this.head);
       this.missing = MerkleTree.hashesOf(this.entries) * HASH_BYTES;
     }
-    // A copy, since the caller may reuse the chunk.
+    // Copy the bytes, since the caller may reuse the chunk.
     const own = Buffer.from(rest.subarray(0, this.missing));
     if (own.length > 0) this.body.push(own);
     this.missing -= own.length;

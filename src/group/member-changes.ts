@@ -9,15 +9,15 @@ type MemberChange = 'add' | 'remove';
 interface MemberChangesOptions {
   readonly replica: Pick<Replica, 'isLeader' | 'status' | 'changeConfiguration'>;
   readonly call: CallMember;
-  /** Hands leadership to the voter that has most of the log. Called on the leader. */
+  /** Transfers leadership to the most up-to-date voter. Called on the leader. */
   readonly handOver: (deadlineMs: number) => Promise<void>;
-  /** Milliseconds of a monotonic clock. */
+  /** Monotonic clock in milliseconds. */
   readonly now: () => number;
   readonly pause: (millis: number) => Promise<void>;
 }
 
 const POLL_MILLIS = 20;
-/** A voter that takes longer to answer counts as down. */
+/** A voter that does not respond within this time counts as down. */
 const ANSWER_MILLIS = 2_000;
 /** Temporary refusals, after which the same change may soon be possible. */
 const TEMPORARY: readonly ConfigurationRefusal[] = [
@@ -36,7 +36,7 @@ interface Request {
   readonly began: boolean;
 }
 
-/** The change is not done yet. */
+/** A change that has not completed yet, and the reason. */
 interface Pending {
   readonly why: string;
   readonly began: boolean;
@@ -44,12 +44,12 @@ interface Pending {
 
 const COMMITTING: Pending = { why: 'the change is being committed', began: true };
 
-/** What the leader has to do next. */
+/** The leader's next action for a change. */
 type Step = { readonly change: ConfigurationChange } | 'done' | 'hand_over';
 
 /**
- * Adds and removes members for an operator. Every node accepts these calls and forwards them to the leader. They are idempotent, so
- * a call whose answer was lost can be repeated.
+ * Adds and removes members at an operator's request. Every node accepts these calls and forwards them to the leader.
+ * They are idempotent, so a call whose response was lost can be retried.
  */
 export class MemberChanges {
   constructor(private readonly options: MemberChangesOptions) {}
@@ -99,14 +99,15 @@ export class MemberChanges {
       if (error.remote && (error.code === 'FAILED_PRECONDITION' || error.code === 'NOT_FOUND')) {
         throw new NodeError(error.code, error.reason, error.message);
       }
-      // The leader may have done it, even if its answer was lost.
+      // The leader may have made the change, even though its response was lost.
       return { why: `the leader did not answer (${error.message})`, began: error.sent };
     }
   }
 
   /**
-   * The voters other than the named one that answer now. The replica's status is not enough, since it may be two election timeouts
-   * old. A voter that has died since would be counted, and the change might never be committed without it.
+   * Probes all voters except the named one, and returns those that respond. The replica's status is not enough, since
+   * it may be two election timeouts old. A voter that has died since would be counted, and the change might never
+   * commit without it.
    */
   private async liveVoters(name: string): Promise<NodeId[]> {
     const { replica, call } = this.options;
@@ -135,7 +136,7 @@ export class MemberChanges {
     const alive = change === 'remove' ? await this.liveVoters(name) : [];
     const status = replica.status();
     const step = change === 'add' ? addition(status, name, began) : removal(status, name, alive);
-    // A configuration is used before it is committed, and may still be replaced.
+    // A configuration takes effect before it is committed, and until then it may still be overwritten.
     if (step === 'done') return status.commit >= status.configurationIndex ? 'done' : COMMITTING;
     if (step === 'hand_over') {
       await handOver(0);
@@ -152,7 +153,10 @@ function notYet(why: string): Pending {
   return { why, began: false };
 }
 
-/** @param began an earlier attempt may have readmitted the node, which is then unknown until it joins */
+/**
+ * Returns the next step for adding a member.
+ * @param began whether an earlier attempt may have readmitted the node, which is then unknown until it joins
+ */
 function addition({ configuration }: CoreStatus, name: string, began: boolean): Step {
   const server = serverNamed(configuration, name);
   if (server && configuration.learners.includes(server.id)) return { change: { type: 'promote', id: server.id } };

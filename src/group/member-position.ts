@@ -1,4 +1,7 @@
-/** How far a member of a group is, for nodes that do not hold the group. Both bodies are JSON. */
+/**
+ * The call with which a node that has no replica of a group queries a member's log position. Request and response are
+ * JSON.
+ */
 import type { LogStore } from '../log/log-store';
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
@@ -11,12 +14,12 @@ import type { ReadBarrier } from './read-barrier';
 export interface PositionQuestion {
   /** How recent the member's state must be. */
   readonly consistency?: Consistency | undefined;
-  /** The member waits a moment for the record at this offset. */
+  /** If set, the member long-polls until it has the record at this offset. */
   readonly offset?: number | undefined;
 }
 
 export interface MemberPosition {
-  /** Id of the leader that the member knows; empty if it knows none. */
+  /** Id of the leader according to the member; empty if it knows of none. */
   readonly leader: string;
   readonly appliedIndex: number;
   /** Offset of the first record that the member still has. */
@@ -37,7 +40,7 @@ interface AskedGroup {
   readonly appliedSignal: Pick<ChangeSignal, 'next'>;
 }
 
-/** Rejects with NodeError. */
+/** Waits as the query requires, and returns the position of the local replica. Rejects with NodeError. */
 export async function positionIn(
   group: AskedGroup,
   { consistency, offset = -1 }: PositionQuestion,
@@ -58,7 +61,7 @@ export async function positionIn(
   };
 }
 
-/** Part of the caller's time that remains for the way back. */
+/** Fraction of the caller's deadline that is reserved for delivering the response. */
 const WAY_BACK = 0.1;
 
 /** Serves PEER_CALLS.position. */
@@ -113,5 +116,5 @@ export function decodePosition(body: Buffer): MemberPosition {
 function textsField(object: Readonly<Record<string, unknown>>, name: string): string[] {
   const value = object[name];
   if (Array.isArray(value) && value.every((text): text is string => typeof text === 'string')) return value;
-  throw new PeerBodyError(`A peer sent a JSON body whose "${name}" is not a list of texts.`);
+  throw new PeerBodyError(`A peer sent a JSON body whose "${name}" is not a list of strings.`);
 }

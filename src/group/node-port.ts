@@ -20,7 +20,7 @@ export interface NodeInfo {
   /** 32 hexadecimal digits. */
   readonly clusterId: string;
   readonly nodeName: string;
-  /** 16 hexadecimal digits. Changes with the disk of the node. */
+  /** 16 hexadecimal digits. A node gets a new id when its data directory is replaced. */
   readonly nodeId: string;
   /** Version of the program. */
   readonly version: string;
@@ -28,16 +28,18 @@ export interface NodeInfo {
   readonly publicKey?: Buffer;
 }
 
-/** How recent the state must be that a read uses. */
+/** How recent the state must be for a read. */
 export type Consistency =
   | { readonly level: 'LINEARIZABLE' }
-  /** At least as recent as the response, from any node of the cluster, that contained this token. */
+  /** At least as recent as the response that contained this consistency token, whichever node sent it. */
   | { readonly level: 'AT_LEAST'; readonly token: string }
-  /** Maximum time since this node last heard from the leader how far the log is committed; 0 for no limit. */
+  /**
+   * `maxStalenessMs` limits the time since this node last learned the commit index from the leader; 0 means no limit.
+   */
   | { readonly level: 'STALE'; readonly maxStalenessMs: number };
 
 export interface SubmitRequest {
-  /** 0 for values of producers, 1 for commands of the ledger. */
+  /** 0 for producer values, 1 for ledger commands. */
   readonly type: 0 | 1;
   /** `system` records have no offsets. */
   readonly kind: 'records' | 'system';
@@ -47,30 +49,30 @@ export interface SubmitRequest {
   readonly count: number;
   /** The authenticated subject of the caller; empty without authentication. */
   readonly subject: string;
-  /** Only if the caller has sampled the call. */
+  /** Present only if the caller's trace is sampled. */
   readonly trace?: WriteTrace | undefined;
 }
 
-/** Of one write. Further ones get no spans. */
+/** Maximum number of traces per write. Further traces get no spans. */
 export const MOST_TRACES = 16;
 
 /** The traces that a write belongs to (W3C Trace Context). */
 export interface WriteTrace {
-  /** Values of `traceparent`, for another node that goes on with the write. */
+  /** The `traceparent` values, which are passed on when the write is forwarded to another node. */
   readonly parents: readonly string[];
   /** Called when this node has applied the write. */
   readonly wrote: (group: number, index: number, parts: WriteParts) => void;
 }
 
-/** How long the parts of a write took, in milliseconds. */
+/** Durations of the phases of a write, in milliseconds. */
 export interface WriteParts {
-  /** From the proposal until a majority had it on disk. */
+  /** Time from the proposal until a majority had the write on disk. */
   readonly replicated: number;
-  /** From then on until its outcome was known. */
+  /** Time from the commit until the outcome was known. */
   readonly applied: number;
 }
 
-/** How far the log of a group must be applied to see a write. */
+/** The index up to which a group's log must be applied for a write to be visible. */
 export interface GroupPosition {
   readonly group: number;
   readonly index: number;
@@ -88,9 +90,12 @@ export interface Committed {
   readonly outcomes: Buffer;
   /** Name of the leader. */
   readonly leader: string;
-  /** Nothing was appended: the producer had written these records before, at this offset. Their `time` is not known any more, and 0. */
+  /**
+   * True if nothing was appended because the producer had already written these records, at `baseOffset`. The original
+   * time is no longer known, so `time` is 0.
+   */
   readonly replayed?: boolean;
-  /** Where other partitions have settled transfers of this chunk. */
+  /** Positions in other partitions at which cross-partition transfers of this chunk were settled. */
   readonly others?: readonly GroupPosition[];
 }
 
@@ -109,13 +114,16 @@ export interface LogRecordView {
   /** 0: `value` is what was produced. 1: `value` is an encoded ledger.v1.LogRecord with the command and its outcome. */
   readonly type: number;
   readonly value: Buffer;
-  /** Who wrote it; left out if nobody was authenticated. */
+  /** The authenticated subject that wrote the record; absent for unauthenticated writes. */
   readonly subject?: string;
-  /** Of a producer's record; left out if it has none. */
+  /** Key of a produced record; absent if it has none. */
   readonly key?: Buffer;
 }
 
-/** Committed records without gaps from the requested offset on; none if that is before `firstOffset` or not committed yet. */
+/**
+ * Consecutive committed records, starting at the requested offset. The page is empty if that offset is before
+ * `firstOffset` or not committed yet.
+ */
 export interface RecordPage {
   readonly records: readonly LogRecordView[];
   /** Offset of the first record that this node still has. */
@@ -139,7 +147,7 @@ export interface MemberView {
   readonly suffrage: 'voter' | 'learner' | 'none';
   readonly liveness: 'alive' | 'suspect' | 'failed' | 'left' | 'unknown';
   readonly isLeader: boolean;
-  /** Where the node serves its page, such as `http://10.0.0.1:8000`; undefined if that is not known. */
+  /** URL of the node's web console, such as `http://10.0.0.1:8000`; undefined if unknown. */
   readonly pageUrl?: string | undefined;
 }
 
@@ -157,25 +165,25 @@ export interface GroupStatusView {
   /** The newest snapshot; undefined if there is none. */
   readonly snapshot?: SnapshotView | undefined;
   readonly nextOffset: number;
-  /** The version of the rules of money that is in force. */
+  /** The active version of the ledger rules. */
   readonly rulesVersion: number;
-  /** The highest version that this program knows. */
+  /** The highest rules version that this program supports. */
   readonly rulesKnown: number;
-  /** Hexadecimal. Only if requested. */
+  /** Hash of the state in hexadecimal. Present only if requested. */
   readonly stateHash?: string;
 }
 
 export interface SnapshotView {
-  /** Length of its file. */
+  /** Size of the snapshot file. */
   readonly bytes: number;
-  /** Time of the last entry in it. */
+  /** Timestamp of the last entry in the snapshot. */
   readonly time: number;
 }
 
 export interface StatusOptions {
-  /** Hashes the whole state, which takes time. */
+  /** Computes a hash of the whole state, which is slow. */
   readonly stateHash?: boolean;
-  /** Includes all groups that this node holds, and not only group 0, which always comes first. There may be thousands. */
+  /** Includes all groups on this node, of which there may be thousands. Group 0 is always included and comes first. */
   readonly allGroups?: boolean;
 }
 
@@ -189,7 +197,7 @@ export interface StatusView {
 }
 
 interface DiskView {
-  /** If true, this node refuses writes while it leads. */
+  /** If true, this node refuses writes while it is the leader. */
   readonly full: boolean;
   readonly freeBytes: number;
 }
@@ -202,9 +210,9 @@ export interface RunningBackup {
   close(): Promise<void>;
 }
 
-/** A query on the rows of the projection, see docs/projection.md. */
+/** A SQL query against the projection, see docs/projection.md. */
 export interface RowsRequest {
-  /** One statement, which may only read. */
+  /** A single read-only statement. */
   readonly sql: string;
   /** The values of `$1`, `$2`, … as text. */
   readonly parameters?: readonly (string | null)[];
@@ -213,15 +221,15 @@ export interface RowsRequest {
   readonly signal?: AbortSignal;
 }
 
-/** Values are as Postgres prints them, and null for NULL. */
+/** Result of a SQL query. Values are in Postgres text format, with null for NULL. */
 export interface RowsAnswer {
   readonly columns: readonly string[];
   readonly rows: readonly (readonly (string | null)[])[];
-  /** There are more rows than requested, or than fit into an answer. */
+  /** True if the result was truncated, because it has more rows than were requested or than fit into a response. */
   readonly isCut: boolean;
-  /** Offset of the last record that is in the rows; -1 if there is none. */
+  /** Offset of the last record that the projection reflects; -1 if there is none. */
   readonly offset: number;
-  /** Index of the last log entry that is in the rows. */
+  /** Index of the last log entry that the projection reflects. */
   readonly index: number;
   /** Offset of the last record of each partition of the ledger. */
   readonly offsets: readonly number[];
@@ -231,23 +239,23 @@ export interface Readiness {
   readonly ready: boolean;
   /** The reason, in one sentence. */
   readonly why: string;
-  /** The node is ready, but an operator should know this. One sentence. */
+  /** A one-sentence warning for the operator, although the node is ready. */
   readonly warning?: string;
 }
 
 export interface DryRunStart {
   /** How recent the copied state must be. */
   readonly consistency: Consistency;
-  /** Time limit for that. Copying the state is not limited. */
+  /** Time limit for reaching that consistency. Copying the state has no time limit. */
   readonly deadlineMs: number;
   readonly limits: Limits;
-  /** Aborted when the caller is gone. */
+  /** Aborted when the caller disconnects. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Tries writes one after the other on a copy of the state, in a thread of its own. Call one method at a time. They reject with a
- * NodeError if the thread has ended.
+ * Runs writes in sequence against a copy of the state, in a worker thread. Call one method at a time. The methods
+ * reject with a NodeError if the thread has ended.
  */
 export interface DryRun {
   /** Takes an encoded DryRunRequest, and resolves to an encoded DryRunResponse. */
@@ -263,30 +271,36 @@ export interface GroupPort {
   /** The applied state. It doesn't change during one turn of the event loop. */
   readonly ledger: LedgerReader;
 
-  /** Commits one chunk. A follower forwards it to the leader, but never a second time if the first may have arrived. */
+  /**
+   * Commits one chunk. A follower forwards the chunk to the leader, but never resends it if the first attempt may have
+   * arrived.
+   */
   submit(request: SubmitRequest, deadlineMs: number): Promise<Committed>;
   /**
-   * Tries a chunk of ledger records (transfers and new accounts) on this node's state, in one turn of the event loop. While `look`
-   * runs, `ledger` shows the state after them. Then they are undone.
+   * Temporarily applies a chunk of ledger records (transfers and new accounts) to this node's state, within one event
+   * loop turn. While `inspect` runs, `ledger` shows the resulting state. Afterwards the records are rolled back.
    */
   dryRun?<T>(chunk: Buffer, look: (outcomes: Buffer) => T): T;
-  /** As `dryRun`, chunk after chunk: `apply` returns the outcomes of each. */
+  /** Like `dryRun`, but for several chunks in sequence. `apply` returns the outcomes of each chunk. */
   tryOut?<T>(work: (apply: (chunk: Buffer) => Buffer) => T): T;
   /** Resolves when the applied state of this node is recent enough. */
   barrier(consistency: Consistency, deadlineMs: number): Promise<void>;
   position(): NodePosition;
-  /** Answers a question about the history from the projection, when it has reached `needs`. Rejects if there is no projection. */
+  /**
+   * Runs a history query against the projection, once the projection has reached `needs`. Rejects if there is no
+   * projection.
+   */
   history?<Q extends HistoryQuestion>(question: Q, needs: AsOf, deadlineMs: number): Promise<AnswerTo<Q>>;
-  /** A token for `AT_LEAST` reads that have to see everything up to `index`. */
+  /** Returns a consistency token for `AT_LEAST` reads that must see everything up to `index`. */
   tokenFor(index: number): string;
 
   /** Reads committed records from an offset on: at least one if it exists, and as many more as fit into `maxBytes`. */
   readRecords(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage>;
   /** Resolves when the record at `offset` is applied here. Rejects when `signal` is aborted or the node stops. */
   waitForOffset(offset: number, signal: AbortSignal): Promise<void>;
-  /** Resolves to the offset after the last committed record of the cluster, when this node can read up to there. */
+  /** Resolves to the offset after the cluster's last committed record, once this node can read up to that offset. */
   leaderOffset(deadlineMs: number): Promise<number>;
-  /** Id of the node that leads the group, as far as this node has heard; empty if it does not know. */
+  /** Id of the group's leader as far as this node knows; empty if unknown. */
   leaderId(): string;
 
   /** The signed head of the log that this node has applied. */
@@ -295,62 +309,72 @@ export interface GroupPort {
   prove?(id: string, offset: number, kind: ProofKind): Promise<TransferProof>;
   /** The head as a C2SP checkpoint. */
   checkpoint?(): string;
-  /** Proves that the first `to` entries of the log continue the first `from`. `to` 0: all applied entries, with a new head. */
+  /**
+   * Proves that the first `to` entries of the log extend the first `from`. If `to` is 0, the proof covers all applied
+   * entries and includes a new head.
+   */
   continuation?(from: number, to: number, deadlineMs: number): Promise<Continuation>;
 }
 
-/** What a read needs of a group, or of a whole ledger. */
+/** The interface for reading from a group, or from a whole ledger. */
 export type ReadPort = Pick<GroupPort, 'ledger' | 'barrier' | 'position'>;
 
-/** Also waits for changes. */
+/** A ReadPort that can also wait for changes. */
 export type WatchPort = ReadPort & Pick<GroupPort, 'waitForOffset'>;
 
-/** What several partitions have answered together. */
+/** Combined result of a write to several partitions. */
 export interface PartitionedAnswer {
-  /** In the order of the commands. A command may be refused before it reaches a log; then this says why. */
+  /**
+   * One outcome per command, in order. A command that was refused before it reached a log has a ResultInfo with the
+   * reason.
+   */
   readonly outcomes: readonly (OutcomeRow | ResultInfo)[];
   readonly token: string;
-  /** Of the last command, in the log of its partition; -1 if it has none. */
+  /** Offset of the last command in its partition's log; -1 if it has none. */
   readonly offset: number;
-  /** Of the first command, if one partition has them all; otherwise -1. */
+  /** Offset of the first command if all commands went to one partition; otherwise -1. */
   readonly baseOffset: number;
   /** Time of the last batch; 0 if nothing reached a log. */
   readonly time: number;
 }
 
-/** What became of packed rows. */
+/** Result of submitting packed rows. */
 export interface PackedAnswer {
-  /** An outcome row for each, in their order. */
+  /** One outcome row per submitted row, in the same order. */
   readonly outcomes: Buffer;
   readonly token: string;
-  /** Of the first row, if all are in one partition; otherwise -1. */
+  /** Offset of the first row if all rows went to one partition; otherwise -1. */
   readonly baseOffset: number;
   /** Time of the last batch. */
   readonly time: number;
 }
 
-/** The ledger of a cluster that has several partitions, each of them a Raft group with this number. */
+/** The ledger of a cluster with several partitions. Partition N is Raft group N. */
 export interface LedgerPartitions {
   readonly count: number;
   /**
-   * For reads of some accounts: they wait only for the partitions of these, and name the position there. Take one for each watch.
-   * @param names normalised, at least one
+   * Returns a port for reading the given accounts. It waits only for their partitions, and reports positions only in
+   * those. Each watch needs its own port.
+   * @param names normalized account names, at least one
    */
   ofAccounts(names: readonly string[]): WatchPort;
-  /** For reads of one partition, also with a token that names others. */
+  /** Returns a port for reading one partition. It also accepts consistency tokens that cover other partitions. */
   readsOf(partition: number): ReadPort;
-  /** Commits each command in its partition. Those of one payer's partition are done in their order. */
+  /** Commits each command in its partition. Commands whose payers are in the same partition are applied in order. */
   submit(
     commands: readonly Command[],
     subject: string,
     deadlineMs: number,
     trace?: WriteTrace,
   ): Promise<PartitionedAnswer>;
-  /** The same for packed rows, which have been checked for their shape. */
+  /** Like `submit`, for packed rows whose format has already been validated. */
   submitRows(rows: Buffer, subject: string, deadlineMs: number, trace?: WriteTrace): Promise<PackedAnswer>;
-  /** As `GroupPort.dryRun`, with all steps of transfers between partitions. Throws a NodeError if this node lacks a partition. */
+  /**
+   * Like `GroupPort.dryRun`, including all steps of cross-partition transfers. Throws a NodeError if a partition is not
+   * open on this node.
+   */
   dryRun<T>(commands: readonly Command[], look: (outcomes: PartitionedAnswer['outcomes']) => T): T;
-  /** As `GroupPort.history`, of one partition: handles are those that it has. */
+  /** Like `GroupPort.history`, for one partition. Account handles are local to that partition. */
   history<Q extends HistoryQuestion>(
     partition: number,
     question: Q,
@@ -359,25 +383,29 @@ export interface LedgerPartitions {
   ): Promise<AnswerTo<Q>>;
 }
 
-/** A partition of a stream that a member of a named consumer reads. */
+/** A stream partition that is assigned to a member of a named consumer. */
 export interface AssignedPartition {
   readonly partition: number;
-  /** Differs if the partition was somebody else's meanwhile. */
+  /** Increases each time the partition is assigned, so a member can tell if another member had it in between. */
   readonly epoch: number;
-  /** Where to begin. */
+  /** Offset at which to start reading. */
   readonly nextOffset: number;
 }
 
 /** One member of a named consumer. The members share the partitions of a stream. */
 export interface ConsumerMembership {
   /**
-   * Resolves to what this member is to read, as soon as that is not `known` any more: none while others have everything, and
-   * when it has lost touch with the cluster. Rejects with the error that has ended the membership, or when `signal` is aborted.
+   * Resolves to this member's assignment as soon as it differs from `known`. The assignment is empty while other
+   * members have all partitions, and when this member has lost contact with the cluster. Rejects with the error that
+   * ended the membership, or when `signal` is aborted.
    */
   assigned(known: readonly AssignedPartition[] | undefined, signal: AbortSignal): Promise<readonly AssignedPartition[]>;
-  /** Everything in the partition before `nextOffset` is done. It is committed within about a second. */
+  /**
+   * Marks all records of the partition before `nextOffset` as processed. The position is committed within about a
+   * second.
+   */
   done(partition: number, nextOffset: number): void;
-  /** Commits what is done, and leaves the partitions to others. Never rejects. */
+  /** Commits the processed positions, and releases the partitions to other members. Never rejects. */
   leave(): Promise<void>;
 }
 
@@ -393,26 +421,32 @@ export interface ConsumerChange {
 /** A node, which is also the port of its group 0. */
 export interface NodePort extends GroupPort {
   readonly info: NodeInfo;
-  /** Undefined if the ledger has only one partition, group 0. Otherwise `ledger`, `barrier` and `position` are those of all. */
+  /**
+   * Undefined if the ledger has only one partition, group 0. Otherwise `ledger`, `barrier` and `position` cover all
+   * partitions.
+   */
   readonly partitions?: LedgerPartitions | undefined;
-  /** Filled by the APIs. */
+  /** Histogram of write latencies, which the APIs record. */
   readonly writeTimes?: WriteTimes;
-  /** Where webhooks may send; undefined for nowhere. */
+  /** The destinations that webhooks may send to; undefined if none is allowed. */
   readonly webhookTargets?: TargetRules | undefined;
 
   /**
-   * The group with this number, held by this node or by others. Throws a NodeError (NOT_FOUND, `GROUP_NOT_FOUND`) if the cluster has
-   * no such group.
+   * Returns the group with this number, whether it is local or remote. Throws a NodeError (NOT_FOUND,
+   * `GROUP_NOT_FOUND`) if the cluster has no such group.
    */
   group(number: number): GroupPort;
   /**
-   * Takes part in the consumer of this name.
-   * @param stream empty for the default one
+   * Joins the named consumer as a new member.
+   * @param stream empty for the default stream
    */
   joinConsumer?(consumer: string, stream: string, deadlineMs: number): Promise<ConsumerMembership>;
   /** Rejects with CONSUMER_ACTIVE while the consumer has members. */
   changeConsumer(change: ConsumerChange, deadlineMs: number): Promise<void>;
-  /** Copies the state, to try more records than `dryRun` accepts. Rejects with RESOURCE_EXHAUSTED if there is a copy already. */
+  /**
+   * Starts a dry run on a copy of the state, for more records than `dryRun` accepts. Rejects with RESOURCE_EXHAUSTED if
+   * one is already in progress.
+   */
   beginDryRun?(request: DryRunStart): Promise<DryRun>;
 
   servers(): readonly ServerView[];
@@ -426,7 +460,10 @@ export interface NodePort extends GroupPort {
   takeSnapshot?(deadlineMs: number): Promise<number>;
   /** Begins a backup, which includes everything that was acknowledged before the call. */
   backup?(deadlineMs: number): Promise<RunningBackup>;
-  /** Queries this node's projection, when it has reached the token. With an empty token, it does not wait. */
+  /**
+   * Queries this node's projection, once it has reached the consistency token. With an empty token, the query does not
+   * wait.
+   */
   readRows?(request: RowsRequest, token: string, deadlineMs: number): Promise<RowsAnswer>;
   readiness(): Readiness;
   /** The term in which this node leads group 0, or 0 if it does not. */
@@ -450,20 +487,20 @@ export type NodeErrorCode =
 interface NodeErrorOptions {
   /** How long the caller should wait before it tries again, if that makes sense. */
   readonly retryAfterMs?: number;
-  /** Facts for programs, such as `first_offset`. */
+  /** Machine-readable details, such as `first_offset`. */
   readonly details?: Readonly<Record<string, string>>;
   /** Path of the invalid field in the request. */
   readonly field?: string;
   readonly cause?: unknown;
 }
 
-/** The node could not do something: there is no leader, it is overloaded, … Results of the ledger are no errors. */
+/** A failure of the node, such as a missing leader or overload. Refusals by the ledger are results, not errors. */
 export class NodeError extends Error {
   readonly retryAfterMs: number | undefined;
   readonly details: Readonly<Record<string, string>>;
   readonly field: string | undefined;
 
-  /** @param reason for programs, such as `NO_LEADER`. It never changes; see docs/errors.md */
+  /** @param reason a stable, machine-readable identifier such as `NO_LEADER`; see docs/errors.md */
   constructor(
     readonly code: NodeErrorCode,
     readonly reason: string,
@@ -478,7 +515,10 @@ export class NodeError extends Error {
   }
 }
 
-/** @param what names what needs a ledger with one partition, in the plural */
+/**
+ * Returns the error for a feature that requires a single-partition ledger.
+ * @param feature name of the feature, in the plural
+ */
 export function onlyOnePartition(what: string): NodeError {
   const message = `${what} are not available yet for a ledger with several partitions, which this cluster has.`;
   return new NodeError('FAILED_PRECONDITION', 'LEDGER_PARTITIONED', message);

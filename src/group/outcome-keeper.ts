@@ -8,7 +8,7 @@ import type { FetchedBatch } from '../projection/source';
 import type { EventLog } from '../platform/environment';
 import { chunksOf, readWholeRows } from './plain-outcomes';
 
-/** An outcome on this node's disk is damaged or missing. */
+/** An outcome on this node's disk is corrupt or missing. */
 export class OutcomeDamageError extends Error {
   override readonly name = 'OutcomeDamageError';
 
@@ -32,22 +32,22 @@ interface OutcomeKeeperOptions {
   readonly events: EventLog;
 }
 
-/** Reads and verifies outcomes, and replaces damaged ones with those of a peer. */
+/** Reads and verifies outcomes, and replaces corrupt ones with a peer's copy. */
 export class OutcomeKeeper {
-  /** Repairs in progress by the index of the batch, so that several readers start only one. */
+  /** Repairs in progress, by batch index, so that concurrent readers share one repair. */
   private readonly repairs = new Map<number, Promise<boolean>>();
 
   constructor(private readonly options: OutcomeKeeperOptions) {}
 
   /**
-   * Returns `count` rows from `offset` on, with zeros for missing ones. Rejects with OutcomeDamageError if a row is damaged, and
-   * with LogRangeError if the log has dropped the records.
-   * @param batches those that have the records
+   * Returns `count` rows starting at `offset`, with zeros for missing ones. Rejects with OutcomeDamageError if a row is
+   * corrupt, and with LogRangeError if the log has dropped the records.
+   * @param batches the batches that contain the records
    */
   async read(offset: number, count: number, batches: readonly Buffer[]): Promise<Buffer> {
     const { log, outcomes } = this.options;
     const rows = await readWholeRows(offset, count, batches, (from, records) => outcomes.read(from, records));
-    // The rows of dropped records read as zeros, and that is no damage.
+    // The rows of dropped records read as zeros, which must not be mistaken for corruption.
     if (offset < log.firstOffset) {
       throw new LogRangeError('compacted', `Record ${offset} was dropped: the log begins with ${log.firstOffset}.`);
     }
@@ -56,14 +56,15 @@ export class OutcomeKeeper {
     return rows;
   }
 
-  /** The error for an outcome that must exist, but is all zeros. */
+  /** Returns the error for an outcome that must exist, but is all zeros. */
   damageAt(offset: number): OutcomeDamageError {
     return new OutcomeDamageError(offset, this.options.outcomes.placeOf(offset));
   }
 
   /**
-   * Replaces the outcomes of the batch that contains the record. Resolves to false if no peer has sent them, if the log has dropped
-   * the record, or if it is damaged there too. Then it is unknown which batch that is, until the next start has repaired the log.
+   * Replaces the outcomes of the batch that contains the record. Resolves to false if no peer provided them, if the log
+   * has dropped the record, or if the log is corrupt there too. In the last case, the batch can't be identified until
+   * the next startup repairs the log.
    */
   async repair(damage: OutcomeDamageError): Promise<boolean> {
     try {

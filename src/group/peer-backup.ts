@@ -1,4 +1,7 @@
-/** Backups of a group that is not on the node that was asked for one: it gets them from a member, piece by piece. */
+/**
+ * Backup of a group that has no replica on the node that got the request. That node fetches the backup from a member,
+ * piece by piece.
+ */
 import type { Scheduler } from '../platform/environment';
 import type { NodeId } from '../raft/core';
 import { CallError } from '../raft/transport';
@@ -6,7 +9,7 @@ import type { GroupBackup } from './group-backup';
 import { NodeError, type RunningBackup } from './node-port';
 import { type CallMember, decodeJson, encodeJson, numberField, PEER_CALLS } from './peer-calls';
 
-/** A member ends a backup of which nobody has taken a piece for so long. */
+/** A member aborts a backup if no piece was requested for this long. */
 const IDLE_MILLIS = 60_000;
 const PIECE_BYTES = 1 << 20;
 const PIECE_MILLIS = 30_000;
@@ -18,12 +21,15 @@ interface SentBackup {
   readonly running: RunningBackup;
   readonly pieces: AsyncIterator<Buffer>;
   readonly stopWatch: () => void;
-  /** What is left of the last piece. */
+  /** Bytes that were read from the backup but not sent yet. */
   rest: Buffer;
   isWanted: boolean;
 }
 
-/** Serves PEER_CALLS.backup: without a number it begins a backup, with one it sends the next piece, which is empty at the end. */
+/**
+ * Serves PEER_CALLS.backup. A request without a number starts a backup. A request with a number gets the next piece of
+ * that backup; an empty piece marks the end.
+ */
 export class BackupSender {
   private current: SentBackup | undefined;
   private begun = 0;
@@ -83,7 +89,7 @@ export class BackupSender {
   }
 }
 
-/** Rejects with NodeError if no member can make a backup. */
+/** Starts a backup on the first member that can make one. Rejects with NodeError if none can. */
 export async function backupFromMember(
   members: readonly NodeId[],
   call: CallMember,
@@ -96,7 +102,7 @@ export async function backupFromMember(
       const number = numberField(begun, 'number');
       const ask = (rest: object): Promise<Buffer> =>
         call(member, PEER_CALLS.backup, encodeJson({ number, ...rest }), PIECE_MILLIS);
-      // If the member does not hear this, it ends the backup by itself.
+      // If this call is lost, the member ends the backup after its idle timeout.
       const close = (): Promise<void> => ask({ isOver: true }).then(ignore, ignore);
       return { expectedBytes: numberField(begun, 'expectedBytes'), bytes: piecesFrom(() => ask({})), close };
     } catch (error) {
@@ -117,10 +123,10 @@ async function* piecesFrom(next: () => Promise<Buffer>): AsyncGenerator<Buffer, 
 }
 
 function lost(why: string, cause?: unknown): NodeError {
-  const message = `A part of the backup, which other nodes have, was not sent: ${why}. Begin the backup again.`;
+  const message = `A part of the backup could not be fetched from the nodes that store it: ${why}. Begin the backup again.`;
   return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MILLIS, cause });
 }
 
 function ignore(): void {
-  // Nobody waits for the answer.
+  // The result of the call is not needed.
 }

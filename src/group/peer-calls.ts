@@ -13,9 +13,9 @@ import {
 } from './node-port';
 
 export const PEER_CALLS = {
-  /** Asks who the node is and which rules it knows. Nodes without a cluster answer too. */
+  /** Asks for a node's identity and the rules version that it supports. Nodes without a cluster respond too. */
   identify: 1,
-  /** Takes a node into the cluster. Accepted only by a node that is looking for one. */
+  /** Admits a node to the cluster. Accepted only by a node that is looking for a cluster. */
   adopt: 2,
   /** Tells a node why it can't join. Accepted only by a node that is looking for a cluster. */
   refuse: 3,
@@ -43,31 +43,31 @@ export const PEER_CALLS = {
   attachmentBegin: 15,
   attachmentChunk: 16,
   attachmentFinish: 17,
-  /** Tells the leader of group 0 about a member of a named consumer, see ConsumerSessions. */
+  /** Sends the heartbeat of a consumer member to the leader of group 0, see ConsumerSessions. */
   consumerBeat: 18,
-  /** Gets the checks of the state, for StateComparison. */
+  /** Gets a node's state checks, see StateComparison. */
   checks: 20,
-  /** Founders agree on their cluster with these two, see FoundingVote. */
+  /** Bootstrap members use these two calls to agree on the initial cluster. */
   foundingPromise: 21,
   foundingAccept: 22,
-  /** Announces that cluster. */
+  /** Announces the cluster that the bootstrap members agreed on. */
   founded: 23,
-  /** Asks a member of a group how far it is; see member-position.ts. */
+  /** Gets the log position of a group member; see member-position.ts. */
   position: 24,
   /** Gets a backup of a group from a member, see peer-backup.ts. */
   backup: 27,
   /** Asks a node for the members of named consumers that it serves. */
   consumerMembers: 30,
-  /** As `submit`, with the traces that the write belongs to. Older programs don't know it. */
+  /** Like `submit`, with the traces that the write belongs to. Older versions don't support it. */
   submitTraced: 31,
-  /** Asks the leader of group 0 to reset or delete a named consumer. Programs know it since version 4 of the rules. */
+  /** Asks the leader of group 0 to reset or delete a named consumer. Supported by nodes that know rules version 4. */
   consumerChange: 40,
 } as const;
 
 /** Calls another member of the group with one of PEER_CALLS. Rejects with CallError. */
 export type CallMember = (to: NodeId, method: number, body: Buffer, deadlineMs: number) => Promise<Buffer>;
 
-/** The same with a short deadline, for questions that can be repeated later. */
+/** Like CallMember, with a short fixed timeout, for queries that can be retried later. */
 export type AskMember = (to: NodeId, method: number, body: Buffer) => Promise<Buffer>;
 
 /** A peer sent a body that this node can't read. */
@@ -91,7 +91,7 @@ export function encodeSubmit(request: SubmitRequest): Buffer {
   return body;
 }
 
-/** Checks the chunk as well, because a malformed one would stay in the log for ever. */
+/** Also validates the chunk, because a malformed one would stay in the log forever. */
 export function decodeSubmit(body: Buffer): SubmitRequest {
   need(body, 0, SUBMIT_HEADER);
   const type = body.readUInt8(0);
@@ -113,7 +113,7 @@ export function decodeSubmit(body: Buffer): SubmitRequest {
   return { type, kind: kind === 1 ? 'system' : 'records', subject, count, chunk };
 }
 
-/** u16 length; values of `traceparent`, with commas between them; the body of `submit`. */
+/** Format: u16 length, comma-separated `traceparent` values, then the body of `submit`. */
 export function encodeTraced(parents: readonly string[], submit: Buffer): Buffer {
   const text = Buffer.from(parents.slice(0, MOST_TRACES).join(','), 'latin1');
   const length = Buffer.allocUnsafe(2);
@@ -302,7 +302,7 @@ export function numberField(object: Readonly<Record<string, unknown>>, name: str
   return value;
 }
 
-/** The highest version of the rules that a node knows. Old programs don't send it, and know only version 1. */
+/** Returns the highest rules version that a node supports. Old versions omit the field, and support only version 1. */
 export function rulesVersionField(object: Readonly<Record<string, unknown>>): number {
   return object['rulesVersion'] === undefined ? 1 : numberField(object, 'rulesVersion');
 }

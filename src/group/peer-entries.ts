@@ -1,15 +1,16 @@
 /**
- * Raw log entries for a peer that repairs its log: batches as they are on the disk, committed or not.
+ * Raw log entries for a peer that repairs its log: batches as they are on disk, committed or not.
  *
- * The request is JSON with the first and the last index. The answer contains three u64, the first and last index of the answering
- * log and its commit index, and then the batches from the requested index on. If the log doesn't have that entry, there are none.
+ * The request is JSON with the first and the last index. The response starts with three u64: the first index, last
+ * index and commit index of the responder's log. The batches follow, starting at the requested index. If the log
+ * doesn't have that entry, there are none.
  */
 import { BatchFormatError, readHeader, verifyBatch } from '../log/batch';
 import { LogRangeError } from '../log/log-errors';
 import type { LogStore } from '../log/log-store';
 import { PeerBodyError, decodeJson, encodeJson, numberField } from './peer-calls';
 
-/** An answer ends after the batch that reaches this size, or before one that would not fit into a frame. */
+/** A response ends after the batch that reaches this size, or before a batch that would not fit into a frame. */
 const MAX_ANSWER_BYTES = 4 << 20;
 const ANSWER_HEADER = 24;
 
@@ -19,7 +20,7 @@ export interface PeerEntries {
   readonly lastIndex: number;
   /** The commit index that the peer knows. */
   readonly commit: number;
-  /** Verified batches without gaps from the requested index on; empty if the peer does not have it. */
+  /** Consecutive verified batches, starting at the requested index; empty if the peer does not have that entry. */
   readonly batches: readonly Buffer[];
 }
 
@@ -27,7 +28,7 @@ export function encodeEntriesRequest(from: number, to: number): Buffer {
   return encodeJson({ from, to });
 }
 
-/** Serves PEER_CALLS.entries. Rejects with LogDamageError if this log is damaged as well. */
+/** Serves PEER_CALLS.entries. Rejects with LogDamageError if this node's log is corrupt as well. */
 export async function serveEntries(log: LogStore, commit: number, body: Buffer): Promise<Buffer> {
   const request = decodeJson(body);
   const [from, to] = [numberField(request, 'from'), numberField(request, 'to')];
@@ -40,8 +41,8 @@ export async function serveEntries(log: LogStore, commit: number, body: Buffer):
 }
 
 /**
- * A node that has just started learns the commit index from a leader. Until then, it uses the commit index in its newest batch,
- * which the leader that wrote the batch knew.
+ * Returns the highest known commit index. A node that has just started has not heard it from a leader yet, so the
+ * commit index stored in the newest batch serves as a lower bound.
  */
 async function knownCommit(log: LogStore, commit: number): Promise<number> {
   const last = log.lastIndex < log.firstIndex ? undefined : (await readRange(log, log.lastIndex, log.lastIndex))[0];
@@ -53,13 +54,13 @@ async function readRange(log: LogStore, from: number, to: number): Promise<reado
     const batches = await log.read(from, MAX_ANSWER_BYTES);
     return batches.slice(0, Math.max(0, to - from + 1));
   } catch (error) {
-    // Retention dropped them during the read.
+    // Retention dropped the entries during the read.
     if (error instanceof LogRangeError) return [];
     throw error;
   }
 }
 
-/** Throws PeerBodyError if the answer is invalid. */
+/** Throws PeerBodyError if the response is invalid. */
 export function decodeEntries(body: Buffer, from: number): PeerEntries {
   if (body.length < ANSWER_HEADER) {
     throw new PeerBodyError(

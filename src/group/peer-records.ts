@@ -22,7 +22,7 @@ interface PeerRecordsOptions {
   readonly peers: () => readonly string[];
   readonly call: CallMember;
   readonly events: EventLog;
-  /** Milliseconds of a monotonic clock. */
+  /** Monotonic clock in milliseconds. */
   readonly now: () => number;
 }
 
@@ -36,7 +36,7 @@ const MAX_PEER_BYTES = 4 << 20;
 export class PeerRecords {
   constructor(private readonly options: PeerRecordsOptions) {}
 
-  /** Resolves to undefined if no peer has them. */
+  /** Fetches records from the first peer that has them. Resolves to undefined if no peer does. */
   async records(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage | undefined> {
     const body = encodeJson({ from, maxBytes: Math.min(maxBytes, MAX_PEER_BYTES) });
     return this.firstAnswer(PEER_CALLS.records, body, deadlineMs, (answer) => {
@@ -48,7 +48,7 @@ export class PeerRecords {
     });
   }
 
-  /** Rejects if no peer has them. */
+  /** Fetches batches and their outcomes from the first peer that has them. Rejects if no peer does. */
   async batches(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {
     const body = encodeJson({ fromIndex, maxBytes: Math.min(maxBytes, MAX_PEER_BYTES) });
     const found = await this.firstAnswer(PEER_CALLS.batches, body, BATCHES_DEADLINE_MILLIS, (answer) => {
@@ -72,7 +72,7 @@ export class PeerRecords {
     const parts: Buffer[] = [];
     let bytes = 0;
     for (const { batch, outcomes } of batches) {
-      // The outcomes of small records are larger than the batch, and the answer must fit into a frame.
+      // The outcomes of small records are larger than the batch itself, and the response must fit into a frame.
       if (bytes > 0 && bytes + batch.length + outcomes.length > MAX_PEER_BYTES) break;
       parts.push(batch, outcomes);
       bytes += batch.length + outcomes.length;
@@ -96,7 +96,7 @@ export class PeerRecords {
         if (found !== undefined) return found;
       } catch (error) {
         if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
-        events.debug({ peer, err: error }, 'a peer sent no older part of the log');
+        events.debug({ peer, err: error }, 'fetching older log entries from a peer failed');
       }
     }
     return undefined;

@@ -1,7 +1,7 @@
 /**
- * Most packed transfers are plain: they are done as their rows say, between accounts of one ledger. Their outcomes
- * follow from the log. So if all transfers of a large chunk are plain, only one row is stored for them: that of the
- * first, with the flag FOR_CHUNK.
+ * Compact storage of outcomes. Most packed transfers are plain: they succeed exactly as submitted, between accounts of
+ * one ledger, so their outcomes can be derived from the log. If all transfers of a large chunk are plain, only the
+ * first outcome row is stored, with the flag FOR_CHUNK.
  */
 import {
   DONE_WORD,
@@ -17,9 +17,12 @@ import { highWord, lowWord, word, wordsOf } from '../ledger/commands/words';
 import { BatchKind, payloadOf, readHeader } from '../log/batch';
 import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../log/chunk';
 
-/** Fewer rows take less time to write with those of the next chunk than a separate write does. */
+/**
+ * Minimum chunk size for compact storage. For smaller chunks, writing all rows along with the next chunk's is faster
+ * than a separate write.
+ */
 const LEAST_ROWS = 256;
-/** Where a packed row has its flags. */
+/** Byte offset of the flags in a packed row. */
 const FLAGS_AT = 60;
 
 /** Outcome rows as they are stored. */
@@ -37,8 +40,8 @@ interface PackedChunk {
 }
 
 /**
- * Returns what has to be stored.
- * @param rows sealed, for all records of the batch
+ * Returns the outcome rows that have to be stored for a batch.
+ * @param rows the sealed outcome rows of all records in the batch
  */
 export function rowsToStore(batch: Buffer, rows: Buffer): readonly StoredRows[] {
   const { baseOffset } = readHeader(batch);
@@ -60,8 +63,8 @@ export function rowsToStore(batch: Buffer, rows: Buffer): readonly StoredRows[] 
 }
 
 /**
- * Reads stored rows, and makes those that were left out.
- * @param batches all that have records in this range
+ * Reads stored rows, and reconstructs those that compact storage omitted.
+ * @param batches all batches that have records in this range
  * @param read returns stored rows, with zeros for missing ones
  */
 export async function readWholeRows(
@@ -78,7 +81,7 @@ export async function readWholeRows(
       const at = (from - offset) * OUTCOME_ROW_BYTES;
       if (from >= to || (isOutcomeRowSet(rows, at) && !isForChunk(rows, at))) continue;
       const first = from === chunk.offset ? rows.subarray(at, at + OUTCOME_ROW_BYTES) : await read(chunk.offset, 1);
-      // The caller reports a damaged row.
+      // Leave a corrupt row as it is, so that the caller reports it.
       if (!isForChunk(first) || firstUnsoundOutcome(first, chunk.offset) >= 0) continue;
       const made = plainRows(chunk, first);
       made.copy(rows, at, (from - chunk.offset) * OUTCOME_ROW_BYTES, (to - chunk.offset) * OUTCOME_ROW_BYTES);
@@ -101,7 +104,7 @@ function packedChunks(batch: Buffer): readonly PackedChunk[] {
   return found;
 }
 
-/** A malformed batch has no ledger records. Reading them reports the error. */
+/** Returns no chunks for a malformed batch. The error is reported when the records are read. */
 export function chunksOf(batch: Buffer): readonly Chunk[] {
   try {
     return iterateChunks(payloadOf(batch));
@@ -111,7 +114,10 @@ export function chunksOf(batch: Buffer): readonly Chunk[] {
   }
 }
 
-/** Whether all rows are those that `plainRows` makes. Flags of a transfer can change its amount. */
+/**
+ * Whether `plainRows` would reproduce all of these rows. A transfer with flags is never plain, since flags can change
+ * its amount.
+ */
 function isPlain({ count, body }: PackedChunk, rows: Buffer): boolean {
   const words = wordsOf(rows, rows.length);
   const ledger = word(words, 1);
@@ -135,7 +141,10 @@ function rowForChunk(rows: Buffer, offset: number): Buffer {
   return row;
 }
 
-/** @param first the row that is stored for the chunk */
+/**
+ * Reconstructs the outcome rows of a plain chunk.
+ * @param first the single row that is stored for the chunk
+ */
 function plainRows({ offset, count, body }: PackedChunk, first: Buffer): Buffer {
   const shared = wordsOf(first, OUTCOME_ROW_BYTES);
   const packed = wordsOf(body, body.length);

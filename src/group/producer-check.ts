@@ -6,12 +6,12 @@ import { decodeProducedRecord, type ProducerSequence } from '../log/produced-rec
 import type { AppendCheck, Judgement, LogProgress } from '../raft/replica/append-check';
 import { WriteRefusedError } from '../raft/replica/errors';
 
-/** Producers that wrote to a partition within a day. */
+/** Maximum number of producers that may write to a partition within a day. */
 export const MOST_PRODUCERS = 10_000;
-/** Idempotency keys that a partition remembers for a day. */
+/** Maximum number of idempotency keys that a partition remembers. Each key is kept for a day. */
 export const MOST_KEYS = 250_000;
 
-/** Why the records of a producer are refused, with the code of the error; see docs/errors.md. */
+/** Reasons for refusing a producer's records, each with its error code; see docs/errors.md. */
 const REFUSALS = {
   PRODUCER_SHUT_OUT: 'FAILED_PRECONDITION',
   PRODUCER_UNKNOWN: 'FAILED_PRECONDITION',
@@ -23,14 +23,14 @@ const REFUSALS = {
   TOO_MANY_IDEMPOTENCY_KEYS: 'RESOURCE_EXHAUSTED',
 } as const;
 
-/** The code of the error with this reason; undefined if no producer is refused for it. */
+/** Returns the error code for a reason, or undefined if the reason is not a producer refusal. */
 export function producerRefusal(reason: string): WriteRefusedError['code'] | undefined {
   return Object.hasOwn(REFUSALS, reason) ? REFUSALS[reason as keyof typeof REFUSALS] : undefined;
 }
 
-/** What records that are not applied yet will change. */
+/** Changes to the producer state from records that were accepted but are not applied yet. */
 class Unapplied {
-  /** Where they are in the log; Infinity until they are there. */
+  /** Log index of the records; Infinity until they are appended. */
   index = Infinity;
   readonly producers = new Map<bigint, Pick<ProducerSequence, 'epoch' | 'sequence'>>();
   /** The digests of the records, by their idempotency keys. */
@@ -40,12 +40,12 @@ class Unapplied {
 type RecordJudgement = 'new' | 'wait' | number | WriteRefusedError;
 
 /**
- * Recognises records that a producer sends again, by its sequence numbers or by keys of its own. What is applied is in the
- * ledger's state, on every node; this adds what the leader has appended since.
+ * Detects records that a producer resends, by sequence number or idempotency key. The ledger state on every node covers
+ * the applied records; this class also tracks the records that the leader has appended since.
  */
 export class ProducerCheck implements AppendCheck {
   private term = 0;
-  /** One for each entry, and at the end one for what is to be appended next. */
+  /** One element per unapplied entry, followed by those for records that are about to be appended. */
   private unapplied: Unapplied[] = [];
 
   /** @param machine the state that this node has applied */
@@ -61,9 +61,9 @@ export class ProducerCheck implements AppendCheck {
   judge(payload: Buffer, { term, appliedTerm, appliedIndex }: LogProgress): Judgement {
     if (term !== this.term) this.unapplied = [];
     this.term = term;
-    // Entries of earlier leaders, which are before the first of this one, may hold the same records.
+    // Entries from earlier terms may contain the same records, so wait until all of them are applied.
     if (appliedTerm !== term) return 'wait';
-    // A new group begins under the first rules, which remember no producers.
+    // A new group starts with the initial rules version, which does not track producers.
     if (this.machine.rulesVersion < KEEPS_STREAMS) return 'wait';
     this.unapplied = this.unapplied.filter(({ index }) => index > appliedIndex);
     const next = new Unapplied();
@@ -119,10 +119,11 @@ export class ProducerCheck implements AppendCheck {
   }
 }
 
-/** Records of one call are appended all or not at all, and their offsets follow each other. */
+/** Combines the decisions for the records of one call, which are appended atomically and at consecutive offsets. */
 function together(found: readonly RecordJudgement[]): Judgement {
   const refusals = found.filter((one) => one instanceof WriteRefusedError);
-  // After PARTLY_REPEATED the records are sent one by one, and those before a conflict would be appended.
+  // Report a reused key first. After PARTLY_REPEATED the records are resent one by one, and those before the conflict
+  // would be appended.
   const refused = refusals.find(({ reason }) => reason === 'IDEMPOTENCY_KEY_REUSED') ?? refusals[0];
   if (refused) return { refused };
   if (found.includes('wait')) return 'wait';
@@ -146,8 +147,8 @@ function shutOut(epoch: number, current: number): WriteRefusedError {
 function unknown(sequence: number): WriteRefusedError {
   return refusal(
     'PRODUCER_UNKNOWN',
-    `The partition knows no producer of this id, which begins at sequence 0, not ${sequence}. ` +
-      'It forgets a producer that writes nothing for a day; go on with a new id.',
+    `The partition does not know this producer id, so the sequence must start at 0, not ${sequence}. ` +
+      'A producer that writes nothing for a day is forgotten; continue with a new id.',
   );
 }
 
@@ -169,7 +170,7 @@ function partlyRepeated(): WriteRefusedError {
   );
 }
 
-/** @param offset of the first record; undefined if that is in the same request */
+/** @param offset offset of the record that first used the key; undefined if that record is in the same request */
 function keyReused(key: string, offset?: number): WriteRefusedError {
   const first = offset === undefined ? 'an earlier record of this request' : `the record at offset ${offset}`;
   return refusal(
@@ -182,13 +183,13 @@ function keyReused(key: string, offset?: number): WriteRefusedError {
 function tooManyProducers(): WriteRefusedError {
   return refusal(
     'TOO_MANY_PRODUCERS',
-    `${MOST_PRODUCERS} producers have written to this partition within a day, and no more are taken.`,
+    `${MOST_PRODUCERS} producers have written to this partition within a day, which is the limit.`,
   );
 }
 
 function tooManyKeys(): WriteRefusedError {
   return refusal(
     'TOO_MANY_IDEMPOTENCY_KEYS',
-    `This partition has ${MOST_KEYS} idempotency keys of the last day, and no more are taken.`,
+    `This partition has ${MOST_KEYS} idempotency keys from the last day, which is the limit.`,
   );
 }

@@ -10,11 +10,11 @@ const LONG_POLL_MILLIS = 1_000;
 
 interface ProjectionFeedOptions {
   readonly log: LogStore;
-  /** As for RecordReader. */
+  /** See `RecordReaderOptions.readOutcomes`. */
   readonly readOutcomes: OutcomeKeeper['read'];
-  /** Replaces damaged outcomes with those of a peer. Resolves to false if no peer has sent them. */
+  /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided one. */
   readonly repairOutcomes: (damage: OutcomeDamageError) => Promise<boolean>;
-  /** The error for a missing outcome. */
+  /** Returns the error for a missing outcome. */
   readonly damageAt: (offset: number) => OutcomeDamageError;
   readonly appliedIndex: () => number;
   readonly nextOffset: () => number;
@@ -35,7 +35,7 @@ export class ProjectionFeed implements ProjectionSource {
     return { batches, commitIndex: appliedIndex(), nextOffset: this.options.nextOffset() };
   }
 
-  /** Reads batches from this node's log; none if it begins later. */
+  /** Reads batches from this node's log. Returns none if the log starts after `fromIndex`. */
   async own(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {
     try {
       return await this.read(fromIndex, maxBytes);
@@ -73,7 +73,8 @@ export class ProjectionFeed implements ProjectionSource {
   }
 
   /**
-   * Resolves to no batches if this node's log is damaged, since a peer may have them.
+   * Reads from the local log and repairs corrupt outcomes. Returns no batches if the log itself is corrupt, so that the
+   * caller falls back to a peer.
    * @param repaired offset up to which outcomes were repaired
    */
   private async ownUnlessDamaged(fromIndex: number, maxBytes: number, repaired = -1): Promise<readonly FetchedBatch[]> {

@@ -1,7 +1,7 @@
 import { NodeError } from './node-port';
 import { CallError } from '../raft/transport';
 
-/** Isolates a node whose state differs from that of its peers. It answers no more calls until it is restarted. */
+/** Isolates a node whose state differs from that of its peers. The node refuses all calls until it is restarted. */
 export class Quarantine {
   private because: string | undefined;
   private readonly listeners: (() => void)[] = [];
@@ -27,7 +27,7 @@ export class Quarantine {
     throw new NodeError('UNAVAILABLE', 'STATE_DIVERGED', `${this.because} Ask another node.`);
   }
 
-  /** Wraps a handler of peer calls, which then refuses them during the quarantine. */
+  /** Wraps a peer call handler so that it refuses calls while the node is in quarantine. */
   guarded<C>(handler: (call: C) => Promise<Buffer>): (call: C) => Promise<Buffer> {
     return async (call) => {
       if (this.because === undefined) return handler(call);

@@ -4,10 +4,10 @@ import type { Replica } from '../raft/replica/replica';
 import { decodeToken, tokenInvalid } from './token';
 import { nodeErrorOf } from './write-forwarding';
 
-/** Maximum time that a stale read waits for the leader, if this node's state is too old for it. */
+/** Maximum time that a stale read waits for the leader when this node's state is older than the read allows. */
 const REFRESH_MILLIS = 500;
 
-/** Waits until this node's applied state is as recent as a read demands. */
+/** Waits until this node's applied state is as recent as a read requires. */
 export class ReadBarrier {
   constructor(
     private readonly replica: Pick<Replica, 'linearizable' | 'waitApplied' | 'staleness'>,

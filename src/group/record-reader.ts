@@ -10,11 +10,14 @@ import { OutcomeDamageError, type OutcomeKeeper } from './outcome-keeper';
 
 interface RecordReaderOptions {
   readonly log: LogStore;
-  /** Rejects with OutcomeDamageError if they are damaged, and with LogRangeError if the log has dropped the records. */
+  /**
+   * Reads outcome rows. Rejects with OutcomeDamageError if they are corrupt, and with LogRangeError if the log has
+   * dropped the records.
+   */
   readonly readOutcomes: OutcomeKeeper['read'];
-  /** Replaces damaged outcomes with those of a peer. Resolves to false if no peer has sent them. */
+  /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided one. */
   readonly repairOutcomes: (damage: OutcomeDamageError) => Promise<boolean>;
-  /** The error for a missing outcome. */
+  /** Returns the error for a missing outcome. */
   readonly damageAt: (offset: number) => OutcomeDamageError;
   readonly ledgerCodes: LedgerCodes;
   readonly holds: Holds;
@@ -43,7 +46,7 @@ export class RecordReader {
     if (found) return found;
     const { firstOffset } = this.options.log;
     if (from < firstOffset) return { records: [], firstOffset, nextOffset };
-    // With an empty page, a client that follows the log would repeat the call at once.
+    // Fail instead of returning an empty page, which would make a client that tails the log retry in a tight loop.
     throw new NodeError(
       'UNAVAILABLE',
       'NOT_READY',
@@ -53,7 +56,8 @@ export class RecordReader {
   }
 
   /**
-   * Resolves to undefined if this node's log begins later or is damaged, since a peer may have the records.
+   * Reads from the local log and repairs corrupt outcomes. Resolves to undefined if the log starts after `from` or is
+   * corrupt, so that the caller falls back to a peer.
    * @param repaired offset up to which outcomes were repaired
    */
   private async ownUnlessDamaged(from: number, maxBytes: number, repaired = -1): Promise<RecordPage | undefined> {
@@ -64,14 +68,14 @@ export class RecordReader {
     } catch (error) {
       if (error instanceof LogDamageError) return undefined;
       if (!(error instanceof OutcomeDamageError) || error.offset <= repaired) throw error;
-      // The next attempt may find more damage after this offset.
+      // The next attempt may find more corrupt outcomes after this offset.
       return (await this.options.repairOutcomes(error))
         ? this.ownUnlessDamaged(from, maxBytes, error.offset)
         : undefined;
     }
   }
 
-  /** Reads records from this node's log; none if it begins later. */
+  /** Reads records from this node's log. The page is empty if the log starts after `from`. */
   async own(from: number, maxBytes: number): Promise<RecordPage> {
     try {
       return await this.read(from, maxBytes);
@@ -105,7 +109,10 @@ export class RecordReader {
     return { records, firstOffset: log.firstOffset, nextOffset };
   }
 
-  /** Adds records of one batch from offset `from` on, up to `room` bytes. Resolves to the added bytes. */
+  /**
+   * Appends the records of one batch to `into`, starting at offset `from`, up to `remainingBytes`. Resolves to the
+   * number of bytes added.
+   */
   private async addRecords(
     batch: Buffer,
     header: BatchHeader,

@@ -9,7 +9,7 @@ import { type AskMember, PEER_CALLS, decodeJson, encodeJson, rulesVersionField, 
 interface RulesUpgradeOptions {
   readonly replica: Pick<Replica, 'id' | 'isLeader' | 'status' | 'appliedIndex' | 'linearizable' | 'submit'>;
   readonly rules: Rules;
-  /** The version that is in force on this node. */
+  /** Returns the rules version that is active on this node. */
   readonly activeVersion: () => number;
   readonly call: AskMember;
   readonly events: EventLog;
@@ -18,21 +18,21 @@ interface RulesUpgradeOptions {
 const DEADLINE_MILLIS = 5_000;
 
 /**
- * On the leader, switches to the newest version of the rules that all members know, by an entry in the log. It asks every member for
- * its version before that, including learners. If one does not answer, the switch waits, because that node may come back with an old
- * program. See docs/internals/upgrades.md.
+ * Runs on the leader and appends an entry that activates the newest rules version that all members support. It first
+ * queries every member, including learners. If one does not respond, the upgrade waits, because that node may come back
+ * with an old program. See docs/internals/upgrades.md.
  */
 export class RulesUpgrade {
   private busy = false;
-  /** The highest version that this node has proposed in its current leadership. */
+  /** The highest version that this node has proposed since it became leader. */
   private proposed = 0;
-  /** The result of an earlier proposal is known only when the log is applied up to here. */
+  /** The result of an earlier proposal is unknown until the log is applied up to this index. */
   private unknownUpTo = 0;
   private waitingFor = '';
 
   constructor(private readonly options: RulesUpgradeOptions) {}
 
-  /** The lowest version that a new member must know: it is in force, or soon will be. */
+  /** The lowest version that a new member must support: the active one, or the one about to be activated. */
   get required(): number {
     return Math.max(this.options.activeVersion(), this.options.replica.isLeader ? this.proposed : 0);
   }
@@ -47,7 +47,7 @@ export class RulesUpgrade {
       await this.upgrade();
     } catch (error) {
       if (!(error instanceof ReplicaError)) throw error;
-      // The next step tries again, here or on the next leader.
+      // The next step retries, on this node or on the next leader.
       events.debug({ reason: error.reason }, 'new rules were not switched on yet');
     } finally {
       this.busy = false;
@@ -56,13 +56,13 @@ export class RulesUpgrade {
 
   private async upgrade(): Promise<void> {
     const { replica, events, activeVersion } = this.options;
-    // Now the leader has applied every version that an earlier leader has committed.
+    // This barrier ensures that the leader has applied every version that an earlier leader committed.
     await replica.linearizable(DEADLINE_MILLIS);
     if (replica.appliedIndex < this.unknownUpTo) return;
     const { configuration, configurationIndex } = replica.status();
     const version = await this.supportedByAll(configuration.servers);
     const current = replica.status();
-    // A member that was added meanwhile has not been asked.
+    // Give up if the configuration has changed, because a newly added member has not been queried.
     if (!replica.isLeader || current.configurationIndex !== configurationIndex || version <= activeVersion()) return;
     this.proposed = version;
     this.unknownUpTo = Number.MAX_SAFE_INTEGER;
@@ -76,7 +76,7 @@ export class RulesUpgrade {
     }
   }
 
-  /** The highest version that all members know; 0 if one of them does not answer. */
+  /** Returns the highest version that all members support, or 0 if one of them does not respond. */
   private async supportedByAll(servers: readonly Server[]): Promise<number> {
     const versions = await Promise.all(servers.map((server) => this.supportedBy(server)));
     const lowest = Math.min(...versions.map((answer) => answer.version));

@@ -5,7 +5,7 @@ import type { IncomingCall } from '../raft/transport';
 import type { GroupStorage } from './group-storage';
 import { PEER_CALLS } from './peer-calls';
 
-/** The numbers of the calls, for SnapshotTransfer. */
+/** The peer call numbers that SnapshotTransfer uses. */
 export const SNAPSHOT_CALLS = {
   begin: PEER_CALLS.snapshotBegin,
   chunk: PEER_CALLS.snapshotChunk,
@@ -17,7 +17,7 @@ export const SNAPSHOT_CALLS = {
 
 type Surroundings = Pick<SnapshotTransferOptions, 'id' | 'group' | 'call' | 'pace' | 'events'>;
 
-/** Sends snapshots of this group to peers, and receives theirs. */
+/** Creates the SnapshotTransfer that sends this group's snapshots to peers and receives snapshots from them. */
 export function snapshotTransfer(
   { snapshots, ids, snapshotter, unread }: Pick<GroupStorage, 'snapshots' | 'ids' | 'snapshotter' | 'unread'>,
   replica: () => Pick<Replica, 'receive' | 'status' | 'snapshotArriving'>,

@@ -1,6 +1,6 @@
 /**
- * Nodes compare the checks of their states, see LogTree. The state of a majority of the voters is right. If a node differs, its
- * memory or its program has made an error, and it must not answer any more.
+ * Nodes compare digests of their states, see LogTree. The state that a majority of the voters has is taken as correct.
+ * A node that differs has suffered a memory error or a bug, and must stop serving requests.
  */
 import type { NodeId } from '../raft/core';
 import type { EventLog } from '../platform/environment';
@@ -23,14 +23,14 @@ interface StateComparisonOptions {
 type Checks = ReadonlyMap<number, string>;
 
 const DIGEST = /^[0-9a-f]{64}$/;
-/** Maximum number of checks in an answer. Peers keep fewer. */
+/** Maximum number of checks accepted in a response. Peers keep fewer than this. */
 const MAX_CHECKS = 1024;
 
 export class StateComparison {
   private busy = false;
   /** Index of the last check that was compared. */
   private settled = 0;
-  /** Nodes whose difference was logged. Once a node differs, all its later checks differ too. */
+  /** Nodes whose divergence was already logged. Once a node diverges, all its later checks differ too. */
   private readonly reported = new Set<string>();
 
   constructor(private readonly options: StateComparisonOptions) {}
@@ -72,7 +72,10 @@ export class StateComparison {
     }
   }
 
-  /** Resolves to undefined if the peer does not answer, or runs a version without this call. */
+  /**
+   * Fetches a voter's checks. Resolves to undefined if the voter does not respond, or runs a version that lacks this
+   * call.
+   */
   private async ask(voter: NodeId): Promise<Checks | undefined> {
     try {
       return checksIn(await this.options.call(voter, PEER_CALLS.checks, encodeJson({})));
@@ -83,7 +86,10 @@ export class StateComparison {
     }
   }
 
-  /** Returns false if too few voters have answered for this index. Then it is compared again later. */
+  /**
+   * Compares the digests at one index. Returns false if too few voters have reported one; the index is then compared
+   * again later.
+   */
   private judge(index: number, own: string, told: ReadonlyMap<NodeId, Checks>, voters: number): boolean {
     const digests = new Map<string, NodeId[]>();
     for (const [voter, checks] of told) {

@@ -11,14 +11,14 @@ interface StateWatchOptions {
   readonly checks: () => readonly StateCheck[];
   readonly call: AskMember;
   readonly nameOf: (id: NodeId) => string;
-  /** Starts to hand leadership over. */
+  /** Starts a leadership transfer. */
   readonly handOver: () => Promise<void>;
-  /** Prevents snapshots, which would store the wrong state. */
+  /** Prevents snapshots, which would persist the diverged state. */
   readonly forbidSnapshots: (why: string) => void;
   readonly events: EventLog;
 }
 
-/** Compares this node's state with that of its peers, and puts the node in quarantine if its state is wrong. */
+/** Compares this node's state with that of its peers, and quarantines the node if its state has diverged. */
 export class StateWatch {
   readonly quarantine = new Quarantine();
   readonly comparison: StateComparison;
@@ -41,7 +41,8 @@ export class StateWatch {
     await this.comparison.step();
     if (this.quarantine.why === undefined || !this.options.replica.isLeader) return;
     try {
-      // The node still votes and stores the log, which are not affected, so it can become leader.
+      // A quarantined node still votes and stores the log, which the divergence doesn't affect, so it can be elected
+      // leader.
       await this.options.handOver();
     } catch (error) {
       this.options.events.warn(

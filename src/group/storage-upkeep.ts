@@ -13,34 +13,37 @@ interface StorageUpkeepOptions {
   readonly snapshots: SnapshotStore;
   readonly snapshotter: Pick<Snapshotter, 'take' | 'upkeep' | 'isLogHeld'>;
   readonly appliedIndex: () => number;
-  /** Milliseconds; undefined to keep the log whatever its age. */
+  /** Maximum age of log entries in milliseconds. Undefined means no age limit. */
   readonly retentionAge: number | undefined;
-  /** The parts of the log that retention keeps longer. */
+  /** The parts of the log that retention must keep because a reader still needs them. */
   readonly unread?: UnreadLog | undefined;
-  /** The time of the log, see Replica.logMicros. */
+  /** Returns the current log time, see Replica.logMicros. */
   readonly logMicros: () => number;
   readonly scheduler: Pick<Scheduler, 'every'>;
   readonly events: EventLog;
-  /** Reserves disk space for a start on a full disk, see platform/ballast.ts. */
+  /** Creates the reserve file, which is deleted to free space when the node starts on a full disk. */
   readonly keepBallast?: () => Promise<void>;
   readonly space?: Pick<RoomOnDisk, 'hasRoomFor'>;
 }
 
-/** Interval between steps of the scrub. A step reads up to 1 MiB, so it reads up to 2 MiB per second. */
+/** Interval between scrub steps. A step reads up to 1 MiB, so the scrub reads at most 2 MiB per second. */
 const SCRUB_MILLIS = 500;
 const RETRY_MILLIS = 1_000;
 const AGE_MILLIS = 5_000;
 const BALLAST_MILLIS = 1_000;
 const PLACE_MILLIS = 1_000;
 
-/** Periodic work on the storage: the scrub, retention by age, the ballast, and snapshots that failed on a full disk. */
+/**
+ * Periodic storage maintenance: scrubbing, age-based retention, creating the reserve file, and retrying snapshots that
+ * failed on a full disk.
+ */
 export class StorageUpkeep {
   private readonly age: AgeRetention | undefined;
   private readonly scrub: LogScrub;
   private ageing: Promise<void> | undefined;
   private ballast: Promise<void> | undefined;
   private stops: (() => void)[] = [];
-  /** Number of batches in the last check whether the log is busy. */
+  /** The log's batch count at the last call of `isBusy`. */
   private lastBatches = 0;
 
   constructor(private readonly options: StorageUpkeepOptions) {
@@ -102,13 +105,16 @@ export class StorageUpkeep {
       });
   }
 
-  /** Only a start deletes the ballast, so it is created once. As long as the log is smaller, a start needs no ballast. */
+  /**
+   * Creates the reserve file. Once is enough, because it is deleted only at startup. It is not needed while the log is
+   * smaller than the reserve.
+   */
   private makeBallast(): void {
     const { log, space, keepBallast, events } = this.options;
     if (this.ballast || !keepBallast || !space?.hasRoomFor(BALLAST_BYTES)) return;
     if (log.segmentViews().reduce((sum, { bytes }) => sum + bytes, 0) < BALLAST_BYTES) return;
     this.ballast = keepBallast().catch((error: unknown) => {
-      events.warn({ err: error }, 'the ballast was not created: a start on a full disk may fail');
+      events.warn({ err: error }, 'the reserve file (ballast) was not created: starting on a full disk may fail');
     });
   }
 

@@ -1,9 +1,11 @@
 /**
- * Tokens say which state an answer reflects. They are 20 bytes in base64url: u8 version, the group in 3 bytes (the highest one first,
- * then u16), u64 Raft index, and the first 8 bytes of the cluster id. They are neither secret nor a permission.
+ * A consistency token identifies the state that a response reflects. It is 20 bytes in base64url: u8 version, the group
+ * in 3 bytes (the high byte, then the low u16), u64 Raft index, and the first 8 bytes of the cluster id. It is not
+ * secret and grants no permissions.
  *
- * An answer from several partitions of the ledger has a position in each. Its token begins with version 2 and the first 8 bytes of
- * the cluster id; then follow u16 partition and u48 index for each, big-endian, in ascending order.
+ * A response from several ledger partitions has a position in each. Its token starts with version 2 and the first 8
+ * bytes of the cluster id, followed by a big-endian u16 partition and u48 index for each position, in ascending order
+ * of partition.
  */
 import { type GroupPosition, NodeError } from './node-port';
 
@@ -29,7 +31,10 @@ export function encodeToken(clusterId: string, position: GroupPosition): string 
   return bytes.toString('base64url');
 }
 
-/** Returns the position, or a sentence that says why this node can't use the token. The projection's views say the same. */
+/**
+ * Returns the position, or a message that says why this node can't use the token. The projection's SQL views use the
+ * same messages.
+ */
 export function decodeToken(clusterId: string, token: string): GroupPosition | string {
   if (!/^[A-Za-z0-9_-]{27}$/.test(token)) return 'the token is not one that a node of this software gave';
   const bytes = Buffer.from(token, 'base64url');
@@ -44,7 +49,7 @@ export function decodeToken(clusterId: string, token: string): GroupPosition | s
   return { group: (bytes.readUInt8(1) << 16) | bytes.readUInt16LE(2), index: Number(index) };
 }
 
-/** @param positions at least one, and one for each partition */
+/** @param positions at least one position, and at most one per partition */
 export function encodePositions(clusterId: string, positions: readonly GroupPosition[]): string {
   const [first] = positions;
   if (first === undefined || positions.length > MOST_POSITIONS) {
@@ -63,7 +68,7 @@ export function encodePositions(clusterId: string, positions: readonly GroupPosi
   return bytes.toString('base64url');
 }
 
-/** As `decodeToken`, also for a token with several positions. */
+/** Like `decodeToken`, but also accepts a token with several positions. */
 export function decodePositions(clusterId: string, token: string): readonly GroupPosition[] | string {
   const isText = /^[A-Za-z0-9_-]+$/.test(token) && token.length <= MAX_TOKEN_LENGTH;
   const bytes = Buffer.from(isText ? token : '', 'base64url');

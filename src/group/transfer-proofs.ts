@@ -17,10 +17,10 @@ interface TransferProofsOptions {
   readonly clusterId: () => string;
   readonly nodeId: string;
   readonly log: Pick<LogStore, 'indexOfOffset'>;
-  /** A function, because a snapshot may replace the tree. */
+  /** Returns the current tree. This is a function because a snapshot may replace the tree. */
   readonly tree: () => MerkleTree;
   readonly nextOffset: () => number;
-  /** Reads one or more batches and their outcomes, from this node's log or a peer. Rejects if nobody has them. */
+  /** Reads one or more batches and their outcomes, from this node's log or from a peer. Rejects if no node has them. */
   readonly load: (fromIndex: number, maxBytes: number) => Promise<readonly FetchedBatch[]>;
   readonly nowMicros: () => number;
 }
@@ -28,16 +28,16 @@ interface TransferProofsOptions {
 /** Maximum number of waiting calls, because a proof may have to read 128 batches. */
 const MAX_WAITING = 16;
 const READ_BYTES = 4 << 20;
-/** Blocks whose leaves are remembered, with about 12 KB each. To read one takes up to 128 batches. */
+/** Number of blocks whose leaves are cached, at about 12 KB each. A cache miss reads up to 128 batches. */
 const REMEMBERED_BLOCKS = 64;
 /** A proof must fit into one message. */
 const MAX_PROOF_BYTES = 12 << 20;
 
-/** Signs heads, and proves that transfers are under one and that one continues another. */
+/** Signs log heads, and creates inclusion proofs for transfers and consistency proofs between heads. */
 export class TransferProofs {
   private turn: Promise<unknown> = Promise.resolve();
   private waiting = 0;
-  /** Leaves of complete blocks, which never change. Those used last come last. */
+  /** LRU cache of the leaves of complete blocks, which never change. The most recently used block comes last. */
   private readonly remembered = new Map<number, Buffer[]>();
 
   constructor(private readonly options: TransferProofsOptions) {}
@@ -50,7 +50,7 @@ export class TransferProofs {
     return signHead({ ...head, nextOffset: nextOffset(), time: nowMicros() }, key);
   }
 
-  /** The same head as a note that public witnesses can sign. */
+  /** Returns the head as a checkpoint that public witnesses can cosign. */
   checkpoint(): string {
     const { group, key, clusterId, tree } = this.options;
     return signCheckpoint({ clusterId: clusterId(), group, size: tree().size, root: tree().root() }, key);
@@ -65,14 +65,14 @@ export class TransferProofs {
   }
 
   /**
-   * Proves that the first `to` entries of the log continue the first `from`. Rejects with NodeError.
-   * @param to 0 for all applied entries, with a new head for them
+   * Proves that the first `to` entries of the log extend the first `from`. Rejects with NodeError.
+   * @param to 0 to cover all applied entries and include a new head for them
    */
   continuation(from: number, to: number): Promise<Continuation> {
     return this.inTurn(() => this.connect(from, to));
   }
 
-  /** One proof is made at a time. */
+  /** Queues the work, so that only one proof is created at a time. */
   private inTurn<T>(make: () => Promise<T>): Promise<T> {
     if (this.waiting >= MAX_WAITING) {
       const message = `${MAX_WAITING} calls are already waiting for proofs; try again in a moment.`;
@@ -94,12 +94,15 @@ export class TransferProofs {
     if (!isTransferAt(batch, record, id))
       throw onlyOnePartition('Proofs of transfers in a cross-partition transaction');
     const leaves = tree().leavesNeeded(index - 1) && (await this.leavesOf(Math.floor((index - 1) / BLOCK_LEAVES)));
-    // There is no await between path and head, so both are of the same tree.
+    // There is no await between computing the path and the head, so both describe the same tree.
     const path = tree().path(index - 1, leaves);
     return { id, batch, outcomes, record, path, head: this.head() };
   }
 
-  /** The batch may come from a peer, so the node checks it against its own tree before it signs anything of it. */
+  /**
+   * Reduces a proof to a signed excerpt with a single record. The batch may come from a peer, so the node verifies it
+   * against its own tree before signing.
+   */
   private excerptOf(proof: TransferProof): TransferProof {
     const { id, head } = proof;
     const logged = recordOfBatch(proof);
@@ -111,7 +114,7 @@ export class TransferProofs {
     const { tree } = this.options;
     if (Math.max(from, to) > tree().size) throw beyondTheLog(Math.max(from, to), tree().size);
     const blocks = new Map<number, Buffer[]>();
-    // During a read, the last block of the tree may become complete, and its leaves are then needed too.
+    // Loop, because the last block of the tree may become complete during a read, and its leaves are then needed too.
     for (;;) {
       const missing = [...tree().blocksCutBy(from, to)].find((block) => !blocks.has(block));
       if (missing === undefined) break;

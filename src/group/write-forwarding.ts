@@ -18,20 +18,20 @@ import {
   decodeTraced,
 } from './peer-calls';
 
-/** What the leader of a partition of the ledger does for transfers to other partitions. */
+/** Hooks through which the leader of a ledger partition handles cross-partition transfers. */
 export interface CrossingWrites {
-  /** Called before a chunk is written. Throws a NodeError if too many transfers are under way. */
+  /** Called before a chunk is written. Throws a NodeError if too many transfers are in flight. */
   admit(chunk: Buffer): void;
   /** Waits for the final outcomes of the transfers in a chunk. */
   complete(committed: Committed, chunk: Buffer, deadlineMs: number, trace?: WriteTrace): Promise<Committed>;
 }
 
-/** What a node that sends traces adds to those of a write. */
+/** Tracing hooks for writes. Present only if the node exports traces. */
 export interface WriteTracing {
   readonly group: number;
-  /** When the newest entry was committed, by the clock of the writes. */
+  /** Returns when the newest entry was committed, on the same clock as `WriteForwardingOptions.now`. */
   readonly committedAt: () => number;
-  /** Goes on with the traces of a write that another node has forwarded. Undefined if none of them was sampled. */
+  /** Resumes the traces of a write that another node has forwarded. Returns undefined if none of them is sampled. */
   readonly resume: (parents: readonly string[]) => WriteTrace | undefined;
 }
 
@@ -43,30 +43,33 @@ interface WriteForwardingOptions {
   readonly tracing?: WriteTracing | undefined;
   /** The version of the rules that this node has applied. */
   readonly rulesVersion: () => number;
-  /** Resolves after `millis`, or as soon as there is another leader. */
+  /** Resolves after `millis`, or as soon as the leader changes. */
   readonly leaderChange: (millis: number) => Promise<void>;
-  /** Only if the ledger has several partitions. */
+  /** Present only if the ledger has several partitions. */
   readonly crossings?: CrossingWrites | undefined;
 }
 
 /** Maximum pause before the next attempt. It ends early when there is a new leader. */
 const RETRY_MILLIS = 25;
 
-/** With these errors, the write was certainly not done, so it can be repeated. */
+/** Errors that guarantee that the write was not committed, so it can be retried. */
 const NOT_DONE: ReadonlySet<string> = new Set<ReplicaErrorReason>([
   'NOT_LEADER',
   'NO_LEADER',
   'NOT_COMMITTED',
   'STOPPING',
 ]);
-/** Errors of the transport for a request that arrived but was not handled. */
+/** Transport errors for a request that arrived but was not handled. */
 const NOT_HANDLED: ReadonlySet<string> = new Set(['METHOD_UNKNOWN', 'GROUP_UNKNOWN', 'PEER_OVERLOADED']);
 
-/** The leader can't read the forwarded write, because it runs an incompatible version of the program. The write was not done. */
+/**
+ * The leader can't decode the forwarded write, because it runs an incompatible version. The write was not committed.
+ */
 const NOT_UNDERSTOOD = 'FORWARDED_WRITE_MALFORMED';
 
 /**
- * Takes a write to the leader: this node's own replica, or another node. Repeats it only if it was certainly not done before.
+ * Routes a write to the leader, which is this node's own replica or another node. Retries only if the previous attempt
+ * was certainly not committed.
  */
 export class WriteForwarding {
   constructor(private readonly options: WriteForwardingOptions) {}
@@ -90,8 +93,9 @@ export class WriteForwarding {
   }
 
   /**
-   * The subject goes into the chunk here, before any hop: the leader writes what it is given. Older rules know no subjects, and
-   * whoever has applied newer ones gets an answer only from a leader that has them in its log.
+   * Embeds the subject in the chunk before any forwarding, because the leader appends the chunk unchanged. Older rules
+   * versions don't support subjects. Checking this node's version is enough: once it has applied the newer rules, only
+   * a leader that has them in its log can commit the write.
    */
   private signed(request: SubmitRequest): SubmitRequest {
     const { subject } = request;
@@ -100,7 +104,7 @@ export class WriteForwarding {
       throw new NodeError(
         'INVALID_ARGUMENT',
         'SUBJECT_INVALID',
-        `The name that you are authenticated by has more than ${SUBJECT_MAX_BYTES} bytes, or a zero in it.`,
+        `The authenticated subject is longer than ${SUBJECT_MAX_BYTES} bytes, or contains a NUL character.`,
       );
     }
     return { ...request, chunk: withSubject(request.chunk, subject) };
@@ -135,7 +139,7 @@ export class WriteForwarding {
     }
   }
 
-  /** Resolves to a message if the write was certainly not done. */
+  /** Makes one attempt. Resolves to an error message if the write was certainly not committed and can be retried. */
   private async attempt(leader: NodeId, request: SubmitRequest, remaining: number): Promise<Committed | string> {
     if (leader === this.options.replica.id) {
       try {
@@ -143,7 +147,7 @@ export class WriteForwarding {
       } catch (error) {
         if (error instanceof WriteRefusedError) throw new NodeError(error.code, error.reason, error.message);
         if (!(error instanceof ReplicaError)) throw error;
-        // This node is stopping, so the caller should use another one.
+        // STOPPING is not retried here: this node is shutting down, so the caller should use another one.
         if (NOT_DONE.has(error.reason) && error.reason !== 'STOPPING') return error.message;
         throw nodeErrorOf(error);
       }
@@ -168,7 +172,8 @@ export class WriteForwarding {
     try {
       return await call(leader, PEER_CALLS.submitTraced, encodeTraced(trace.parents, body), remaining);
     } catch (error) {
-      // The leader runs an older program, and has not done the write.
+      // METHOD_UNKNOWN means that the leader runs an older version and has not executed the write. Resend it without
+      // traces.
       if (!(error instanceof CallError) || error.reason !== 'METHOD_UNKNOWN') throw error;
       return call(leader, PEER_CALLS.submit, body, Math.max(1, until - now()));
     }
@@ -252,7 +257,7 @@ function leaderDiskFull(message: string): NodeError {
   return new NodeError('RESOURCE_EXHAUSTED', 'DISK_FULL', message, { retryAfterMs: 1_000 });
 }
 
-/** Converts an error of the replica. */
+/** Converts a ReplicaError to a NodeError. */
 export function nodeErrorOf(error: ReplicaError): NodeError {
   switch (error.reason) {
     case 'OVERLOADED':

@@ -3,7 +3,7 @@ import { encodePositions } from '../group/token';
 import { type LedgerReader } from '../ledger/reader';
 
 interface AccountsPortOptions {
-  /** Those of the accounts, in ascending order; at least one. */
+  /** The partitions of the accounts, in ascending order; at least one. */
   readonly partitions: readonly number[];
   /** The state of the whole ledger. */
   readonly ledger: LedgerReader;
@@ -13,10 +13,10 @@ interface AccountsPortOptions {
   readonly reached: (partition: number, consistency: Consistency, deadlineMs: number) => Promise<void>;
 }
 
-/** For reads of some accounts: waits only for their partitions. */
+/** A port for reading specific accounts. It waits only for the partitions that contain them. */
 export class AccountsPort implements WatchPort {
   readonly ledger: LedgerReader;
-  /** The last offset in each partition when the position was last asked for. */
+  /** The last offset in each partition, as of the most recent call of `position`. */
   private told: readonly number[] = [];
 
   constructor(private readonly options: AccountsPortOptions) {
@@ -32,7 +32,7 @@ export class AccountsPort implements WatchPort {
     await Promise.all(waited.map((partition) => reached(partition, consistency, deadlineMs)));
   }
 
-  /** The offset is that in the first of the partitions. */
+  /** The offset refers to the first of the partitions. The consistency token covers all of them. */
   position(): NodePosition {
     const { partitions, port, clusterId } = this.options;
     const positions = partitions.map((partition) => ({ group: partition, ...port(partition).position() }));
@@ -41,7 +41,10 @@ export class AccountsPort implements WatchPort {
     return { ...(positions[0] as NodePosition), token: encodePositions(clusterId(), indexes) };
   }
 
-  /** Resolves when any of the partitions has a record after the last position that was told, whatever `offset` is. */
+  /**
+   * Resolves when any of the partitions has a record after the position that `position` last returned. The offset
+   * argument is ignored.
+   */
   async waitForOffset(_offset: number, signal: AbortSignal): Promise<void> {
     const { partitions, port } = this.options;
     const others = new AbortController();

@@ -1,10 +1,12 @@
 /**
- * Finds where the logs of a ledger's partitions agree. A record of one partition can follow from a record of another one: the payee is
- * credited because the payer's partition has decided so. The first record must not be kept without the second one, or money would be
- * made or lost. What is kept without what follows from it does no harm, since the next leader goes on from there (see crossing.ts).
+ * Finds a consistent cut across the logs of a ledger's partitions. A record in one partition can depend on a record in
+ * another: the payee is credited because the payer's partition decided so. A record must not be kept without the record
+ * it depends on, or money would be created or lost. Keeping a record without its dependents is harmless, since the next
+ * leader resumes from there (see cross-transfer.ts).
  *
- * Such a record says what its sender had seen (see seen-offsets.ts). A sender has only seen what was committed, so if the ends of all
- * partitions are looked up after a moment, nothing that was committed before that moment is cut off.
+ * A dependent record lists the offsets that its sender had seen (see seen-offsets.ts). A sender sees only committed
+ * records. So if the ends of all partitions are read after some point in time, the cut keeps everything that was
+ * committed before that point.
  */
 import { type SeenOffset, seenIn } from '../ledger/commands/seen-offsets';
 import { BatchKind, payloadOf, readHeader } from '../log/batch';
@@ -16,7 +18,7 @@ export interface PartitionEnd {
   readonly nextOffset: number;
 }
 
-/** An entry that follows from records of partitions. */
+/** An entry that depends on records in other partitions. */
 export interface FollowingEntry {
   readonly index: number;
   /** Offset of its first record. */
@@ -25,11 +27,11 @@ export interface FollowingEntry {
 }
 
 export interface PartitionLog extends PartitionEnd {
-  /** In ascending order. */
+  /** The dependent entries of this log, in ascending order. */
   readonly following: readonly FollowingEntry[];
 }
 
-/** @returns the last ends, for each partition, at which every record is there that another one follows from */
+/** Returns, for each partition, the latest end at which every kept record also has all of its dependencies. */
 export function consistentCut(logs: readonly PartitionLog[]): readonly PartitionEnd[] {
   const ends: PartitionEnd[] = logs.map(({ lastIndex, nextOffset }) => ({ lastIndex, nextOffset }));
   const isThere = ({ partition, nextOffset }: SeenOffset): boolean => nextOffset <= (ends[partition]?.nextOffset ?? 0);
@@ -46,18 +48,18 @@ export function consistentCut(logs: readonly PartitionLog[]): readonly Partition
   return ends;
 }
 
-/** @returns undefined if nothing in the batch says what it follows from */
+/** Returns the dependencies of a batch, or undefined if it declares none. */
 export function followingEntry(batch: Buffer): FollowingEntry | undefined {
   const { kind, index, baseOffset } = readHeader(batch);
   if (kind !== BatchKind.Records) return undefined;
   const seen = chunksIn(payloadOf(batch)).flatMap((chunk) =>
-    // Whoever sends several steps says it once, in the first.
+    // The sender of several steps lists the dependencies only once, in the first record of the chunk.
     chunk.type === RecordType.Ledger && chunk.width === 0 ? seenIn(chunk.record(0)) : [],
   );
   return seen.length === 0 ? undefined : { index, baseOffset, seen };
 }
 
-/** None if the payload is malformed: then the ledger has refused all of it. */
+/** Returns no chunks for a malformed payload, because the ledger has refused all of it. */
 function chunksIn(payload: Buffer): readonly Chunk[] {
   try {
     return iterateChunks(payload);

@@ -24,36 +24,44 @@ export interface ConsumerDeskOptions {
   readonly catalog: () => CatalogReader;
   /** Calls another member of group 0. */
   readonly call: CallMember;
-  /** Milliseconds of a clock that never goes back. */
+  /** Monotonic clock in milliseconds. */
   readonly now: () => number;
-  /** Runs `task` once after this many milliseconds. */
+  /** Runs `task` once after `millis` milliseconds. */
   readonly after: (millis: number, task: () => void) => void;
   readonly signal: () => Pick<ChangeSignal, 'next' | 'notify'>;
-  /** A member that is silent for so long has died, and others get its partitions. The same on all nodes. */
+  /**
+   * Session timeout: a member that sends no heartbeat for this long is considered dead, and its partitions are
+   * reassigned. It must be the same on all nodes.
+   */
   readonly sessionMillis: number;
-  /** A random name that nobody else has. */
+  /** Returns a unique random member name. */
   readonly newName: () => string;
-  /** Of the ledger, and so of the default stream; 1 by default. */
+  /** Number of ledger partitions, which is also that of the default stream. Defaults to 1. */
   readonly ledgerPartitions?: number | undefined;
   /** The other members of group 0. */
   readonly others: () => readonly NodeId[];
-  /** Whether the process of this node has certainly ended, and with it the members that it served. */
+  /**
+   * Whether the process of the given node has certainly exited, which also ends the consumer members that it served.
+   */
   readonly hasEnded: (node: NodeId) => boolean;
 }
 
 const ASK_MILLIS = 1_000;
 
-/** Takes callers of this node into named consumers, and serves the members of other nodes while this one leads group 0. */
+/**
+ * Joins this node's clients to named consumers. While this node leads group 0, it also handles the heartbeats of
+ * members on other nodes.
+ */
 export class ConsumerDesk {
   private readonly sessions: ConsumerSessions;
-  /** Those whose callers are connected to this node. */
+  /** The members whose clients are connected to this node. */
   private readonly members = new Set<ConsumerMember>();
 
   constructor(private readonly options: ConsumerDeskOptions) {
     this.sessions = new ConsumerSessions({ ...options, askMembers: () => this.askMembers() });
   }
 
-  /** Rejects with a NodeError. */
+  /** Adds a member to the consumer. Rejects with a NodeError. */
   async join(consumer: string, stream: string, deadlineMs: number): Promise<ConsumerMembership> {
     if (!isStreamName(consumer)) {
       const message = 'The name of a consumer has 1 to 128 letters, digits, ".", "_" and "-".';
@@ -78,7 +86,10 @@ export class ConsumerDesk {
     return [...this.members].map((member) => member.report());
   }
 
-  /** So that a new leader of group 0 need not wait for a session to find out who is there. */
+  /**
+   * Collects the members from all nodes, so that a new leader of group 0 need not wait for a session timeout to
+   * discover them.
+   */
   private async askMembers(): Promise<KnownMembers> {
     const { others, call, hasEnded } = this.options;
     const ask = async (node: NodeId): Promise<readonly Beat[] | undefined> => {
@@ -95,7 +106,7 @@ export class ConsumerDesk {
     return { beats, areAll: answers.every((answer) => answer !== undefined) };
   }
 
-  /** Serves PEER_CALLS.consumerBeat. */
+  /** Serves PEER_CALLS.consumerHeartbeat. */
   async serve(body: Buffer): Promise<Buffer> {
     return encodeJson(await this.sessions.beat(decodeBeat(body)).catch(throwAsCallError));
   }
@@ -106,7 +117,7 @@ export class ConsumerDesk {
     return encodeJson({});
   }
 
-  /** Resets or deletes a consumer, on the leader of group 0. Rejects with a NodeError. */
+  /** Resets or deletes a consumer through the leader of group 0. Rejects with a NodeError. */
   async change(change: ConsumerChange, deadlineMs: number): Promise<void> {
     const { replica, call } = this.options;
     const { leaderId } = replica;
@@ -139,7 +150,10 @@ function throwAsCallError(error: unknown): never {
   throw new CallError(code, error.reason, error.message, { sent: true });
 }
 
-/** What the leader says of the consumer itself. After any other error, the next beat may succeed. */
+/**
+ * Reasons for which the leader refuses a request outright, with their error codes. After any other error, the next
+ * heartbeat may succeed.
+ */
 const REFUSALS: ReadonlyMap<string, NodeError['code']> = new Map([
   ['STREAM_NOT_FOUND', 'NOT_FOUND'],
   ['CONSUMER_NOT_FOUND', 'NOT_FOUND'],
@@ -156,7 +170,7 @@ function nodeErrorOf(error: unknown): unknown {
 }
 
 function noLeader(why: string): NodeError {
-  const message = `The leader of group 0, which keeps the consumers, did not answer (${why}).`;
+  const message = `The leader of group 0, which coordinates consumers, did not answer (${why}).`;
   return new NodeError('UNAVAILABLE', 'NO_LEADER', message, { retryAfterMs: 500 });
 }
 

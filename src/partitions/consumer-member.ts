@@ -7,13 +7,13 @@ import { type Beat } from './consumer-sharing';
 export interface ConsumerMemberOptions {
   readonly consumer: string;
   readonly stream: string;
-  /** Random, of this member alone. */
+  /** A random name that is unique to this member. */
   readonly name: string;
-  /** Asks the leader of group 0. Rejects with a NodeError. */
+  /** Sends a heartbeat to the leader of group 0. Rejects with a NodeError. */
   readonly beat: (beat: Beat, deadlineMs: number) => Promise<BeatAnswer>;
-  /** Whoever the leader has not heard for so long has lost its partitions. */
+  /** Session timeout: if the leader gets no heartbeat for this long, it reassigns the member's partitions. */
   readonly sessionMillis: number;
-  /** Milliseconds of a clock that never goes back. */
+  /** Monotonic clock in milliseconds. */
   readonly now: () => number;
   readonly signal: () => Pick<ChangeSignal, 'next' | 'notify'>;
 }
@@ -21,7 +21,7 @@ export interface ConsumerMemberOptions {
 const BEAT_DEADLINE_MILLIS = 2_000;
 const SOON_MILLIS = 200;
 const LONG_MILLIS = 60_000;
-/** The same beat would end with the same error again. */
+/** Error codes that are not retried, because the same heartbeat would fail again. */
 const FINAL: ReadonlySet<string> = new Set<NodeError['code']>([
   'NOT_FOUND',
   'RESOURCE_EXHAUSTED',
@@ -29,17 +29,17 @@ const FINAL: ReadonlySet<string> = new Set<NodeError['code']>([
   'INVALID_ARGUMENT',
 ]);
 
-/** A member of a named consumer, on the node that its caller is connected to. It beats until it leaves. */
+/** A member of a named consumer, on the node that its client is connected to. It sends heartbeats until it leaves. */
 export class ConsumerMember implements ConsumerMembership {
   private held: readonly AssignedPartition[] = [];
-  /** Not read any more, but the leader doesn't know yet. */
+  /** Partitions that this member has stopped reading, but has not yet reported to the leader as released. */
   private gaveBack: readonly AssignedPartition[] = [];
-  /** Everything before these offsets is done. */
+  /** For each assignment, the offset before which all records are processed. */
   private readonly reached = new WeakMap<AssignedPartition, number>();
   private round = 0;
   private createdAt = 0;
   private againMillis = 0;
-  /** When the last beat that was answered had been sent. */
+  /** When the last acknowledged heartbeat was sent. */
   private heardAt: number;
   private ended: Error | undefined;
   private isLeaving = false;
@@ -53,7 +53,7 @@ export class ConsumerMember implements ConsumerMembership {
     this.heardAt = options.now();
   }
 
-  /** Rejects with a NodeError if the cluster does not take the member before the deadline. */
+  /** Rejects with a NodeError if the cluster does not accept the member before the deadline. */
   static async join(options: ConsumerMemberOptions, deadlineMs: number): Promise<ConsumerMember> {
     const member = new ConsumerMember(options);
     const until = options.now() + deadlineMs;
@@ -70,12 +70,12 @@ export class ConsumerMember implements ConsumerMembership {
     return member;
   }
 
-  /** Whether it has left, or was ended. */
+  /** Whether the member has left, or was ended by an error. */
   get isOver(): boolean {
     return this.isLeaving || this.ended !== undefined;
   }
 
-  /** What a new leader has to know of it. */
+  /** Returns the member's state, for a new leader. */
   report(): Beat {
     const { consumer, stream, name: member } = this.options;
     const holds = this.held.map((assigned) => ({ ...assigned, nextOffset: this.reachedIn(assigned) }));
@@ -117,12 +117,13 @@ export class ConsumerMember implements ConsumerMembership {
     try {
       await this.beat(BEAT_DEADLINE_MILLIS);
     } catch (error) {
-      // Then the others get the partitions when the session ends, and repeat what was not committed.
+      // If this heartbeat fails, the partitions are reassigned after the session timeout, and the new owners reprocess
+      // the uncommitted records.
       if (!(error instanceof NodeError)) throw error;
     }
   }
 
-  /** Resolves when the member leaves or is ended. */
+  /** Sends heartbeats until the member leaves or is ended by an error. */
   private async keepBeating(): Promise<void> {
     while (!this.isLeaving && this.ended === undefined) {
       await this.leaving.next(this.gaveBack.length > 0 ? SOON_MILLIS : this.againMillis);
@@ -172,7 +173,7 @@ export class ConsumerMember implements ConsumerMembership {
     return this.reached.get(assigned) ?? assigned.nextOffset;
   }
 
-  /** Others may have its partitions from now on. */
+  /** Releases all partitions, because the leader may reassign them from now on. */
   private giveUpAll(): void {
     this.gaveBack = [...this.gaveBack, ...this.held];
     this.hold([]);

@@ -9,13 +9,13 @@ import { type Replica } from '../raft/replica/replica';
 import { type Beat, MOST_MEMBERS, PartitionSharing } from './consumer-sharing';
 import { PositionWriter } from './position-writer';
 
-/** What a member has from now on. */
+/** The leader's response to a heartbeat, with the member's current assignment. */
 export interface BeatAnswer {
   /** When the stream was created. */
   readonly createdAt: number;
-  /** `nextOffset` is where to go on if it is new. */
+  /** The assigned partitions. For a newly assigned one, `nextOffset` is where to start reading. */
   readonly partitions: readonly PartitionPosition[];
-  /** When the next beat is due. */
+  /** Milliseconds until the next heartbeat is due. */
   readonly againMillis: number;
 }
 
@@ -24,41 +24,44 @@ export interface FirstReplica extends Pick<Replica, 'id' | 'isLeader' | 'leaderI
   status(): Pick<CoreStatus, 'term'>;
 }
 
-/** What the nodes say of the members that they serve. */
+/** The consumer members that the nodes have reported. */
 export interface KnownMembers {
   readonly beats: readonly Beat[];
-  /** No member can be anywhere else. */
+  /** True if the list is complete, because every node has responded or is known to have exited. */
   readonly areAll: boolean;
 }
 
 interface ConsumerSessionsOptions {
   readonly replica: FirstReplica;
   readonly catalog: () => CatalogReader;
-  /** Milliseconds of a clock that never goes back. */
+  /** Monotonic clock in milliseconds. */
   readonly now: () => number;
   readonly after: (millis: number, task: () => void) => void;
-  /** Who does not beat for so long has died, and others get its partitions. */
+  /**
+   * Session timeout: a member that sends no heartbeat for this long is considered dead, and its partitions are
+   * reassigned.
+   */
   readonly sessionMillis: number;
-  /** Of the ledger, and so of the default stream; 1 by default. */
+  /** Number of ledger partitions, which is also that of the default stream. Defaults to 1. */
   readonly ledgerPartitions?: number | undefined;
-  /** Asks all nodes. Never rejects. */
+  /** Collects the members from all nodes. Never rejects. */
   readonly askMembers: () => Promise<KnownMembers>;
 }
 
 const BEATS_A_SESSION = 6;
-/** While partitions change hands. */
+/** A member that is waiting for partitions sends heartbeats more often, so that rebalancing finishes quickly. */
 const SOON_BEATS_A_SESSION = 30;
 const CATCH_UP_MILLIS = 2_000;
 
 interface Session {
   /** When the stream was created. */
   readonly createdAt: number;
-  /** In which this node leads, and gives the partitions. */
+  /** The term in which this node, as leader, assigns the partitions. */
   readonly term: number;
   readonly sharing: PartitionSharing;
 }
 
-/** `createdAt` is that of the stream, or 0 for any stream of that name. */
+/** Identifies a consumer. `createdAt` is the stream's creation time, or 0 to match any stream of that name. */
 type ConsumerName = Pick<Beat, 'consumer' | 'stream' | 'createdAt'>;
 
 interface StoredPositions {
@@ -68,14 +71,14 @@ interface StoredPositions {
 }
 
 /**
- * The members of named consumers, on the leader of group 0. It gives each partition of a stream to one of them. Positions
- * and epochs are in the log; who is there, only in memory.
+ * Tracks the members of named consumers on the leader of group 0, and assigns each partition of a stream to one member.
+ * Positions and epochs are stored in the log; membership is kept only in memory.
  */
 export class ConsumerSessions {
   private readonly writer: PositionWriter;
-  /** By stream and consumer. */
+  /** Keyed by stream and consumer. */
   private readonly sessions = new Map<string, Session>();
-  /** The term that they belong to. */
+  /** The term that the sessions belong to. */
   private term = 0;
   private learnsUntil = 0;
   private learning: { readonly term: number; readonly members: Promise<KnownMembers> } | undefined;
@@ -85,8 +88,8 @@ export class ConsumerSessions {
   }
 
   /**
-   * Takes the beat of a member. Rejects with ReplicaError (also where this node does not lead) or, if the member can't go
-   * on, with NodeError.
+   * Handles a member's heartbeat. Rejects with NodeError if the member can't continue, and with ReplicaError for
+   * replication errors, including when this node is not the leader.
    */
   async beat(beat: Beat): Promise<BeatAnswer> {
     await this.lead();
@@ -100,7 +103,7 @@ export class ConsumerSessions {
     return this.answer(beat, sharing);
   }
 
-  /** Resets or deletes a consumer that has no members. Rejects as `beat` does. */
+  /** Resets or deletes a consumer that has no members. Rejects like `heartbeat`. */
   async change({ consumer, stream, to }: ConsumerChange): Promise<void> {
     await this.lead();
     const name = { consumer, stream, createdAt: 0 };
@@ -127,7 +130,10 @@ export class ConsumerSessions {
     if (session.sharing.isOver && this.sessions.get(keyOf(name)) === session) this.sessions.delete(keyOf(name));
   }
 
-  /** Resolves when this node leads and knows everything that earlier leaders have committed. */
+  /**
+   * Resolves when this node is the leader and has applied everything that earlier leaders committed. In a new term, it
+   * first rebuilds the sessions.
+   */
   private async lead(): Promise<void> {
     const { replica, now, sessionMillis, askMembers } = this.options;
     const { term } = replica.status();
@@ -139,12 +145,12 @@ export class ConsumerSessions {
     if (term === this.term) return;
     if (this.learning?.term !== term) this.learning = { term, members: askMembers() };
     const { beats, areAll } = await this.learning.members;
-    // Another beat may have waited for the same answers.
+    // A concurrent heartbeat may have waited for the same responses and already rebuilt the sessions.
     if (term === this.term || this.learning?.term !== term) return;
     this.learning = undefined;
     this.term = term;
     this.sessions.clear();
-    // Members that nobody knows of keep their partitions until their sessions end.
+    // If a node did not respond, its members are unknown and keep their partitions for one session timeout.
     this.learnsUntil = areAll ? 0 : now() + sessionMillis;
     for (const beat of beats) this.know(beat);
   }
@@ -153,7 +159,7 @@ export class ConsumerSessions {
     try {
       this.sessionWithRoom(beat).sharing.know(beat, this.options.now());
     } catch (error) {
-      // Its stream was deleted, which its next beat will be told.
+      // The member's stream was deleted. Its next heartbeat will get that error.
       if (!(error instanceof NodeError)) throw error;
     }
   }
@@ -170,7 +176,7 @@ export class ConsumerSessions {
   private sessionWithRoom(beat: Beat): Session {
     const session = this.sessionOf(beat);
     if (!session.sharing.hasRoomFor(beat.member)) {
-      const message = `"${beat.consumer}" has ${MOST_MEMBERS} members, and no more are taken.`;
+      const message = `"${beat.consumer}" has ${MOST_MEMBERS} members, which is the limit.`;
       throw new NodeError('RESOURCE_EXHAUSTED', 'TOO_MANY_CONSUMERS', message);
     }
     return session;
@@ -194,12 +200,12 @@ export class ConsumerSessions {
       sharing.settled(claims, result === ResultCode.OK);
     }
     if (result === ResultCode.OK) return;
-    // What this node believes of the epochs is wrong, so it has to learn them again.
+    // This node's view of the epochs is stale. Resetting the term forces the sessions to be rebuilt.
     if (result === ResultCode.EXISTS) this.term = 0;
     throw notCommitted(result, consumer, stream);
   }
 
-  /** What the state has of the consumer; zeros if it is new. */
+  /** Returns the consumer's committed epochs and offsets, which are zeros for a new consumer. */
   private stored({ consumer, stream, createdAt }: ConsumerName): StoredPositions {
     const catalog = this.options.catalog();
     const { ledgerPartitions = 1 } = this.options;
@@ -208,7 +214,7 @@ export class ConsumerSessions {
     if (!found || (createdAt !== 0 && createdAt !== found.createdAt)) throw streamNotFound(stream);
     const zeros = found.partitions.map(() => 0);
     const known = catalog.consumer(consumer, stream);
-    // The state has only the partitions of the ledger that the consumer has begun with.
+    // The state lists only the ledger partitions that the consumer has started reading, so pad the rest with zeros.
     const whole = (some: Iterable<number> = []): readonly number[] => Object.assign([...zeros], [...some]);
     return { createdAt: found.createdAt, epochs: whole(known?.epochs), offsets: whole(known?.offsets) };
   }
@@ -251,7 +257,7 @@ function notCommitted(result: ResultCode, consumer: string, stream: string): Nod
       return new NodeError(
         'RESOURCE_EXHAUSTED',
         'TOO_MANY_CONSUMERS',
-        `The cluster keeps ${MOST_POSITIONS} positions, one for each consumer and partition, and no more are taken.`,
+        `The cluster keeps ${MOST_POSITIONS} positions, one for each consumer and partition, which is the limit.`,
       );
     case ResultCode.MALFORMED_RECORD:
       return new NodeError(
@@ -260,6 +266,6 @@ function notCommitted(result: ResultCode, consumer: string, stream: string): Nod
         'Not every node of the cluster runs a version that knows named consumers. Upgrade all of them, then try again.',
       );
     default:
-      return new NodeError('UNAVAILABLE', 'NO_LEADER', `The partitions of "${consumer}" were given to others.`);
+      return new NodeError('UNAVAILABLE', 'NO_LEADER', `The partitions of "${consumer}" were reassigned.`);
   }
 }

@@ -1,22 +1,25 @@
 import { type PartitionPosition } from '../ledger/commands/commands';
 
-/** Of one consumer. */
+/** Maximum number of members of one consumer. */
 export const MOST_MEMBERS = 1_000;
 
-/** What a member of a named consumer tells the leader of group 0 about itself, regularly. */
+/** The heartbeat that a member of a named consumer regularly sends to the leader of group 0. */
 export interface Beat {
-  /** Names that the members share. The stream is empty for the default one. */
+  /** `consumer` and `stream` identify the consumer. `stream` is empty for the default stream. */
   readonly consumer: string;
   readonly stream: string;
-  /** When that stream was created, from the first answer: another one may have its name now. */
+  /**
+   * The stream's creation time, from the first response. It detects a stream that was deleted and recreated under the
+   * same name.
+   */
   readonly createdAt: number;
-  /** Random, of this member alone. */
+  /** A random name that is unique to this member. */
   readonly member: string;
-  /** Counts its beats, so that the leader recognises one that was under way for long. */
+  /** Sequence number of the heartbeat, so that the leader can ignore a delayed one. */
   readonly round: number;
-  /** The partitions that it reads, and how far it is. */
+  /** The partitions that the member is reading, with its position in each. */
   readonly holds: readonly PartitionPosition[];
-  /** Those that it has stopped reading since the last beat that was answered. */
+  /** The partitions that the member has released since its last acknowledged heartbeat. */
   readonly gaveBack: readonly PartitionPosition[];
   readonly leaves: boolean;
 }
@@ -25,43 +28,43 @@ interface Member {
   readonly name: string;
   round: number;
   seenAt: number;
-  /** Number of partitions that it owns. */
+  /** Number of partitions that the member owns. */
   slots: number;
 }
 
 interface Slot {
-  /** Whoever has the partition, or is getting it. */
+  /** The member that owns the partition, or is about to. */
   owner?: Member | undefined;
-  /** The highest that anybody was ever given. */
+  /** The highest epoch that was ever assigned for the partition. */
   epoch: number;
-  /** `claimed`: its new epoch is not in the log yet. `asked`: its owner is to give it back. */
+  /** `claimed`: the new epoch is not committed yet. `asked`: the owner was asked to release the partition. */
   state: 'free' | 'claimed' | 'held' | 'asked';
 }
 
 interface Changes {
   /** Positions that the member may commit. */
   readonly done: readonly PartitionPosition[];
-  /** A higher epoch for each partition that the member is to get. */
+  /** A new, higher epoch for each partition that is being assigned to the member. */
   readonly claims: readonly PartitionPosition[];
 }
 
 /**
- * How the members of one consumer share the partitions of a stream. A partition goes from one member to another only after
- * the first has given it back, has left, or was silent for a session. The new one gets a higher epoch, without which it can't
- * commit positions.
+ * Assigns the partitions of a stream to the members of one consumer. A partition moves to another member only after its
+ * owner has released it, has left, or has timed out. The new owner gets a higher epoch, which it needs to commit
+ * positions.
  *
- * Only the leader of group 0 has this, in memory. The next leader learns from the beats who has what.
+ * This state exists only in the memory of the leader of group 0. The next leader rebuilds it from the heartbeats.
  */
 export class PartitionSharing {
   private readonly members = new Map<string, Member>();
   private readonly slots: readonly Slot[];
   private readonly learnsUntil: number;
-  /** Times that partitions were claimed, and the claims are not in the log yet, or nobody knows. */
+  /** Number of claim writes that are not committed yet, or whose outcome is unknown. */
   private unsettled = 0;
 
   /**
-   * @param epochs of the partitions in the state
-   * @param learnsUntil until then, members may turn up that have partitions from an earlier leader
+   * @param epochs the committed epoch of each partition
+   * @param discoveryEndsAt until this time, members may appear that own partitions assigned by an earlier leader
    */
   constructor(
     epochs: readonly number[],
@@ -72,7 +75,7 @@ export class PartitionSharing {
     this.learnsUntil = epochs.some((epoch) => epoch > 0) ? learnsUntil : 0;
   }
 
-  /** Whether a new one would begin where this one ends: with the epochs that are in the log. */
+  /** Whether this object can be discarded, because a new one built from the committed epochs would be equivalent. */
   get isOver(): boolean {
     return this.members.size === 0 && this.unsettled === 0;
   }
@@ -81,7 +84,7 @@ export class PartitionSharing {
     return this.members.size < MOST_MEMBERS || this.members.has(name);
   }
 
-  /** Takes a beat. What it returns has to be committed. */
+  /** Handles a heartbeat. The caller must commit the returned changes. */
   take(beat: Beat, now: number): Changes {
     this.expire(now);
     const member = this.members.get(beat.member) ?? { name: beat.member, round: 0, seenAt: now, slots: 0 };
@@ -110,8 +113,8 @@ export class PartitionSharing {
   }
 
   /**
-   * Takes a new epoch for each of these partitions, so that late positions of earlier members do not count. The result has to be
-   * committed and `settled`, like the claims of a member.
+   * Raises the epoch of each of these partitions, so that late commits from earlier members are ignored. The caller
+   * must commit the result and pass it to `resolveClaims`, like the claims of a member.
    */
   fence(positions: readonly Omit<PartitionPosition, 'epoch'>[]): readonly PartitionPosition[] {
     const claims = positions.flatMap(({ partition, nextOffset }) => {
@@ -122,14 +125,20 @@ export class PartitionSharing {
     return claims;
   }
 
-  /** A member that an earlier leader had. The beat that it sent last may still arrive. */
+  /**
+   * Restores a member that joined under an earlier leader. The heartbeat that it sent last may still arrive, and must
+   * be accepted.
+   */
   know({ member: name, round, holds }: Beat, now: number): void {
     const member = this.members.get(name) ?? { name, round: round - 1, seenAt: now, slots: 0 };
     this.members.set(name, member);
     this.adopt(holds, member);
   }
 
-  /** Claims are in the log, or may not be: then they are given up, and their epochs are never used. */
+  /**
+   * Records the outcome of writing claims. Claims that may not have been committed are abandoned, and their epochs are
+   * never reused.
+   */
   settled(claims: readonly PartitionPosition[], isCommitted: boolean): void {
     if (claims.length > 0 && isCommitted) this.unsettled -= 1;
     for (const { partition, epoch } of claims) {
@@ -147,7 +156,7 @@ export class PartitionSharing {
     );
   }
 
-  /** Whether the member is to get more than it has. */
+  /** Whether the member has fewer partitions than its share. */
   isWaiting(name: string): boolean {
     const member = this.members.get(name);
     return member !== undefined && this.heldBy(name).length < this.shareOf(member);
@@ -162,7 +171,7 @@ export class PartitionSharing {
     for (const slot of this.slotsOf(member)) release(slot);
   }
 
-  /** A member goes on with what an earlier leader gave it, as long as nobody else has it. */
+  /** Lets a member keep the partitions that an earlier leader assigned to it, unless another member owns them now. */
   private adopt(holds: readonly PartitionPosition[], member: Member): void {
     for (const { partition, epoch } of holds) {
       const slot = this.slots[partition];
@@ -171,7 +180,10 @@ export class PartitionSharing {
     }
   }
 
-  /** Positions with an old epoch don't count. After a member has left, its last ones do, until somebody else begins. */
+  /**
+   * Whether the member may commit this position. One with an old epoch is ignored. A member that has left may commit
+   * its final positions until the partition is reassigned.
+   */
   private counts({ partition, epoch }: PartitionPosition, member: Member): boolean {
     const slot = this.slots[partition];
     return slot !== undefined && slot.epoch === epoch && (slot.owner === undefined || slot.owner === member);
@@ -203,7 +215,10 @@ export class PartitionSharing {
     return claims;
   }
 
-  /** All have the same number of partitions, or one more: those who have most already, so that few partitions move. */
+  /**
+   * Returns how many partitions the member should own. Shares differ by at most one, and the larger ones go to the
+   * members that already own the most, so that few partitions move.
+   */
   private shareOf(member: Member): number {
     const { members, slots } = this;
     const order = [...members.values()].sort((a, b) => b.slots - a.slots);

@@ -24,46 +24,55 @@ import { type End, type Proposal, SpreadGroup } from './spread-group';
 interface CrossingDriverOptions {
   /** Number of the payer's partition. */
   readonly partition: number;
-  /** What this node has applied of it. */
+  /** Returns this node's applied state of that partition. */
   readonly ledger: () => Pick<
     LedgerReader,
     'crossing' | 'crossingStarts' | 'ledgers' | 'nextOffset' | 'oldestCrossing'
   >;
-  /** Any partition of the ledger, also the payer's. Throws a NodeError if there is none with this number. */
+  /**
+   * Returns any partition of the ledger, including the payer's. Throws a NodeError if there is none with this number.
+   */
   readonly partitionAt: (partition: number) => CrossingPartition;
   /** Whether this node leads the payer's partition. */
   readonly isLeader: () => boolean;
   readonly time: CrossingTime;
   readonly events: EventLog;
-  /** After so long without an answer from a payee's partition, a linked group is cancelled. */
+  /** A transaction is cancelled if a payee's partition does not respond within this many milliseconds. */
   readonly silenceMillis?: number | undefined;
 }
 
-/** How each transfer of a group ended, by its start. Undefined if this node can no longer find out: another one goes on with it. */
+/**
+ * The final result of each transfer of a transaction, by start offset. Undefined if this node can no longer find out,
+ * because another leader has taken over.
+ */
 type Ended = ReadonlyMap<number, End> | undefined;
 
 const SILENCE_MILLIS = 30_000;
 const FIRST_PAUSE_MILLIS = 20;
 const LONGEST_PAUSE_MILLIS = 1_000;
 const LOOK_MILLIS = 500;
-/** Nobody waits for transfers to be forgotten, so many are in one record. */
+/**
+ * Delay before completed transfers are removed from the state. No caller waits for that, so many are batched into one
+ * record.
+ */
 const FINISH_MILLIS = 200;
 const MOST_FINISHED = 1_000;
-/** How long an answer is kept for a retry that was submitted before the transfer was forgotten. */
+/** How long a result is cached, for a retry that was submitted before the transfer was removed from the state. */
 const KEPT_MILLIS = 5_000;
-/** Each takes about a kilobyte in both partitions. */
+/** Maximum number of cross-partition transfers in flight. Each takes about a kilobyte in both partitions. */
 export const MOST_CROSSINGS = 50_000;
 
 /**
- * Takes the transfers that begin in one partition through their steps (see crossing.ts), on its leader. Everything it needs is in the
- * partition's state, and every step can be repeated, so any node can go on where another one has stopped.
+ * Runs on a partition's leader, and drives the cross-partition transfers that start there through their steps (see
+ * cross-transfer.ts). All it needs is in the partition's state, and every step is idempotent, so any node can resume
+ * where another one stopped.
  */
 export class CrossingDriver implements CrossingAnswers, SeenPartitions {
   private readonly lanes = new Map<number, CrossingLane>();
-  /** How far other partitions were when they answered last. */
+  /** The next offset of each other partition, as of its latest response. */
   private readonly answered = new Map<number, number>();
   private readonly driven = new Map<number, Promise<Ended>>();
-  /** By the start of the transfer. */
+  /** Keyed by the start offset of the transfer. */
   private readonly traces = new Map<number, WriteTrace>();
   private finished: number[] = [];
   private stopped = false;
@@ -71,7 +80,10 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
 
   constructor(private readonly options: CrossingDriverOptions) {}
 
-  /** Goes on with the transfers that other leaders have left open, now and whenever this node becomes the leader. */
+  /**
+   * Resumes the transfers that earlier leaders left open. Checks now and then periodically, since this node may become
+   * leader at any time.
+   */
   start(): void {
     this.resume();
     this.stopLooking = this.options.time.after(LOOK_MILLIS, () => this.start());
@@ -82,19 +94,22 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
     this.stopLooking();
   }
 
-  /** Call this before submitting transfers to other partitions. Throws a NodeError if too many are under way. */
+  /** Call this before submitting cross-partition transfers. Throws a NodeError if too many are in flight. */
   assertRoom(count: number): void {
     if (this.driven.size + count <= MOST_CROSSINGS) return;
     throw new NodeError(
       'RESOURCE_EXHAUSTED',
       'OVERLOADED',
-      `Partition ${this.options.partition} has ${MOST_CROSSINGS} transfers to other partitions under way, which is the limit. ` +
+      `Partition ${this.options.partition} has ${MOST_CROSSINGS} cross-partition transfers in flight, which is the limit. ` +
         'This one was not done; try again.',
       { retryAfterMs: 200 },
     );
   }
 
-  /** @param groups where linked groups are in the chunk */
+  /**
+   * Waits for the final outcomes of the cross-partition transfers in a chunk, at most until the deadline.
+   * @param transactions the positions of transactions in the chunk
+   */
   async complete(
     committed: Committed,
     deadlineMs: number,
@@ -114,7 +129,7 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
       work.push(this.completeRow(outcomes.subarray(at, at + OUTCOME_ROW_BYTES), others, decidedAt));
     }
     if (work.length > 0) await within(this.options.time, deadlineMs, Promise.all(work));
-    // A copy, because rows of transfers that end later must not change any more.
+    // Copy the rows, so that transfers that complete after the deadline don't modify the result.
     const answers = Buffer.from(outcomes);
     for (const { first, size } of groups) {
       linkAnswers(answers.subarray(first * OUTCOME_ROW_BYTES, (first + size) * OUTCOME_ROW_BYTES));
@@ -145,7 +160,9 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
     return !this.stopped && this.options.isLeader();
   }
 
-  /** Drives a transfer and its linked group, or joins whoever drives them here already. Never rejects. */
+  /**
+   * Drives a transfer and the rest of its transaction, or returns the run that is already in progress. Never rejects.
+   */
   private drive(start: number): Promise<Ended> {
     const known = this.driven.get(start);
     if (known !== undefined) return known;
@@ -153,7 +170,7 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
     const starts = crossings.length === 0 ? [start] : crossings.map((crossing) => crossing.start);
     const ended = new Promise<Ended>((resolve) => {
       void this.run(crossings, resolve).then((isFinished) => {
-        // An answer that was given before stays.
+        // This has no effect if the promise was already resolved with a result.
         resolve(undefined);
         this.options.time.after(isFinished ? KEPT_MILLIS : LOOK_MILLIS, () => {
           for (const one of starts) this.driven.delete(one);
@@ -165,11 +182,13 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
     return ended;
   }
 
-  /** The transfer, or all of its group that are open, in their order. None if it is finished. */
+  /**
+   * Returns the transfer, or all open transfers of its transaction in order. Returns none if the transfer is finished.
+   */
   private linkedWith(start: number): readonly CrossingView[] {
     const ledger = this.options.ledger();
     const crossing = ledger.crossing(start);
-    // The partition that has proposed it goes on with it.
+    // A transfer of a multi-payer transaction is driven by the partition that proposed it.
     const isProposed = crossing?.spread !== undefined && crossing.kind !== 'proposal';
     if (crossing === undefined || isProposed) return [];
     if (crossing.group === undefined) return [crossing];
@@ -178,7 +197,9 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
     return members.filter((member) => member?.group?.first === first) as CrossingView[];
   }
 
-  /** Resolves to false if it could not go on. Then the transfers are still open, and are found again. */
+  /**
+   * Resolves to false if the run could not continue. The transfers then stay open, and `resume` picks them up again.
+   */
   private async run(crossings: readonly CrossingView[], answer: (ended: Ended) => void): Promise<boolean> {
     try {
       const [first] = crossings;
@@ -187,9 +208,10 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
       const decided = await this.decide(crossings);
       if (decided === undefined) return false;
       const posts = decided.every(({ outcome }) => outcome.readUInt8(0) === (ResultCode.OK as number));
-      // The payee has nothing to see of a refusal. Of a payment it has, so that answer comes after the last step.
+      // A refusal changes nothing for the payee, so it is reported at once. A payment is reported only after the
+      // payee's side is settled.
       if (!posts) answer(endOf(crossings, decided));
-      // The payee's partition knows nothing of an attempt to end a hold.
+      // A refused attempt to end a hold never reaches the payee's partition, so there is nothing to settle.
       const isKnown = posts || !crossings.every(endsHold);
       const settled = isKnown ? await Promise.all(crossings.map((crossing) => this.settle(crossing, posts))) : [];
       if (settled.includes(undefined)) return false;
@@ -198,12 +220,12 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
       return true;
     } catch (error) {
       const starts = crossings.map(({ start }) => start);
-      this.options.events.error({ err: error, starts }, 'a transfer between partitions stopped; trying again');
+      this.options.events.error({ err: error, starts }, 'a cross-partition transfer was interrupted; retrying');
       return false;
     }
   }
 
-  /** The payers are in several partitions. */
+  /** Runs a multi-payer transaction, whose payers are in several partitions. */
   private runSpread(proposals: readonly Proposal[], answer: (ended: Ended) => void): Promise<boolean> {
     const { ledger, partition, silenceMillis = SILENCE_MILLIS } = this.options;
     const group = new SpreadGroup(proposals, {
@@ -223,8 +245,8 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
   }
 
   /**
-   * The payee's partition settles its side in one step, and what it answers is the decision. So nobody else may decide, however long
-   * it is silent.
+   * Runs a standalone transfer. The payee's partition settles its side in one step, and its response is the decision.
+   * So the transfer must never time out, however long that partition is unreachable.
    */
   private async runAlone(crossing: CrossingView, answer: (ended: Ended) => void): Promise<boolean> {
     const { start, to } = crossing;
@@ -242,7 +264,10 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
     return true;
   }
 
-  /** Resolves to the outcomes of the first decision in the log, which may be that of an earlier leader. */
+  /**
+   * Writes the decision, and resolves to the outcomes of the first decision in the log, which may come from an earlier
+   * leader.
+   */
   private async decide(crossings: readonly CrossingView[]): Promise<readonly AppliedRecord[] | undefined> {
     const results = await this.resultsOf(crossings);
     if (results === undefined) return undefined;
@@ -252,15 +277,15 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
     return decided?.some(isForgotten) === true ? undefined : decided;
   }
 
-  /** What to decide about each transfer. Undefined if this node can no longer find out. */
+  /** Determines the result to decide for each transfer. Resolves to undefined if this node can no longer find out. */
   private async resultsOf(crossings: readonly CrossingView[]): Promise<readonly ResultCode[] | undefined> {
     const [first] = crossings;
     if (first === undefined) return undefined;
     const failed = ResultCode.LINKED_TRANSFER_FAILED;
     if (first.decision !== undefined) return crossings.map(({ decision }) => decision?.result ?? failed);
-    // The payers' partition has refused one of the group, so that the others are not even tried.
+    // The payers' partition has refused one transfer of the transaction, so the others are not attempted.
     if (first.group !== undefined && first.group.size > crossings.length) return crossings.map(() => failed);
-    // The payee has room already.
+    // Ending a hold needs no reservation, because the hold already reserved the amount at the payee.
     if (endsHold(first)) return [ResultCode.OK];
     const { silenceMillis = SILENCE_MILLIS } = this.options;
     const reserved = await Promise.all(crossings.map((crossing) => this.reserve(crossing, silenceMillis)));
@@ -305,14 +330,15 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
         await this.repeat(this.options.partition, () => [{ kind: 'finish_crossings', starts }]);
       }
     } catch (error) {
-      this.options.events.error({ err: error }, 'finished transfers were not forgotten; they are driven again');
+      this.options.events.error({ err: error }, 'completed cross-partition transfers were not removed from the state; they will be resumed');
     }
   }
 
   /**
-   * Submits records until they are applied, all in one batch. That may happen several times, which changes nothing.
-   * @param patience in milliseconds
-   * @returns undefined if this node no longer leads the payer's partition, or at the end of patience
+   * Submits records in one batch, and retries until they are applied. The records are idempotent, so duplicates are
+   * harmless.
+   * @param timeoutMs how long to keep retrying
+   * @returns undefined if this node no longer leads the payer's partition, or after the timeout
    */
   private async repeat(
     partition: number,
@@ -327,7 +353,7 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
         return await this.laneTo(partition).submit(steps.map(encodeCommand), this.tracesOf(steps));
       } catch (error) {
         if (!(error instanceof NodeError)) throw error;
-        events.debug({ partition, reason: error.reason }, 'a step of a transfer between partitions is repeated');
+        events.debug({ partition, reason: error.reason }, 'retrying a step of a cross-partition transfer');
       }
       await pause(time, wait);
     }
@@ -339,7 +365,7 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
     return steps.flatMap((step) => ('start' in step ? (this.traces.get(step.start) ?? []) : []));
   }
 
-  /** What the steps that are sent now may follow from. */
+  /** Returns the offsets that steps sent now may depend on; see consistent-cut.ts. */
   seen(): readonly SeenOffset[] {
     const { partition, ledger } = this.options;
     const others = Array.from(this.answered, ([other, nextOffset]) => ({ partition: other, nextOffset }));
@@ -362,7 +388,7 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
   }
 }
 
-/** Another leader has decided about the transfer and finished it. */
+/** Whether another leader has already decided and finished the transfer. */
 function isForgotten({ outcome }: AppliedRecord): boolean {
   return outcome.readUInt8(0) === (ResultCode.PENDING_TRANSFER_NOT_FOUND as number);
 }
@@ -375,7 +401,10 @@ function positionsOf(others: ReadonlyMap<number, number>): readonly GroupPositio
   return Array.from(others, ([group, index]) => ({ group, index })).sort((a, b) => a.group - b.group);
 }
 
-/** @param flags what else happened when the transfer began */
+/**
+ * Overwrites a transfer's outcome row with its final outcome.
+ * @param flags outcome flags from the start of the transfer, which are carried over
+ */
 export function writeAnswer(row: Buffer, decided: Buffer, flags: number): void {
   decided.copy(row);
   row.writeUInt16LE(decided.readUInt16LE(2) | flags, 2);
@@ -395,8 +424,9 @@ function endOf(
 }
 
 /**
- * Makes the answers of a linked group say that all of it was done or none: the first transfer that failed keeps its result, and the
- * others have failed with it. One that had been done before, outside this group, makes it fail as well.
+ * Rewrites the outcomes of a transaction so that they are all-or-nothing: the first failed transfer keeps its result,
+ * and the others get LINKED_TRANSFER_FAILED. A transfer that was already executed outside this transaction also makes
+ * it fail.
  */
 export function linkAnswers(rows: Buffer): void {
   const results: { readonly at: number; readonly result: number; readonly isRepeat: boolean }[] = [];
@@ -407,7 +437,7 @@ export function linkAnswers(rows: Buffer): void {
   const { OK, LINKED_TRANSFER_FAILED, TRANSFER_UNDER_WAY, EXISTS, EXISTS_WITH_DIFFERENT_TRANSFERS } = ResultCode;
   const isDone = results.every(({ result }) => result === (OK as number));
   if (isDone || results.some(({ result }) => result === (TRANSFER_UNDER_WAY as number))) return;
-  // That is said of the whole group.
+  // This result applies to the whole transaction, so every row keeps it.
   if (results.every(({ result }) => result === (EXISTS_WITH_DIFFERENT_TRANSFERS as number))) return;
   const cause = results.find(
     ({ result, isRepeat }) => result !== (LINKED_TRANSFER_FAILED as number) && (result !== (OK as number) || isRepeat),

@@ -19,26 +19,27 @@ interface WaitingRecords {
   readonly reject: (error: unknown) => void;
 }
 
-/** What whoever sends steps of transfers knows of the partitions. */
+/** Tracks how far the sender of cross-partition steps has seen each partition's log. */
 export interface SeenPartitions {
   seen(): readonly SeenOffset[];
-  /** Called when the partition has answered. */
+  /** Called when a partition has responded. */
   see(partition: SeenOffset): void;
 }
 
 const MOST_RECORDS = 1_000;
 const MOST_BYTES = 256 << 10;
 const DEADLINE_MILLIS = 5_000;
-/** For how long records wait for an answer to the ones before them. */
+/** Maximum time that records wait for the previous chunk's response before they are sent anyway. */
 const GATHER_MILLIS = 50;
 
 /**
- * Records of many transfers on their way to one partition. While some are being written, the next ones gather, so that one commit
- * serves them all. Those of one call are always in the same chunk, so either all of them are applied or none.
+ * Batches the records of many transfers that go to one partition. While one chunk is in flight, the next records
+ * accumulate, so that they share one commit. The records of one call always go into the same chunk, so they are applied
+ * atomically.
  */
 export class CrossingLane {
   private waiting: WaitingRecords[] = [];
-  /** Chunks without an answer. */
+  /** Number of chunks in flight. */
   private sent = 0;
   private stopGathering = (): void => undefined;
 
@@ -49,7 +50,7 @@ export class CrossingLane {
     private readonly time: CrossingTime,
   ) {}
 
-  /** Rejects as `CrossingPartition.submit` does. Then the records may have been applied all the same. */
+  /** Rejects like `CrossTransferPartition.submit`. The records may have been applied even then. */
   submit(records: readonly Buffer[], traces: readonly WriteTrace[] = []): Promise<readonly AppliedRecord[]> {
     return new Promise((resolve, reject) => {
       this.waiting.push({ records, traces, resolve, reject });
@@ -95,7 +96,7 @@ export class CrossingLane {
       for (const { reject } of chunk) reject(error);
     } finally {
       this.sent -= 1;
-      // What the answers lead to goes along.
+      // Flush on the next tick, so that follow-up steps join this batch.
       if (this.sent === 0) this.time.after(0, () => this.flush());
     }
   }

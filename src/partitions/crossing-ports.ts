@@ -7,7 +7,7 @@ import { encodeValues, iterateChunks, RecordType } from '../log/chunk';
 import { type CrossingPartition, type LinkedRows } from './crossing';
 import { type CrossingDriver } from './crossing-driver';
 
-/** A partition of the ledger, for the driver. */
+/** Adapts a ledger partition's port to the interface that the driver needs. */
 export function partitionOf(port: Pick<GroupPort, 'submit'>): CrossingPartition {
   return {
     submit: (records, deadlineMs, trace) => {
@@ -17,11 +17,11 @@ export function partitionOf(port: Pick<GroupPort, 'submit'>): CrossingPartition 
   };
 }
 
-/** A record that begins a transfer to another partition starts with this tag: a varint of two bytes. */
+/** The record that starts a cross-partition transfer begins with this protobuf tag, a two-byte varint. */
 const TAG = LogRecordField.START_CROSSING * 8 + WireType.BYTES;
 const FIRST_BYTES = [(TAG & 0x7f) | 0x80, TAG >> 7] as const;
 
-/** Lets a driver answer the chunks that the leader of its partition writes. */
+/** Connects a driver to the write path of its partition's leader, so that writes return the final outcomes. */
 export function crossingWrites(driver: () => CrossingDriver): CrossingWrites {
   return {
     admit(chunk: Buffer): void {
@@ -30,7 +30,8 @@ export function crossingWrites(driver: () => CrossingDriver): CrossingWrites {
     },
     async complete(committed: Committed, chunk: Buffer, deadlineMs: number, trace?: WriteTrace): Promise<Committed> {
       const starts = startsIn(chunk).map(({ at, record }) => ({ at, command: decodeCommand(record) }));
-      // Another partition waits for what it has proposed, and answers for all of the group.
+      // Skip transfers that another partition proposed. That partition waits for them and reports the result of the
+      // whole transaction.
       const own = starts.filter(({ command }) => command?.kind === 'start_crossing' && !command.spread?.proposal);
       return own.length === 0 ? committed : driver().complete(committed, deadlineMs, linkedRows(own), trace);
     },
@@ -38,7 +39,7 @@ export function crossingWrites(driver: () => CrossingDriver): CrossingWrites {
 }
 
 interface StartRecord {
-  /** Number of the record in the chunk. */
+  /** Index of the record in the chunk. */
   readonly at: number;
   readonly record: Buffer;
 }

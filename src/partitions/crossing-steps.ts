@@ -1,4 +1,7 @@
-/** The records that follow from a transfer between partitions that has begun, and its answer; see crossing.ts. */
+/**
+ * Builds the follow-up records and the final outcome of a cross-partition transfer that has started; see
+ * cross-transfer.ts.
+ */
 import { u128ToBytes } from '../ledger/commands/amounts';
 import {
   type ReserveCrossingCommand,
@@ -10,11 +13,11 @@ import { ResultCode, resultName } from '../ledger/commands/result-codes';
 import { type CrossingView } from '../ledger/crossing-views';
 import { invariant } from '../ledger/invariant';
 
-/** Names the transfer in the payee's partition. */
+/** Identifies the transfer in the payee's partition. */
 type Place = Pick<SettleCrossingCommand, 'from' | 'start' | 'oldest'>;
 
 const HOLD_EFFECTS = OutcomeFlag.POSTS | OutcomeFlag.POSTS_PART | OutcomeFlag.RELEASES;
-/** Where an outcome row has the amount. */
+/** Byte offset of the amount in an outcome row. */
 export const AMOUNT_AT = 32;
 
 export function endsHold({ kind }: CrossingView): boolean {
@@ -22,8 +25,8 @@ export function endsHold({ kind }: CrossingView): boolean {
 }
 
 /**
- * Whether the payee's partition settles its side as soon as it has checked the payee. In a linked group it has to wait for the others.
- * What ends a hold is decided by the payer's partition alone.
+ * Whether the payee's partition settles its side as soon as it has checked the payee. A transfer in a transaction has
+ * to wait for the others. The end of a hold is decided by the payer's partition alone.
  */
 export function settlesAtOnce(crossing: CrossingView): boolean {
   return (
@@ -34,15 +37,21 @@ export function settlesAtOnce(crossing: CrossingView): boolean {
   );
 }
 
-/** Not for what ends a hold: the payee has room for that already. */
+/**
+ * Builds the `reserve` record. A transfer that ends a hold has none, because the hold already reserved the amount at
+ * the payee.
+ */
 export function reservationOf(crossing: CrossingView, place: Place): ReserveCrossingCommand {
   const { to, transfer, ledger, scale, amount, subject } = crossing;
-  invariant(transfer !== undefined, 'Only the expiry of a hold has no transfer, and it needs no room at the payee.');
+  invariant(transfer !== undefined, 'Only the expiry of a hold has no transfer, and it needs no reservation.');
   const settles = settlesAtOnce(crossing);
   return { kind: 'reserve_crossing', ...place, to, transfer, ledger, scale, amount, subject, settles };
 }
 
-/** Undefined if the payee's partition has nothing to do, because it knows nothing of an attempt to end a hold. */
+/**
+ * Builds the record that settles the payee's side. Returns undefined for a refused attempt to end a hold, which the
+ * payee's partition never saw.
+ */
 export function settlementOf(
   crossing: CrossingView,
   place: Place,
@@ -54,7 +63,7 @@ export function settlementOf(
   return posts ? { kind: 'resolve_crossing', ...place, hold, amount, transfer, subject } : undefined;
 }
 
-/** @throws Error if the payee's partition knows nothing of what it has to post */
+/** @throws Error if the payee's partition does not know the transfer that it was told to settle */
 export function assertSettled(
   { outcome }: { readonly outcome: Buffer },
   { from, start, to, posts }: Pick<Place, 'from' | 'start'> & { readonly to: number; readonly posts: boolean },
@@ -68,8 +77,8 @@ export function assertSettled(
 }
 
 /**
- * The outcome of the decision as that of the transfer. Only a pending one puts anything on hold for its caller, and did so when it
- * began.
+ * Converts the outcome of the decision into the transfer's outcome. Only a pending transfer reports a hold to its
+ * caller; the amount was put on hold when the transfer started.
  */
 export function answerOf(crossing: CrossingView, decided: Buffer): Buffer {
   const answer = Buffer.from(decided);

@@ -1,8 +1,8 @@
-/** Time for the driver of transfers between partitions. The simulator has its own. */
+/** Clock and timers of the cross-partition transfer driver. The simulator provides its own. */
 export interface CrossingTime {
-  /** Milliseconds on a clock that never goes back. */
+  /** Monotonic time in milliseconds. */
   now(): number;
-  /** Runs `task` once after `millis`, unless the returned function is called before. */
+  /** Runs `task` once after `millis`. Returns a function that cancels the timer. */
   after(millis: number, task: () => void): () => void;
 }
 
@@ -10,11 +10,11 @@ export const systemCrossingTime: CrossingTime = {
   now: () => performance.now(),
   after: (millis, task) => {
     if (millis === 0) {
-      // The shortest timer takes a millisecond, which a transfer would wait for at each step.
+      // `setTimeout` takes at least a millisecond, which would delay every step of a transfer.
       const immediate = setImmediate(task).unref();
       return () => clearImmediate(immediate);
     }
-    // Nothing that is left to do here keeps a stopped node's process alive.
+    // `unref`, so that pending timers don't keep the process of a stopped node alive.
     const timer = setTimeout(task, millis).unref();
     return () => clearTimeout(timer);
   },
@@ -26,7 +26,7 @@ export function pause(time: CrossingTime, millis: number): Promise<void> {
   });
 }
 
-/** Resolves as `work` does, or to undefined after `millis`. The work goes on. */
+/** Settles like `work`, or resolves to undefined after `millis`. The work is not cancelled. */
 export async function within<T>(time: CrossingTime, millis: number, work: Promise<T>): Promise<T | undefined> {
   let cancel = (): void => undefined;
   const late = new Promise<undefined>((resolve) => {

@@ -5,8 +5,8 @@ import { type CrossingTransfer } from '../ledger/commands/commands';
 const DOMAIN = 'ledger-node/spread-group/v1\0';
 
 /**
- * SHA-256 over the transfers of a linked group, in their order. A repeat of the group has the same one, so it must never change. The
- * accounts are given by name.
+ * Returns the SHA-256 of a transaction's transfers, in order. A retry of the transaction must produce the same digest,
+ * so this format must never change. The accounts must be given by name.
  */
 export function groupDigest(transfers: readonly CrossingTransfer[]): Buffer {
   const hash = createHash('sha256').update(DOMAIN);

@@ -1,7 +1,7 @@
 import type { Configuration, ConfigurationChange, NodeId, Server } from '../raft/core';
 
 export interface MembersView {
-  /** The leader of the group. */
+  /** This node, which is the leader of the group. */
   readonly self: NodeId;
   readonly configuration: Configuration;
   /** The members that the group should have. */
@@ -10,15 +10,15 @@ export interface MembersView {
   readonly servers: readonly Server[];
   /** Whether a learner has nearly all committed entries. */
   readonly caughtUp: (id: NodeId) => boolean;
-  /** Other members stay learners. */
+  /** Whether a member may become a voter. All others stay learners. */
   readonly mayVote: (id: NodeId) => boolean;
 }
 
 export type MemberChange = Extract<ConfigurationChange, { readonly type: 'addLearner' | 'promote' | 'remove' }>;
 
 /**
- * The next step of a group to the members that it should have. First it adds and then it removes, so that it never has fewer copies.
- * The leader goes last, and then another member leads.
+ * Returns the next membership change that moves a group towards its desired members. Additions come before removals, so
+ * that the number of replicas never drops. The leader is removed last, and another member then takes over.
  */
 export function nextMemberChange(view: MembersView): MemberChange | undefined {
   const { self, configuration, wanted, servers, caughtUp, mayVote } = view;

@@ -3,10 +3,10 @@ import type { NodeId } from '../raft/core';
 /** More replicas would make writes slower without surviving many more failures. */
 export const REPLICAS = 3;
 
-/** A group as far as its place matters. */
+/** A group and the nodes that it is placed on. */
 export interface PlacedGroup {
   readonly group: number;
-  /** Empty until it has been placed. */
+  /** Empty until the group has been placed. */
   readonly members: readonly NodeId[];
 }
 
@@ -14,7 +14,7 @@ export interface Placement extends PlacedGroup {
   readonly members: readonly [NodeId, ...NodeId[]];
 }
 
-/** How many groups each node holds. */
+/** Counts the groups on each node. */
 export function groupsPerNode(groups: readonly PlacedGroup[], nodes: readonly NodeId[]): Map<NodeId, number> {
   const held = new Map(nodes.map((id) => [id, 0]));
   for (const { members } of groups) {
@@ -24,9 +24,9 @@ export function groupsPerNode(groups: readonly PlacedGroup[], nodes: readonly No
 }
 
 /**
- * The first members of groups that have none: for each of them the nodes that hold the fewest groups.
+ * Chooses the initial members of each unplaced group: the nodes with the fewest groups.
  * @param nodes all members of the cluster
- * @param alive those that answer now. The others are taken only where there are too few
+ * @param alive the nodes that are reachable now. The others are used only if there are too few of these
  */
 export function firstPlacements(
   groups: readonly PlacedGroup[],
@@ -49,9 +49,9 @@ export function firstPlacements(
 }
 
 /**
- * Partitions 1 and up of the ledger are held by all members, because every node answers reads from its own state. Returns all that
- * have no place yet, or else the next one that should change one member.
- * @param voters of the cluster. They begin a partition, since its first members all vote
+ * Places the ledger partitions from 1 up. They are replicated on all members, because every node serves reads from its
+ * own state. Returns all partitions that are not placed yet, or else the next one that needs a membership change.
+ * @param voters the cluster's voters. They are a partition's initial members, since all initial members vote
  */
 export function ledgerPlacements(
   groups: readonly PlacedGroup[],
@@ -67,7 +67,7 @@ export function ledgerPlacements(
   for (const group of numbers) {
     const members = placed.get(group) ?? [];
     const left = members.filter((id) => nodes.includes(id));
-    // Nobody is left who could agree on a change.
+    // All members have left the cluster, so the group can't commit a change.
     if (left.length === 0) continue;
     const added = nodes.find((id) => alive.has(id) && !members.includes(id));
     const next = added === undefined ? left : [...left, added];
@@ -78,10 +78,10 @@ export function ledgerPlacements(
 }
 
 /**
- * The next group that should change its members, so that each has REPLICAS members that belong to the cluster, and all nodes
- * hold about as many groups. One member changes at a time.
+ * Returns the next group that should change its members, so that each group has REPLICAS members in the cluster and the
+ * groups are spread evenly across the nodes. One member changes at a time.
  * @param nodes members of the cluster that may hold groups
- * @param alive those that answer now. Only they get groups
+ * @param alive the nodes that are reachable now. Only these are given new groups
  */
 export function nextMove(
   groups: readonly PlacedGroup[],
@@ -95,7 +95,7 @@ export function nextMove(
   for (const { group, members } of groups) {
     if (members.length === 0) continue;
     const left = members.filter((id) => held.has(id));
-    // Nobody is left who could agree on a change.
+    // All members have left the cluster, so the group can't commit a change.
     if (left.length === 0) continue;
     const added = left.length < REPLICAS ? byLoad.find((id) => !members.includes(id)) : undefined;
     const next = added === undefined ? left : [...left, added];
@@ -104,7 +104,7 @@ export function nextMove(
   return evener(groups, byLoad, held);
 }
 
-/** Moves a group from the node with the most to the one with the fewest, if that makes them more even. */
+/** Moves a group from the most loaded node to the least loaded one, if that improves the balance. */
 function evener(
   groups: readonly PlacedGroup[],
   byLoad: readonly NodeId[],
@@ -126,7 +126,8 @@ function placementOf(group: number, [first, ...others]: readonly NodeId[]): Plac
 }
 
 /**
- * Which member should lead each group, so that all nodes lead about as many. Every node finds the same from the same catalog.
+ * Chooses a preferred leader for each group, so that leadership is spread evenly. The choice is deterministic, so all
+ * nodes derive the same result from the same catalog.
  * @param mayLead false for a member that has no vote in the group
  */
 export function preferredLeaders(

@@ -10,7 +10,7 @@ import { answerOf, endsHold, reservationOf, settlementOf, settlesAtOnce } from '
 import { type Route } from './ledger-routes';
 import { trySpreadGroup } from './spread-dry-run';
 
-/** Applies a chunk to the tried state of a partition, and returns the outcomes. */
+/** Applies a chunk to a partition's dry-run state, and returns the outcomes. */
 export type Apply = (chunk: Buffer) => Buffer;
 
 interface TriedPartition {
@@ -19,13 +19,13 @@ interface TriedPartition {
 }
 
 /**
- * Tries commands one after the other in all partitions, in one turn of the event loop. A transfer between two of them takes the same
- * steps as CrossingDriver would give it.
+ * Dry-runs commands in order across all partitions, in one turn of the event loop. A cross-partition transfer takes the
+ * same steps as it would with CrossTransferDriver.
  */
 export class LedgerDryRun {
   constructor(private readonly partition: (partition: number) => TriedPartition) {}
 
-  /** The outcome of each, with the handles of its partition. */
+  /** Returns the outcome of each command, with partition-local handles. */
   run(routes: readonly Route[]): readonly OutcomeRow[] {
     const outcomes: OutcomeRow[] = [];
     while (outcomes.length < routes.length) {
@@ -74,7 +74,7 @@ export class LedgerDryRun {
     return rows;
   }
 
-  /** Those that are new. One that is really under way stays so. */
+  /** Returns the transfers that this dry run has started. A transfer that is really in flight is left in that state. */
   private startedBy(partition: number, rows: Buffer): readonly CrossingView[] {
     const { reader } = this.partition(partition);
     const started: CrossingView[] = [];
@@ -86,7 +86,7 @@ export class LedgerDryRun {
     return started;
   }
 
-  /** What to decide about each: if one is refused, the others fail with it. */
+  /** Reserves each transfer and returns the results to decide. If one is refused, the others fail with it. */
   private reserve(from: number, crossings: readonly CrossingView[]): readonly ResultCode[] {
     const reserved = crossings.map((crossing) => {
       if (endsHold(crossing)) return ResultCode.OK;
@@ -109,7 +109,10 @@ export class LedgerDryRun {
   }
 }
 
-/** The commands that can be applied together: a transfer to another partition with its linked group, or all up to the next one. */
+/**
+ * Returns the next commands that can be applied together: either a cross-partition transfer with the rest of its
+ * transaction, or consecutive other commands for the same partition.
+ */
 function runFrom(routes: readonly Route[], from: number): readonly Route[] {
   const first = routes[from] as Route;
   if (first.command.kind === 'start_crossing') {
@@ -121,7 +124,7 @@ function runFrom(routes: readonly Route[], from: number): readonly Route[] {
   return routes.slice(from, end < 0 ? routes.length : end);
 }
 
-/** Each command of the run has one row, and their offsets follow one another. */
+/** Finds the outcome row of the record at `offset`. */
 function rowOf(rows: Buffer, count: number, offset: number): Buffer {
   for (let i = 0; i < count; i++) {
     const row = rows.subarray(i * OUTCOME_ROW_BYTES, (i + 1) * OUTCOME_ROW_BYTES);

@@ -35,19 +35,19 @@ import { placeOutcomes, splitRows, transferAt, writeOutcome } from './packed-row
 interface PartitionedLedgerOptions {
   readonly count: number;
   readonly clusterId: () => string;
-  /** A partition that is open on this node. Throws a NodeError that says why it isn't. */
+  /** Returns a partition that is open on this node. Otherwise throws a NodeError with the reason. */
   readonly port: (partition: number) => GroupPort;
-  /** What this node has applied of a partition; an empty state if that is not open. */
+  /** Returns this node's applied state of a partition, or an empty state if the partition is not open. */
   readonly reader: (partition: number) => LedgerReader;
   readonly history: LedgerPartitions['history'];
-  /** The system's by default. */
+  /** Defaults to the system clock. */
   readonly time?: CrossingTime | undefined;
 }
 
 /** The commands of one call that go to the same partition. */
 interface Part {
   readonly partition: number;
-  /** Their places in the call. */
+  /** The index of each command in the call. */
   readonly places: number[];
   readonly commands: Command[];
 }
@@ -60,10 +60,10 @@ interface PartAnswer extends Pick<Committed, 'time'> {
   readonly offset: number;
 }
 
-/** Pause before a transfer is asked for again whose leader has changed. */
+/** Delay before a transfer that is still in flight after a leader change is resubmitted. */
 const AGAIN_MILLIS = 25;
 
-/** The whole ledger of a cluster with several partitions, for the doors of a node. Every member holds all of them. */
+/** Presents a ledger with several partitions to the APIs as one ledger. Every node has a replica of every partition. */
 export class PartitionedLedger implements LedgerPartitions, ReadPort {
   readonly count: number;
   readonly ledger: PartitionedReader;
@@ -88,7 +88,7 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
     return this.portOf(this.all()).barrier(consistency, deadlineMs);
   }
 
-  /** The offset is that in partition 0. The token covers all partitions. */
+  /** The offset refers to partition 0. The consistency token covers all partitions. */
   position(): NodePosition {
     return this.portOf(this.all()).position();
   }
@@ -129,7 +129,10 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
     return this.answer(outcomes, answers);
   }
 
-  /** Replaces the answers of linked groups that are no repeats, although all of their transfers were done before. */
+  /**
+   * Checks transactions whose transfers were all replayed. If such a transaction is not a retry of the original one,
+   * its outcomes are replaced with refusals.
+   */
   private async checkRepeats(
     repeats: readonly LinkedRepeat[],
     outcomes: (OutcomeRow | ResultInfo)[],
@@ -137,7 +140,7 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
     until: number,
   ): Promise<void> {
     const left = (): number => Math.max(1, until - this.time.now());
-    // The leaders may know transfers that this node has not applied yet.
+    // The leaders may have applied transfers that this node has not, so catch up to their positions first.
     const { token } = this.answer(outcomes, answers);
     for (const repeat of repeats) {
       const { first, partition, transfers } = repeat;
@@ -151,7 +154,10 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
     }
   }
 
-  /** Rows whose accounts are in one partition stay packed there. */
+  /**
+   * Submits packed rows. Rows whose accounts are in the same partition stay packed; the others become cross-partition
+   * transfers.
+   */
   async submitRows(rows: Buffer, subject: string, deadlineMs: number, trace?: WriteTrace): Promise<PackedAnswer> {
     const until = this.time.now() + deadlineMs;
     const { parts, crossing } = splitRows(rows, this.count);
@@ -189,7 +195,7 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
       const [partition, ...others] = left;
       if (partition !== undefined) {
         const port = this.options.port(partition);
-        if (!port.tryOut) throw new Error(`Partition ${partition} is on this node, but tries nothing.`);
+        if (!port.tryOut) throw new Error(`Partition ${partition} is on this node, but does not support dry runs.`);
         return port.tryOut((apply) => {
           applies.set(partition, apply);
           return tryIn(others);
@@ -203,7 +209,7 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
     return tryIn([...involved]);
   }
 
-  /** First in partition 0, which decides, and then in the others. */
+  /** Creates the ledgers in partition 0, which decides the outcome, and then copies them to the other partitions. */
   private async createLedgers(
     commands: readonly Command[],
     subject: string,
@@ -231,7 +237,9 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
     return new AccountsPort({ partitions, ledger: this.ledger, clusterId, port, reached });
   }
 
-  /** A token that says nothing of the partition demands nothing of it. */
+  /**
+   * Waits until a partition is recent enough. A consistency token without a position for the partition imposes no wait.
+   */
   private async reached(partition: number, consistency: Consistency, deadlineMs: number): Promise<void> {
     const port = this.options.port(partition);
     if (consistency.level !== 'AT_LEAST') return port.barrier(consistency, deadlineMs);
@@ -242,14 +250,14 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
     }
     const stranger = positions.find(({ group }) => group >= this.count);
     if (stranger) {
-      const message = `The token belongs to group ${stranger.group}, which is no partition of the ledger.`;
+      const message = `The token belongs to group ${stranger.group}, which is not a partition of the ledger.`;
       throw tokenInvalid('consistency.token', message);
     }
     const position = positions.find(({ group }) => group === partition);
     if (position) await port.barrier({ level: 'AT_LEAST', token: encodeToken(clusterId, position) }, deadlineMs);
   }
 
-  /** Rejects with a NodeError. */
+  /** Writes the commands of one partition, and retries while a transfer is in flight. Rejects with a NodeError. */
   private async write(part: Part, subject: string, until: number, trace?: WriteTrace): Promise<PartAnswer> {
     const port = this.options.port(part.partition);
     const chunk = encodeValues(RecordType.Ledger, part.commands.map(encodeCommand));
@@ -265,15 +273,15 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
         const positions = [{ group: part.partition, index }, ...others];
         return { part, rows, positions, time, offset: baseOffset + part.commands.length - 1 };
       }
-      // The leader has changed meanwhile. The next one goes on with the transfer, and answers whoever repeats it.
+      // The leader has changed. The new leader resumes the transfer, and returns its result to a retry.
       await pause(this.time, AGAIN_MILLIS);
     }
   }
 
-  /** With the handles that the accounts have outside of their partitions. */
+  /** Converts the partition-local handles of an outcome to global handles. */
   private outside({ partition, command }: Route, row: OutcomeRow): OutcomeRow {
     const isSpread = command.kind === 'start_crossing' && command.spread !== undefined;
-    // Its payer may be in another partition than the one that has answered.
+    // In a multi-payer transaction, the payer may be in a different partition than the one that responded.
     const debitHandle = outerHandle(isSpread ? command.from : partition, row.debitHandle);
     if (command.kind !== 'start_crossing' || row.creditHandle === 0) {
       return { ...row, debitHandle, creditHandle: outerHandle(partition, row.creditHandle) };
@@ -301,7 +309,7 @@ export class PartitionedLedger implements LedgerPartitions, ReadPort {
   }
 }
 
-/** The partitions of the payer and of the payee, if they can be other ones than that of the command. */
+/** Returns the payer's and the payee's partition for a cross-partition transfer, and none for other commands. */
 function partiesOf(command: Command): readonly number[] {
   return command.kind === 'start_crossing' ? [command.from, command.to] : [];
 }
@@ -325,7 +333,10 @@ function rowsIn({ outcomes }: Committed, count: number): readonly OutcomeRow[] {
   return Array.from({ length: count }, (_, i) => decodeOutcomeRow(outcomes, i * OUTCOME_ROW_BYTES));
 }
 
-/** This call has asked more than once, so what it did itself is no repeat. */
+/**
+ * Merges the outcomes of a retry with those of the previous attempt, so that this call's own writes are not reported as
+ * replays.
+ */
 function settledRows(rows: readonly OutcomeRow[], before: readonly OutcomeRow[] | undefined): readonly OutcomeRow[] {
   return rows.map((row, i) => {
     const earlier = before?.[i];
@@ -334,7 +345,10 @@ function settledRows(rows: readonly OutcomeRow[], before: readonly OutcomeRow[] 
   });
 }
 
-/** If one part fails, others may have been done. So the caller has to repeat everything with the same ids. */
+/**
+ * Waits for all writes. If one fails, others may have succeeded, so the caller is told to retry everything with the
+ * same ids.
+ */
 async function allOf<T>(writes: readonly Promise<T>[]): Promise<readonly T[]> {
   const settled = await Promise.allSettled(writes);
   const failed = settled.find((write) => write.status === 'rejected');

@@ -1,17 +1,17 @@
 /**
- * Where the accounts of a ledger over several partitions are, and how they are called outside of their partition: a handle there is
- * the account's handle in its partition, with the number of the partition in bits 32 to 37. So handles are safe integers and unique in
- * the cluster, and those of partition 0 are the same everywhere.
+ * Maps accounts to the partitions of a ledger, and converts between local and global handles. A global handle is the
+ * account's local handle, with the partition number in bits 32 to 37. So global handles are safe integers and unique in
+ * the cluster, and in partition 0 they equal the local ones.
  */
 import { partitionOfKey } from './key-partition';
 
-/** Distance between the handles of two partitions. */
+/** Size of each partition's range of global handles. */
 const PARTITION_HANDLES = 0x1_0000_0000;
-/** Names that begin so belong to the accounts through which money passes from one partition to another. */
+/** Name prefix of the in-transit accounts, through which money passes from one partition to another. */
 const RESERVED = 'in-transit:';
 const IN_TRANSIT = /^in-transit:(\d{1,4}):/;
 
-/** @param name normalised */
+/** @param name a normalized account name */
 export function partitionOfAccount(name: string, count: number): number {
   const own = name.startsWith(RESERVED) ? Number(IN_TRANSIT.exec(name)?.[1] ?? count) : count;
   return own < count ? own : partitionOfKey(name, count);
@@ -25,12 +25,12 @@ export function partitionOfHandle(handle: number): number {
   return Math.floor(handle / PARTITION_HANDLES);
 }
 
-/** The handle in the account's own partition. */
+/** Converts a global handle to the handle within the account's partition. */
 export function innerHandle(handle: number): number {
   return handle % PARTITION_HANDLES;
 }
 
-/** 0 stays 0: no account. */
+/** Converts a partition-local handle to a global one. Handle 0, which means no account, stays 0. */
 export function outerHandle(partition: number, inner: number): number {
   return inner === 0 ? 0 : partition * PARTITION_HANDLES + inner;
 }

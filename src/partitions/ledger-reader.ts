@@ -14,11 +14,11 @@ import {
 import { innerHandle, outerHandle, partitionOfAccount, partitionOfHandle } from './ledger-places';
 
 /**
- * The state of a ledger over several partitions, as this node has applied each of them. Everything that isn't about accounts and
- * transfers is that of partition 0.
+ * A combined view of this node's applied state of all ledger partitions. Everything except accounts and transfers is
+ * read from partition 0.
  */
 export class PartitionedReader implements LedgerReader {
-  /** @param at the state of a partition. Don't keep it: a snapshot may replace it. */
+  /** @param at returns the state of a partition. Don't cache the result: a snapshot may replace it. */
   constructor(
     private readonly count: number,
     private readonly at: (partition: number) => LedgerReader,
@@ -74,7 +74,7 @@ export class PartitionedReader implements LedgerReader {
     return balance && { ...balance, handle };
   }
 
-  /** Throws a NodeError if payers of several partitions have used the id. */
+  /** Throws a NodeError if payers in several partitions have used the id. */
   transferById(id: TransferId): TransferView | undefined {
     const found = this.partitionsWith(id);
     if (found.length > 1) throw ambiguous(id, found);
@@ -84,7 +84,10 @@ export class PartitionedReader implements LedgerReader {
     return view && this.transferOutside(partition, view);
   }
 
-  /** Callers know no places. */
+  /**
+   * Always undefined: incoming transfers are identified by an internal position, which callers of the combined view
+   * don't have.
+   */
   arrivedTransfer(): TransferView | undefined {
     return undefined;
   }
@@ -94,12 +97,12 @@ export class PartitionedReader implements LedgerReader {
     return this.partitions().filter((partition) => this.at(partition).transferById(id) !== undefined);
   }
 
-  /** With the handles of that partition. */
+  /** Returns a transfer from one partition, with partition-local handles. */
   transferIn(partition: number, id: TransferId): TransferView | undefined {
     return this.at(partition).transferById(id);
   }
 
-  /** Holds are numbered in each partition, and nobody outside knows the numbers. */
+  /** Always undefined: hold numbers are local to a partition, and callers of the combined view don't have them. */
   hold(): HoldView | undefined {
     return undefined;
   }
@@ -176,14 +179,17 @@ export class PartitionedReader implements LedgerReader {
     return partition >= 0 && partition < this.count;
   }
 
-  /** A payee in another partition has a handle there, not that of the account in transit here. */
+  /**
+   * Converts a transfer's handles to global ones. A payee in another partition gets its own handle, not that of the
+   * local in-transit account.
+   */
   private transferOutside(partition: number, view: TransferView): TransferView {
     const handleOf = (inner: number, name: string): number => {
       const isHere = partitionOfAccount(name, this.count) === partition;
       return isHere || inner === 0 ? outerHandle(partition, inner) : (this.account(name)?.handle ?? 0);
     };
     const { crossing, id, reversedBy } = view;
-    // Reversals begin at the payee, who has what they take back.
+    // Reversals start in the payee's partition, so that is where they are recorded.
     const arrived = crossing && this.at(crossing.partition).arrivedTransfer(partition, crossing.start, id);
     return {
       ...view,

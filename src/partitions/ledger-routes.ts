@@ -1,4 +1,4 @@
-/** Finds the partition of each command. */
+/** A command and the partition that it is routed to. */
 import {
   type AccountRef,
   type Command,
@@ -20,18 +20,18 @@ import { firstDifference } from './taken-id';
 
 export interface Route {
   readonly partition: number;
-  /** As that partition understands it. */
+  /** The command with partition-local handles. */
   readonly command: Command;
 }
 
-/** A route of a transfer that has not been checked against its linked group yet. */
+/** The route of a transfer, before it is checked against the rest of its transaction. */
 interface TransferRoute extends Route {
   readonly payee: number;
 }
 
 type Routed = Route | ResultInfo;
 
-/** No partition has an account with this handle. */
+/** A handle that matches no account in any partition. */
 const NOBODY: AccountRef = { handle: outerHandle(0xffff, 1) };
 
 export function isRoute(routed: Routed): routed is Route {
@@ -39,7 +39,10 @@ export function isRoute(routed: Routed): routed is Route {
 }
 
 export class LedgerRoutes {
-  /** Partitions of the transfers so far by their ids, because later ones may refer to them. Undefined: it crosses partitions. */
+  /**
+   * The partition of each transfer routed so far, by id, because later commands may refer to it. The value is undefined
+   * for a cross-partition transfer.
+   */
   private readonly before = new Map<string, number | undefined>();
 
   constructor(
@@ -47,7 +50,7 @@ export class LedgerRoutes {
     private readonly reader: PartitionedReader,
   ) {}
 
-  /** Whether this node must catch up before it can say where the command belongs. */
+  /** Whether this node must catch up before it can route the command. */
   isUnknown(command: Command): boolean {
     if (command.kind === 'refer') return this.reader.partitionsWith(command.to).length === 0;
     if (command.kind !== 'transfer') return false;
@@ -57,20 +60,23 @@ export class LedgerRoutes {
     );
   }
 
-  /** Whether only payers of other partitions have used the id. Two that do so at the same moment don't notice each other. */
+  /**
+   * Whether the id is used only by payers in other partitions. Concurrent uses of an id in two partitions are not
+   * detected.
+   */
   private isTaken({ id }: TransferCommand | ReferringCommand, partition: number): boolean {
     const known = this.reader.partitionsWith(id);
     return known.length > 0 && !known.includes(partition);
   }
 
-  /** The answer to a command that cannot be a repeat, if its id belongs to another transfer. */
+  /** Returns the conflict result for a command that can't be a retry, or undefined if no other transfer has its id. */
   private differs(command: TransferCommand | ReferringCommand): ResultInfo | undefined {
     const [partition] = this.reader.partitionsWith(command.id);
     const first = partition === undefined ? undefined : this.reader.transferIn(partition, command.id);
     return first && resultInfo(firstDifference(command, first, (account) => this.nameOf(account)));
   }
 
-  /** Commands that cannot be done in a ledger of several partitions are refused with the reason. */
+  /** Routes each command. A command that a partitioned ledger can't execute gets a refusal instead of a route. */
   routesOf(commands: readonly Command[]): readonly Routed[] {
     const routes = commands.map((command) => this.routeOf(command));
     for (let at = 0; at < commands.length;) {
@@ -107,7 +113,7 @@ export class LedgerRoutes {
 
   private transfer(command: TransferCommand): Routed {
     const { debit, credit } = command;
-    // Their partitions say the same of their handles.
+    // In-transit accounts are off limits. For a handle, return the same result as the account's own partition would.
     const { DEBIT_ACCOUNT_CLOSED, CREDIT_ACCOUNT_CLOSED } = ResultCode;
     if (this.isReserved(debit))
       return 'name' in debit ? SHAPE_ERRORS.debit_account_invalid : resultInfo(DEBIT_ACCOUNT_CLOSED);
@@ -128,7 +134,10 @@ export class LedgerRoutes {
     return { partition, payee, command: this.crossing(command, partition, payee) } as TransferRoute;
   }
 
-  /** Both partitions know the accounts only by name. If one does not exist, the payer's partition says so. */
+  /**
+   * Builds a cross-partition transfer, which needs both accounts by name. If one does not exist, returns a plain
+   * transfer, so that the payer's partition reports the missing account.
+   */
   private crossing(transfer: TransferCommand, from: number, to: number): Command {
     const [debit, credit] = [this.nameOf(transfer.debit), this.nameOf(transfer.credit)];
     if (debit === undefined || credit === undefined) {
@@ -146,13 +155,13 @@ export class LedgerRoutes {
     };
   }
 
-  /** A post, void or reversal belongs to where the transfer is that it refers to. */
+  /** Routes a post, void or reversal according to the transfer that it refers to. */
   private refer(command: ReferringCommand): Routed {
     const { debit, credit, to } = command;
     const id = formatId(to);
     const known = this.before.has(id) ? [this.before.get(id)] : this.partitionsOf(command);
     if (known.length > 1) return SHAPE_ERRORS.id_ambiguous;
-    // If nobody knows the transfer, any partition says so.
+    // If no partition has the transfer, any partition can report that it was not found.
     const payer = payerOf(command);
     const partition = known.length > 0 ? known[0] : payer === undefined ? 0 : this.partitionOf(payer);
     if (partition === undefined) return SHAPE_ERRORS.partitions_must_be_same;
@@ -166,7 +175,10 @@ export class LedgerRoutes {
     return { partition, command: { ...command, debit: here(debit), credit: here(credit) } };
   }
 
-  /** Where payers have used the id. If there are several, the accounts that the command names decide. */
+  /**
+   * Returns the partitions in which payers have used the referenced id. If there are several, the accounts in the
+   * command narrow them down.
+   */
   private partitionsOf(command: ReferringCommand): readonly number[] {
     const known = this.reader.partitionsWith(command.to);
     if (known.length < 2) return known;
@@ -185,8 +197,9 @@ export class LedgerRoutes {
   }
 
   /**
-   * A post or void begins where the pending transfer did, and a reversal at the payee, who pays now. The command gets what it leaves to
-   * the other transfer, because the partition where it goes may not have that under its id.
+   * Routes a command that refers to a cross-partition transfer. A post or void starts where the pending transfer did; a
+   * reversal starts at the payee, who now pays. Omitted fields are filled in from the original transfer, because the
+   * target partition may not be able to look it up by id.
    */
   private followCrossing(
     command: ReferringCommand,
@@ -215,7 +228,10 @@ export class LedgerRoutes {
     };
   }
 
-  /** If one transfer of a linked group crosses partitions, all of them are done in the steps of such transfers. */
+  /**
+   * Routes a transaction. If it involves more than one partition, all of its transfers use the cross-partition
+   * protocol.
+   */
   private together(routes: readonly Routed[]): readonly Routed[] {
     const fault = routes.findIndex((route) => !isRoute(route));
     if (fault >= 0) return refuseGroup(routes, fault, routes[fault] as ResultInfo);
@@ -258,7 +274,7 @@ export class LedgerRoutes {
   }
 }
 
-/** The partition of the first payer decides about the group. */
+/** Routes a multi-payer transaction to the first payer's partition, which decides it. */
 function proposals(partition: number, starts: readonly Route[]): readonly Route[] {
   const commands = starts.map(({ command }) => command as StartCrossingCommand);
   const spread = { digest: groupDigest(commands.map(({ transfer }) => transfer)) };
@@ -269,12 +285,12 @@ function isPlain(transfer: CrossingTransfer): boolean {
   return transfer.kind === 'transfer' && (transfer.flags & TransferFlag.PENDING) === 0;
 }
 
-/** The payer of the transfer that the command refers to, if it names one. */
+/** Returns the payer of the referenced transfer if the command names it, and otherwise the payee if it names that. */
 function payerOf({ action, debit, credit }: ReferringCommand): AccountRef | undefined {
   return action === 'reverse' ? (credit ?? debit) : (debit ?? credit);
 }
 
-/** How many commands, from this one on, are a linked group; 0 if it begins none. */
+/** Returns the size of the transaction that starts with this command, or 0 if the command starts none. */
 function groupSize(command: Command | undefined): number {
   if (command?.kind !== 'transfer' && command?.kind !== 'refer') return 0;
   return command.group?.index === 0 ? command.group.size : 0;
@@ -284,7 +300,7 @@ function refuseGroup(routes: readonly Routed[], at: number, why: ResultInfo): re
   return routes.map((_, i) => (i === at ? why : resultInfo(ResultCode.LINKED_TRANSFER_FAILED)));
 }
 
-/** The account as this partition calls it. */
+/** Converts an account reference to its partition-local form. */
 function within(partition: number, ref: AccountRef): AccountRef {
   if ('name' in ref) return ref;
   return partitionOfHandle(ref.handle) === partition ? { handle: innerHandle(ref.handle) } : NOBODY;

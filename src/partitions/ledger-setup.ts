@@ -9,14 +9,14 @@ import { encodeValues, RecordType } from '../log/chunk';
 const MOST_AT_ONCE = 1_000;
 const ROUNDING_NUMBERS = { reject: 0, half_up: 1 } as const;
 
-/** Whether partition 0 has a ledger that this one hasn't, as far as this node knows. */
+/** Whether partition 0 has a ledger that the given partition lacks, as far as this node knows. */
 export function lacksLedgers(first: LedgerReader, partition: LedgerReader): boolean {
   return partition.ledgers().length < first.ledgers().length;
 }
 
 /**
- * Creates the ledgers of partition 0 in another partition. Ledgers are never deleted, and everybody copies them in the order of
- * partition 0, so they have the same numbers in all partitions, whoever copies them, and however often.
+ * Copies the ledgers of partition 0 to another partition. Ledgers are never deleted and are always copied in the order
+ * of partition 0. So they get the same numbers in all partitions, no matter which node copies them or how often.
  * @returns the position to wait for, or undefined if there was nothing to copy
  */
 export async function copyLedgers(
@@ -28,7 +28,7 @@ export async function copyLedgers(
   if (missing.length === 0) return undefined;
   const commands: Command[] = missing.map(creationOf);
   const ageMs = first.dedupAgeMs();
-  // It comes before the first ledger, so that no id is used without it.
+  // Set the dedup age before the first ledger is created, so that no id is used without it.
   if (missing[0]?.number === 1 && ageMs > 0) commands.unshift({ kind: 'set_dedup_age', ageMs });
   const chunk = encodeValues(RecordType.Ledger, commands.map(encodeCommand));
   const request = { type: 1, kind: 'system', chunk, count: commands.length, subject: '' } as const;

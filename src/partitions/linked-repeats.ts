@@ -1,6 +1,7 @@
 /**
- * Repeats of linked groups between partitions. The ledger remembers such a group only by the ids of its transfers, so a part of it looks
- * like a repeat. Of which group the transfers were, the log says: in the record that began the first one.
+ * Detects false replays of cross-partition transactions. The ledger remembers such a transaction only by the ids of its
+ * transfers, so a subset of them also looks like a retry. The log record that started the first transfer shows which
+ * transaction it really belonged to.
  */
 import { type CrossingTransfer } from '../ledger/commands/commands';
 import { formatId } from '../ledger/commands/identifiers';
@@ -9,16 +10,16 @@ import { commandIn } from '../ledger/commands/record-value';
 import { ResultCode, type ResultInfo } from '../ledger/commands/result-codes';
 import { isRoute, type Route } from './ledger-routes';
 
-/** A linked group all of whose transfers were done before. */
+/** A transaction whose transfers were all executed before. */
 export interface LinkedRepeat {
-  /** Its place in the call. */
+  /** Index of its first command in the call. */
   readonly first: number;
-  /** That of the payers. */
+  /** The payers' partition. */
   readonly partition: number;
   readonly transfers: readonly CrossingTransfer[];
 }
 
-/** @param outcomes of the routes */
+/** @param outcomes one outcome per route */
 export function linkedRepeats(
   routes: readonly (Route | ResultInfo)[],
   outcomes: readonly (OutcomeRow | ResultInfo)[],
@@ -27,7 +28,7 @@ export function linkedRepeats(
     if (!isRoute(route) || route.command.kind !== 'start_crossing') return [];
     const { spread, transfer } = route.command;
     const { group } = transfer;
-    // If the payers are in several partitions, these remember the group.
+    // Multi-payer transactions need no check, because the payers' partitions remember the transaction itself.
     if (group?.index !== 0 || spread) return [];
     const members = outcomes.slice(first, first + group.size);
     if (!members.every((row) => 'result' in row && row.result === ResultCode.OK && row.replayed)) return [];
@@ -39,9 +40,10 @@ export function linkedRepeats(
 }
 
 /**
- * Why the transfers are no repeat of a group, as one partition says it; none if they are.
- * @param starts offsets of the records that began them
- * @param record the value of the first of these
+ * Returns the refusals that a single partition would give if the transfers are not a retry of the original transaction.
+ * Returns none if they are.
+ * @param starts offsets of the records that started the transfers
+ * @param record the value of the first of these records
  */
 export function refusalsOf(
   transfers: readonly CrossingTransfer[],
@@ -54,7 +56,7 @@ export function refusalsOf(
   if (before === undefined || id === undefined || formatId(before.id) !== formatId(id)) {
     return transfers.map((_, i) => (i === 0 ? ResultCode.EXISTS : ResultCode.LINKED_TRANSFER_FAILED));
   }
-  // The records of a group follow one another.
+  // The records of a transaction have consecutive offsets.
   const isSame =
     before.index === 0 &&
     before.size === transfers.length &&

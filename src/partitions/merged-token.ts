@@ -1,7 +1,10 @@
 import { type GroupPosition } from '../group/node-port';
 import { decodePositions, encodePositions } from '../group/token';
 
-/** The token of everything that two answers reflect. Undefined if they come from two clusters, or are no tokens. */
+/**
+ * Merges two consistency tokens into one that covers both. Returns undefined if they are invalid or come from different
+ * clusters.
+ */
 export function mergedToken(one: string, other: string): string | undefined {
   const cluster = clusterIn(one);
   const both = [one, other].map((token) => decodePositions(cluster, token));
@@ -15,7 +18,7 @@ export function mergedToken(one: string, other: string): string | undefined {
   return encodePositions(cluster, [...newest.values()]);
 }
 
-/** The part of the cluster's id that a token has. */
+/** Extracts the cluster id prefix from a token. */
 function clusterIn(token: string): string {
   const bytes = Buffer.from(token, 'base64url');
   return bytes[0] === 1 ? bytes.toString('hex', 12, 20) : bytes.toString('hex', 1, 9);

@@ -1,6 +1,8 @@
 import { type WriteTrace } from '../group/node-port';
 
-/** For a write that belongs to several calls, of which some may be the same. Undefined if none is traced. */
+/**
+ * Merges the traces of several calls that share one write, ignoring duplicates. Returns undefined if no call is traced.
+ */
 export function mergedTrace(traces: readonly WriteTrace[]): WriteTrace | undefined {
   if (traces.length <= 1) return traces[0];
   const different = [...new Set(traces)];

@@ -1,4 +1,6 @@
-/** Packed rows of a ledger over several partitions: each partition gets its own rows, with the handles that it knows. */
+/**
+ * Splits packed rows across the partitions of a ledger. Each partition gets its own rows, with partition-local handles.
+ */
 import { OUTCOME_ROW_BYTES, OutcomeFlag, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { resultCodeByName, type ResultInfo } from '../ledger/commands/result-codes';
 import { u128ToBytes } from '../ledger/commands/amounts';
@@ -6,22 +8,25 @@ import { type TransferCommand } from '../ledger/commands/commands';
 import { PACKED_ROW_BYTES, readPackedRow } from '../ledger/commands/packed-rows';
 import { invariant } from '../ledger/invariant';
 
-/** Where a row has the partitions of its accounts: the upper halves of the handles, see ledger-places.ts. */
+/**
+ * Byte offsets of the accounts' partitions in a packed row. They are the upper halves of the handles, see
+ * account-placement.ts.
+ */
 const DEBIT_PARTITION = 20;
 const CREDIT_PARTITION = 28;
-/** The same in an outcome. */
+/** Byte offsets of the debit and credit handles in an outcome row. */
 const OUTCOME_HANDLES = [8, 16] as const;
 
 export interface RowsPart {
   readonly partition: number;
-  /** The places of its rows in the batch. */
+  /** The index of each row in the original batch. */
   readonly places: readonly number[];
   readonly rows: Buffer;
 }
 
 interface SplitRows {
   readonly parts: readonly RowsPart[];
-  /** Places of the rows whose accounts are in two partitions. */
+  /** Indexes of the rows whose accounts are in two different partitions. */
   readonly crossing: readonly number[];
 }
 
@@ -32,7 +37,7 @@ export function splitRows(rows: Buffer, count: number): SplitRows {
   for (let at = 0, place = 0; at < rows.length; at += PACKED_ROW_BYTES, place++) {
     const [debit, credit] = [rows.readUInt32LE(at + DEBIT_PARTITION), rows.readUInt32LE(at + CREDIT_PARTITION)];
     if (debit !== credit && debit < count && credit < count) crossing.push(place);
-    // Any partition says that there is no account with a handle of none.
+    // If a handle names a partition that doesn't exist, any partition can report the unknown account.
     else places[debit < count ? debit : 0]?.push(place);
   }
   const parts = places.flatMap((own, partition) =>
@@ -48,14 +53,14 @@ function rowsOf(rows: Buffer, places: readonly number[], partition: number): Buf
     rows.copy(own, at, place * PACKED_ROW_BYTES, (place + 1) * PACKED_ROW_BYTES);
     if (partition === 0) return;
     for (const upper of [DEBIT_PARTITION, CREDIT_PARTITION]) {
-      // In this partition, such a handle belongs to nobody.
+      // Make this partition's handles local. A foreign handle gets a nonzero upper half, so it matches no account here.
       own.writeUInt32LE(own.readUInt32LE(at + upper) === partition ? 0 : partition, at + upper);
     }
   });
   return own;
 }
 
-/** Copies the outcomes of a part to their places in those of the batch, with the handles that callers know. */
+/** Copies a part's outcomes to their positions in the batch's outcomes, and converts the handles to global ones. */
 export function placeOutcomes({ partition, places }: RowsPart, outcomes: Buffer, batch: Buffer): void {
   places.forEach((place, i) => {
     const at = place * OUTCOME_ROW_BYTES;
@@ -81,12 +86,15 @@ export function transferAt(rows: Buffer, place: number): TransferCommand {
   };
 }
 
-/** Writes what callers of packed rows look at. @param row also a refusal that has reached no log */
+/**
+ * Encodes the outcome fields that callers of the packed API read.
+ * @param row an outcome, or a refusal that never reached a log
+ */
 export function writeOutcome(batch: Buffer, place: number, row: OutcomeRow | ResultInfo): void {
   const at = place * OUTCOME_ROW_BYTES;
   if (!('result' in row)) {
     const result = resultCodeByName(row.name);
-    invariant(result !== undefined, 'What a packed row can say has the right form, and a refusal of it has a number.');
+    invariant(result !== undefined, 'A packed row is always well-formed, so its refusal must have a numeric result code.');
     batch.writeUInt8(result, at);
     batch.writeUInt16LE(OutcomeFlag.ROW_IS_SET, at + 2);
     batch.writeBigInt64LE(-1n, at + 24);

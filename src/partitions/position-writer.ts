@@ -11,9 +11,12 @@ import { ReplicaError } from '../raft/replica/errors';
 import { type Replica } from '../raft/replica/replica';
 
 interface PositionWriterOptions {
-  /** Of group 0. Never another node's: a later leader may have given the same epochs to others. */
+  /**
+   * The local replica of group 0. Writes are never forwarded, because a later leader may have assigned the same epochs
+   * to other members.
+   */
   readonly replica: Pick<Replica, 'submit' | 'leaderId'> & { status(): Pick<CoreStatus, 'term'> };
-  /** Runs `task` once after this many milliseconds. */
+  /** Runs `task` once after `millis` milliseconds. */
   readonly after: (millis: number, task: () => void) => void;
 }
 
@@ -24,20 +27,21 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-/** Positions of so many milliseconds go into the log together. */
+/** Positions that arrive within this window are written in one batch. */
 const GATHER_MILLIS = 100;
 const MOST_COMMANDS = 1_000;
 const DEADLINE_MILLIS = 2_000;
 
-/** Writes the positions of all consumers into the log of group 0, many at a time. */
+/** Writes the positions of all consumers to the log of group 0, in batches. */
 export class PositionWriter {
   private waiting: Waiting[] = [];
 
   constructor(private readonly options: PositionWriterOptions) {}
 
   /**
-   * Resolves when it is committed and applied on this node. Rejects with ReplicaError.
-   * @param term in which this node gave the partitions. In a later one, another leader may have given them to others.
+   * Resolves when the command is committed and applied on this node. Rejects with ReplicaError.
+   * @param term the term in which this node assigned the partitions. The write is rejected in a later term, because
+   * another leader may have reassigned them.
    */
   write(command: Waiting['command'], term: number): Promise<ResultCode> {
     return new Promise((resolve, reject) => {

@@ -6,7 +6,7 @@ import { AMOUNT_AT, answerOf, reservationOf } from './crossing-steps';
 import { has, isOpen, isRefusedBefore, isRepeat, linkedResults, resultOf } from './spread-group-results';
 
 interface Partitions {
-  /** Applies commands to the tried state of a partition, and returns their outcomes. */
+  /** Applies commands to a partition's dry-run state, and returns their outcomes. */
   readonly applyIn: (partition: number, commands: readonly Command[]) => Buffer;
   readonly readerOf: (partition: number) => LedgerReader;
 }
@@ -18,9 +18,9 @@ interface TriedStart {
 }
 
 /**
- * Tries a linked group whose payers are in several partitions, in the steps that SpreadGroup would take.
- * @param decider the partition that decides
- * @returns the outcomes
+ * Dry-runs a multi-payer transaction, with the same steps as MultiPayerTransaction.
+ * @param decider the partition that decides the transaction
+ * @returns the outcome rows
  */
 export function trySpreadGroup(
   decider: number,
@@ -29,7 +29,7 @@ export function trySpreadGroup(
 ): Buffer {
   const { applyIn } = partitions;
   const proposed = rowsOf(applyIn(decider, group));
-  // One that is really under way stays so.
+  // A transaction that is really in flight is left in that state.
   const isNew = proposed.every((outcome) => isOpen({ outcome }) && !decodeOutcomeRow(outcome).replayed);
   if (!isNew) return Buffer.concat(proposed);
   const proposals = proposed.map((outcome) => decodeOutcomeRow(outcome).offset);
@@ -65,7 +65,7 @@ function reserve({ from, to, outcome }: TriedStart, { applyIn, readerOf }: Parti
   return decodeOutcomeRow(applyIn(to, [reservationOf(crossing, { from, start, oldest: 0 })])).result;
 }
 
-/** Posts or cancels the transfer on both sides, if it has begun, and returns its answer. */
+/** Posts or cancels the transfer on both sides if it has started, and returns its final outcome. */
 function end({ from, to, outcome }: TriedStart, result: ResultCode, { applyIn, readerOf }: Partitions): Buffer {
   const { offset: start } = decodeOutcomeRow(outcome);
   const crossing = isOpen({ outcome }) ? readerOf(from).crossing(start) : undefined;
@@ -78,7 +78,7 @@ function end({ from, to, outcome }: TriedStart, result: ResultCode, { applyIn, r
   return withoutVainAmount(answerOf(crossing, decided));
 }
 
-/** A refusal moves nothing. */
+/** Zeroes the amount of a refused transfer, which moves no money. */
 function withoutVainAmount(outcome: Buffer): Buffer {
   return has({ outcome }, ResultCode.OK) ? outcome : outcome.fill(0, AMOUNT_AT, AMOUNT_AT + 16);
 }

@@ -13,34 +13,34 @@ import { type AppliedRecord } from './crossing-lane';
 import { answerOf, assertSettled, reservationOf } from './crossing-steps';
 import { has, isOpen, isRefusedBefore, isRepeat, linkedResults, resultOf } from './spread-group-results';
 
-/** A transfer of a linked group whose payers are in several partitions, as the one that decides knows it. */
+/** A transfer of a multi-payer transaction, as the deciding partition stores it. */
 export interface Proposal extends CrossingView {
   readonly transfer: CrossingTransfer;
   readonly spread: SpreadCrossing;
 }
 
-/** How a transfer ended. */
+/** The final result of a transfer. */
 export interface End {
   readonly outcome: Buffer;
   /** Raft index of the decision. */
   readonly index: number;
-  /** What other partitions have done for it. */
+  /** The positions of the transfer's steps in other partitions. */
   readonly others: readonly GroupPosition[];
 }
 
 export interface SpreadGroupOptions {
-  /** The one that decides. */
+  /** The partition that decides the transaction. */
   readonly partition: number;
-  /** How long to wait for the others before the group is cancelled, in milliseconds. */
+  /** How long to wait for other partitions before the transaction is cancelled, in milliseconds. */
   readonly silenceMillis: number;
   readonly isDriving: () => boolean;
-  /** Offset of the oldest record that this partition has not finished. */
+  /** Returns the start offset of the oldest transfer that this partition has not finished. */
   readonly oldest: (start: number) => number;
-  /** Code of a ledger, which has the same number in all partitions. */
+  /** Returns the code of a ledger. A ledger has the same number in all partitions. */
   readonly ledgerCode: (number: number) => string;
   /**
-   * Repeats the records until they are applied. Undefined if this node no longer leads the partition that decides, or at the end of
-   * patience.
+   * Submits the records, and retries until they are applied. Resolves to undefined if this node no longer leads the
+   * deciding partition, or after the timeout.
    */
   readonly repeat: (
     partition: number,
@@ -54,19 +54,19 @@ type Answers = readonly (AppliedRecord | undefined)[];
 const { OK, PARTITION_UNAVAILABLE, PENDING_TRANSFER_NOT_FOUND } = ResultCode;
 
 /**
- * Takes a linked group whose payers are in several partitions through its steps (see crossing.ts). Every step can be repeated, by this
- * node or another one.
+ * Drives a multi-payer transaction, whose payers are in several partitions, through its steps (see cross-transfer.ts).
+ * Every step is idempotent, so this node or another one can repeat it.
  */
 export class SpreadGroup {
-  /** @param proposals all of the group, in their order */
+  /** @param proposals all transfers of the transaction, in order */
   constructor(
     private readonly proposals: readonly Proposal[],
     private readonly options: SpreadGroupOptions,
   ) {}
 
   /**
-   * @param answer called with how each transfer ended, as soon as that can be seen everywhere
-   * @returns false if this node could not go on
+   * @param reply called with the final result of each transfer, as soon as it is visible in all partitions
+   * @returns false if this node could not continue
    */
   async run(answer: (ends: readonly End[]) => void): Promise<boolean> {
     const { isDriving, silenceMillis } = this.options;
@@ -76,12 +76,13 @@ export class SpreadGroup {
     const decided = await this.decide(results);
     if (decided === undefined || decided.some((record) => has(record, PENDING_TRANSFER_NOT_FOUND))) return false;
     const posts = decided.every((record) => has(record, OK));
-    // There is nothing to see of a refusal.
+    // A refusal changes no balances, so it can be reported before the cleanup.
     if (!posts && !asked.every(isRepeat)) {
       const flags = asked.some(isRefusedBefore) ? OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE : 0;
       answer(decided.map((record, i) => this.endOf(i, record, record.index, flags)));
     }
-    // A partition that was silent may have begun, or may still do so. What it has begun has to end.
+    // A partition that timed out may have started its transfer, or may still do so. Wait for it, so that its transfer
+    // can be ended.
     const begun = asked.every(isAnswer) ? asked : await this.begin(Infinity);
     if (!begun.every(isAnswer)) return false;
     if (begun.every(isRepeat)) answer(begun.map((record, i) => this.endOfPayer(i, record, 0, OutcomeFlag.REPLAYED)));
@@ -89,7 +90,7 @@ export class SpreadGroup {
     return this.finish(begun);
   }
 
-  /** Has the payers' partitions hold the amounts. Undefined for those that were silent. */
+  /** Asks the payers' partitions to hold the amounts. The response is undefined for a partition that timed out. */
   private async begin(patience: number): Promise<Answers> {
     const starts = this.proposals.map((proposal) => (): CrossingCommand => this.startOf(proposal));
     return this.inPayersPartitions(starts, patience);
@@ -103,8 +104,9 @@ export class SpreadGroup {
   }
 
   /**
-   * @param records one for each transfer; undefined for none
-   * @returns what became of each
+   * Submits each record to its payer's partition.
+   * @param records one for each transfer, or undefined to skip that transfer
+   * @returns the response for each transfer
    */
   private async inPayersPartitions(
     records: readonly ((() => CrossingCommand) | undefined)[],
@@ -123,9 +125,10 @@ export class SpreadGroup {
     return records.map((_, i) => answers.get(i));
   }
 
-  /** What to decide about each transfer. Once it is decided, the first decision counts and this has no meaning. */
+  /** Determines the result to decide for each transfer. It is ignored if a decision is already in the log. */
   private async resultsOf(asked: Answers): Promise<readonly ResultCode[]> {
-    // The group was done before, so there is nothing to decide. Whoever asks too early for its answer has to ask again.
+    // The transaction was already executed, so there is nothing to decide. A caller that sees this placeholder result
+    // has to retry.
     if (asked.every(isRepeat)) return asked.map(() => PARTITION_UNAVAILABLE);
     const begun = asked.map(resultOf);
     if (begun.some((result) => result !== OK)) return linkedResults(begun, asked.findIndex(isRefusedBefore));
@@ -149,7 +152,7 @@ export class SpreadGroup {
     );
   }
 
-  /** Does in all partitions what was decided. Returns false if this node could not go on. */
+  /** Applies the decision in all partitions. Returns false if this node could not continue. */
   private async settle(
     begun: readonly AppliedRecord[],
     decided: readonly AppliedRecord[],
@@ -167,7 +170,8 @@ export class SpreadGroup {
     ]);
     const isWhole = begun.every((record, i) => !isOpen(record) || (payers[i] && payees[i]));
     if (!isWhole) return false;
-    // If another node has finished some of them, a repeat of the group gets the answer.
+    // If another node has already finished some transfers, their outcomes are gone. The caller then gets the result by
+    // retrying.
     const isKnown = payers.every((record) => record && !has(record, PENDING_TRANSFER_NOT_FOUND));
     if (posts && isKnown) {
       const ends = begun.map(({ outcome }, i) => {
@@ -191,7 +195,10 @@ export class SpreadGroup {
     return { group: to, index: settled[0].index };
   }
 
-  /** First in the payers' partitions: what is still open there would be found by nobody else. */
+  /**
+   * Finishes in the payers' partitions first. Once the deciding partition has finished, no driver would find transfers
+   * that are still open there.
+   */
   private async finish(begun: readonly AppliedRecord[]): Promise<boolean> {
     const { partition, repeat } = this.options;
     const records = begun.map((record) => {
@@ -204,7 +211,7 @@ export class SpreadGroup {
     return (await repeat(partition, () => [{ kind: 'finish_crossings', starts }])) !== undefined;
   }
 
-  /** @param decided index of the decision about the group */
+  /** @param decided Raft index of the transaction's decision */
   private endOfPayer(at: number, record: AppliedRecord, decided: number, flags: number): End {
     const group = this.proposals[at]?.spread.from ?? 0;
     return { ...this.endOf(at, record, decided, flags), others: [{ group, index: record.index }] };
@@ -217,7 +224,10 @@ export class SpreadGroup {
   }
 }
 
-/** Names the transfer in the payee's partition. That hears from the payer's partition itself what is finished. */
+/**
+ * Identifies the transfer in the payee's partition. `oldest` is 0, because only the payer's partition knows which of
+ * its transfers are finished.
+ */
 function placeOf(
   { spread }: Proposal,
   begun: AppliedRecord,

@@ -1,4 +1,4 @@
-/** Rule 2 (docs/rules-of-money.md) for an id that a payer in another partition has used. */
+/** Applies rule 2 of docs/rules-of-money.md to an id that a payer in another partition has used. */
 import { type AccountRef, type ReferringCommand, type TransferCommand } from '../ledger/commands/commands';
 import { formatId } from '../ledger/commands/identifiers';
 import { ResultCode } from '../ledger/commands/result-codes';
@@ -7,9 +7,9 @@ import { type TransferView } from '../ledger/reader';
 import { kindOf } from '../ledger/tables/crossing-table';
 
 /**
- * The first difference between a command and the transfer that has its id, in the order in which one partition compares them. No two
- * partitions have the same accounts, so it is an account at the latest.
- * @param nameOf the name of an account; undefined if there is none
+ * Returns the first difference between a command and the existing transfer with its id, checking fields in the same
+ * order as a single partition does. Partitions share no accounts, so if nothing else differs, an account does.
+ * @param nameOf returns the name of an account, or undefined if it does not exist
  */
 export function firstDifference(
   command: TransferCommand | ReferringCommand,
@@ -31,7 +31,7 @@ export function firstDifference(
   return isSamePayer ? ResultCode.EXISTS_WITH_DIFFERENT_CREDIT_ACCOUNT : ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT;
 }
 
-/** A reversal is a plain transfer that names another one. */
+/** Treats a reversal as a plain transfer, from which it differs only by referring to another one. */
 function withoutReference(kind: TransferView['kind']): TransferView['kind'] {
   return kind === 'reversal' ? 'plain' : kind;
 }

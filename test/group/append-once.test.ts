@@ -6,7 +6,7 @@ import { decodeProducedRecord, NO_KEY, type ProducedRecord } from '../../src/log
 const record = (text: string): ProducedRecord => ({ value: Buffer.from(text), key: NO_KEY, idempotencyKey: text });
 const refused = (reason: string): NodeError => new NodeError('FAILED_PRECONDITION', reason, 'no');
 
-/** Has the records a and c, at 10 and 12. */
+/** A fake port whose log already has the records a and c, at offsets 10 and 12. */
 function port(): { readonly calls: string[]; submit(request: SubmitRequest): Promise<Committed> } {
   const known = new Map([
     ['a', 10],

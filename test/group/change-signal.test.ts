@@ -17,7 +17,7 @@ describe('ChangeSignal', () => {
   });
 
   test('waits no longer than it was told to', async () => {
-    // A wait of its own does not keep the process alive, so the test has to.
+    // The signal's timer does not keep the process alive, so the test has to.
     const alive = setInterval(() => undefined, 1_000);
     await new ChangeSignal().next(5);
     clearInterval(alive);

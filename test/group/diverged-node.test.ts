@@ -1,4 +1,4 @@
-/** A bit of one node's memory flips: it notices by itself, says so, and serves nothing; the others go on. */
+/** A bit flips in one node's memory. The node detects it, logs it and stops serving, while the others continue. */
 import { Hot } from '../../src/ledger/tables/account-table';
 import type { Tables } from '../../src/ledger/tables/tables';
 import { CHECK_EVERY } from '../../src/group/log-tree';
@@ -11,7 +11,7 @@ import type { RecordedEvents } from '../node/recorded-events';
 const PATIENCE = 900_000;
 const NAMES = ['a', 'b', 'c'];
 
-/** The insides of a node, which only a test reaches into: no door and no flag leads there. */
+/** Private fields of a node. No API or flag exposes them, so the test accesses them directly. */
 interface Insides {
   readonly service: NodeService;
   readonly group: {
@@ -44,7 +44,7 @@ afterEach(async () => {
 const insides = (name: string): Insides => nodes.node(name) as unknown as Insides;
 const leader = (): string => NAMES.find((name) => insides(name).group.replica.isLeader) ?? '';
 
-/** So many entries that the next check of the state is among them. */
+/** Writes enough entries to reach the next state check. */
 async function untilNextCheck(): Promise<void> {
   for (let i = 0; i < CHECK_EVERY; i++) {
     const transfer = { debitAccount: 'Alice', creditAccount: 'Bob', amount: '0.01' };
@@ -120,7 +120,7 @@ test.each([
     const expected = (CHECK_EVERY * 3) / 100;
     expect((await client.balance('Bob', { timeoutMs: 60_000 })).posted).toBe(expected.toFixed(2));
 
-    // It had no snapshot of what was wrong: a start from the log makes it right.
+    // The node took no snapshot of the corrupt state, so a restart rebuilds the correct state from the log.
     await nodes.stop(broken);
     await nodes.start(broken, rulesUpTo(1));
     await untilNextCheck();

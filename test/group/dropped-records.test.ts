@@ -16,7 +16,9 @@ import { FaultyFiles } from '../support/faulty-files';
 const BATCHES = 12;
 const ALL = 1 << 20;
 
-/** A node whose log has several segments, and that drops all but the last while outcomes of the first are read. */
+/**
+ * Creates a node with several log segments, which drops all but the last while outcomes of the first are being read.
+ */
 async function nodeThatDrops() {
   const files = new FaultyFiles();
   const onFatal = (error: unknown): never => {

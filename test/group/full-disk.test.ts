@@ -8,7 +8,7 @@ import { recordedEvents } from '../node/recorded-events';
 class World {
   full = true;
   isLeader = true;
-  /** Nodes whose disk is full, too. */
+  /** Other nodes whose disks are also full. */
   others = new Set<NodeId>();
   deaf = new Set<NodeId>();
   behind = new Map<NodeId, number>();

@@ -8,14 +8,14 @@ const PATIENCE = 300_000;
 const batches = new BatchChain().many(20, { payload: Buffer.alloc(300, 3) });
 const hex = (some: readonly Buffer[]): string[] => some.map((batch) => batch.toString('hex'));
 
-/** A disk that has lost something that no peer can give back, and what its node has of the log once it has started on it. */
+/** A data loss that no peer can repair, and how much of the log the node has after starting on that disk. */
 interface Scenario {
   readonly damaged: () => Promise<DamagedMember>;
   /** Entries. */
   readonly left: number;
 }
 
-/** Members that have only a part of what this one acknowledged. */
+/** Creates a member with a corrupt entry, whose peer has only part of what the member acknowledged. */
 async function rotten(at: number): Promise<DamagedMember> {
   const member = await DamagedMember.make(batches);
   member.rot(batches[at]!);
@@ -36,7 +36,7 @@ const scenarios: Record<string, Scenario> = {
   },
 };
 
-/** @returns whether it came to its end */
+/** @returns whether the startup completed without a power loss */
 async function starts(member: DamagedMember): Promise<boolean> {
   try {
     await (await member.open()).close();
@@ -48,10 +48,11 @@ async function starts(member: DamagedMember): Promise<boolean> {
 }
 
 /**
- * What a start finds, or makes, whatever the one before it came to. It knows how much it may have lost; until it has that back it
- * neither campaigns nor votes for less (docs/internals/raft.md), whatever configuration it goes by.
- * @param entries how many are left of the log at least
- * @returns how many are
+ * Starts the member and checks the result, which must not depend on how far the previous startup got. The node must
+ * know how much it may have lost. Until it has recovered that, it neither campaigns nor votes for a shorter log
+ * (docs/internals/raft.md), whatever its configuration.
+ * @param entries minimum number of entries that must remain in the log
+ * @returns the number of remaining entries
  */
 async function expectStart(member: DamagedMember, entries: number): Promise<number> {
   const storage = await member.open();
@@ -88,7 +89,7 @@ describe('power lost at any moment of a start that gives up a part of the log', 
         }
         if (!ended) continue;
         expect(operations).toBeGreaterThan(10);
-        // A configuration that is older than the log was is not kept.
+        // A configuration that is older than the lost log must be discarded.
         const storage = await member.open();
         expect(storage.snapshotMeta).toMatchObject({ index: 0, configuration: { voters: [] } });
         await storage.close();

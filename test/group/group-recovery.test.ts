@@ -3,7 +3,7 @@ import { StartupError } from '../../src/platform/startup-error';
 import { BatchChain, boundaryAfter, readWholeLog } from '../support/batch-chain';
 import { DamagedMember, TERM } from './repair-kit';
 
-/** Entries that no ledger reads: only the log is of interest here. */
+/** Builds entries with an opaque payload. These tests cover only the log, not the ledger. */
 const chainOf = (count: number): Buffer[] => new BatchChain().many(count, { payload: PAYLOAD });
 const PAYLOAD = Buffer.alloc(300, 3);
 

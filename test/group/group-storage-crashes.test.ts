@@ -9,14 +9,14 @@ const LARGE_BATCH = refusedRecords(2, 1_500);
 
 type Snapshot = Awaited<ReturnType<StorageKit['newestSnapshot']>>;
 
-/** The same calls make the same batches, to the byte, on every node. */
+/** Commits batches deterministically: the same calls produce identical bytes on every node. */
 async function committed(kit: StorageKit, reference: Reference, batches: number): Promise<void> {
   for (let at = 0; at < batches; at += 1) kit.append(at % 2 === 0 ? SMALL_BATCH : LARGE_BATCH);
   await kit.commit();
   reference.acknowledge(kit);
 }
 
-/** What a leader has to send that went on behind the entries that the node has. */
+/** Builds the snapshot of a leader that has the node's `shared` entries and `more` entries after them. */
 async function leaderSnapshot(reference: Reference, shared: number, more: number): Promise<Snapshot> {
   const leader = await StorageKit.open(await formatted(), SMALL, reference);
   const own = reference.copy();
@@ -86,7 +86,7 @@ const scenarios: Record<string, Scenario> = {
       await committed(kit, reference, 4);
       await kit.storage.snapshotter.take();
       await committed(kit, reference, 8);
-      // Below the reserve, and yet enough for all that is written here.
+      // The free space is below the reserve, but enough for everything that this test writes.
       kit.files.capacityBytes = kit.files.usedBytes + (1 << 26);
     },
     run: async (kit, reference) => {
@@ -147,7 +147,7 @@ const scenarios: Record<string, Scenario> = {
   }),
 };
 
-/** See storage-crash-kit.ts for what has to hold. */
+/** See storage-crash-kit.ts for the invariants that are checked. */
 describe('power lost at any moment of', () => {
   test.each(Object.keys(scenarios))(
     '%s: state, snapshot and log fit together, and nothing acknowledged is gone',

@@ -5,7 +5,7 @@ import type { Applied } from '../../src/raft/replica/proposal-queue';
 import { LedgerUnderTest, pending } from '../ledger/ledger-under-test';
 import { recordedEvents } from '../node/recorded-events';
 
-/** A real ledger behind a leader that applies what it is given. */
+/** A real ledger behind a fake leader that applies whatever is submitted. */
 class World {
   readonly ledger = LedgerUnderTest.withAccounts('alice');
   readonly submitted: number[] = [];

@@ -21,7 +21,10 @@ const pay = (id: number, from: string | number, to: string | number, amount: str
 
 const ROW = { id: Buffer.alloc(16, 7), debitHandle: 1, creditHandle: 2, amount: 5n, userData: 0n, code: 0, flags: 0 };
 
-/** Money that moves, is refused, comes again; accounts by name and by handle, values of producers, a switch of the rules. */
+/**
+ * Covers successful, refused and retried transfers, accounts by name and by handle, producer values, and a rules
+ * upgrade.
+ */
 const LEDGER_LIFE: readonly NextBatch[] = [
   {
     kind: BatchKind.System,

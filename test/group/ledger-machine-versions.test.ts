@@ -15,11 +15,11 @@ function machineOf(newest: number): LedgerMachine {
   return new LedgerMachine({ write: () => undefined, sync: async () => undefined }, 1, rulesUpTo(newest));
 }
 
-/** The same log for any number of machines. */
+/** One log that is shared by any number of state machines. */
 class SharedLog {
   private readonly chain = new BatchChain();
 
-  /** Appends, and applies to all; returns the outcomes of the first. */
+  /** Appends a batch and applies it to all machines. Returns the outcomes of the first machine. */
   apply(machines: readonly LedgerMachine[], next: NextBatch): Buffer {
     const batch = this.chain.next(next);
     return machines.map((machine) => machine.apply(batch, readHeader(batch)))[0] as Buffer;

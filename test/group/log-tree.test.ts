@@ -17,7 +17,7 @@ const EMPTY = Buffer.alloc(0);
 const machineOf = (seed: number): LedgerMachine =>
   new LedgerMachine({ write: () => undefined, sync: async () => undefined }, seed);
 
-/** The same log for every machine: values, and what is Raft's own. */
+/** One log that is shared by all machines, with both records and Raft's own entries. */
 class Log {
   private readonly chain = new BatchChain();
 
@@ -53,7 +53,7 @@ describe('what a state knows of its log', () => {
     const batch = new BatchChain().next({ payload: encodeValues(0, [Buffer.from('v')]) });
     const header = readHeader(batch);
     expect(leafOf(header, Buffer.alloc(64, 1))).not.toEqual(leafOf(header, Buffer.alloc(64, 2)));
-    // What has no records has no outcomes that are kept, whatever was handed in.
+    // An entry without records has no stored outcomes, so any that are passed in are ignored.
     const own = { kind: BatchKind.System, count: 0, hash: header.hash };
     expect(leafOf(own, Buffer.alloc(64, 1))).toEqual(leafOf(own, Buffer.alloc(0)));
   });

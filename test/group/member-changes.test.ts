@@ -4,7 +4,7 @@ import type { Configuration, ConfigurationChange, ConfigurationRefusal, CoreStat
 import { CallError } from '../../src/raft/transport';
 import { configurationOf, idOf, leaderStatus, nameOf } from '../node/membership/members';
 
-/** A leader, node 1, whose changes are committed at once, unless they are refused. */
+/** A fake leader, node 1, which commits changes immediately unless it refuses them. */
 class Leader {
   configuration: Configuration = configurationOf([1, 2, 3]);
   alive = [2, 3];
@@ -42,7 +42,7 @@ class Leader {
     return Promise.reject(new CallError('UNAVAILABLE', 'PEER_UNREACHABLE', 'nobody is there', { sent: false }));
   }
 
-  /** @param call how the leader is asked; the voters themselves answer as long as they are alive */
+  /** @param call handles calls to the leader; the voters respond to probes as long as they are alive */
   changesThrough(call: MemberChanges['serve'] = () => Promise.reject(new Error('no leader is asked'))): MemberChanges {
     return new MemberChanges({
       replica: this,
@@ -74,7 +74,7 @@ describe('remove', () => {
 
   test('never leaves fewer alive than a majority of those that are left', async () => {
     const leader = new Leader();
-    // It died a moment ago: the leader has heard of it lately.
+    // The voter has just died, so the leader still considers it recently active.
     leader.alive = [2];
     const risky = leader.changesThrough().make('remove', 'node-2', 1_000);
     await expect(risky).rejects.toMatchObject({ code: 'FAILED_PRECONDITION', reason: 'QUORUM_AT_RISK' });
@@ -106,7 +106,7 @@ describe('add', () => {
   test('lets a removed node come back, makes a learner a voter, and leaves a voter alone', async () => {
     const leader = new Leader();
     await leader.changesThrough().make('remove', 'node-3', 1_000);
-    // The node itself then joins as any other does: until it has, it is nobody.
+    // A readmitted node has to join like any other, and is unknown until then.
     await leader.changesThrough().make('add', 'node-3', 1_000);
     expect(leader.changes.at(-1)).toEqual({ type: 'readmit', name: 'node-3' });
     leader.configuration = configurationOf([1, 2, 3], [4]);

@@ -16,7 +16,7 @@ import { recordedEvents } from '../node/recorded-events';
 const DIR = '/log';
 const RECORDS = 6;
 
-/** A node whose outcomes are on a disk that can rot, and what a peer has. */
+/** A node whose outcomes are on a disk that the test can corrupt, along with a peer's copy. */
 class Node {
   readonly events = recordedEvents();
   fromPeers: readonly FetchedBatch[] | Error = new Error('no peer answers');

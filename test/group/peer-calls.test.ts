@@ -66,7 +66,7 @@ const pages: fc.Arbitrary<RecordPage> = fc.record({
   ),
 });
 
-/** Decoders of what a peer sends: they give something sound, or say what is wrong; nothing else escapes. */
+/** Decoders of peer messages. Each must return a valid value or a descriptive error, and throw nothing else. */
 const decoders: readonly (readonly [string, (body: Buffer) => object, fc.Arbitrary<Buffer>])[] = [
   ['decodeSubmit', decodeSubmit, submits.map(encodeSubmit)],
   ['decodeTraced', decodeTraced, submits.map((request) => encodeTraced(['a', 'b'], encodeSubmit(request)))],

@@ -14,7 +14,7 @@ import { recordedEvents } from '../node/recorded-events';
 const ALL = 1 << 30;
 const ROW = 64;
 
-/** A node that has everything, and can be asked over calls. */
+/** A peer that has the whole log and serves calls for it. */
 class Holder {
   readonly log = new MemoryLog();
   readonly reader: RecordReader;

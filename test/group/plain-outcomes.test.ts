@@ -27,7 +27,7 @@ interface Applied {
   readonly rows: Buffer;
 }
 
-/** A node that applies a log and keeps the outcomes beside it. */
+/** A node that applies a log and stores the outcomes next to it. */
 class Node {
   private constructor(
     readonly files: FaultyFiles,
@@ -57,7 +57,7 @@ class Node {
     return { batch, rows: Buffer.from(this.machine.apply(batch, readHeader(batch))) };
   }
 
-  /** The same disk after a loss of power, and the log applied again. */
+  /** Restarts on the same disk after a power loss, and reapplies the log. */
   async afterPowerLoss(random: SeededRandom, applied: readonly Applied[]): Promise<Node> {
     const again = await Node.start(this.files.afterPowerLoss(random));
     for (const { batch, rows } of applied) expect(again.take(batch).rows.equals(rows)).toBe(true);
@@ -65,7 +65,7 @@ class Node {
   }
 }
 
-/** Makes batches of chunks in which most packed transfers are plain. */
+/** Generates batches of chunks in which most packed transfers are plain. */
 class Life {
   private readonly chain = new BatchChain();
   private next = 1;
@@ -110,7 +110,7 @@ class Life {
     return encodeValues(kind === 0 ? RecordType.Value : RecordType.Ledger, values);
   }
 
-  /** @param faults how many of the transfers are not plain */
+  /** @param faults number of transfers that are not plain */
   private packed(records: number, faults: number): Buffer {
     const inEuro = this.random.chance(0.2);
     const rows = Array.from({ length: records }, () => {
@@ -138,7 +138,7 @@ class Life {
   }
 }
 
-/** Reads ranges that begin and end anywhere, and all of it. */
+/** Reads random ranges and the whole range, and compares them with the applied outcomes. */
 async function expectSame(node: Node, applied: readonly Applied[], random: SeededRandom): Promise<void> {
   const rows = Buffer.concat(applied.map((one) => one.rows));
   const total = rows.length / OUTCOME_ROW_BYTES;

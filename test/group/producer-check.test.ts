@@ -18,7 +18,7 @@ const numbered = (sequence: number, epoch = 1, id = ID): ProducedRecord => ({
 const numbers = (from: number, count: number): ProducedRecord[] =>
   Array.from({ length: count }, (_, i) => numbered(from + i));
 
-/** A leader whose entries are applied when the test says so. */
+/** A fake leader that applies its entries only when the test tells it to. */
 class Leader {
   term = 1;
   time = 1_000_000;
@@ -41,7 +41,7 @@ class Leader {
     return this.check.judge(encodeProducedChunk(records), this);
   }
 
-  /** Appends what may be appended; otherwise tells why not. */
+  /** Appends the records if the check allows it. Otherwise returns why they were not appended. */
   append(...records: ProducedRecord[]): string | number {
     const judgement = this.judge(...records);
     if (judgement === 'append') {
@@ -61,7 +61,7 @@ class Leader {
     this.appliedTerm = this.term;
   }
 
-  /** An entry of another leader takes the place of what was appended and not applied. */
+  /** Simulates a new term, in which another leader's entry replaces the unapplied entries. */
   electedAgain(): void {
     this.term += 1;
     this.log.length = 0;
@@ -158,7 +158,7 @@ test('there is a limit on producers', () => {
   expect(leader.append(numbered(1, 1, 1n))).toBe('append');
 });
 
-/** Lists what is written, and decides by the real state. */
+/** A state machine that lists the writes, and makes its decisions with the real ledger state. */
 class ProducerMachine extends ListMachine {
   readonly state = new LedgerState();
 

@@ -61,7 +61,7 @@ describe('ProjectionFeed', () => {
   });
 
   test('and no longer than its long poll', async () => {
-    // A wait of the feed does not keep the process alive, so the test has to.
+    // The feed's timer does not keep the process alive, so the test has to.
     const alive = setInterval(() => undefined, 1_000);
     expect(await world.feed.fetch(4, ALL)).toEqual({ batches: [], commitIndex: 3, nextOffset: 6 });
     clearInterval(alive);

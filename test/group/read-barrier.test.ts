@@ -4,7 +4,7 @@ import { encodeToken } from '../../src/group/token';
 import { ReplicaError, type ReplicaErrorReason } from '../../src/raft/replica/errors';
 import { CLUSTER } from '../node/membership/members';
 
-/** What is asked of the replica, and how fresh and how far it is. */
+/** A fake replica that records its calls, with a configurable staleness and applied index. */
 class FakeReplica {
   age = Number.POSITIVE_INFINITY;
   failure: Error | undefined;

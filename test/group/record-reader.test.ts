@@ -13,7 +13,7 @@ import { MemoryLog } from '../support/memory-log';
 
 const ALL = 1 << 30;
 
-/** A log in memory with everything applied that is in it, and peers who are asked for the rest. */
+/** A fully applied in-memory log, and fake peers that serve the records it lacks. */
 class World {
   readonly log = new MemoryLog();
   readonly chain = new BatchChain();
@@ -206,7 +206,7 @@ describe('RecordReader', () => {
   test('while another state is being installed nobody is told that there is nothing where something is', async () => {
     world.values(['a']);
     await world.apply();
-    // The state stands at its new place already, and the log not yet.
+    // The state has already advanced to a new position, but the log has not.
     world.nextOffset = 900;
     await expect(page(500)).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'NOT_READY' });
     world.fromPeers = { records: [], firstOffset: 0, nextOffset: 900 };

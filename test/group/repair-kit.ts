@@ -19,19 +19,19 @@ const DATA_DIR = '/node';
 const LOG_DIR = join(DATA_DIR, 'groups', '0', 'log');
 export const TERM = 7;
 
-/** A disk with the log of a member of three, and peers that hold what a test gives them. */
+/** The disk and log of one member of a three-node group, with fake peers whose entries the test sets. */
 export class DamagedMember {
   files = new FaultyFiles();
   readonly events = recordedEvents();
-  /** Pauses that the repair has made. */
+  /** Number of times that the repair has paused. */
   pauses = 0;
   /** Called before each pause. */
   onPause: () => void = () => undefined;
   private readonly peerLogs = new Map<string, { readonly log: MemoryLog; readonly commit: number }>();
 
   /**
-   * @param behind what the log begins behind, where its older part was dropped; the snapshot that covered it is nowhere
-   * @param pointed whether the pointer to that snapshot is still there
+   * @param behind the position after which the log starts, if older entries were dropped; their snapshot is missing
+   * @param pointed whether the pointer to that snapshot still exists
    */
   static async make(batches: readonly Buffer[], behind?: LogBoundary, pointed = false): Promise<DamagedMember> {
     const member = new DamagedMember();
@@ -57,7 +57,7 @@ export class DamagedMember {
     return member;
   }
 
-  /** Another member that answers from now on. `commit`: as far as it knows. */
+  /** Adds a peer that responds from now on. `commit` is the commit index that the peer knows. */
   peer(n: number, batches: readonly Buffer[], commit: number): void {
     const log = new MemoryLog();
     for (const batch of batches) log.append(batch);
@@ -76,7 +76,7 @@ export class DamagedMember {
     return this.files.namesIn(LOG_DIR);
   }
 
-  /** Flips a bit within the bytes of `batch`, wherever it is. */
+  /** Flips a bit in `batch`, wherever it is stored on the disk. */
   rot(batch: Buffer, at = 180): void {
     for (const name of this.segments()) {
       const inode = this.files.inode(join(LOG_DIR, name));
@@ -89,7 +89,7 @@ export class DamagedMember {
     this.files.inode(join(LOG_DIR, name)).rot(position, 2);
   }
 
-  /** The first segment of another log in place of its own, which is whole in itself. */
+  /** Replaces the first segment with that of another log. The new segment is valid on its own. */
   takeFirstSegment(other: DamagedMember): void {
     const [own, theirs] = [this, other].map((one) => one.files.inode(join(LOG_DIR, one.segments()[0]!)));
     own!.write(theirs!.bytes, 0);
@@ -123,7 +123,7 @@ export class DamagedMember {
     });
   }
 
-  /** Whether the log can be opened without anybody's help. */
+  /** Whether the log can be opened without a repair. */
   async isWhole(): Promise<boolean> {
     try {
       await (await this.openLog()).close();

@@ -11,7 +11,7 @@ import { recordedEvents, type RecordedEvents } from '../node/recorded-events';
 
 const KIND_VERSION = 4;
 
-/** A leader, node 1, that knows rules up to version 3, and what its members say they know. */
+/** A fake leader, node 1, that supports rules up to version 3, and the versions that its members report. */
 class World {
   readonly id = idOf(1);
   isLeader = true;
@@ -27,7 +27,7 @@ class World {
   readonly proposed: number[] = [];
   asked = 0;
   linearizable: () => Promise<void> = async () => undefined;
-  /** What becomes of an entry of ours. */
+  /** The result of the leader's next proposal. */
   outcome: () => Promise<Applied> = async () => this.applied();
   onAsked: () => void = () => undefined;
   readonly events: RecordedEvents = recordedEvents();

@@ -8,7 +8,7 @@ import { recordedEvents } from '../node/recorded-events';
 
 const check = (index: number, byte: number): StateCheck => ({ index, digest: Buffer.alloc(32, byte) });
 
-/** One member that compares itself with others, whose checks a test sets. */
+/** A member that compares its state with that of peers, whose checks the test sets. */
 class Member {
   readonly events = recordedEvents();
   readonly diverged: string[] = [];

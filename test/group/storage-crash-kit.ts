@@ -8,10 +8,10 @@ import { SeededRandom } from '../support/seeded-random';
 import { formatted, StorageKit, type StorageFlags } from './storage-kit';
 import { testSeed } from '../support/test-seed';
 
-/** Some of its segments hold one entry, some two: everything that happens between segments happens soon. */
+/** Segments hold only one or two entries, so that everything that happens at segment boundaries is exercised early. */
 export const SMALL: StorageFlags = { segmentBytes: 4_096, retentionBytes: 0 };
 
-/** Records that are refused, so that their outcomes are not zeros and the state shows how many there were. */
+/** Builds records that the ledger refuses, so that their outcomes are nonzero and the state counts them. */
 export function refusedRecords(count: number, bytes = 20): NextBatch {
   return {
     count,
@@ -22,24 +22,27 @@ export function refusedRecords(count: number, bytes = 20): NextBatch {
   };
 }
 
-/** What a state machine says after a batch, all before it included. */
+/** The expected state after a batch and all earlier ones are applied. */
 interface Moment {
   readonly state: string;
   readonly outcomes: Buffer;
 }
 
-/** Every batch that was ever made. Its hash stands for all before it, so it says what the state has to be. */
+/**
+ * Reference model of every batch ever created. A batch's hash covers all earlier batches, so it determines the expected
+ * state.
+ */
 export class Reference {
   private readonly batches = new Map<string, Buffer>();
   private readonly moments = new Map<string, Moment>();
-  /** Hash of the last entry that the disk said it has, or none. */
+  /** Hash of the last entry that was reported as durable, or NO_HASH. */
   private acknowledged: Buffer = NO_HASH;
 
   made(batch: Buffer): void {
     this.batches.set(readHeader(batch).hash.toString('hex'), batch);
   }
 
-  /** A new life, in which nothing is acknowledged beyond what was. */
+  /** Returns an independent copy for another run, with the same acknowledged position. */
   copy(): Reference {
     const copy = new Reference();
     for (const [hash, batch] of this.batches) copy.batches.set(hash, batch);
@@ -48,17 +51,17 @@ export class Reference {
     return copy;
   }
 
-  /** Everything that the log has is durable from now on, whatever happens. */
+  /** Records that everything in the log must survive any crash from now on. */
   acknowledge(kit: StorageKit): void {
     this.acknowledged = Buffer.from(kit.storage.log.lastHash);
   }
 
-  /** A leader has said that the entries from `from` on never were committed. */
+  /** Records that a leader has declared the entries starting at `from` uncommitted. */
   giveUp(from: number): void {
     while (this.indexOf(this.acknowledged) >= from) this.acknowledged = this.previous(this.acknowledged);
   }
 
-  /** Throws where what was found does not fit together, or lacks something that was acknowledged. */
+  /** Throws if the recovered storage is inconsistent, or lacks an acknowledged entry. */
   async expectFound(kit: StorageKit): Promise<void> {
     const { log, machine, snapshots, snapshotMeta, mayHaveLost, outcomes } = kit.storage;
     expect(mayHaveLost).toBeUndefined();
@@ -116,18 +119,19 @@ export class Reference {
 }
 
 export interface Scenario {
-  /** What is on the disk, durably, before. */
+  /** Prepares the durable contents of the disk before the scenario runs. */
   readonly before?: (kit: StorageKit, reference: Reference) => Promise<void>;
   readonly run: (kit: StorageKit, reference: Reference) => Promise<void>;
   readonly flags?: StorageFlags;
 }
 
-/** POWER_LOSSES=all loses the power at every operation. Otherwise another quarter of them is tried each time. */
+/** POWER_LOSSES=all injects a power loss at every operation. Otherwise each run tries a different quarter of them. */
 const STEP = process.env['POWER_LOSSES'] === 'all' ? 1 : 4;
 
 /**
- * Runs the scenario again and again, with the power lost at its operations on files and names, opening included, and opens what
- * is left in every way. @returns how many operations it has, or up to three more
+ * Runs the scenario repeatedly, with a power loss at each file or directory operation, including those during opening.
+ * Then it reopens every possible surviving disk state.
+ * @returns the number of operations in the scenario, or up to three more
  */
 export async function losePowerEverywhere(scenario: Scenario): Promise<number> {
   const flags = scenario.flags ?? SMALL;
@@ -170,7 +174,7 @@ function survivals(seed: number): Survival[] {
   return ['nothing', 'everything', new SeededRandom(seed * 31 + 1)];
 }
 
-/** Whether it came of the loss of power, whatever it was turned into on its way. */
+/** Whether the error was caused by the power loss, however it was wrapped. */
 export function isPowerLoss(error: unknown): boolean {
   if (error instanceof PowerLoss) return true;
   return error instanceof Error && error.cause !== undefined && isPowerLoss(error.cause);

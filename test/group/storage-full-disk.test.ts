@@ -11,7 +11,7 @@ function quiet(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-/** As much as is on it, and so many bytes more. */
+/** Sets the disk's capacity so that only `left` bytes are free. */
 function fill(files: FaultyFiles, left = 0): void {
   files.capacityBytes = files.usedBytes + left;
 }

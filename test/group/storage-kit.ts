@@ -21,13 +21,13 @@ export interface StorageFlags {
   readonly retentionBytes?: number;
   /** Milliseconds. */
   readonly retentionAge?: number;
-  /** Runs of ids; the usual ones where nothing is said. */
+  /** Run sizes of the id store. Defaults to the production values. */
   readonly ids?: { readonly runRows: number; readonly keptRows: number };
-  /** Watches the disk, with this reserve; it looks when the test says so. */
+  /** Enables the disk space monitor with this reserve. It checks only when the test tells it to. */
   readonly reserveBytes?: number;
 }
 
-/** Is told of every batch before the disk is. */
+/** An observer that sees every batch before it is written to disk. */
 export interface Witness {
   made(batch: Buffer): void;
 }
@@ -40,7 +40,7 @@ function watch(files: FaultyFiles, reserveBytes: number): Promise<DiskSpace> {
   return DiskSpace.open({ files, directory: DATA_DIR, reserveBytes, every: () => () => undefined });
 }
 
-/** The data directory of the first node of a new cluster, all of it durable. */
+/** Creates the data directory of the first node of a new cluster, fully flushed to disk. */
 export async function formatted(): Promise<FaultyFiles> {
   const files = new FaultyFiles();
   const stable = await openStable(files);
@@ -51,12 +51,12 @@ export async function formatted(): Promise<FaultyFiles> {
   return files;
 }
 
-/** The real storage of one group on a disk in memory, driven as a replica drives it, without consensus. */
+/** The real storage of one group on an in-memory disk, driven the way a replica would, but without consensus. */
 export class StorageKit {
   private chain: BatchChain;
   /** Index up to which batches were applied. */
   applied: number;
-  /** Hash of the state as the newest snapshot gave it, before the log was applied on top. */
+  /** Hash of the state restored from the newest snapshot, before the log was applied on top. */
   readonly restored: string;
 
   private constructor(
@@ -78,7 +78,7 @@ export class StorageKit {
     });
   }
 
-  /** As a node opens it; what the log has above the snapshot is applied, as if a leader had said that it is committed. */
+  /** Opens the storage as a node does, and applies all entries after the snapshot as if they were committed. */
   static async open(
     files: FaultyFiles,
     flags: StorageFlags = {},
@@ -125,13 +125,13 @@ export class StorageKit {
     }
   }
 
-  /** What was appended is durable, and then applied. */
+  /** Waits until the appended batches are durable, and then applies them. */
   async commit(): Promise<void> {
     await this.storage.log.sync();
     await this.replay();
   }
 
-  /** Another leader's entries take the place of those from `from` on. */
+  /** Replaces the entries starting at `from` with those of another leader. */
   async replace(from: number, ...batches: readonly NextBatch[]): Promise<void> {
     const [before] = await this.storage.log.read(from - 1, 1);
     const term = this.storage.log.lastTerm + 1;
@@ -141,7 +141,7 @@ export class StorageKit {
     await Promise.all([truncated, this.storage.log.sync()]);
   }
 
-  /** The newest snapshot as it would be sent. */
+  /** Returns the newest snapshot as it would be sent to a peer. */
   async newestSnapshot(): Promise<{ readonly meta: SnapshotMeta; readonly bytes: Buffer }> {
     const { snapshots } = this.storage;
     const { meta } = snapshots.newest as NonNullable<typeof snapshots.newest>;
@@ -151,7 +151,7 @@ export class StorageKit {
     return { meta, bytes };
   }
 
-  /** Receives a peer's snapshot in pieces, from where an earlier attempt ended, and puts it in place of log and state. */
+  /** Receives a peer's snapshot in pieces, resuming any earlier attempt, and replaces the log and the state with it. */
   async install(
     { meta, bytes }: { readonly meta: SnapshotMeta; readonly bytes: Buffer },
     pieceBytes: number,

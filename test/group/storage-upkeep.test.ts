@@ -6,7 +6,7 @@ const HOUR = 3_600_000;
 const MINUTE = 60_000;
 const RECORD = { payload: Buffer.alloc(500, 1) };
 
-/** Time that passes when the test says so; timers are run in their turn, and what they start is awaited. */
+/** A manual clock. Advancing it runs the due timers in order, and awaits the work that they start. */
 class Clock {
   now = 1_700_000_000_000;
   private timers: { every: number; due: number; task: () => void }[] = [];
@@ -19,7 +19,7 @@ class Clock {
 
   wallMicros = (): number => this.now * 1_000;
 
-  /** So much passes, in a few large steps: a timer that is late runs once. */
+  /** Advances by `millis` in a few large steps. An overdue timer runs only once per step. */
   async pass(millis: number, steps = 10): Promise<void> {
     for (let step = 0; step < steps; step++) {
       this.now += millis / steps;
@@ -37,7 +37,7 @@ interface Kept {
   readonly kit: StorageKit;
   readonly clock: Clock;
   readonly upkeep: StorageUpkeep;
-  /** Commits so many records at the clock's time. */
+  /** Commits this many records at the clock's current time. */
   write(records: number): Promise<void>;
 }
 
@@ -71,7 +71,8 @@ describe('retention by age', () => {
     }
     const oldest = await log.read(log.firstIndex, 1);
     expect(oldest).toHaveLength(1);
-    // Two hours were written. Of the first, at most an eighth of an hour and one look are left.
+    // Two hours of records were written. Of the first hour, at most an eighth of an hour plus one check interval
+    // remains.
     const times = written.filter((time) => time < clock.now - HOUR - HOUR / 8 - MINUTE).length;
     expect(log.firstIndex).toBeGreaterThan(2 * times);
     expect(log.firstIndex).toBeLessThanOrEqual(2 * written.filter((time) => time < clock.now - HOUR).length + 1);
@@ -121,7 +122,7 @@ describe('retention by age', () => {
     const newest = kit.files.inode(`/node/groups/0/snapshots/${snapshots.newest?.file}`);
     newest.rot(newest.size - 10, 1);
     await clock.pass(3 * HOUR);
-    // The damaged one was found out, and another one taken in its place, before anything went.
+    // The corrupt snapshot was detected and replaced before any segment was dropped.
     expect(snapshots.refused).toHaveLength(1);
     expect({ first: log.firstIndex, valid: (await snapshots.newestValid())?.meta.index }).toEqual({
       first: 7,

@@ -12,7 +12,7 @@ describe('making proofs', () => {
     world.pass(2000);
     world.loads = 0;
     await world.proofs.prove('a', offset);
-    // One for the batch itself, and 128 leaves in steps of at most 41.
+    // One load for the batch itself, plus 128 leaves in loads of at most 41.
     expect(world.loads).toBeLessThanOrEqual(5);
   });
 
@@ -33,7 +33,7 @@ describe('making proofs', () => {
     world.firstIndex = 3;
     await expect(world.proofs.prove('a', offset)).rejects.toMatchObject({ reason: 'PROOF_NOT_AVAILABLE' });
     await expect(world.proofs.prove('a', 99)).rejects.toMatchObject({ reason: 'PROOF_NOT_AVAILABLE' });
-    // The block begins before what is left, though the transfer itself is there.
+    // The block starts before the retained part of the log, although the transfer itself is still in it.
     const later = world.add([payment('b', '1')]);
     world.firstIndex = 302;
     expect((await world.proofs.prove('b', later)).id).toBe('b');

@@ -22,7 +22,7 @@ const STEP_MILLIS = 10;
 
 type Outcome<T> = T | Error;
 
-/** Node 1, a clock that moves when somebody waits, and what its replica and its peers answer, one after the other. */
+/** Node 1, with a clock that advances during waits, and scripted responses from its replica and its peers. */
 class World {
   readonly id = idOf(1);
   leaderId = idOf(1);
@@ -35,7 +35,7 @@ class World {
   wakes = 0;
   readonly traces = new Map<string, WriteTrace>();
   readonly calls: { to: string; method: number; body: Buffer; deadline: number }[] = [];
-  /** What changes while a new leader is waited for. */
+  /** Called while the code under test waits for a new leader. */
   onWait: () => void = () => undefined;
 
   readonly path = new WriteForwarding({

@@ -1,4 +1,4 @@
-/** `ledger token`, against a real node. */
+/** Tests `ledger token` against a real node. */
 import { ledger } from '../cli/ledger/run-command';
 import { DevNode } from './dev-node';
 

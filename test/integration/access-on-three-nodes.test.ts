@@ -1,4 +1,4 @@
-/** Access keys, the policy and the subject of a write, on each node of a cluster. */
+/** Tests access keys, the policy and the subject of a write on each node of a cluster. */
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ const run = (key: string, ...args: string[]) =>
     environment: key === '' ? {} : { LEDGER_ACCESS_TOKEN: key },
   });
 
-/** HTTP is served by the node that is asked; the client would look for the leader. */
+/** Uses HTTP, so that the chosen node serves the request. The client library would route it to the leader. */
 async function ask(node: number, key: string, path: string, body?: object): Promise<{ status: number; body: any }> {
   const response = await fetch(`http://${cluster.node(node).addresses.http}/api/v1${path}`, {
     method: body === undefined ? 'GET' : 'POST',
@@ -29,7 +29,7 @@ async function ask(node: number, key: string, path: string, body?: object): Prom
   return { status: response.status, body: await response.json() };
 }
 
-/** Waits until every node answers this request of the caller so. */
+/** Waits until every node responds to this request with the given status. */
 async function untilAll(key: string, path: string, status: number): Promise<void> {
   for (const node of NODES) {
     const what = `status ${status} for ${path}`;

@@ -4,7 +4,7 @@ import { start, type TestPostgres } from '../support/postgres';
 
 const PARTITIONS = 3;
 
-/** The first name of this form that belongs to the partition. */
+/** Returns the first name of this form that maps to the partition. */
 function nameIn(partition: number, kind: string): string {
   for (let i = 0; ; i++) if (partitionOfKey(`${kind}-${i}`, PARTITIONS) === partition) return `${kind}-${i}`;
 }
@@ -51,12 +51,12 @@ class Ledger {
     return ledger;
   }
 
-  /** A new id. Each ledger gives the same ones. */
+  /** Returns a new id. Every ledger generates the same sequence. */
   id(): string {
     return `00000000-0000-4000-8000-${String(++this.ids).padStart(12, '0')}`;
   }
 
-  /** The status and the result of each transfer, one after the other, and whether it is a repeat. */
+  /** Sends the transfers in order, and returns the status, result and replay flag of each. */
   async send(...bodies: readonly Record<string, unknown>[]): Promise<string[]> {
     const results: string[] = [];
     for (const body of bodies) {
@@ -67,14 +67,14 @@ class Ledger {
     return results;
   }
 
-  /** The status and the result of several transfers that are all done or none. */
+  /** Sends the transfers as one transaction, and returns its status and result. */
   async link(id: string, ...transfers: readonly Record<string, unknown>[]): Promise<string> {
     const answer = await this.call('transactions', { id, transfers });
     const { code = 'ok' } = (await answer.json()) as { readonly code?: string };
     return `${answer.status} ${code}${answer.headers.has('idempotency-replayed') ? ' again' : ''}`;
   }
 
-  /** Transfers without what depends on the log that they are in. */
+  /** Lists transfers, without the fields that depend on their position in a log. */
   async list(filter: Parameters<LedgerClient['listTransfers']>[0]): Promise<unknown[]> {
     const { transfers } = await this.client.listTransfers(filter);
     return transfers.map(({ hold, ...transfer }: ListedTransfer) => {
@@ -110,7 +110,7 @@ describe('a ledger of several partitions answers like one of a single partition'
     await Promise.all(servers.map((server) => server.stop()));
   });
 
-  /** Asks both the same, and returns what both answer. */
+  /** Runs the same request on both ledgers, checks that the responses are equal, and returns the response. */
   async function alike<T>(ask: (ledger: Ledger) => Promise<T>): Promise<T> {
     const expected = await ask(one);
     expect(await ask(several)).toEqual(expected);
@@ -235,7 +235,7 @@ describe('a ledger of several partitions answers like one of a single partition'
       await client.void('dropped', { id: 'voided' });
       await client.hold({ ...payment, id: 'late', timeoutMs: 1 });
       const list = (filter: object): Promise<unknown[]> => ledger.list({ fromTime, ...filter });
-      // The test's own deadline ends a wait in vain.
+      // The test timeout ends this loop if the condition is never met.
       for (const account of [payer, shop]) while ((await list({ account, kinds: ['expiry'] })).length === 0);
       const filters = [
         {},

@@ -36,7 +36,7 @@ describe('a backup of a running cluster', () => {
     expect(summary).toMatchObject({ type: 'summary', nodeName: 'node-3', firstIndex: 1 });
     expect(summary!['nextOffset']).toBeGreaterThanOrEqual(before.nextOffset);
     expect(readdirSync(old.folder).filter((name) => name.endsWith('.part'))).toEqual([]);
-    // Nothing is written over a backup.
+    // An existing backup file is never overwritten.
     expect((await runCommand(['backup', '--addr', old.node('node-3').addresses.rpc, '--to', file])).code).toBe(2);
   });
 
@@ -53,7 +53,7 @@ describe('a backup of a running cluster', () => {
       await repeatFirst(restored, name);
     }
     expect((await restored.members()).size).toBe(3);
-    // The old cluster knows nothing of it.
+    // The old cluster is unaffected.
     expect([...(await old.members()).keys()].sort()).toEqual(THREE);
     expect((await holdings(old, 'node-1')).alice).toBe(before.alice);
   });
@@ -141,7 +141,7 @@ describe('a backup of a stopped node whose log was shortened', () => {
     await startAll(restored, ['node-9'], []);
     expect(await holdings(restored, 'node-9')).toEqual(before);
     await repeatFirst(restored, 'node-9');
-    // The directory that it was made from starts as if nothing had been.
+    // The node that the backup was taken from starts normally.
     old.node('node-1').start();
     await old.node('node-1').untilReady(READY);
     expect(await holdings(old, 'node-1')).toEqual(before);

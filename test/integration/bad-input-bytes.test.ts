@@ -19,7 +19,7 @@ afterAll(() => {
   for (const socket of open) socket.destroy();
 });
 
-/** Sends bytes and waits until the other side has ended the connection, or has been silent for a while. */
+/** Sends bytes, and waits until the server closes the connection or has sent nothing for `silenceMs`. */
 function throwAt(port: number, bytes: Buffer, silenceMs = 200): Promise<void> {
   return new Promise((resolve) => {
     const socket = connect(port, '127.0.0.1', () => socket.write(bytes));
@@ -30,7 +30,7 @@ function throwAt(port: number, bytes: Buffer, silenceMs = 200): Promise<void> {
   });
 }
 
-/** A connection that stays as it is until the end of the file. */
+/** Opens a connection that stays open until all tests in this file have run. */
 async function keepOpen(port: number, bytes?: Buffer): Promise<Socket> {
   const socket = connect(port, '127.0.0.1');
   open.push(socket);

@@ -84,7 +84,7 @@ describe('requests over HTTP that make no sense', () => {
     const url = `http://127.0.0.1:${attacked.node.httpPort}/api/v1/transfers`;
     const sent = fetch(url, { method: 'POST', body: chunked, duplex: 'half' }).then(
       (response) => response.status,
-      // The server may end the connection while the body still comes.
+      // The server may close the connection while the body is still being sent.
       () => 413,
     );
     expect(await sent).toBe(413);
@@ -141,7 +141,7 @@ describe('calls over gRPC that make no sense', () => {
     const nobody = { id, debit_account: '', debit_handle: '4242', ledger: '' };
     expect(await transfer(nobody)).toBe('debit_account_not_found');
     expect(await transfer(nobody)).toBe('debit_account_not_found');
-    // The repeat, too: that it is one is decided when it is applied.
+    // The retry is logged too, because it is only recognized as a retry when it is applied.
     attacked.logged(2);
     const missing = attacked.node.ask(ledger.GetBalance, { account: 'Nobody' });
     expect(await failureOf(missing)).toMatchObject({ code: status.NOT_FOUND });

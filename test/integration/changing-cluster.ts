@@ -9,23 +9,23 @@ import { NodeCommand } from '../cli/node-command';
 import { STEADY } from '../support/cluster-process';
 
 const PATIENCE = 120_000;
-/** Each question opens a connection, which takes processor time from the nodes. */
+/** Each poll opens a connection, which takes CPU time from the nodes. */
 const POLL_MS = 100;
 
 export interface MemberOptions {
   readonly flags?: readonly string[];
-  /** How it begins where it has no data yet; joins the others where nothing is said. */
+  /** Flags for the first start, with an empty data directory. By default the node joins the others. */
   readonly first?: readonly string[];
-  /** How it comes back; joins the others where nothing is said. */
+  /** Flags for restarts. By default the node joins the others. */
   readonly again?: readonly string[];
 }
 
-/** Nodes that come, go, move and come back, each in a process of its own. */
+/** A cluster whose nodes join, leave, change addresses and return. Each node runs in its own process. */
 export class ChangingCluster {
   readonly folder = mkdtempSync(join(tmpdir(), 'ledger-members-'));
   private readonly nodes = new Map<string, NodeProcess>();
 
-  /** Starts a node, under a new name or, after its process has ended, at new addresses under its old one. */
+  /** Starts a new node, or restarts a stopped one under its old name at new addresses. */
   async start(name: string, { flags = [], first, again }: MemberOptions = {}): Promise<NodeProcess> {
     const addresses = await this.newAddresses();
     const others = [...this.nodes.values()].filter((node) => node.name !== name).map((node) => node.addresses.gossip);
@@ -46,19 +46,19 @@ export class ChangingCluster {
     return node;
   }
 
-  /** Of all nodes that were ever started. */
+  /** Names of all nodes that were ever started. */
   get names(): readonly string[] {
     return [...this.nodes.keys()];
   }
 
-  /** A node that is expected to end by itself. */
+  /** Starts a node that is expected to exit by itself. */
   async startAlone(name: string, folder: string, flags: readonly string[]): Promise<NodeCommand> {
     const { rpc, gossip, http } = await this.newAddresses();
     const addresses = ['--rpc-addr', rpc, '--bind-addr', gossip, '--http-addr', http, '--database-url', 'off'];
     return new NodeCommand(['--node-name', name, '--data-dir', join(this.folder, folder), ...addresses, ...flags]);
   }
 
-  /** What one node says, and no other. */
+  /** Runs a request with a client that connects only to this node. */
   async ask<T>(name: string, question: (client: LedgerClient) => Promise<T>): Promise<T> {
     const client = await LedgerClient.connect({ addresses: [this.node(name).addresses.rpc], timeoutMs: 30_000 });
     try {
@@ -79,7 +79,7 @@ export class ChangingCluster {
     return [...members.values()].filter(({ suffrage }) => suffrage === 'voter').map(({ name }) => name);
   }
 
-  /** Waits for what the members look like from one node; fails with how they look. */
+  /** Waits until the member list, as one node sees it, meets a condition. A failure shows the last list. */
   async until(
     what: string,
     condition: (members: Map<string, MemberView>) => boolean,
@@ -104,14 +104,14 @@ export class ChangingCluster {
     return [...members.values()].find((one) => one.isLeader)?.name as string;
   }
 
-  /** Everything that a node has logged, as documents. */
+  /** Returns the parsed log lines of a node. */
   lines(name: string): Record<string, unknown>[] {
     const text = this.node(name).log(1 << 22);
     const whole = text.split('\n').filter((line) => line.startsWith('{') && line.endsWith('}'));
     return whole.map((line) => JSON.parse(line) as Record<string, unknown>);
   }
 
-  /** Changes of the membership that leaders made, over all nodes, oldest first: `addLearner node-2`. */
+  /** Returns the membership changes that any leader made, oldest first, such as `addLearner node-2`. */
   changes(): string[] {
     const all = [...this.nodes.keys()].flatMap((name) => this.lines(name));
     return all
@@ -120,7 +120,7 @@ export class ChangingCluster {
       .map((line) => `${String(line['change'])} ${String(line['node'])}`);
   }
 
-  /** Ends all processes, so that nothing holds a file of theirs any more. */
+  /** Stops all processes, so that none of their files stay open. */
   async stopAll(): Promise<void> {
     await Promise.all([...this.nodes.values()].map((node) => node.kill9()));
   }

@@ -1,4 +1,4 @@
-/** `ledger policy`, against a real node. */
+/** Tests `ledger policy` against a real node. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -7,7 +7,7 @@ import { freePorts } from '../../src/bench/free-ports';
 import { NodeCommand } from '../cli/node-command';
 import { call } from '../support/doors';
 
-/** `ledger-node --dev` in a process of its own, as whoever attacks it sees it: three ports of loopback. */
+/** Runs `ledger-node --dev` in its own process. Tests reach it only from outside, through three loopback ports. */
 export class DevNode {
   private paid = 0;
 
@@ -32,7 +32,7 @@ export class DevNode {
     return node;
   }
 
-  /** The whole answer of an HTTP request. */
+  /** Sends an HTTP request and returns the complete response. */
   async http(method: string, path: string, body?: string): Promise<{ status: number; body: string }> {
     const init = body === undefined ? { method } : { method, body };
     const response = await fetch(`http://127.0.0.1:${this.httpPort}${path}`, init);
@@ -43,7 +43,7 @@ export class DevNode {
     return (await call(this.grpc, method, request)).response;
   }
 
-  /** The offset that the next record will take. */
+  /** Returns the offset that the next record will get. */
   async nextOffset(): Promise<number> {
     const { body } = await this.http('GET', '/metrics');
     const found = /^ledger_log_next_offset\{group="0"\} (\d+)$/m.exec(body);
@@ -51,7 +51,7 @@ export class DevNode {
     return Number(found[1]);
   }
 
-  /** A normal transfer of one cent from Alice to Bob, and a look at whether it arrived. */
+  /** Transfers one cent from Alice to Bob, and checks that it arrived. */
   async pay(): Promise<void> {
     const id = randomUUID();
     const body = JSON.stringify({ from: 'Alice', to: 'Bob', amount: '0.01', request_id: id });
@@ -63,12 +63,12 @@ export class DevNode {
     if (balance.posted !== expected) throw new Error(`Bob has ${balance.posted}, but was paid ${expected}.`);
   }
 
-  /** Lines of the log that say that something went wrong which nobody foresaw. */
+  /** Returns the log lines that report unexpected errors. */
   complaints(): unknown[] {
     return this.process.lines().filter((line) => Number(line['level']) >= 50);
   }
 
-  /** Ends the node; its exit status. */
+  /** Stops the node and returns its exit status. */
   async stop(): Promise<number | null> {
     this.grpc.close();
     this.process.signal('SIGTERM');
@@ -79,8 +79,9 @@ export class DevNode {
 }
 
 /**
- * A node for all tests of a file. After each of them it is alive, its log is as long as it was, and a normal transfer
- * works; at the end nothing unforeseen is in its log, and it stops cleanly.
+ * Provides one node for all tests of a file. After each test, it checks that the node is alive, that its log has not
+ * grown, and that a normal transfer works. At the end, it checks that no unexpected error was logged and that the node
+ * stops cleanly.
  */
 export function attackedNode(): { readonly node: DevNode; logged(records: number): void } {
   let node: DevNode | undefined;
@@ -96,7 +97,7 @@ export function attackedNode(): { readonly node: DevNode; logged(records: number
   });
   afterEach(async () => {
     const [was, is] = [expected, await theNode().nextOffset()];
-    // Each test answers for itself only.
+    // Reset the baseline, so that one failing test does not fail the later ones.
     expected = is + 1;
     await theNode().pay();
     expect(is).toBe(was);
@@ -110,7 +111,7 @@ export function attackedNode(): { readonly node: DevNode; logged(records: number
     get node() {
       return theNode();
     },
-    /** The contract has so many records logged by what the test did: refusals that burn their ids. */
+    /** Declares how many records the test is expected to append: refusals that use up their ids. */
     logged: (records) => (expected += records),
   };
 }

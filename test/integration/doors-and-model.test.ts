@@ -4,10 +4,10 @@ import { DoorsHistory } from './doors-and-model/history';
 import { expectEverywhere } from './doors-and-model/read-back';
 import { testSeed } from '../support/test-seed';
 
-/** Calls of one history; more of them by hand: see below. */
+/** Number of calls per history. Set DOORS_CALLS for a longer manual run. */
 const CALLS = Number(process.env['DOORS_CALLS'] ?? 250);
 const SEED = testSeed('DOORS_SEED');
-const REPEAT = `To repeat: DOORS_SEED=${SEED} DOORS_CALLS=${CALLS} npm test -- test/integration/doors-and-model`;
+const REPEAT = `To repeat: DOORS_SEED=${SEED} DOORS_CALLS=${CALLS} npm test -- test/integration/apis-against-model`;
 
 let postgres: TestPostgres;
 let cluster: ClusterProcess;

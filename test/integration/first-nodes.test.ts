@@ -5,7 +5,7 @@ import { Founders } from './founders';
 import { testSeed } from '../support/test-seed';
 
 const READY = 120_000;
-/** Runs of the random test; each takes some ten seconds. */
+/** Number of runs of the randomized test. Each takes about ten seconds. */
 const RUNS = Number(process.env['FIRST_NODES_RUNS'] ?? 1);
 const SEED = testSeed('FIRST_NODES_SEED');
 const repeat = (seed: number): string =>
@@ -34,7 +34,7 @@ describe('nodes that are started with the same flags', () => {
       late!.start();
       await late!.untilReady(READY);
       await founders.expectOneLedger();
-      // A disk that is lost is no reason to begin again.
+      // A node that has lost its disk must not bootstrap a new cluster.
       await a!.kill9();
       rmSync(a!.dataDir, { recursive: true });
       a!.start();

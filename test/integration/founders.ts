@@ -9,7 +9,9 @@ import { type SeededRandom } from '../support/seeded-random';
 
 export interface FoundersOptions {
   readonly count: number;
-  /** The same for all; `addresses` are the gossip addresses of all, separated by commas. */
+  /**
+   * Returns the flags, which are the same for all nodes. `addresses` lists all gossip addresses, separated by commas.
+   */
   readonly flags: (addresses: string) => readonly string[];
 }
 
@@ -39,7 +41,7 @@ export class Founders {
     return this.nodes[i] as NodeProcess;
   }
 
-  /** What a node has logged, as documents. */
+  /** Returns the parsed log lines of a node. */
   lines(node: NodeProcess): Record<string, unknown>[] {
     const whole = node.log(1 << 22).split('\n');
     return whole
@@ -57,7 +59,7 @@ export class Founders {
     await node.until(`it to say ${message.source}`, patience, async () => message.test(node.log(1 << 22)));
   }
 
-  /** Waits until each of them serves or has ended. */
+  /** Waits until each node is serving or has exited. */
   async untilDecided(): Promise<void> {
     for (const node of this.nodes) {
       try {
@@ -68,7 +70,9 @@ export class Founders {
     }
   }
 
-  /** Starts all of them in any order, and lets some be held, killed and started again before and while a cluster begins. */
+  /**
+   * Starts all nodes in random order, and suspends, kills and restarts some of them before and during the bootstrap.
+   */
   async startSomehow(random: SeededRandom): Promise<void> {
     await Promise.all(
       this.nodes.map(async (node) => {
@@ -90,7 +94,7 @@ export class Founders {
     );
   }
 
-  /** What was written through one node, read through every node. */
+  /** Checks that a write through one node can be read through every node. */
   async expectOneLedger(): Promise<void> {
     const value = `written at ${Date.now()}`;
     const offset = await this.ask(this.node(0), (client) => client.produce(value, { idempotencyKey: value }));

@@ -8,7 +8,7 @@ import { ChangingCluster } from './changing-cluster';
 const MIB = 1 << 20;
 const PATIENCE = 120_000;
 const SMALL = ['--segment-bytes', '1MiB'];
-/** Until a write that a full disk refuses is given up; all others have to be done by then. */
+/** Timeout for a write that a full disk refuses. All other writes must complete within it too. */
 const HURRY = { timeoutMs: 15_000 };
 
 const cluster = new ChangingCluster();
@@ -31,7 +31,7 @@ async function saysFull(name: string): Promise<boolean> {
   return /^ledger_disk_full 1$/m.test(await cluster.node(name).metrics());
 }
 
-/** Leaves so many bytes free on node-1's disk. */
+/** Fills node-1's disk until only `left` bytes are free. */
 function fill({ path }: SmallDisk, left: number): () => void {
   const { bavail, bsize } = statfsSync(path);
   const filler = join(path, 'filler');
@@ -71,7 +71,7 @@ onSmallDisk(
     expect(refusal).toMatchObject({ code: 'RESOURCE_EXHAUSTED', reason: 'DISK_FULL' });
     expect(written).toBeGreaterThan(50);
 
-    // Everything that was acknowledged can be read, and the node says how it is.
+    // Every acknowledged write can be read, and the node reports that its disk is full.
     await cluster.ask('node-1', async (client) => {
       expect(await client.logRange()).toMatchObject({ nextOffset: written });
       for (const at of [0, Math.floor(written / 2), written - 1]) {
@@ -96,7 +96,7 @@ onSmallDisk(
     });
     expect(await saysFull('node-1')).toBe(true);
 
-    // A stop in this state is a clean one, and so is a start: it finds what it left.
+    // The node stops and restarts cleanly on a full disk, and keeps its data.
     expect(await node.stop()).toMatchObject({ code: 0 });
     node.start();
     await node.untilReady(PATIENCE);
@@ -131,7 +131,7 @@ onSmallDisk(
     for (let n = 0; n < 40; n += 1) await write();
     expect(await saysFull('node-1')).toBe(true);
 
-    // Its disk takes nothing more: it stays behind, and what it has applied can be read.
+    // The node's disk accepts no more writes, so it falls behind, but what it has applied can still be read.
     const offset = await write();
     expect(node.isRunning).toBe(true);
     expect(await http('node-1', '/healthz')).toMatchObject({ status: 200 });

@@ -6,17 +6,19 @@ import { ClusterProcess } from '../support/cluster-process';
 
 const PARTITIONS = 6;
 const PATIENCE = 120_000;
-/** Records that each partition takes between two kills. */
+/** Number of records that each partition accepts between two kills. */
 const BETWEEN_KILLS = 20;
-/** Streams that are made and deleted, at least. */
+/** Minimum number of streams that are created and deleted. */
 const PASSING = 4;
-/** Between two writes to a partition, and between two streams that are made: the nodes share a small machine. */
+/**
+ * Milliseconds between writes to a partition, and between stream creations, because the nodes share a small machine.
+ */
 const PACE = { write: 10, stream: 200 };
 
 describe('streams on three nodes that are killed in turn, and then all at once', () => {
   let cluster: ClusterProcess;
   let client: LedgerClient;
-  /** The values of each partition that were answered, by offset. */
+  /** The acknowledged values of each partition, by offset. */
   const acknowledged = Array.from({ length: PARTITIONS }, () => new Map<number, string>());
   let isWriting = true;
   let passing = 0;
@@ -64,7 +66,7 @@ describe('streams on three nodes that are killed in turn, and then all at once',
     }
   });
 
-  /** A record whose outcome is unknown is not sent again: it may be there. */
+  /** A record whose outcome is unknown is not resent, because it may have been written. */
   async function write(partition: number): Promise<void> {
     const orders = client.stream('orders');
     const places = acknowledged[partition]!;
@@ -80,7 +82,7 @@ describe('streams on three nodes that are killed in turn, and then all at once',
   }
 
   async function makeAndDeleteStreams(): Promise<void> {
-    // As many as show that all of them go, however slow the machine is.
+    // Create at least PASSING streams, however slow the machine is, to show that all of them are removed.
     for (; isWriting || passing < PASSING; passing++) {
       await pause(PACE.stream);
       await client.createStream(`passing-${passing}`, 2);
@@ -94,7 +96,7 @@ describe('streams on three nodes that are killed in turn, and then all at once',
     }
   }
 
-  /** Resolves when each partition has taken more records. */
+  /** Resolves when each partition has accepted more records. */
   async function untilWritten(): Promise<void> {
     const wanted = acknowledged.map(({ size }) => size + BETWEEN_KILLS);
     const deadline = performance.now() + PATIENCE;
@@ -119,7 +121,7 @@ describe('streams on three nodes that are killed in turn, and then all at once',
         }
         const lost = [...places].filter(([offset, value]) => found.get(offset) !== value);
         expect([address, partition, lost]).toEqual([address, partition, []]);
-        // What was not answered may be there once.
+        // An unacknowledged record may be in the log, but at most once.
         expect(new Set(found.values()).size).toBe(found.size);
       }
     } finally {

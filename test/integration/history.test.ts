@@ -10,7 +10,7 @@ import { type TestPostgres, start } from '../support/postgres';
 type Answered = GetBalanceResponse;
 
 const MINUTES = 600_000;
-/** Milliseconds for an answer on a busy machine: an embedded database may have to be made first. */
+/** Response timeout in milliseconds. It allows for a busy machine that first has to create an embedded database. */
 const PATIENCE = 240_000;
 const ID = (n: number): string => `a0eebc99-9c0b-4ef8-bb6d-6bb9bd3800${String(n).padStart(2, '0')}`;
 const JANUARY = Date.UTC(2024, 0, 1) * 1000;
@@ -21,11 +21,11 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
   let postgres: TestPostgres;
   let cluster: ClusterProcess;
   let client: LedgerClient;
-  /** Of each payment: 1.00, 2.00, … 9.00. */
+  /** The offset of each payment: 1.00, 2.00, … 9.00. */
   const offsets: number[] = [];
   let middle = 0;
 
-  /** What one node answers over gRPC, and no other: the client would ask those that have it. */
+  /** Queries one specific node over gRPC. The client library would fail over to a node that has the history. */
   const balanceOf = async (node: number, at: { offset?: number; time?: number; by?: number }): Promise<Answered> => {
     const { GetBalance } = clientDefinition('ledger.v1.Ledger');
     const connection = new Client(cluster.addresses[node]!, credentials.createInsecure());
@@ -168,7 +168,7 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
       const then = ['--addr', cluster.addresses[0]!, 'balance', 'Alice', '--at', String(offsets[3]!)];
       const { stdout } = await ledger(then);
       expect(stdout).toContain('10.00');
-      // Changes are counted for balances of now alone.
+      // The number of changes is reported only for current balances.
       expect(stdout).toMatch(/^changes +-$/m);
     },
     MINUTES,
@@ -262,7 +262,7 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
         (await get(node, '/api/v1/accounts/Alice/statement')).body['code'];
       expect(await reason(2)).toBe('no_projection');
       await expect(balanceOf(2, { offset: 1 })).rejects.toMatchObject({ code: status.UNAVAILABLE });
-      // A client that knows all nodes finds one that has them.
+      // A client that knows all nodes finds one that has the history.
       expect((await client.balance('Alice', { at: { offset: offsets[0]! } })).posted).toBe('1.00');
       await postgres.kill9();
       expect(['projection_failed', 'projection_paused', 'projection_behind']).toContain(await reason(0));

@@ -5,7 +5,7 @@ import { HoldStatus, TransferKind } from '../../src/proto/ledger-v1';
 import { NodeDoors } from './node-doors';
 
 const HOLDS = 20;
-/** None expires before the test sets the clock of the nodes ahead, however long it takes to make them. */
+/** Long enough that no hold expires before the test advances the nodes' clocks, however long the setup takes. */
 const TIMEOUT_MS = 3_600_000;
 const PATIENCE = 120_000;
 
@@ -67,7 +67,7 @@ describe('holds that expire while their leader is dead', () => {
     expect(new Set(await doors.stateHashes()).size).toBe(1);
   });
 
-  /** Ids of the holds that expire, in the order in which they were made, and in that in which they were let go of. */
+  /** Returns the ids of the expiring holds, in order of creation and in order of release. */
   async function recordsOfHolds(): Promise<{ made: unknown[]; expiries: unknown[] }> {
     const { firstOffset, nextOffset } = await client.logRange();
     const made: unknown[] = [];

@@ -9,7 +9,7 @@ const TRANSFERS = testSize(3_000, 10_000);
 const KILLS = 3;
 const IN_FLIGHT = 64;
 
-/** A node of its own database each, all in one server. */
+/** Creates a separate database for each node, all on one server. */
 async function databases(postgres: TestPostgres, names: readonly string[]): Promise<string[]> {
   const admin = new Postgres({ connectionString: postgres.url });
   await admin.connect();
@@ -73,7 +73,7 @@ describe(`${TRANSFERS} transfers while the leader is killed three times`, () => 
     await Promise.all(Array.from({ length: IN_FLIGHT }, worker));
   }
 
-  /** Kills whoever leads after each quarter of the transfers, and starts it again. */
+  /** Kills and restarts the current leader after each quarter of the transfers. */
   async function killLeaders(): Promise<void> {
     for (let kill = 1; kill <= KILLS; kill += 1) {
       await waitUntil(`${(kill * TRANSFERS) / (KILLS + 1)} acknowledged transfers`, () =>
@@ -127,7 +127,7 @@ interface SeenRecord {
   readonly replayed: boolean;
 }
 
-/** The whole log as one node gives it. */
+/** Reads the whole log from one node. */
 async function recordsOf(address: string): Promise<SeenRecord[]> {
   const client = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
   const { nextOffset } = await client.logRange();

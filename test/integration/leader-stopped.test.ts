@@ -2,13 +2,13 @@ import { LedgerClient } from '../../src/client';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 
 const PRODUCERS = 16;
-/** Values that show that producing goes on. */
+/** Number of values that must be written to show that the producer is making progress. */
 const GOES_ON = 300;
 const STOPS = 3;
 
 /**
- * A value has no id, so the client sends it once only and says so where it does not know what became of it. A clean stop
- * must never bring it there: the node hands over, answers what has come in, and only then takes its part of the cluster down.
+ * A value has no id, so the client sends it only once, and reports an error if the outcome is unknown. A clean stop
+ * must never cause that: the node transfers leadership, responds to the requests in flight, and only then shuts down.
  */
 describe('values are produced while leaders are stopped by SIGTERM', () => {
   let cluster: ClusterProcess;

@@ -9,13 +9,14 @@ const LEDGER = clientDefinition('ledger.v1.Ledger');
 const ROUNDS = 3;
 const READS = 20;
 const PATIENCE = 120_000;
-/** How long the old leader is asked before it hears of the others again: beyond its longest election timeout. */
+/** How long the old leader gets requests while it is isolated. This exceeds its maximum election timeout. */
 const ALONE_MILLIS = 3_000;
 const REFUSALS: readonly unknown[] = ['UNAVAILABLE', 'DEADLINE_EXCEEDED'];
 
 /**
- * Pitfall 16: a process that was stopped (SIGSTOP) past every timeout goes on where it was, and believes that it leads. The
- * links to the others stay cut when it goes on: else their news would lie in its sockets before anything that it is asked.
+ * Pitfall 16: a process that was suspended (SIGSTOP) beyond every timeout resumes and still believes that it is the
+ * leader. Its links to the other nodes stay cut when it resumes. Otherwise their messages would be waiting in its
+ * sockets ahead of any client request.
  */
 describe('a leader that was stopped while another was elected', () => {
   const findings = new Findings();
@@ -41,7 +42,7 @@ describe('a leader that was stopped while another was elected', () => {
     'gives no balance from the past, and acknowledges no write that only it knows (round %i)',
     async (round) => {
       const old = await leader();
-      // Past the proxy: clients reach it all the time.
+      // Connect directly, bypassing the proxy, because clients can reach the node at all times.
       const door = new Connection(old.process.addresses.rpc, { leaderNamed: () => undefined, admit: () => undefined });
       await door.unary(LEDGER.GetBalance, { account: 'Alice' }, PATIENCE);
       old.suspend();
@@ -52,7 +53,7 @@ describe('a leader that was stopped while another was elected', () => {
       ]);
       for (const link of cut) link.cut();
       try {
-        // Acknowledged by another leader: there is nobody else.
+        // Only a new leader can have acknowledged this transfer.
         const done = await client.transfer({ debitAccount: 'funding', creditAccount: 'Alice', amount: '0.01' });
         expect(done.result).toBe('ok');
         const asked = Array.from({ length: READS }, () =>
@@ -62,11 +63,13 @@ describe('a leader that was stopped while another was elected', () => {
         const transfer = { id, debitAccount: 'funding', creditAccount: 'Alice', amount: '1000.00' };
         const written = settled(door.unary(LEDGER.CreateTransfers, { transfers: [wireOf(transfer)] }, ALONE_MILLIS));
         old.resume();
-        // Cut off, it can know neither: whatever it answered would be from the past, or a promise that it cannot keep.
+        // While isolated, the old leader must refuse both reads and writes: a read would be stale, and a write could
+        // not be committed.
         for (const answer of await Promise.all([...asked, written])) expect(REFUSALS).toContain(answer);
         for (const link of cut) link.mend();
         const { posted } = await client.balance('Alice');
-        // What only it knew may come to nothing or be done later; the same id again settles it, once.
+        // The write that only the old leader had may be lost or committed later. A retry with the same id executes it
+        // exactly once.
         expect((await client.transfer(transfer)).result).toBe('ok');
         expect((await client.balance('Alice')).posted).toBe((round * 1_000 + round / 100).toFixed(2));
         expect([(round - 1) * 1_000 + round / 100, round * 1_000 + round / 100]).toContain(Number(posted));
@@ -94,7 +97,7 @@ function wireOf({ id, debitAccount, creditAccount, amount }: Record<string, stri
   return { id, debit_account: debitAccount, credit_account: creditAccount, amount };
 }
 
-/** The answer, or the code of the refusal. */
+/** Resolves to the response, or to the error code. */
 async function settled<T>(promise: Promise<T>): Promise<T | string> {
   try {
     return await promise;

@@ -14,7 +14,7 @@ const IN_FLIGHT = 16;
 const COMMAND = resolve(__dirname, '../../dist/cli/ledger.js');
 const run = promisify(execFile);
 
-/** The first names of this form that belong to the partition. */
+/** Returns the first names of this form that map to the partition. */
 function namesIn(partition: number, prefix: string, count: number): string[] {
   const names: string[] = [];
   for (let i = 0; names.length < count; i++) {
@@ -115,7 +115,7 @@ describe('a ledger of two partitions on three nodes', () => {
     expect(await client.post(posted.id)).toMatchObject({ result: 'pending_transfer_already_posted' });
     expect(await client.void(voided.id)).toMatchObject({ result: 'ok', amountMoved: '0.00' });
     expect(await moved()).toEqual(['-3.00 and 0.00/0.00 on hold', '3.00 and 0.00/0.00 on hold']);
-    // The payer's partition forgets it a little after the answer.
+    // The payer's partition removes the transfer from its open list shortly after the response.
     let sides = await client.sagas({ id: payment.id });
     while (sides[0]?.status === 'posting') sides = await client.sagas({ id: payment.id });
     expect(sides).toMatchObject([
@@ -291,7 +291,7 @@ describe('a ledger of two partitions on three nodes', () => {
   test('remembers what a client has done in each partition', async () => {
     const one = await LedgerClient.connect({ addresses: [cluster.addresses[0]!], timeoutMs: 60_000 });
     const pay = (from: string, to: string) => one.transfer({ debitAccount: from, creditAccount: to, amount: '0.25' });
-    // Both are in one batch.
+    // Both transfers are in one batch.
     await Promise.all([pay(payerA, shopA), pay(payerB, shopB)]);
     expect(decodePositions(one.clusterId, one.newestToken)).toEqual([
       { group: 0, index: expect.any(Number) as number },
@@ -302,7 +302,8 @@ describe('a ledger of two partitions on three nodes', () => {
 
   test('takes the token of several partitions for one, and refuses one that names a partition that there is not', async () => {
     const { token } = await client.transfer({ debitAccount: payerA, creditAccount: shopB, amount: '0.25' });
-    // What has ended is shown no longer than the payer's partition needs. The test's own deadline ends a wait in vain.
+    // A completed transfer is listed only until the payer's partition finishes it. The test timeout ends this loop
+    // otherwise.
     while ((await client.sagas({ partition: 1, consistency: { atLeast: token } })).length > 0);
     const stranger = encodeToken(client.clusterId, { group: 2, index: 1 });
     const reason = { reason: 'TOKEN_INVALID', message: expect.stringContaining('group 2') as unknown };
@@ -313,7 +314,7 @@ describe('a ledger of two partitions on three nodes', () => {
     const one = await LedgerClient.connect({ addresses: [cluster.addresses[2]!], timeoutMs: 60_000 });
     const watch = one.watchBalances([shopA, shopB]);
     const seen = new Map<string, string>();
-    /** The test's own deadline ends a wait in vain. */
+    /** Polls until the account has this balance. The test timeout ends the loop otherwise. */
     const shows = async (account: string, posted: string): Promise<void> => {
       while (seen.get(account) !== posted) {
         const { value } = await watch.next();
@@ -339,7 +340,7 @@ describe('a ledger of two partitions on three nodes', () => {
         const [from, to] = [i % 2 === 0 ? payerA : payerB, i % 4 < 2 ? shopA : shopB];
         const transfer = { id: randomUUID(), debitAccount: from, creditAccount: to, amount: '0.01' };
         let { result } = await client.transfer(transfer);
-        // As long as the other partition has no leader. The test's own deadline ends a wait in vain.
+        // Retry while the other partition has no leader. The test timeout ends this loop if it never gets one.
         while (result === 'transfer_under_way') ({ result } = await client.transfer(transfer));
         if (result !== 'ok') throw new Error(`Transfer ${i} was refused: ${result}.`);
       }

@@ -44,7 +44,7 @@ describe('linked groups with payers in several partitions, on three nodes', () =
     }
   }
 
-  /** Everybody pays the next one. */
+  /** Sends a transaction in which each account pays the next one. */
   function round(id: string, amount: string, last = amount): Promise<TransactionOutcome> {
     const pay = (from: string, to: string, much: string) => ({
       ...{ id: `${id} ${from}`, debitAccount: from, creditAccount: to, amount: much },
@@ -104,7 +104,7 @@ describe('linked groups with payers in several partitions, on three nodes', () =
       while (next < GROUPS) {
         const id = `killed ${next++}`;
         let outcome = await round(id, '0.01', '0.02');
-        // A partition without a leader may take longer than others wait for it.
+        // A partition may be without a leader for longer than the other partitions wait for it.
         while (['partition_unavailable', 'transfer_under_way'].includes(outcome.result)) {
           await pause(50);
           outcome = await round(id, '0.01', '0.02');

@@ -30,7 +30,7 @@ describe('members that an operator removes and adds', () => {
   const command = (through: string, ...args: string[]): ReturnType<typeof ledger> =>
     ledger(['--addr', cluster.node(through).addresses.rpc, '--timeout', '60s', ...args]);
 
-  /** Waits until the process of a node has ended by itself, with the status that says so. */
+  /** Waits until a node's process exits by itself, with the exit status for a removed member. */
   async function untilEnded(name: string): Promise<void> {
     const node = cluster.node(name);
     const until = performance.now() + ENDED;
@@ -40,7 +40,10 @@ describe('members that an operator removes and adds', () => {
     expect(String(last.at(-1)?.['msg'])).toContain('ledger member add');
   }
 
-  /** Waits until a node, which may hear of it later than the one that was told, has these members and a leader among them. */
+  /**
+   * Waits until a node lists exactly these members, with a leader among them. It may learn of a change later than the
+   * node that got the request.
+   */
   async function untilMembers(asked: string, names: readonly string[]): Promise<void> {
     const expected = [...names].sort().join();
     await cluster.until(
@@ -57,18 +60,18 @@ describe('members that an operator removes and adds', () => {
     const leader = await cluster.leader();
     const follower = THREE.find((name) => name !== leader)!;
     const other = THREE.find((name) => name !== leader && name !== follower)!;
-    // Through a node that does not lead, which asks the leader.
+    // Send the command to a follower, which forwards it to the leader.
     expect(await command(other, 'member', 'remove', follower)).toMatchObject({ exitCode: 0, stderr: '' });
     await untilMembers(other, [leader, other]);
     await untilEnded(follower);
     await pay(other);
 
-    // Started again it is told again, and takes no part: gossip alone brings nobody back.
+    // After a restart, the node is told again that it was removed. Gossip alone never readmits a member.
     await cluster.start(follower);
     await untilEnded(follower);
     await untilMembers(leader, [leader, other]);
 
-    // By an operator's word it may come back, with the disk that it has.
+    // An operator can readmit the node with its existing data.
     expect(await command(leader, 'member', 'add', follower)).toMatchObject({ exitCode: 0, stderr: '' });
     await (await cluster.start(follower)).untilReady(READY);
     await cluster.untilVoter(follower, leader);
@@ -93,7 +96,7 @@ describe('members that an operator removes and adds', () => {
     const leader = await cluster.leader();
     const [gone, other] = THREE.filter((name) => name !== leader) as [string, string];
     await cluster.node(gone).kill9();
-    // At once: the leader has heard of it a moment ago.
+    // Send this immediately, while the leader still considers the dead node recently active.
     const risky = await command(leader, 'member', 'remove', other);
     expect(risky).toMatchObject({ exitCode: 1 });
     expect(risky.stderr).toMatch(/^ledger: quorum_at_risk: /);
@@ -102,7 +105,7 @@ describe('members that an operator removes and adds', () => {
     const unknown = await command(leader, 'member', 'remove', 'node-9');
     expect(unknown).toMatchObject({ exitCode: 1 });
     expect(unknown.stderr).toMatch(/^ledger: member_not_found: /);
-    // Two are left: each is needed by a majority of two, and may still leave the other alone.
+    // Two voters are left. A majority needs both, but one of them can still be removed.
     expect(await command(leader, 'member', 'remove', other)).toMatchObject({ exitCode: 0 });
     await untilEnded(other);
     expect((await command(leader, 'member', 'remove', leader)).stderr).toMatch(/^ledger: last_voter: /);

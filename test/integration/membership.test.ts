@@ -23,7 +23,7 @@ describe('the members of a cluster', () => {
   });
   afterAll(() => cluster.close());
 
-  /** One cent through one node, and Alice's balance from every node that is named. */
+  /** Pays one cent through one node, and checks Alice's balance on each node in `seenBy`. */
   async function pay(through: string, ...seenBy: string[]): Promise<void> {
     const transfer = { debitAccount: 'funding', creditAccount: 'Alice', amount: '0.01' };
     const { result } = await cluster.ask(through, (client) => client.transfer(transfer));
@@ -124,7 +124,7 @@ describe('the members of a cluster', () => {
     await pay('node-3', ...THREE);
   });
 
-  /** A node that is busy may be missed by the others for a moment, too. */
+  /** Polls, because the others may briefly consider a busy node to be down. */
   async function untilServers(...names: readonly string[]): Promise<void> {
     await cluster.node('node-1').until(`clients to be told of ${names.join()}`, READY, () =>
       cluster.ask('node-1', async (client) => {
@@ -191,7 +191,7 @@ describe('the members of a cluster', () => {
       await pay(moving, ...THREE);
     }
     expect(await cluster.voters()).toEqual(THREE);
-    // With one of three down nothing is committed without the one that moved.
+    // With one of three nodes down, nothing can be committed without the node that changed its address.
     await cluster.node('node-3').kill9();
     await pay('node-1', 'node-2');
     cluster.node('node-3').start();

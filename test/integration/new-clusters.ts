@@ -7,7 +7,7 @@ import { type ChangingCluster } from './changing-cluster';
 export const READY = 120_000;
 export const FIRST_ID = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 
-/** Starts `names`, the first one with `first`, and waits until all of them vote. */
+/** Starts the nodes in `names`, the first one with the flags in `first`, and waits until all are voters. */
 export async function startAll(
   cluster: ChangingCluster,
   names: readonly string[],
@@ -22,7 +22,7 @@ export async function startAll(
   }
 }
 
-/** Accounts, values of 4 KiB and transfers: so many acknowledged rounds. */
+/** Writes accounts, 4 KiB values and transfers, for this many acknowledged rounds. */
 export async function write(client: LedgerClient, rounds: number): Promise<void> {
   await client.openAccounts([
     { name: 'funding', ledger: 'USD', minBalance: null },
@@ -42,11 +42,11 @@ export interface Holdings {
   readonly funding: string;
   readonly firstOffset: number;
   readonly nextOffset: number;
-  /** Of every record that is kept: offset, term, time, type, and what it holds. */
+  /** The offset, term, time, type and content of every retained record. */
   readonly records: string[];
 }
 
-/** All that a client can see of a ledger, as one node answers it. */
+/** Reads everything that a client can see of a ledger from one node. */
 export async function holdings(cluster: ChangingCluster, name: string): Promise<Holdings> {
   return cluster.ask(name, async (client) => {
     const { firstOffset, nextOffset } = await client.logRange();
@@ -60,14 +60,14 @@ export async function holdings(cluster: ChangingCluster, name: string): Promise<
   });
 }
 
-/** The same id again, on any node: the first answer, and nothing moves. */
+/** Retries the first id on a node, and expects the original result with no change in balances. */
 export async function repeatFirst(cluster: ChangingCluster, name: string): Promise<void> {
   const again = { id: FIRST_ID, debitAccount: 'funding', creditAccount: 'Alice', amount: '0.25' };
   const outcome = await cluster.ask(name, (client) => client.transfer(again));
   expect(outcome).toMatchObject({ result: 'ok', replayed: true, amountMoved: '0.25' });
 }
 
-/** Runs `ledger-node`, which has to end with status 0; what it said, as documents. */
+/** Runs `ledger-node`, expects exit status 0, and returns its parsed output lines. */
 export async function documents(args: readonly string[]): Promise<Record<string, unknown>[]> {
   const ended = await runCommand([...args, '--json']);
   if (ended.code !== 0) throw new Error(`ledger-node ${args.join(' ')} ended with ${ended.code}: ${ended.stderr}`);

@@ -18,13 +18,13 @@ export interface Outcome {
   readonly moved: string;
 }
 
-/** Each node of a cluster asked by itself: what it is asked it answers, whoever leads. */
+/** A direct connection to each node of a cluster. Requests go to the chosen node, whichever node is the leader. */
 export class NodeDoors {
   private readonly connections = new Map<string, Connection>();
 
   constructor(readonly cluster: ClusterProcess) {}
 
-  /** Transfers, at one node. */
+  /** Creates transfers through one node. */
   async create(node: number, ...transfers: TransferOut[]): Promise<Outcome[]> {
     return outcomesOf(await this.at(node).unary(LEDGER.CreateTransfers, { transfers }, PATIENCE));
   }
@@ -40,7 +40,7 @@ export class NodeDoors {
     return balance?.posted ?? '';
   }
 
-  /** What is held of an account's money, as each running node says it. */
+  /** Returns an account's pending amount as each running node reports it. */
   async pending(account: string): Promise<string[]> {
     return this.everywhere(async (connection) => {
       const { balance } = await connection.unary(LEDGER.GetBalance, { account }, PATIENCE);
@@ -53,7 +53,7 @@ export class NodeDoors {
     return Promise.all(running.map((node) => question(this.at(node), node)));
   }
 
-  /** The hashes of the state of all nodes, once all have applied the same. */
+  /** Returns the state hash of each node, once all have applied the same entries. */
   async stateHashes(): Promise<string[]> {
     const client = await LedgerClient.connect({ addresses: this.cluster.addresses, timeoutMs: 60_000 });
     try {
@@ -92,9 +92,9 @@ export function outcomesOf(response: CreateTransfersResponse): Outcome[] {
   });
 }
 
-/** A door in front of a node that passes on what it is asked, and may keep the answers to itself. */
+/** A proxy in front of a node that forwards requests, and can drop the responses. */
 export class ForgetfulDoor {
-  /** From here on nothing that the node says reaches its callers. */
+  /** While true, no response from the node reaches its callers. */
   keepsAnswers = false;
   readonly connection: Connection;
   private readonly sockets = new Set<Socket>();

@@ -6,7 +6,7 @@ import { ChangingCluster } from './changing-cluster';
 const READY = 120_000;
 const THREE = ['node-1', 'node-2', 'node-3'];
 
-/** Writes through all nodes of a cluster, whatever happens to them, and remembers what was acknowledged. */
+/** Keeps writing through all nodes of a cluster during failures, and records which writes were acknowledged. */
 class Writer {
   readonly acknowledged: string[] = [];
   private stopped = false;
@@ -29,7 +29,8 @@ class Writer {
         await this.client.produce(value);
         this.acknowledged.push(value);
       } catch {
-        // Not acknowledged: it may be there or not. Whether nodes can be without an answer is not what is tested here.
+        // The write was not acknowledged, so it may or may not be in the log. Availability is not what this test
+        // checks.
       }
     }
   }

@@ -1,4 +1,4 @@
-/** What the client says of writes without an answer, held against the ledger; needs `npm run build`. */
+/** Checks what the client reports for writes without a response against the ledger. Requires `npm run build`. */
 import { LedgerClient } from '../../src/client';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 
@@ -23,7 +23,7 @@ afterAll(async () => {
   await cluster?.close();
 }, TEST_TIMEOUT);
 
-/** Writes of one kind by impatient callers, sorted by what the client said of each. */
+/** Writes of one kind with short timeouts, grouped by what the client reported for each. */
 class Writes {
   done = [];
   inDoubt = [];
@@ -37,7 +37,8 @@ class Writes {
 
   async one() {
     const id = `${this.kind}-${this.next++}`;
-    // From too short to be sent to long enough for an answer, on a slow machine too: 5 ms to 2.5 s.
+    // Timeouts range from 5 ms to 2.5 s: from too short to send the write, to long enough for a response on a slow
+    // machine.
     const timeoutMs = 5 * 2 ** (this.next % 10);
     try {
       await this.write(id, { timeoutMs });
@@ -79,7 +80,7 @@ test(
       const leader = await cluster.leader();
       const follower = (leader + 1) % 3;
       await cluster.kill9(leader);
-      // Now and then without a majority, too.
+      // Sometimes the cluster also loses its majority.
       await cluster.kill9(follower);
       await cluster.restart(follower);
       await cluster.restart(leader);
@@ -110,7 +111,7 @@ async function expectInLedger([transfers, groups, values]) {
     );
   const those = async (ids, look) => {
     const seen = [];
-    // Not all at once: a slow machine would answer none of thousands in time.
+    // Limit the concurrency, because a slow machine would time out on thousands of simultaneous requests.
     for (let from = 0; from < ids.length; from += AT_ONCE) {
       const some = ids.slice(from, from + AT_ONCE);
       const there = await Promise.all(some.map(look));

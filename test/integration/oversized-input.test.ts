@@ -14,7 +14,7 @@ import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { delimited, type GrpcRow, grpcRowsOf, type Method, METHODS, VALID_ITEMS } from './oversized-input/grpc-table';
 import { type HttpRow, httpRowsOf, type OpenApi } from './oversized-input/http-table';
 
-/** No refusal repeats the input. */
+/** An error response must not echo the input. */
 const MAX_RESPONSE_BYTES = 4096;
 const PUBLIC_CALLS = [
   '/grpc.health.v1.Health/Check',
@@ -72,7 +72,7 @@ async function whileAnotherPays<T>(work: Promise<T>): Promise<T> {
   return result;
 }
 
-/** The results of the items in a response, and the reason of a batch that failed. */
+/** Returns the results of the items in a response, and the reason if a batch failed. */
 function resultsIn(response: unknown): string[] {
   if (typeof response !== 'object' || response === null) return [];
   return Object.entries(response).flatMap(([name, value]) => {
@@ -87,7 +87,7 @@ const REFUSALS = {
   malformed: /^MALFORMED_REQUEST$/,
 };
 
-/** Undefined if the responses refuse the request as the row says. */
+/** Describes the mismatch, or returns undefined if the request was refused as the row expects. */
 function mistakeIn(method: Method, row: GrpcRow, responses: Buffer[], failure?: RawStatus): string | undefined {
   const outcome = failure?.reason ?? responses.flatMap((bytes) => resultsIn(method.responseDeserialize(bytes))).join();
   if (!REFUSALS[row.refused].test(outcome)) return `${row.title}: ${outcome} ${failure?.message}`;
@@ -104,7 +104,8 @@ async function grpcMistakes(method: Method): Promise<string[]> {
       return mistakeIn(method, row, call.messages, ending);
     });
   }
-  // Each of these streams starts a thread, so all rows share one. It refuses each request alone and goes on.
+  // Each of these streams starts a thread, so all rows share one stream. It refuses each request separately and stays
+  // open.
   const call = begin().read();
   const exchange = async (request: Buffer): Promise<Buffer[]> => {
     const before = call.messages.length;
@@ -126,7 +127,7 @@ function sendHttp(row: Omit<HttpRow, 'title' | 'status'>): Promise<{ status: num
     const url = `http://${cluster.node(0).addresses.http}${row.url}`;
     const request = httpRequest(url, { method: row.method, headers, agent }, (response) => {
       let text = '';
-      // A stream of events that was not refused would never end.
+      // An event stream that was not refused would never end.
       if (response.headers['content-type']?.includes('event-stream')) response.destroy();
       response.on('data', (part: Buffer) => (text += part.toString()));
       response.on('close', () => resolve({ status: response.statusCode ?? 0, text }));
@@ -166,7 +167,7 @@ describe('gRPC', () => {
     expect(await grpcMistakes(method)).toEqual([]);
     const metadata = new RawCall(sessions.root, path, { ...credentials.root, 'x-large': 'x'.repeat(20_000) });
     expect(await metadata.finish(prefix(0))).toMatchObject({ reason: 'HEADERS_TOO_LARGE' });
-    // These two are refused although their messages are only announced.
+    // These two calls are refused although only the length of their messages was sent.
     const anonymous = new RawCall(sessions.anonymous, path);
     anonymous.stream.write(prefix(4_000_000));
     expect(await anonymous.status).toMatchObject({ code: status.UNAUTHENTICATED });

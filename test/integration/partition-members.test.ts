@@ -16,7 +16,7 @@ const NAMES = Array.from({ length: PARTITIONS }, (_, partition) => {
 
 describe('members of a ledger with several partitions', () => {
   const cluster = new ChangingCluster();
-  /** What each account has, in cents. */
+  /** The expected balance of each account, in cents. */
   const cents = NAMES.map(() => 0);
 
   beforeAll(async () => {
@@ -27,7 +27,9 @@ describe('members of a ledger with several partitions', () => {
   });
   afterAll(() => cluster.close());
 
-  /** Pays from every partition into the next one, and once inside the first, and then asks these nodes for all balances. */
+  /**
+   * Pays from every partition to the next one, and once within the first. Then checks all balances on the given nodes.
+   */
   async function pay(...nodes: readonly [string, ...string[]]): Promise<void> {
     const client = await LedgerClient.connect({
       addresses: [cluster.node(nodes[0]).addresses.rpc],
@@ -38,7 +40,7 @@ describe('members of a ledger with several partitions', () => {
         const to = (i + 1) % PARTITIONS;
         const transfer = { id: randomUUID(), debitAccount, creditAccount: NAMES[to]!, amount: `0.0${i + 1}` };
         let { result } = await client.transfer(transfer);
-        // As long as a partition has no leader.
+        // Retry while a partition has no leader.
         for (const until = performance.now() + PATIENCE; result === 'transfer_under_way' && performance.now() < until;)
           ({ result } = await client.transfer(transfer));
         expect(result).toBe('ok');
@@ -57,7 +59,9 @@ describe('members of a ledger with several partitions', () => {
       return all.map(({ posted }) => Math.round(100 * Number(posted)));
     });
 
-  /** Waits until the leaders of all further partitions have begun these changes with a node, after this moment. */
+  /**
+   * Waits until the leaders of all partitions except 0 have started these membership changes for a node, after `since`.
+   */
   async function untilChanged(node: string, changes: readonly string[], since: string, asked: string): Promise<void> {
     const made = (): Set<string> => {
       const lines = cluster.names.flatMap((name) => cluster.lines(name));
@@ -95,9 +99,9 @@ describe('members of a ledger with several partitions', () => {
     expect(await remove('node-1', 'node-2')).toMatchObject({ exitCode: 0, stderr: '' });
     await untilEnded('node-1');
     await untilChanged('node-1', ['remove'], since, 'node-2');
-    // What is written behind a change is there only if the change is, too.
+    // A write that follows a change can only commit if the change has committed too.
     await pay('node-2');
-    // Two of three are enough only if the new one votes, and the old one no longer counts.
+    // Two of three nodes are a majority only if the new member votes and the old one no longer counts.
     await cluster.node('node-2').kill9();
     await pay('node-4', 'node-3');
   });
@@ -107,7 +111,7 @@ describe('members of a ledger with several partitions', () => {
     const since = now();
     await (await cluster.start('node-2', { flags: FLAGS })).untilReady(READY);
     await cluster.untilVoter('node-2', 'node-3');
-    // The new disk comes, and the old one of that name goes.
+    // The member with the new disk is promoted, and the old member of the same name is removed.
     await untilChanged('node-2', ['promote', 'remove'], since, 'node-3');
     await pay('node-3');
     await cluster.node('node-4').kill9();
@@ -130,11 +134,11 @@ describe('members of a ledger with several partitions', () => {
     await (await cluster.start('node-6', { flags: [...FLAGS, '--non-voter'] })).untilReady(READY);
     await pay('node-6', 'node-5');
     await pay('node-5', 'node-3');
-    // Of two members, both have to agree that one goes.
+    // With two members, both have to agree to a removal.
     expect(await remove('node-3', 'node-5')).toMatchObject({ exitCode: 0, stderr: '' });
     await untilEnded('node-3');
     await pay('node-5', 'node-6');
-    // Nobody needs a node that has no vote.
+    // A node without a vote is not needed for a majority.
     await cluster.node('node-6').kill9();
     await pay('node-5');
   });

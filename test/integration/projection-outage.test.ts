@@ -5,7 +5,7 @@ import { NodeFiles } from '../../src/platform/node-files';
 import { checkProjection } from '../../src/offline/projection';
 import { until } from '../projection/until';
 
-/** Seconds that Postgres is away; `./scripts/projection-faults` makes it a minute. */
+/** Duration of the Postgres outage in seconds. `./scripts/projection-faults` sets it to a minute. */
 const OUTAGE = Number(process.env['LEDGER_TEST_OUTAGE'] ?? 4);
 const IN_FLIGHT = 16;
 const WALLETS = 50;
@@ -54,7 +54,7 @@ describe(`Postgres is stopped for ${OUTAGE} s under load, started, and killed`, 
     }
   };
 
-  /** So many more transfers are acknowledged while nobody can write a row. */
+  /** Waits until `more` further transfers are acknowledged, while the projection can't write. */
   const goesOn = (more: number): Promise<void> => {
     const from = acknowledged;
     return until('the cluster takes transfers', () => acknowledged > from + more);

@@ -1,4 +1,4 @@
-/** A proof by way of the commands, against a real node: made, kept in files, checked without the node. */
+/** Tests the proof commands against a real node: a proof is created, saved to files, and verified offline. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ test(
     const proof = await run('proof', 'transfer', 'order-1');
     expect(proof).toMatchObject({ exitCode: 0, stderr: '' });
     writeFileSync(file('proof.json'), proof.stdout);
-    // Nobody is asked: there is no such address.
+    // The address does not exist, which shows that verification contacts no node.
     const offline = (...args: string[]) => ledger(['--addr', 'nowhere:1', '--output', 'json', 'verify-proof', ...args]);
     const verified = await offline(file('proof.json'), '--keys', file('keys.json'));
     expect(verified.exitCode).toBe(0);

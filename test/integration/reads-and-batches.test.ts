@@ -60,7 +60,7 @@ describe('a running cluster of three', () => {
           return { fsyncs: figure('ledger_log_fsyncs_total'), batches: figure('ledger_log_batches_total') };
         }),
       );
-    // What followers have not yet written of the tests before would count as written here.
+    // Wait for the followers to catch up, or their writes from earlier tests would be counted here.
     for (const address of cluster.addresses) {
       const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
       await one.balance('Alice');

@@ -13,7 +13,7 @@ describe('a majority that is lost', () => {
   test('the third node goes on as a new cluster with everything that it had, and two new ones join it', async () => {
     await startAll(cluster, THREE, ['--bootstrap'], ['--segment-bytes', '1MiB', '--snapshot-bytes', '1MiB']);
     await cluster.ask('node-1', (client) => write(client, 30));
-    // A linearizable read: what was acknowledged is on the survivor's disk.
+    // This read is linearizable, so every acknowledged write is on the survivor's disk.
     const before = await holdings(cluster, 'node-3');
     const leader = await cluster.leader('node-3');
     if (leader === 'node-3') await cluster.ask('node-3', (client) => client.transferLeadership('node-1'));
@@ -44,7 +44,7 @@ describe('a majority that is lost', () => {
       await repeatFirst(cluster, name);
     }
 
-    // One of the dead comes back with its old disk: it belongs to the old cluster, and has no say and no part in this one.
+    // A dead node returns with its old disk. It belongs to the old cluster, so it must not join or affect the new one.
     const gossip = cluster.node('node-3').addresses.gossip;
     const ghost = await cluster.startAlone('node-2', 'old-node-2', ['--start-join-addrs', gossip]);
     await ghost.saying('serving');

@@ -31,7 +31,7 @@ interface Destination {
   readonly name: string;
   readonly broker: BrokerProcess;
   readonly options: readonly string[];
-  /** What the broker has, in its order. */
+  /** Reads the broker's messages, in the broker's order. */
   readonly read: () => Promise<readonly Arrived[]>;
 }
 
@@ -111,7 +111,7 @@ describeUnless(whyNoKafka(), 'Kafka', () => {
   });
 });
 
-/** Repeats of a record are ignored. */
+/** Duplicates of a record are ignored. */
 function expectCompleteAndOrdered(messages: readonly Arrived[], count: number): void {
   const first = new Map<string, Arrived>();
   for (const message of messages) if (!first.has(message.id)) first.set(message.id, message);
@@ -144,7 +144,7 @@ async function relayThroughKills({ name, broker, options, read }: Destination): 
   return read();
 }
 
-/** Slowly enough for something to be killed in the middle. */
+/** Produces slowly enough that a process can be killed partway through. */
 async function produceSlowly(stream: string): Promise<void> {
   const values = Array.from({ length: RECORDS }, (_, i) => ({ key: `key-${i % KEYS}`, value: `${i}` }));
   let produced = 0;

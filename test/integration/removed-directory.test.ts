@@ -14,7 +14,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.close());
 
-/** Waits for a node to end by itself, and says how it did. */
+/** Waits for a node to exit by itself, and returns its exit code and whether it logged the reason. */
 async function ending(name: string): Promise<{ code: number | null; said: boolean }> {
   const node = cluster.node(name);
   const until = performance.now() + PATIENCE;

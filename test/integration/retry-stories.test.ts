@@ -37,7 +37,7 @@ async function fund(account: string, amount: string): Promise<void> {
   expect(outcome).toMatchObject([{ result: 'ok' }]);
 }
 
-/** The answer that every node gives when it is asked again. */
+/** Retries the transfers on every node, and returns each node's outcomes. */
 async function repeats(...transfers: TransferOut[]): Promise<Outcome[][]> {
   return Promise.all(NODES.map((node) => doors.create(node, ...transfers)));
 }
@@ -51,7 +51,7 @@ test('the answer is lost, and the transfer asked again on every other node: it i
   for (const node of NODES) {
     const one = { ...transfer, id: `lost-${node}`, amount: '2' };
     const forgetful = await ForgetfulDoor.before(cluster.node(node).addresses.rpc);
-    // A connection that works, so that only the answer is lost.
+    // Establish the connection first, so that only the response is lost.
     await forgetful.connection.unary(CreateTransfers, { transfers: [{ ...one, amount: '0' }] }, 60_000);
     forgetful.keepsAnswers = true;
     const asked = forgetful.connection.unary(CreateTransfers, { transfers: [one] }, 60_000);
@@ -78,7 +78,7 @@ test('a group asked again on every node is answered whole, with its first answer
   const first = await doors.create(1, ...group);
   expect(first).toMatchObject(group.map(() => ({ result: 'ok', replayed: false })));
   expect(await repeats(...group)).toEqual(again(first));
-  // A group that is refused, and could be done later, keeps its refusal.
+  // A refused transaction stays refused on retry, even if it could succeed by then.
   const poor = [
     { id: 'h-1', group: 'h', debit_account: 'whole', credit_account: 'shop', amount: '1' },
     { id: 'h-2', group: 'h', debit_account: 'whole', credit_account: 'shop', amount: '1' },
@@ -87,7 +87,7 @@ test('a group asked again on every node is answered whole, with its first answer
   expect(refused.map(({ result }) => result)).toEqual(['linked_transfer_failed', 'insufficient_funds']);
   await doors.create(0, { id: 'more', debit_account: 'funding', credit_account: 'whole', amount: '50' });
   expect(await repeats(...poor)).toEqual(again(refused));
-  // With its transfers in another order it is another group.
+  // The same transfers in another order are a different transaction.
   const turned = [...group].reverse();
   expect((await doors.create(0, ...turned)).map(({ result }) => result)).toEqual(
     turned.map(() => 'exists_with_different_transfers'),
@@ -135,7 +135,7 @@ test('a post racing the expiry of its hold wins or loses, and every node says th
   const races = Array.from({ length: RACES }, (_, i) => i);
   const outcomes = await Promise.all(
     races.map(async (i) => {
-      // The holds expire one after the other while the posts arrive, so that both ends of the race are seen.
+      // The holds expire one after the other while the posts arrive, so that both outcomes of the race occur.
       const hold = { id: `race-${i}`, kind: PENDING, debit_account: 'racer', credit_account: 'shop', amount: '1' };
       await doors.create(i % 3, { ...hold, timeout_ms: 1 + i * i });
       const [outcome] = await doors.create((i + 1) % 3, { id: `race-post-${i}`, kind: POST, pending_id: hold.id });
@@ -154,7 +154,7 @@ test('a post racing the expiry of its hold wins or loses, and every node says th
       races.map((i) => (won.includes(i) ? `race-post-${i}` : '')),
     );
   }
-  // Who lost the race did not spend an id, and cannot win by asking again.
+  // A post that lost the race did not use up its id, but a retry still can't succeed.
   await doors.create(0, {
     id: 'gone',
     kind: PENDING,

@@ -6,7 +6,7 @@ import { freePorts } from '../../src/bench/free-ports';
 
 const PROGRAM = join(__dirname, '..', '..', 'dist', 'cli', 'ledger-node.js');
 const REQUEST_ID = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
-/** The seed's request, byte for byte as its documentation gives it. */
+/** The request from the original service's documentation, byte for byte. */
 const BODY = `{"from": "Alice", "to": "Bob", "amount": "0.5", "request_id": "${REQUEST_ID}"}`;
 
 interface Answer {
@@ -56,7 +56,7 @@ describe('the seed’s transfer request against ledger-node --dev', () => {
 
   function send(method: string, path: string, body?: string): Promise<Answer> {
     return new Promise((resolve, reject) => {
-      // As curl -d does: a content type that is not JSON.
+      // Like `curl -d`, send a content type that is not JSON.
       const headers = body === undefined ? {} : { 'Content-Type': 'application/x-www-form-urlencoded' };
       const outgoing = request({ host: '127.0.0.1', port, method, path, headers }, (response) => {
         const chunks: Buffer[] = [];

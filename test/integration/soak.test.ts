@@ -1,7 +1,7 @@
 import { soak, type SoakReport } from '../soak/soak';
 
 const SECONDS = 15;
-/** A slow machine gets more time for something to happen. */
+/** Upper limit of the run time. On a slow machine the run is extended until enough has happened. */
 const MOST_SECONDS = 4 * SECONDS;
 
 /** A run in which nothing happens would prove nothing. */
@@ -9,7 +9,7 @@ function isEnough({ checkedOperations, reads, records }: SoakReport, faults: rea
   return faults.length > 4 && checkedOperations > 50 && reads > 10 && records > 50;
 }
 
-/** What `./scripts/soak` does for as long as one likes. */
+/** A short version of `./scripts/soak`, which runs for any length of time. */
 test('a quarter of a minute of real faults between real processes: nothing lost, doubled, or from the past', async () => {
   const { signal } = new AbortController();
   let runs: readonly boolean[] = [];

@@ -6,7 +6,7 @@ import { ChangingCluster } from './changing-cluster';
 const READY = 120_000;
 const THREE = ['node-1', 'node-2', 'node-3'];
 
-/** One bit of each byte of the file, in place. */
+/** Flips one bit in each byte of the file, in place. */
 function flipAll(path: string): void {
   const file = openSync(path, 'r+');
   const bytes = Buffer.alloc(fstatSync(file).size);

@@ -40,7 +40,7 @@ describe('consumers and producers while nodes are killed', () => {
     for (const [value, place] of produced)
       expect([value, seen.get(value)]).toMatchObject([value, { offset: place.offset }]);
     const { partitions, positions } = await client.describeStream('orders');
-    // No record twice, though many were sent again.
+    // No record was appended twice, although many were resent.
     expect(partitions.reduce((sum, { nextOffset }) => sum + nextOffset, 0)).toBe(RECORDS);
     expect(positions.map(({ consumer, lag }) => [consumer, lag])).toEqual(partitions.map(() => ['billing', 0]));
   });
@@ -58,7 +58,7 @@ describe('consumers and producers while nodes are killed', () => {
     });
   });
 
-  /** Half of the records with ids of their own, half with the sequence of a producer. */
+  /** Produces half of the records with idempotency keys, and half with producer sequence numbers. */
   async function produceAll(into: Map<string, RecordPlace>): Promise<void> {
     const withIds = async (): Promise<void> => {
       for (let i = 0; i < RECORDS; i += 2) {

@@ -9,7 +9,7 @@ const RECORDS = 2_000;
 describe('a stream on three nodes, one of which is killed', () => {
   let cluster: ClusterProcess;
   let client: LedgerClient;
-  /** Places of the answered records, by their values. */
+  /** The positions of the acknowledged records, by value. */
   const acknowledged = new Map<string, RecordPlace>();
 
   beforeAll(async () => {
@@ -59,7 +59,9 @@ describe('a stream on three nodes, one of which is killed', () => {
     await expect(reading).rejects.toMatchObject({ code: 'NOT_FOUND', reason: 'STREAM_NOT_FOUND' });
   });
 
-  /** One after the other. A record whose outcome is unknown is not sent again: it may be there. */
+  /**
+   * Produces records sequentially. A record whose outcome is unknown is not resent, because it may have been written.
+   */
   async function produceAll(key: number): Promise<void> {
     const orders = client.stream('orders');
     for (let i = 0; i < RECORDS / KEYS; i++) {
@@ -75,7 +77,7 @@ describe('a stream on three nodes, one of which is killed', () => {
   async function killLeader(): Promise<void> {
     while (acknowledged.size < RECORDS / 4) await pause(10);
     let leader = '';
-    // There is none for a moment while another node takes over.
+    // There is briefly no leader while another node takes over.
     while (leader === '') ({ leader } = (await client.describeStream('orders')).partitions[0]!);
     const node = Number(leader.replace('node-', '')) - 1;
     await cluster.kill9(node);

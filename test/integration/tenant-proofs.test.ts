@@ -23,7 +23,7 @@ const POLICY = [
 ].join('\n');
 const SECRET = 'rival';
 
-/** The first names with this prefix in a partition of four. */
+/** Returns the first names with this prefix that map to the given partition, out of four. */
 function namesIn(partition: number, prefix: string): [string, string] {
   const names = Array.from({ length: 100 }, (_, i) => `${prefix}:${i}`);
   return names.filter((name) => partitionOfKey(name, 4) === partition).slice(0, 2) as [string, string];
@@ -68,7 +68,9 @@ async function startTenants(nodes: number, partitions: number): Promise<void> {
   );
 }
 
-/** Expects that the shop's proof says what the batch proof says, and has none of the rival's bytes. */
+/**
+ * Expects the shop's proof to state the same facts as the batch proof, and to contain none of the other tenant's bytes.
+ */
 async function expectExcerpt(id: string, facts: object, secret: Buffer = Buffer.from(SECRET)): Promise<void> {
   const [whole, own] = [await clients.root.proof(id), await clients.shop.proof(id)];
   expect([whole.batch.includes(secret), own.batch.includes(secret)]).toEqual([true, false]);

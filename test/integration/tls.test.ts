@@ -31,7 +31,7 @@ describe('a cluster with TLS', () => {
   const connect = (credentials, timeoutMs = PATIENCE) =>
     LedgerClient.connect({ addresses: cluster.addresses, timeoutMs, ...credentials });
 
-  /** Files with a client's certificate, in a form that the client takes. */
+  /** Writes a client certificate to files, in the form that the client accepts. */
   async function clientFiles(authority, request) {
     const { cert, key } = await authority.issue({ commonName: 'root', uses: ['clientAuth'], days: 1, ...request });
     const [certFile, keyFile] = [join(certs, 'test.crt'), join(certs, 'test.key')];
@@ -113,7 +113,7 @@ describe('a cluster with TLS', () => {
     const peers = await authorityIn('peer-ca');
     const clients = await authorityIn('ca');
     const ca = Buffer.from(peers.pair.cert);
-    /** What becomes of a call by a peer of this name that shows this certificate. */
+    /** Returns the result of a call from a peer that has this name and presents this certificate. */
     async function call(nodeName, authority, request) {
       const pair = authority && (await authority.issue({ commonName: nodeName, uses: BOTH, days: 1, ...request }));
       const material = { ...(pair && { cert: Buffer.from(pair.cert), key: Buffer.from(pair.key) }), ca };
@@ -164,7 +164,7 @@ describe('a cluster with TLS', () => {
           .includes(`took new ${what} certificates`);
       await node.until('new certificates', PATIENCE, async () => said('server') && said('peer'));
     }
-    // Its connections are made anew, with the new certificates at both ends.
+    // The node's connections are re-established, with the new certificates at both ends.
     await cluster.stop(await cluster.leader());
     await cluster.restart(cluster.nodes.findIndex((node) => !node.isRunning));
     await cluster.untilVoters(3);

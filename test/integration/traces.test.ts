@@ -18,7 +18,7 @@ interface Span {
   readonly startTimeUnixNano: string;
   readonly endTimeUnixNano: string;
   readonly attributes: readonly Attribute[];
-  /** Name of the node; undefined for the program that calls. */
+  /** Name of the node; undefined for the calling program. */
   readonly node: string | undefined;
 }
 
@@ -77,7 +77,7 @@ const pathOf = (span: Span): string[] => {
   return [...(parent ? pathOf(parent) : []), span.name];
 };
 
-/** Posts a transfer and resolves to the spans of its trace, as soon as it has so many. */
+/** Posts a transfer, and resolves to the spans of its trace once there are `count` of them. */
 async function traced(node: ClusterProcess['nodes'][number], to: string, count: number): Promise<readonly Span[]> {
   const traceId = randomBytes(16).toString('hex');
   const url = `http://${node.addresses.http}/api/v1/transfers`;
@@ -112,7 +112,7 @@ test('a trace leads from the program to the applied record', async () => {
   ];
   const end = performance.now() + 120_000;
   while (spans.length < names.length && performance.now() < end) await pause(20);
-  // Calls without a trace have sent none.
+  // Calls without a trace have produced no spans.
   expect(spans.map((span) => span.name).sort()).toEqual(names.sort());
   expect(new Set(spans.map((span) => span.traceId))).toEqual(new Set([traceId]));
   expect(

@@ -1,4 +1,7 @@
-/** What receivers and producers rely on when requests are repeated, on a real node with one and with four partitions. */
+/**
+ * Tests the guarantees that webhook receivers and producers rely on when requests are retried, on a real node with one
+ * and with four partitions.
+ */
 import { randomUUID } from 'node:crypto';
 import { createServer } from 'node:http';
 import { type AddressInfo } from 'node:net';
@@ -31,7 +34,7 @@ const receiver = createServer((request, response) => {
   });
 });
 
-/** With four partitions, these two are in different ones. */
+/** With four partitions, these two accounts are in different partitions. */
 const [payer, payee] = [1, 2].map((partition) =>
   Array.from({ length: 50 }, (_, i) => `account-${i}`).find((name) => partitionOfKey(name, 4) === partition),
 ) as [string, string];
@@ -52,14 +55,14 @@ async function http(method: string, path: string, body?: object, key?: string): 
   };
 }
 
-/** Resolves to what has arrived since the last call, once the webhook has sent everything. */
+/** Resolves to the events that have arrived since the last call, once the webhook has sent everything. */
 async function delivered(): Promise<Arrived[]> {
   await cluster.node(0).until('the webhook to be done', 120_000, async () => (await client.webhooks())[0]?.lag === 0);
-  // This last step of a cross-partition transfer is written some time after the answer.
+  // This last step of a cross-partition transfer is written some time after the response.
   return arrived.splice(0).filter(({ body }) => !body.includes('finish_crossings'));
 }
 
-/** The events that moved money on the side of this account. */
+/** Returns the events that moved money with this account on the given side. */
 const movements = (events: readonly Arrived[], side: 'debit_account' | 'credit_account', name: string): Arrived[] =>
   events.filter(({ outcome }) => outcome?.[side] === name && Number(outcome.amount_moved) > 0);
 

@@ -60,7 +60,7 @@ test('a webhook posts the records of all partitions, those of each in their orde
   }
   const end = performance.now() + 120_000;
   let [webhook] = await client.webhooks();
-  // A transfer to another partition has records that come after its answer.
+  // A cross-partition transfer writes more records after its response.
   let ends = await endsOf();
   while ((webhook?.lag !== 0 || webhook.nextOffsets.join() !== ends.join()) && performance.now() < end) {
     await pause(50);
@@ -69,7 +69,7 @@ test('a webhook posts the records of all partitions, those of each in their orde
   }
   expect(webhook).toMatchObject({ state: 'active', lag: 0, nextOffsets: ends });
   for (const [partition, from] of begins.entries()) {
-    // A repeat keeps the place of the first one.
+    // A redelivered record keeps the position of its first delivery.
     const all = arrived.filter((record) => record.partition === partition).map(({ offset }) => offset);
     const offsets = [...new Set(all)];
     expect(offsets.length).toBeGreaterThanOrEqual(2 * PAYMENTS);

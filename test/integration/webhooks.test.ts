@@ -17,7 +17,7 @@ const receiver = createServer((request, response) => {
   request.on('data', (part: Buffer) => (body += part.toString()));
   request.on('end', () => {
     const id = String(request.headers['webhook-id']);
-    // A repeat keeps the place of the first one.
+    // A redelivered record keeps the position of its first delivery.
     if (!arrived.has(id)) arrived.set(id, (JSON.parse(body) as { value: string }).value);
     response.end();
   });
@@ -70,7 +70,7 @@ else {
       await page.goto(`http://${http}/`);
       await page.getByRole('link', { name: 'Webhooks', exact: true }).click();
       const row = page.getByRole('row', { name: /shop/ });
-      // Another cell has the URL, whose port may contain the number.
+      // Match exactly, because another cell shows the URL, whose port may contain the same number.
       await row.getByRole('cell', { name: 'active', exact: true }).waitFor();
       await row.getByRole('cell', { name: String(RECORDS), exact: true }).waitFor();
     } finally {

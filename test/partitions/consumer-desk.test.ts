@@ -16,20 +16,20 @@ import { MILLISECOND, SECOND, VirtualTime } from '../simulator/virtual-time';
 const PARTITIONS = 5;
 const { signal } = new AbortController();
 
-/** Nodes whose log is one, and whose leader is whom the test says. */
+/** Nodes that share one log, with a leader that the test chooses. */
 class World {
   readonly time = new VirtualTime();
   readonly ledger = new LedgerUnderTest();
   readonly desks = ['a', 'b'].map((id) => this.desk(id));
   leader = 'a';
   term = 1;
-  /** Nodes that reach nobody. */
+  /** Nodes that are cut off from all others. */
   readonly cut = new Set<string>();
-  /** Nodes whose processes have ended, as everybody knows. */
+  /** Nodes whose processes are known to have exited. */
   readonly ended = new Set<string>();
-  /** Nodes whose timers are late by so many milliseconds. */
+  /** The delay of each node's timers, in milliseconds. */
   readonly late = new Map<string, number>();
-  /** Nodes that asked for everything that was committed, in order. */
+  /** The nodes that ran a linearizable barrier, in order. */
   readonly caughtUp: string[] = [];
   private names = 0;
 
@@ -45,13 +45,13 @@ class World {
     return this.finish(this.desks[at]!.join('billing', stream, 2_000));
   }
 
-  /** Time passes until it is done. */
+  /** Advances the clock until `work` settles. */
   async finish<T>(work: Promise<T>): Promise<T> {
     let isDone = false;
     const done = (): void => void (isDone = true);
     work.then(done, done);
     for (;;) {
-      // What needs no time happens first.
+      // First let everything run that does not wait for a timer.
       await new Promise((resolve) => setImmediate(resolve));
       if (isDone) return work;
       if (!(await this.time.step())) throw new Error('Nothing will ever happen again.');
@@ -62,7 +62,7 @@ class World {
     await this.finish(this.time.sleep(seconds * SECOND));
   }
 
-  /** Partitions of each member. */
+  /** Returns the partitions of each member. */
   async shares(...members: ConsumerMembership[]): Promise<number[][]> {
     const all = await Promise.all(members.map((member) => member.assigned(undefined, signal)));
     return all.map((assigned) => assigned.map(({ partition }) => partition));

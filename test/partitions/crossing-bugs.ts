@@ -4,17 +4,17 @@ import { type PlantedBug } from './crossing-world';
 
 interface KnownBug {
   readonly name: string;
-  /** Made anew for each run. */
+  /** Creates a fresh instance of the bug for each run. */
   readonly plant: () => PlantedBug;
-  /** Share of linked groups, if only those can have it. */
+  /** Fraction of transactions in the workload, if only transactions can trigger the bug. */
   readonly linked?: number;
-  /** How the message begins that a run with it ends with. */
+  /** Matches the start of the violation message that the bug causes. */
   readonly found: RegExp;
 }
 
 /**
- * Bugs that need a rare order of messages around a cancelled group, which takes many quick runs to meet. The others are in
- * test/simulator/mutations/crossings.ts.
+ * Bugs that need a rare message order around a cancelled transaction, which takes many quick runs to hit. The other
+ * bugs are in test/simulator/mutations.
  */
 export const PLANTED_BUGS: readonly KnownBug[] = [
   {
@@ -35,7 +35,7 @@ export const PLANTED_BUGS: readonly KnownBug[] = [
   },
 ];
 
-/** Knows transfers in the payee's partition by a number made from their id. */
+/** Plants a bug in which the payee's partition identifies a transfer by a number derived from its id. */
 function placedById(): PlantedBug {
   const places = new Map<string, number>();
   const rewrite = (command: Command): Command => {

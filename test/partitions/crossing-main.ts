@@ -9,7 +9,7 @@ Runs transfers between partitions whose leaders die, over a network that loses a
   --kill-at MESSAGE  one transfer, whose leaders die before this message instead of at random times
 `;
 
-/** @returns the exit status: 0 if nothing was found, 1 if something was, 2 for wrong usage */
+/** @returns the exit status: 0 if no violation was found, 1 if one was, 2 for wrong usage */
 export async function main(argv: readonly string[], print: (text: string) => void): Promise<number> {
   const options = { seed: { type: 'string' }, seeds: { type: 'string' }, 'kill-at': { type: 'string' } } as const;
   let values: { readonly seed?: string; readonly seeds?: string; readonly 'kill-at'?: string };

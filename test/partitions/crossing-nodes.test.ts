@@ -17,7 +17,7 @@ const PAYERS = 8;
 const MILLIS = 2_000;
 
 const nodes = new NodesInProcess();
-/** One for each partition on each running node. Only that of the leader does something. */
+/** One driver for each partition on each running node. Only the leader's driver is active. */
 const drivers = new Map<string, readonly CrossingDriver[]>();
 
 function groupOf(name: string, partition: number): GroupPort {
@@ -59,7 +59,7 @@ function write(name: string, partition: number, ...commands: Command[]): Promise
   );
 }
 
-/** Repeats a transfer until its result is final, through whichever node leads. */
+/** Retries a transfer through the current leader until its result is final. */
 async function pay(from: number, n: number): Promise<ResultCode> {
   const to = 1 - from;
   const payment = transfer({
@@ -138,7 +138,8 @@ test('payments between two partitions go on while each node stops and starts aga
     await holds(1 - from, `payee ${1 - from}`, amount);
     await eventually('the end of all', () => groupOf('a', from).ledger.crossingStarts().length === 0);
   }
-  // Each account in transit has sent what the other partition's payers paid, and received what its own did.
+  // Each in-transit account has sent what the other partition's payers paid, and received what its own partition's
+  // payers paid.
   const [there, back] = PARTITIONS.map((own) => posted(own, `in-transit:${own}:${1 - own}:USD`)) as [bigint, bigint];
   expect(there + back).toBe(0n);
 }, 600_000);

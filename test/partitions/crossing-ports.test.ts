@@ -14,7 +14,7 @@ const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undef
 
 let ports: SingleNodePort[];
 let driver: CrossingDriver;
-/** After so long without an answer a linked group is cancelled. */
+/** A transaction is cancelled if a partition does not respond within this time. */
 let silenceMillis: number;
 
 beforeEach(async () => {
@@ -50,7 +50,7 @@ function submit(partition: number, ...commands: Command[]): Promise<Committed> {
   return at(partition).submit({ type: 1, kind: 'records', chunk, count: commands.length, subject: '' }, 1_000);
 }
 
-/** As the leader of the payers' partition writes it. */
+/** Writes commands the way the leader of the payers' partition does. */
 async function write(...commands: Command[]): Promise<{ results: string[]; index: number; others: unknown }> {
   const chunk = encodeValues(1, commands.map(encodeCommand));
   const writes = crossingWrites(() => driver);
@@ -74,7 +74,7 @@ test('a chunk with transfers to several partitions gets their final answers, and
   );
   expect(answer).toEqual({
     results: ['ok', 'ok', 'ok', 'credit_account_not_found'],
-    // The payer has paid with the last decision, not when the transfers began.
+    // The index is that of the last decision, not of the start records, because that is when the payer has paid.
     index: at(0).position().appliedIndex,
     others: [
       { group: 1, index: at(1).position().appliedIndex },
@@ -158,7 +158,7 @@ describe('a linked group with payers in several partitions', () => {
     expect(cancelled).toEqual(['linked_transfer_failed', 'partition_unavailable']);
     silenceMillis = 60_000;
     at(1).beforeCommit = () => undefined;
-    // The first attempt ends when its partition is back.
+    // The first attempt completes once its partition is reachable again.
     const again = await eventually('the group', async () => {
       const { results } = await write(...both);
       const isOpen = results.includes('partition_unavailable') || results.includes('transfer_under_way');

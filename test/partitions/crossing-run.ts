@@ -30,7 +30,7 @@ import { type BalanceView, type LedgerReader } from '../../src/ledger/reader';
 import { SeededRandom } from '../support/seeded-random';
 import { crossingTime, type PlantedBug, SimNetwork, SimPartition, SLOWEST_SECONDS } from './crossing-world';
 
-/** Something that must never happen. The first word of the message names the check. */
+/** An invariant violation. The first word of the message names the check. */
 export class Violation extends Error {
   override readonly name = 'Violation';
 }
@@ -38,12 +38,15 @@ export class Violation extends Error {
 export interface RunOptions {
   readonly seed: number;
   readonly bug?: PlantedBug;
-  /** Kills every leader right before this message is sent; by default at random times. */
+  /**
+   * Kills every leader just before the message with this number is sent. By default, leaders are killed at random
+   * times.
+   */
   readonly killAt?: number;
   readonly transfers?: number;
-  /** Share of linked groups. */
+  /** Fraction of requests that are transactions. */
   readonly linked?: number | undefined;
-  /** Share of those whose payers may be in several partitions. */
+  /** Fraction of transactions whose payers may be in several partitions. */
   readonly spread?: number | undefined;
 }
 
@@ -57,7 +60,7 @@ interface WishedTransfer {
   readonly spread?: SpreadGroup | undefined;
 }
 
-/** A transfer, or a linked group, that a client repeats until it knows how it ended. */
+/** A transfer or a transaction, which a client retries until it has the final result. */
 interface Wish {
   /** The partition of the first payer. */
   readonly from: number;
@@ -69,11 +72,14 @@ type PendingTotals = Pick<BalanceView, 'creditsPending' | 'debitsPending'>;
 const ACCOUNTS = 3;
 const FUNDS = '10';
 const FAULTY_SECONDS = 12;
-/** Without faults, everything must have ended long before this. */
+/** Once the faults stop, everything must complete long before this time. */
 const LAST_SECOND = 120;
 const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
 
-/** Runs partitions, drivers that die, a network that loses and repeats, and clients. Throws a Violation. Returns how often messages were sent. */
+/**
+ * Simulates partitions, crashing drivers, a network that drops and duplicates messages, and clients. Throws a Violation
+ * if an invariant fails. Returns the number of messages sent.
+ */
 export async function runCrossings(options: RunOptions): Promise<number> {
   const run = new CrossingRun(options);
   await run.toTheEnd();
@@ -88,7 +94,7 @@ class CrossingRun {
   private readonly leaders: (CrossingDriver | undefined)[] = [];
   private readonly answers = new Map<Wish, readonly OutcomeRow[]>();
   private readonly wishes: Wish[];
-  /** By payee: what the answers say that it got. */
+  /** The amount that each payee has received according to the responses. */
   private readonly arrived = new Map<string, bigint>();
   private readonly counted = new Set<string>();
   private failure: Error | undefined;
@@ -137,7 +143,10 @@ class CrossingRun {
     ];
   }
 
-  /** Two wishes have each id. In two partitions that is allowed; in one, only the first of them counts. */
+  /**
+   * Each id is used by two requests. That is allowed in different partitions; within one partition, only the first
+   * request counts.
+   */
   private draw(n: number): Wish {
     const { random } = this;
     const from = random.below(this.partitions.length);
@@ -184,7 +193,7 @@ class CrossingRun {
       partition: number,
       ledger: () => (this.partitions[number] as SimPartition).state.reader,
       partitionAt: (other) => this.network.to(other),
-      // One that was replaced may not know it yet. It does no harm.
+      // A deposed leader may not know it yet, which must be harmless.
       isLeader: () => true,
       time: crossingTime(this.time),
       events: { ...QUIET, error: (fields) => (this.failure ??= fields['err'] as Error) },
@@ -194,7 +203,9 @@ class CrossingRun {
     driver.start();
   }
 
-  /** A killed leader does nothing more; a replaced one goes on for a while. Either way there is another one soon. */
+  /**
+   * A killed leader stops at once, while a deposed one continues for a while. In both cases a new leader starts soon.
+   */
   private kill(number: number): void {
     const { random, time } = this;
     const driver = this.leaders[number];
@@ -229,7 +240,7 @@ class CrossingRun {
     this.partitions[number]?.commit([update(nameOf(number, this.random.below(ACCOUNTS)), { closed: true })]);
   }
 
-  /** Repeats a transfer until its result is final. */
+  /** Retries a transfer until its result is final. */
   private async insist(wish: Wish): Promise<readonly OutcomeRow[]> {
     for (;;) {
       const answer = await this.ask(wish);
@@ -248,11 +259,11 @@ class CrossingRun {
     await Promise.all(following.map((one) => this.begin(one)));
   }
 
-  /** What ends a hold, or takes back a payment. Several compete. */
+  /** Generates competing requests that end a hold or reverse a payment. */
   private drawFollowing(from: number, command: CrossingTransfer): Wish[] {
     const { random } = this;
     const isHold = command.kind === 'transfer' && (command.flags & TransferFlag.PENDING) !== 0;
-    // There must be an end of it.
+    // Follow up only some transfers, so that the chain of reversals ends.
     if (!isHold && !random.chance(command.kind === 'transfer' ? 0.4 : 0.2)) return [];
     const stateOf = (partition: number): LedgerReader => (this.partitions[partition] as SimPartition).state.reader;
     const { length } = this.partitions;
@@ -268,7 +279,7 @@ class CrossingRun {
     });
   }
 
-  /** It names the accounts, because payers in two partitions may have used the id. */
+  /** The command names the accounts, because payers in two partitions may have used the id. */
   private drawReference(name: string, { id, debit, credit }: CrossingTransfer, isHold: boolean): Command {
     const { random } = this;
     const [payer, payee] = [debit, credit].map((ref) => ('name' in ref ? ref.name : '')) as [string, string];
@@ -279,7 +290,7 @@ class CrossingRun {
     return isHold ? post({ ...options, ...amount }) : reversal({ ...options, ...amount });
   }
 
-  /** As the leader of each partition does it. */
+  /** Expires holds the way each partition's leader does. */
   private expireHolds(): void {
     for (const { state, commit } of this.partitions.map((one) => ({
       state: one.state,
@@ -290,7 +301,7 @@ class CrossingRun {
     this.stopExpiring = this.time.after(100 * MILLISECOND, () => this.expireHolds());
   }
 
-  /** Submits it once. Undefined if it has to be repeated to know more. */
+  /** Submits the request once. Resolves to undefined if the result is not final and a retry is needed. */
   private async ask({ from, transfers }: Wish): Promise<readonly OutcomeRow[] | undefined> {
     const driver = this.leaders[from];
     if (driver === undefined) return undefined;
@@ -309,7 +320,7 @@ class CrossingRun {
     if (answers.some(({ result }) => isOpen(result))) return undefined;
     answers.forEach((answer, i) => {
       const { from: payers, to, command } = transfers[i] as WishedTransfer;
-      // Only steps have these results. Whoever asks for a transfer must not hear of them.
+      // These results are internal to the protocol steps, and must never reach the caller of a transfer.
       if (command.kind === 'transfer' && resultName(answer.result).startsWith('pending_'))
         throw new Violation(`strange: a transfer is ${shown(answer)}.`);
       if (answer.result === ResultCode.OK && isOpen(begun[i]?.result ?? 0))
@@ -320,7 +331,10 @@ class CrossingRun {
     throw new Violation(`linked: ${done} of ${answers.length} transfers of a group were done.`);
   }
 
-  /** A refusal that does not use up the id ends when the same call arrives once more, which can be long after its answer. */
+  /**
+   * Retries the refused requests. If a refusal did not use up the id, a delayed duplicate may have succeeded long after
+   * the response.
+   */
   private async askAboutRefusals(): Promise<void> {
     const { time } = this;
     await time.sleep(Math.max(0, (FAULTY_SECONDS + SLOWEST_SECONDS) * SECOND - time.now));
@@ -336,7 +350,8 @@ class CrossingRun {
     const isGroup = wish.transfers[0]?.command.group !== undefined;
     const keys = ['result', 'offset', 'timestamp', 'amountMoved'] as const;
     const isSame = first.every((row, i) => keys.every((key) => row[key] === again[i]?.[key]));
-    // A refusal that does not use up the id may become a payment. A group that was refused for good may fail for another reason.
+    // A refusal that does not use up the id may succeed on retry. A permanently refused transaction may fail for a
+    // different reason.
     const mayDiffer = !isFinal || (isGroup && [first, again].every(([row]) => row?.result !== ResultCode.OK));
     if (mayDiffer) this.answers.set(wish, again);
     else if (!isSame) {
@@ -346,7 +361,7 @@ class CrossingRun {
     }
   }
 
-  /** Whoever hears that a payment was made finds the money at the payee. */
+  /** Checks that once a payment is acknowledged, the money is visible at the payee. */
   private checkArrived(from: number, to: number, { id, credit }: CrossingTransfer, { amountMoved }: OutcomeRow): void {
     const name = 'name' in credit ? credit.name : '';
     const key = `${from} ${formatId(id)}`;
@@ -389,7 +404,7 @@ class CrossingRun {
     this.checkBalances();
   }
 
-  /** Every account has what the answers say, no more and no less. */
+  /** Checks that every balance matches the responses exactly. */
   private checkBalances(): void {
     const expected = new Map<string, bigint>();
     const add = (name: string, amount: bigint): void => void expected.set(name, (expected.get(name) ?? 0n) + amount);
@@ -438,7 +453,7 @@ function shown({ result, offset, timestamp, amountMoved }: OutcomeRow): string {
   return `${resultName(result)} of ${amountMoved} at offset ${offset}, time ${timestamp}`;
 }
 
-/** Nothing is under way any more, and what one partition has sent to another one has arrived there. */
+/** Checks that no transfer is in flight, and that everything one partition sent to another has arrived. */
 function checkEnds(partitions: readonly SimPartition[]): void {
   for (const { number, state } of partitions) {
     const { reader } = state;

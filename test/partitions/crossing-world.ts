@@ -9,9 +9,9 @@ import { type CrossingTime } from '../../src/partitions/crossing-time';
 import { MILLISECOND, SECOND, type VirtualTime } from '../simulator/virtual-time';
 import { type SeededRandom } from '../support/seeded-random';
 
-/** What a planted bug does to the records of a partition. */
+/** A planted bug, which alters the records of a partition. */
 export interface PlantedBug {
-  /** Returns what is applied instead; undefined to answer OK without applying anything. */
+  /** Returns the command to apply instead, or undefined to respond OK without applying anything. */
   readonly rewrite?: (command: Command, tables: Tables) => Command | undefined;
 }
 
@@ -21,12 +21,12 @@ export interface AppliedBatch {
   readonly payload: Buffer;
 }
 
-/** A message arrives after so long at most, or never. */
+/** Maximum delay of a message that is not dropped. */
 export const SLOWEST_SECONDS = 8;
 const OK_ROW = Buffer.alloc(64);
 OK_ROW.writeUInt16LE(0x8000, 2);
 
-/** A partition of the ledger: what a majority has committed of it. Its nodes are not simulated, only that they answer or don't. */
+/** The committed state of a ledger partition. Its nodes are not simulated, only whether the partition responds. */
 export class SimPartition {
   state: LedgerState;
   readonly batches: AppliedBatch[] = [];
@@ -45,7 +45,7 @@ export class SimPartition {
     this.state.switchRules(3);
   }
 
-  /** Commits records, and checks after each what must be true at every offset. */
+  /** Commits records, and checks the invariants after each one. */
   commit(commands: readonly Command[]): Committed {
     const { bug } = this;
     const baseOffset = this.offset;
@@ -69,7 +69,7 @@ export class SimPartition {
     return row;
   }
 
-  /** A node that joined by snapshot becomes the leader: whatever a snapshot lacks is gone. */
+  /** Simulates a new leader that was restored from a snapshot, so any state that snapshots omit is lost. */
   restart(): void {
     const reader = new SnapshotReader(this.number + this.index);
     for (const chunk of this.state.snapshot()) reader.push(chunk);
@@ -78,13 +78,13 @@ export class SimPartition {
   }
 }
 
-/** Carries records to partitions: late, never, or more than once; and their answers late or never. */
+/** Delivers records to partitions, and may delay, drop or duplicate them. Responses may be delayed or dropped. */
 export class SimNetwork {
-  /** Messages that were sent. */
+  /** Number of messages sent. */
   sent = 0;
   /** Called before each message is sent. */
   beforeSend: (count: number) => void = () => undefined;
-  /** While a partition is here, nothing reaches it. */
+  /** Partitions that are currently unreachable. */
   readonly silent = new Set<number>();
   faults = true;
 

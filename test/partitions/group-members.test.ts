@@ -13,7 +13,7 @@ const view = (configuration: Configuration, wanted: string[], more: Partial<Memb
   ...{ self: id(1), configuration, wanted, servers, caughtUp: () => true, mayVote: () => true, ...more },
 });
 
-/** Makes all changes, and returns how many voters there were after each of them. */
+/** Applies all changes, and returns the number of voters after each one. */
 function follow(
   configuration: Configuration,
   wanted: string[],

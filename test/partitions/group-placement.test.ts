@@ -45,14 +45,14 @@ describe('the first members of groups', () => {
 });
 
 describe('moves', () => {
-  /** Makes every move until there is none left, and returns them. */
+  /** Applies moves until none is left, and returns them. */
   const settle = (start: readonly PlacedGroup[], nodes: readonly string[], alive = new Set(nodes)) => {
     const placed = new Map(start.map(({ group, members }) => [group, members]));
     const moves: Placement[] = [];
     const now = () => [...placed].map(([group, members]) => ({ group, members }));
     for (let move = nextMove(now(), nodes, alive); move; move = nextMove(now(), nodes, alive)) {
       const before = placed.get(move.group) ?? [];
-      // One member comes at most, and one goes, if none had gone from the cluster.
+      // A move adds at most one member. It removes at most one too, unless members have left the cluster.
       expect(move.members.filter((id) => !before.includes(id)).length).toBeLessThanOrEqual(1);
       placed.set(move.group, move.members);
       moves.push(move);

@@ -19,7 +19,7 @@ test('of 2 partitions, Alice, Dave, Eve and Mallory share one', () => {
 });
 
 test('hashes the UTF-8 bytes as FNV-1a does', () => {
-  // Test vectors of the authors: http://www.isthe.com/chongo/src/fnv/test_fnv.c
+  // Test vectors from the authors of FNV: http://www.isthe.com/chongo/src/fnv/test_fnv.c
   const whole = 2 ** 31;
   expect(partitionOfKey('', whole)).toBe(Math.abs(0x811c9dc5 | 0));
   expect(partitionOfKey('foobar', whole)).toBe(Math.abs(0xbf9cf968 | 0));

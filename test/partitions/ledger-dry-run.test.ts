@@ -51,7 +51,7 @@ describe('a dry run over two partitions', () => {
     }
   });
 
-  /** The results, and what the accounts have then. */
+  /** Dry-runs the routes, and returns the results and the resulting balances. */
   function tried(routes: readonly Route[]): { readonly results: string[]; readonly posted: string[] } {
     const hashes = states.map((state) => state.hash());
     const [first, second] = states;
@@ -66,7 +66,7 @@ describe('a dry run over two partitions', () => {
         return { results, posted };
       }),
     );
-    // A state that was not brought back would differ from that of other nodes.
+    // A state that was not rolled back would diverge from that of other nodes.
     expect(states.map((state) => state.hash())).toEqual(hashes);
     for (const state of states) state.assertInvariants();
     return answer;

@@ -33,7 +33,7 @@ const states = [
 const reader = new PartitionedReader(COUNT, (partition) => states[partition]!.reader);
 const [handleOfB, handleOfC] = [b, c].map((name) => reader.account(name)!.handle) as [number, number];
 
-/** `partition: what it is asked to do`, or the reason for a refusal. */
+/** Returns `partition: command` for each route, or the reason for a refusal. */
 function route(...commands: Command[]): string[] {
   return new LedgerRoutes(COUNT, reader).routesOf(commands).map((routed) => {
     if (!isRoute(routed)) return routed.name;
@@ -84,7 +84,7 @@ test('handles are those of the partition, and never name another account there',
     `1: #2 to ${d}`,
     `0: ${b} to ${c} in 1`,
   ]);
-  // Nobody has these, although there is an account 2 in both partitions.
+  // These handles match no account, although both partitions have an account 2.
   const nobody = `#${outerHandle(0xffff, 1)}`;
   expect(route(pay(a, outerHandle(1, 9)), pay(outerHandle(7, 2), b))).toEqual([
     `0: ${a} to ${nobody}`,

@@ -4,12 +4,12 @@ import { type DryRunSource, DryRunThread } from './dry-run-thread';
 
 /** Default maximum size of the state's snapshot. */
 const STATE_BYTES = 1 << 30;
-/** Default maximum memory of the thread, for the copy, its indexes and what is tried on it. */
+/** Default memory limit of the worker thread. It covers the copied state, its indexes and the writes applied to it. */
 const MEMORY_BYTES = 3 * (1 << 30);
 const RETRY_AFTER_MILLIS = 2_000;
 
 export interface DryRunOptions {
-  /** Path of the thread's main file. */
+  /** Path of the worker thread's entry point. */
   readonly program: string;
   readonly stateBytes?: number;
   readonly memoryBytes?: number;
@@ -18,7 +18,7 @@ export interface DryRunOptions {
 /** The node whose state is copied. */
 interface DryRunNode {
   barrier(): Promise<void>;
-  /** Called in the same turn of the event loop as `position`. */
+  /** Called in the same event loop turn as `position`, so that both describe the same state. */
   source(): DryRunSource;
   position(): NodePosition;
 }
@@ -40,7 +40,7 @@ export class DryRunDesk {
       if (this.stopping) throw this.stopping;
       const thread = new DryRunThread(this.options.program);
       this.current = thread;
-      const leave = (): void => thread.end(dryRunEnded('its caller is gone'));
+      const leave = (): void => thread.end(dryRunEnded('the caller disconnected'));
       request.signal.addEventListener('abort', leave, { once: true });
       try {
         await this.copy(thread, request, node);

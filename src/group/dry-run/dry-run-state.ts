@@ -23,7 +23,10 @@ export class DryRunState {
     this.state = new LedgerState(tables);
   }
 
-  /** Stands for the archive, which is not copied. All archived rows that a batch needs are looked up before it is applied. */
+  /**
+   * Returns a stub for the archive, which is not copied. The stub is never read, because all archived rows that a batch
+   * needs are looked up before the batch is applied.
+   */
   static archiveOf({ archived, chain }: Pick<DryRunSetup, 'archived' | 'chain'>): RowArchive | undefined {
     if (archived === 0) return undefined;
     const notCopied = (): never =>
@@ -39,7 +42,7 @@ export class DryRunState {
     return this.state.nextOffset;
   }
 
-  /** Applies a chunk with this number of records. Resolves to their outcome rows. */
+  /** Applies a chunk of `count` records, and resolves to their outcome rows. */
   async apply(chunk: Buffer, count: number): Promise<Buffer> {
     await this.expireHolds();
     const rows = await this.applyBatch(chunk, count);
@@ -63,7 +66,7 @@ export class DryRunState {
     return rules.apply(state, batch, chunk);
   }
 
-  /** Microseconds. Each batch needs a later time than the previous one. */
+  /** Returns the timestamp for the next batch, in microseconds. It must be later than that of the previous batch. */
   private time(): number {
     return Math.max(Date.now() * MICROS_PER_MILLI, this.tables.lastTime + 1);
   }

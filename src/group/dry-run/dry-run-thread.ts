@@ -4,19 +4,19 @@ import type { ArchivedRow } from '../../ledger/tables/row-archive';
 import { memoryOf, packFound } from './found-rows';
 import { type FromDryRun, type DryRunSetup, dryRunEnded, tooLarge, type ToDryRun } from './dry-run-protocol';
 
-/** The state is copied in pieces of this size. Each blocks this thread for about a millisecond. */
+/** The state is copied in pieces of this size. Each piece blocks the main thread for about a millisecond. */
 const PIECE_BYTES = 512 << 10;
-/** Maximum size of the pieces that were sent and not read yet. */
+/** Maximum number of bytes that were sent to the worker but not yet acknowledged. */
 const MAX_UNREAD_BYTES = 8 << 20;
-/** Limit of the thread's JavaScript heap in MiB. It holds one batch as objects; the tables are outside of it. */
+/** Limit of the worker's JavaScript heap in MiB. The heap holds one batch as objects; the tables are off-heap. */
 const HEAP_LIMIT = 512;
 
-/** The state at one moment, for a copy. */
+/** A point-in-time view of the state, from which a dry run makes its copy. */
 export interface DryRunSource {
   readonly hashSeed: number;
   /** See LedgerState.snapshot. */
   readonly frames: Iterable<Buffer>;
-  /** Number of transfer rows that are in the archive and not in `frames`, and the chained hash of them. */
+  /** Number of archived transfer rows, which are not in `frames`. `chain` is the chained hash of those rows. */
   readonly archived: number;
   readonly chain: Uint8Array;
   /** Finds these ids in the archived rows. Rejects if the node's state was replaced meanwhile. */
@@ -28,7 +28,10 @@ interface PendingAnswer {
   readonly reject: (error: Error) => void;
 }
 
-/** Tries writes on a copy of the state in another thread. This thread only copies the state and looks up archived rows. */
+/**
+ * Runs writes against a copy of the state in a worker thread. The main thread only copies the state and looks up
+ * archived rows.
+ */
 export class DryRunThread implements DryRun {
   private readonly worker: Worker;
   private source: DryRunSource | undefined;
@@ -37,7 +40,7 @@ export class DryRunThread implements DryRun {
   private wake: (() => void) | undefined;
   private failure: NodeError | undefined;
 
-  /** @param program path of the thread's main file, which calls `runDryRunWorker` */
+  /** @param program path of the worker's entry point, which calls `runDryRunWorker` */
   constructor(program: string) {
     this.worker = new Worker(program, {
       resourceLimits: { maxOldGenerationSizeMb: HEAP_LIMIT },
@@ -49,8 +52,9 @@ export class DryRunThread implements DryRun {
   }
 
   /**
-   * Copies the state piece by piece, so that this thread can do other work in between. Resolves when writes can be tried.
-   * @param maxStateBytes refuses a state whose snapshot is larger
+   * Copies the state piece by piece, so that the main thread can do other work in between. Resolves when the worker is
+   * ready for requests.
+   * @param maxStateBytes a state with a larger snapshot is rejected
    */
   async copy(source: DryRunSource, setup: DryRunSetup, maxStateBytes: number): Promise<void> {
     this.source = source;
@@ -90,7 +94,7 @@ export class DryRunThread implements DryRun {
     await this.worker.terminate();
   }
 
-  /** Pending and later calls reject with this error. */
+  /** Makes the pending call and all later calls reject with `failure`. */
   end(failure: NodeError): void {
     this.failure ??= failure;
     const { pending, wake } = this;
@@ -154,7 +158,7 @@ export class DryRunThread implements DryRun {
   }
 }
 
-/** Joins small frames. If the caller stops early, the snapshot is released. */
+/** Merges small frames into pieces of at least PIECE_BYTES. If the caller stops early, the snapshot is released. */
 function* piecesOf(frames: Iterable<Buffer>): Generator<Uint8Array> {
   let parts: Buffer[] = [];
   let size = 0;

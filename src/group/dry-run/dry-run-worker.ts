@@ -1,4 +1,4 @@
-/** The inside of a dry run's thread: receives a copy of the state and runs a program on it. */
+/** The worker side of a dry run: receives a copy of the state and runs requests against it. */
 import { existsSync, readlinkSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { parentPort, type MessagePort } from 'node:worker_threads';
@@ -20,9 +20,9 @@ interface DryRunProgram {
 
 type MakeDryRunProgram = (state: DryRunState, setup: DryRunSetup) => DryRunProgram;
 
-/** Called by the main file of the thread. */
+/** Called by the worker thread's entry point. */
 export function runDryRunWorker(makeProgram: MakeDryRunProgram): void {
-  invariant(parentPort !== null, 'A dry run has a thread of its own.');
+  invariant(parentPort !== null, 'A dry run must run in a worker thread.');
   lowerPriority();
   const worker = new DryRunWorker(parentPort, makeProgram);
   parentPort.on('message', (message: ToDryRun) => worker.receive(message));
@@ -72,7 +72,7 @@ class DryRunWorker {
 
   private start(): void {
     const { reader, setup } = this;
-    invariant(reader !== undefined && setup !== undefined, 'A dry run begins before its state is complete.');
+    invariant(reader !== undefined && setup !== undefined, 'The begin message must arrive before the complete message.');
     const state = new DryRunState(reader.finish(), (ids) => this.lookUp(ids));
     this.reader = undefined;
     this.program = this.makeProgram(state, setup);
@@ -90,7 +90,7 @@ class DryRunWorker {
     });
   }
 
-  /** Stops the dry run before it takes memory that the node needs. The last request has been answered. */
+  /** Stops the dry run before it uses memory that the node needs. Called after the response to a request was sent. */
   private checkMemory(): void {
     const { heapUsed, arrayBuffers } = process.memoryUsage();
     const memoryBytes = this.setup?.memoryBytes ?? 0;
@@ -116,14 +116,20 @@ function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** If memory outside of the heap runs out, that is an exception, and the thread continues. */
+/**
+ * Converts an exception to a NodeError. Running out of off-heap memory throws instead of ending the thread, so that
+ * case is recognized here.
+ */
 function failureOf(error: unknown): NodeError {
   const text = errorText(error);
-  if (/array buffer allocation failed/i.test(text)) return tooLarge('There is no memory for more.');
+  if (/array buffer allocation failed/i.test(text)) return tooLarge('The dry run could not allocate more memory.');
   return new NodeError('UNAVAILABLE', 'DRY_RUN_ENDED', `The dry run has ended: ${text}. Nothing was done.`);
 }
 
-/** Consensus comes first on a busy machine. On Linux, each thread has its own priority. */
+/**
+ * Lowers this thread's priority, so that consensus gets the CPU first on a busy machine. Only Linux has per-thread
+ * priorities.
+ */
 function lowerPriority(): void {
   const thisThread = '/proc/thread-self';
   if (process.platform !== 'linux' || !existsSync(thisThread)) return;

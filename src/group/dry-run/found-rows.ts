@@ -2,8 +2,8 @@ import type { ArchivedRow } from '../../ledger/tables/row-archive';
 import { TRANSFER_WORDS } from '../../ledger/tables/transfer-row';
 
 /**
- * Archived rows, packed for another thread. The original rows have many small buffers, and their extras are views of large blocks,
- * which would be copied completely.
+ * Archived rows, packed for transfer to another thread. The original rows consist of many small buffers, and their
+ * extras are views of large blocks, which `postMessage` would copy in full.
  */
 export interface FoundRows {
   readonly rows: Uint32Array<ArrayBuffer>;
@@ -30,7 +30,7 @@ export function packFound(found: readonly ArchivedRow[]): FoundRows {
   return packed;
 }
 
-/** The buffers to transfer instead of copying them. */
+/** Returns the buffers for the transfer list of `postMessage`, so that they are not copied. */
 export function memoryOf({ rows, words, lengths, extras }: FoundRows): ArrayBuffer[] {
   return [rows.buffer, words.buffer, lengths.buffer, extras.buffer];
 }

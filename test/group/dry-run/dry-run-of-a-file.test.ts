@@ -1,4 +1,4 @@
-/** `ledger import --dry-run` of a large file at a real node says what the import right after it does. */
+/** On a real node, `ledger import --dry-run` of a large file predicts the result of the import that follows it. */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import { testSeed } from '../../support/test-seed';
 const PATIENCE = 600_000;
 const ACCOUNTS = 60;
 
-/** Which only a test reaches into. */
+/** Private fields of a node, which the test accesses directly. */
 interface Insides {
   readonly group: { readonly machine: { readonly ids: IdStore } };
 }
@@ -37,11 +37,11 @@ afterEach(async () => {
 const run = (args: string): Promise<CommandResult> =>
   ledger(['--addr', nodes.address('a'), '--timeout', '5m', ...args.split(' ')]);
 
-/** Rows of every kind: most are done, and each way of being refused that a file has is among them. */
+/** Generates rows of every kind. Most succeed, and the rest cover every refusal that a file can cause. */
 class Rows {
   private readonly ids: string[] = [];
   private readonly holds: string[] = [];
-  /** Whole rows that may come again. */
+  /** Complete rows that may be repeated later. */
   private readonly plain: string[] = [];
   private next = 0;
 
@@ -95,7 +95,7 @@ class Rows {
     return id;
   }
 
-  /** Of every other row. */
+  /** Returns a random note for about half of the rows. */
   private note(): string {
     return this.random.below(2) === 0 ? '' : `note ${'x'.repeat(this.random.below(60))}`;
   }
@@ -151,7 +151,7 @@ describe.each([
       expect([said.exitCode, said.stderr]).toEqual([1, expect.stringMatching(/^ledger: rows_refused: /) as string]);
       expect(await hash()).toBe(before);
       expect(existsSync(`${path}.refused`)).toBe(false);
-      // Posts, reversals and repeats of what had left memory.
+      // Posts, reversals and retries referred to transfers that were no longer in memory.
       if (ids) expect(looked).toBeGreaterThan(100);
 
       const done = await run(`--output json import ${path} --row-by-row`);

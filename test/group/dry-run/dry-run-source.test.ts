@@ -18,7 +18,7 @@ beforeEach(async () => {
 
 afterEach(() => world.ids.stop());
 
-/** Some batches, whose rows are in runs afterwards as far as they fill one. Gives the ids that they name. */
+/** Applies some batches, and waits until every full run of rows is archived. Returns the ids that the batches use. */
 async function go(batches: number): Promise<Uint32Array> {
   const named: number[] = [];
   for (let i = 0; i < batches; i++) {

@@ -1,4 +1,4 @@
-/** Ledgers and accounts, made and changed through every door. */
+/** Creates and changes ledgers and accounts through every API. */
 import {
   type LimitSpec,
   type OpenAccountCommand,
@@ -36,7 +36,7 @@ export async function start(history: DoorsHistory): Promise<void> {
     defaultMinBalance: 0n,
     defaultMaxBalance: undefined,
   };
-  // The cluster makes it for itself, and it takes no offset.
+  // The cluster creates this ledger itself, with a record that has no offset.
   model.applyAll([{ kind: 'create_ledger', ...usd }], -1, 1);
   await doors.grpc.at(history.node()).unary(LEDGER.CreateLedgers, { ledgers: MADE }, PATIENCE);
   history.decide(OF_THE_MODEL.map((spec) => ({ kind: 'create_ledger' as const, ...spec })));
@@ -49,13 +49,13 @@ export async function start(history: DoorsHistory): Promise<void> {
   }
 }
 
-/** Enough accounts for a transfer to be done now and then. */
+/** Opens enough accounts for some of the random transfers to succeed. */
 export async function openSome(history: DoorsHistory): Promise<void> {
   for (let n = 0; n < SOME; n++)
     await open(history, history.draw.account(n % 3 === 0 ? 'JPY' : 'USD'), n % 3 === 0 ? 'JPY' : 'USD');
 }
 
-/** One account is opened, closed, opened again, or given other limits. */
+/** Opens, closes or reopens one account, or changes its limits. */
 export async function changeAccount(history: DoorsHistory): Promise<void> {
   const { draw } = history;
   const ledgerCode = draw.one(['USD', 'USD', 'JPY', 'WEI'])!;

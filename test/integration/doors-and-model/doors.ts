@@ -13,39 +13,39 @@ import { type Said, type Unit } from './said';
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 const PATIENCE = 60_000;
 
-/** What a door answers of one transfer; undefined: it does not say. */
+/** An API's result for one transfer. A field is undefined if that API does not report it. */
 export interface Answer {
   readonly result: string;
   readonly replayed: boolean | undefined;
   readonly moved?: string | undefined;
   readonly held?: string | undefined;
-  /** -1: it did not reach the log. */
+  /** -1 if the transfer did not reach the log. */
   readonly offset?: number;
   readonly timestamp?: number;
 }
 
 export interface Row {
   readonly bytes: Buffer;
-  /** Minor units. */
+  /** The amount in minor units. */
   readonly minor: bigint;
 }
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** The doors of every node, each taking units of transfers in its own words. */
+/** The APIs of every node. Each method sends units of transfers in the format of one API. */
 export class Doors {
   readonly grpc: NodeDoors;
 
   constructor(
     readonly cluster: ClusterProcess,
     private readonly draw: Draw,
-    /** 0: there is no such account. */
+    /** Returns 0 if there is no such account. */
     private readonly handleOf: (name: string) => number,
   ) {
     this.grpc = new NodeDoors(cluster);
   }
 
-  /** One message of CreateTransfers; now and then it is tried before, which has to come to the same. */
+  /** Sends one CreateTransfers request. Sometimes it runs a dry run first, which must give the same result. */
   async call(node: number, units: readonly Unit[]): Promise<Answer[]> {
     const request = { transfers: units.flatMap((unit) => this.messages(unit)) };
     const isTried = this.draw.below(3) === 0;
@@ -56,7 +56,7 @@ export class Doors {
     return done;
   }
 
-  /** One batch of messages on the stream. */
+  /** Sends one batch on the SubmitBatches stream. */
   async batch(node: number, units: readonly Unit[]): Promise<Answer[]> {
     return answersOf(await this.submit(node, { sequence: 1, transfers: units.flatMap((unit) => this.messages(unit)) }));
   }
@@ -77,7 +77,7 @@ export class Doors {
     return answers;
   }
 
-  /** A unit by the path that HTTP has for it. */
+  /** Sends a unit to the matching HTTP endpoint. */
   async http(node: number, unit: Unit): Promise<Answer[]> {
     if (unit.group === '') return [await this.payment(node, unit.transfers[0]!)];
     const transfers = unit.transfers.map((said) => this.body(said, said.refersTo));
@@ -96,7 +96,7 @@ export class Doors {
     return { ...answerOf(json, status), replayed };
   }
 
-  /** What nothing is said of is left out, so that most are payments as the old service took them. */
+  /** Omits unset fields, so that most bodies are plain payments in the format of the legacy service. */
   private body(said: Said, refersTo: string): Record<string, unknown> {
     const all = {
       request_id: this.draw.spelled(said.id),
@@ -112,7 +112,7 @@ export class Doors {
     return Object.fromEntries(Object.entries(all).filter(isSaid));
   }
 
-  /** The command `ledger`, which brings its own client. */
+  /** Sends a unit with the `ledger` command, which creates its own client. */
   async command(node: number, unit: Unit): Promise<Answer[]> {
     const at = ['--addr', this.cluster.addresses[node]!, '--output', 'json'];
     if (unit.group !== '') {
@@ -176,7 +176,7 @@ export class Doors {
     throw new Error('The batch was not answered.');
   }
 
-  /** The accounts that there are by their handles. */
+  /** Refers to the accounts by handle, if they exist. */
   private handles({ from, to }: Said): TransferOut {
     const [debit, credit] = [this.handleOf(from), this.handleOf(to)];
     return {
@@ -189,7 +189,8 @@ export class Doors {
     return transfers.map((said) => ({
       ...{ id: this.draw.spelled(said.id), group: this.draw.spelled(group), amount: this.draw.padded(said.amount) },
       ...{ debit_account: this.draw.named(said.from), credit_account: this.draw.named(said.to), ledger: said.ledger },
-      // In other words a refused group would be another one, and one account under two names is seen by the ledger only.
+      // Use handles only for valid standalone transfers. With handles, a refused transaction would count as a different
+      // one, and only the ledger could detect that both sides are the same account.
       ...(group === '' && said.fault === undefined && this.draw.below(4) === 0 ? this.handles(said) : {}),
       kind: said.kind === 'reverse' ? TransferKind.PLAIN : KINDS[said.kind],
       [said.kind === 'reverse' ? 'reverses' : 'pending_id']: this.draw.spelled(said.refersTo),
@@ -200,7 +201,7 @@ export class Doors {
   }
 }
 
-/** What a dry run knows, too. */
+/** Keeps only the fields that a dry run reports too. */
 function decisionOf({ result, replayed, moved, held }: Answer): Answer {
   return { result, replayed, moved, held };
 }
@@ -219,7 +220,7 @@ function answersOf({ results }: Pick<CreateTransfersResponse, 'results'>): Answe
   }));
 }
 
-/** @param status of HTTP; 0: it is the command's */
+/** @param status the HTTP status, or 0 for output of the `ledger` command */
 function answerOf(json: Json, status: number): Answer {
   const text = (name: string): string | undefined => json[name] as string | undefined;
   const number = (name: string): object => (json[name] === undefined ? {} : { [name]: json[name] });

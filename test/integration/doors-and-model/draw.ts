@@ -1,14 +1,17 @@
-/** Random units for the doors: new ones, repeats, repeats that say something else, groups, and faults of shape. */
+/**
+ * Generates random units for the APIs: new transfers, retries, retries with changed fields, transactions, and invalid
+ * input.
+ */
 import { isUuid, type Said, type Unit } from './said';
 
 export const LEDGERS = { USD: 2, JPY: 0, WEI: 18, DEV: 2 } as const;
 export type LedgerCode = keyof typeof LEDGERS;
 const CODES = Object.keys(LEDGERS) as LedgerCode[];
 const ACCOUNTS = 8;
-/** Long after every test is over: an expiry would be a record that no door asked for. */
+/** Far beyond the end of any test, because an expiry would append a record that no API call requested. */
 const HOURS = 3_600_000;
 
-/** What no state is needed to refuse, and the name that it has on every door. */
+/** Validation errors that need no state, each with the name that every API reports for it. */
 const FAULTS: readonly (readonly [string, Partial<Said>])[] = [
   ['amount_must_not_be_zero', { amount: '0.00' }],
   ['amount_invalid', { amount: '1,0' }],
@@ -65,7 +68,7 @@ export class Draw {
       ...{ id, kind: 'plain', refersTo: '', balancing: this.below(8) === 0, timeoutMs: 0, fault: undefined },
       from: this.below(3) === 0 ? `bank ${ledger}` : this.account(ledger),
       to: this.below(30) === 0 ? this.account('USD') : this.account(ledger),
-      // Where no ledger is named only the state machine can say that an amount has too many digits.
+      // If no ledger is named, only the state machine can detect that an amount has too many decimal places.
       ...this.worth(ledger),
       code: this.below(3),
       userData: this.below(20) === 0 ? 2n ** 64n - 1n : 0n,
@@ -108,7 +111,7 @@ export class Draw {
 
   account(ledger: string): string {
     const n = this.below(ACCOUNTS);
-    // One has another form in Unicode than the one that it is kept in.
+    // One name uses a different Unicode normalization form than the stored one.
     return n === 0 ? `${ledger} \u00e9` : `${ledger} ${n}`;
   }
 
@@ -125,7 +128,7 @@ export class Draw {
     return items[this.below(items.length)];
   }
 
-  /** A whole number below `end`. Mulberry32, by Tommy Ettinger. */
+  /** Returns an integer below `end`. Mulberry32, by Tommy Ettinger. */
   below(end: number): number {
     this.state = (this.state + 0x6d2b79f5) >>> 0;
     let mixed = Math.imul(this.state ^ (this.state >>> 15), this.state | 1);
@@ -133,19 +136,19 @@ export class Draw {
     return ((mixed ^ (mixed >>> 14)) >>> 0) % end;
   }
 
-  /** The same id in another spelling, where it has one. */
+  /** Returns the same id in another spelling, if it has one. */
   spelled(id: string): string {
     if (!isUuid(id)) return id;
     const spellings = [id, id.toUpperCase(), id.replaceAll('-', ''), `{${id}}`, `urn:uuid:${id}`];
     return this.one(spellings)!;
   }
 
-  /** The same name, not as it is kept. */
+  /** Returns the same name in a form that is not normalized. */
   named(name: string): string {
     return this.below(3) === 0 && name !== '' ? `  ${name.normalize('NFD')}\u00a0` : name;
   }
 
-  /** The same amount with zeros that say nothing. */
+  /** Returns the same amount with insignificant zeros. */
   padded(amount: string): string {
     if (!/^\d+(\.\d+)?$/.test(amount) || amount.length > 30) return amount;
     return this.one([amount, `00${amount}`, amount.includes('.') ? `${amount}0` : `${amount}.00`])!;

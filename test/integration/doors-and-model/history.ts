@@ -11,26 +11,26 @@ import { commandsOf, isUuid, type Said, type Unit } from './said';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 const NODES = 3;
-/** What `POST /api/v1/transfers` calls by a name of its own. */
+/** Results for which `POST /api/v1/transfers` uses a different name. */
 const OF_PAYMENTS: Readonly<Record<string, string>> = {
   amount_must_not_be_zero: 'amount_lt_min',
   id_invalid: 'request_id_invalid',
 };
 
 /**
- * Random transfers through every door of three nodes, one call at a time. The model is told of each what reached the log, and has
- * to answer as the door did. Throws an Error that says what differs.
+ * Sends random transfers through every API of three nodes, one call at a time. Each transfer that reached the log is
+ * also applied to the model, which must give the same result as the API. Throws an Error that describes any difference.
  */
 export class DoorsHistory {
   readonly model = new Model();
   readonly draw: Draw;
   readonly doors: Doors;
-  /** How often each door was used, and each result came. */
+  /** Counts how often each API was used and each result occurred. */
   readonly tally = new Map<string, number>();
-  /** The offset that the next record takes: nothing but what was asked for here may be in the log. */
+  /** The offset of the next record. The log must contain only the records that this test requested. */
   nextOffset = 0;
   time = 1;
-  /** After the record at that offset: what was posted on each account then. */
+  /** The posted balance of each account after the record at `offset`. */
   readonly past: { readonly offset: number; readonly posted: ReadonlyMap<string, bigint> }[] = [];
   readonly ids = new Set<string>();
 
@@ -53,7 +53,7 @@ export class DoorsHistory {
     this.rememberPast();
   }
 
-  /** Which node is asked. */
+  /** Picks the node for the next call. */
   node(): number {
     return this.draw.below(NODES);
   }
@@ -62,7 +62,7 @@ export class DoorsHistory {
     this.tally.set(what, (this.tally.get(what) ?? 0) + 1);
   }
 
-  /** What the model says of commands that are in the log. */
+  /** Applies logged commands to the model, and returns its outcomes. */
   decide(commands: readonly Command[]): ModelOutcome[] {
     const outcomes = this.model.applyAll(commands, this.nextOffset, this.time);
     this.nextOffset += commands.length;
@@ -96,7 +96,10 @@ export class DoorsHistory {
     });
   }
 
-  /** One unit, or several for a call that takes them; no group twice, because beside itself it would be a larger one. */
+  /**
+   * Picks one unit, or several for a call that accepts them. A transaction is never picked twice, because adjacent
+   * copies would merge into a larger one.
+   */
   private units(): Unit[] {
     if (this.draw.below(8) === 0) {
       const rows = Array.from({ length: 30 }, () => this.draw.unit()).filter((unit) => this.fitsRows(unit));
@@ -167,7 +170,10 @@ export class DoorsHistory {
     });
   }
 
-  /** A door that tells no time is asked for a transfer that it has just bound: it has the offset that is expected, too. */
+  /**
+   * Finds out the batch time. If the API did not report it, looks up a transfer that the call has just created, and
+   * checks its offset too.
+   */
   private async learnTime(answers: readonly Answer[], commands: readonly Command[], node: number): Promise<void> {
     const told = answers.find(({ replayed, timestamp = 0 }) => replayed === false && timestamp > 0);
     if (told?.timestamp !== undefined) {
@@ -209,7 +215,9 @@ export class DoorsHistory {
   }
 }
 
-/** A payment over HTTP that names no ledger is in that of its accounts if both have the same one, and otherwise in USD. */
+/**
+ * Fills in the default ledger of an HTTP payment: that of its accounts if both have the same one, and otherwise USD.
+ */
 function defaulted(unit: Unit, { facts }: Model): Unit {
   const [said] = unit.transfers as [Said];
   const isOfItsOwn = said.kind === 'plain' || said.kind === 'pending';
@@ -218,7 +226,7 @@ function defaulted(unit: Unit, { facts }: Model): Unit {
   return isOfItsOwn && said.ledger === '' ? { ...unit, transfers: [{ ...said, ledger }] } : unit;
 }
 
-/** What is refused before the log: of a group all of it. */
+/** Returns the validation errors that occur before the log. An error in one transfer refuses its whole transaction. */
 function faultsOf({ group, transfers }: Unit): (string | undefined)[] {
   const faults = transfers.map(({ fault }) => fault);
   if (group === '' || faults.every((fault) => fault === undefined)) return faults;
@@ -231,7 +239,7 @@ function inRow(command: Command, { bytes, minor }: Row): Command {
   return { ...command, debit: handle(16), credit: handle(24), amount: { minor }, ledger: '' };
 }
 
-/** Amounts have all digits of their ledger; empty: none is said. */
+/** Converts to minor units. Amounts have all decimal places of their ledger, and are empty if not reported. */
 function minorOf(amount: string | undefined): bigint | undefined {
   return amount ? BigInt(amount.replace('.', '')) : undefined;
 }

@@ -1,4 +1,6 @@
-/** In the end every door of every node shows what the model says: balances, transfers, lists, statements, the past. */
+/**
+ * Final check that every API of every node agrees with the model on balances, transfers, lists, statements and history.
+ */
 import { clientDefinition } from '../../../src/proto/load';
 import { expectEqual } from '../../ledger/long-history/agreement';
 import { keyOf, type ModelAccount, type Remembered } from '../../ledger/model/facts';
@@ -8,7 +10,7 @@ import { type DoorsHistory } from './history';
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 const PATIENCE = 60_000;
 const PAGE = 40;
-/** The node that has rows in Postgres. */
+/** The node that has a projection in Postgres. */
 const WITH_ROWS = 0;
 
 type Json = Readonly<Record<string, unknown>>;
@@ -120,7 +122,7 @@ function expectParties(
   );
 }
 
-/** Page by page, each from another node that has rows: here there is one. */
+/** Reads the lists page by page. Any node with a projection could serve a page, but this cluster has only one. */
 async function expectLists({ doors, model }: DoorsHistory): Promise<void> {
   const found: string[] = [];
   let token = '';

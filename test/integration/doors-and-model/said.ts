@@ -1,4 +1,4 @@
-/** Transfers as a caller says them, whatever the door, and what the model is told of them. */
+/** An API-independent description of transfers, and its conversion to commands for the model. */
 import {
   type AccountRef,
   type GroupPlace,
@@ -10,12 +10,12 @@ import { type TransferId } from '../../../src/ledger/commands/identifiers';
 export interface Said {
   readonly id: string;
   readonly kind: 'plain' | 'pending' | 'post' | 'void' | 'reverse';
-  /** The transfer that it posts, voids or reverses; empty: none. */
+  /** Id of the transfer that this one posts, voids or reverses; empty if there is none. */
   readonly refersTo: string;
-  /** Names; empty: left to the transfer that it refers to. */
+  /** Account names. If empty, they are taken from the referenced transfer. */
   readonly from: string;
   readonly to: string;
-  /** A plain decimal; empty: all of it. */
+  /** A plain decimal. Empty means the full amount. */
   readonly amount: string;
   readonly ledger: string;
   readonly balancing: boolean;
@@ -25,11 +25,11 @@ export interface Said {
   readonly timeoutMs: number;
   readonly effectiveTime: number;
   readonly importedTime: number;
-  /** What every door has to call it, where it has a fault that needs no state. */
+  /** The validation error that every API must report, if the transfer is invalid regardless of the state. */
   readonly fault: string | undefined;
 }
 
-/** Transfers of one linked group, or one that stands alone. */
+/** The transfers of one transaction, or a single standalone transfer. */
 export interface Unit {
   readonly group: string;
   readonly transfers: readonly Said[];

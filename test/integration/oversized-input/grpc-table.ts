@@ -20,12 +20,12 @@ export interface GrpcRow {
 
 /** Just above the largest limit of any text or bytes field. */
 const FIELD_BYTES = 1024 * 1024 + 64;
-/** A list of messages this long would decode into more than the heap holds. Texts and numbers take less. */
+/** A list of messages this long would exceed the heap once decoded. Strings and numbers need less memory. */
 const LIST_BYTES = { messages: 4_000_000, others: 100_000 };
 const TEXTS = Object.entries(LONG_TEXTS).map(([name, make]) => [name, Buffer.from(make(TEXT_BYTES))] as const);
 const LARGEST = ['more than a megabyte', Buffer.alloc(FIELD_BYTES, 'x')] as const;
 
-/** Valid items of batches, so that the oversized field is the only reason to refuse one. */
+/** Valid batch items, so that the oversized field is the only reason to refuse an item. */
 export const VALID_ITEMS: Readonly<Record<string, object>> = {
   Transfer: { id: 'valid', debit_account: 'bank', credit_account: 'shop', amount: '1' },
   AccountSpec: { name: 'valid', ledger: 'USD' },
@@ -42,11 +42,11 @@ export function grpcRowsOf(method: Method): GrpcRow[] {
   return rowsOf(method.requestType, scope, '', (bytes) => bytes);
 }
 
-/** @param wrap puts the fields of this message into the whole request */
+/** @param wrap embeds the fields of this message in the complete request */
 function rowsOf(definition: Definition, scope: string, path: string, wrap: (fields: Buffer) => Buffer): GrpcRow[] {
   const type = definition.type as MessageType;
   const valid = VALID_ITEMS[type.name];
-  // Of a field that occurs twice, the last value counts.
+  // If a field occurs twice, the last value wins.
   const request = (fields: Buffer): Buffer =>
     wrap(valid ? Buffer.concat([definition.serialize(valid), fields]) : fields);
   return type.field.flatMap((field) => {
@@ -60,7 +60,7 @@ function rowsOf(definition: Definition, scope: string, path: string, wrap: (fiel
         publishedPackage()[field.typeName]) as Definition;
       rows.push(...rowsOf(inner, scope, `${path}${field.name}.`, (fields) => request(delimited(field, fields))));
     } else if (isDelimited(field)) {
-      // Fields of items reach their validators, so what they hold matters. Others are refused by their size alone.
+      // Fields of items reach their validators, so their content matters. Other fields are refused by size alone.
       const isLarge = !valid && maxBytesOf(type.name, field.name) > MAX_TEXT_BYTES;
       const texts = isLarge ? [LARGEST] : TEXTS.slice(0, valid && field.type === 'TYPE_STRING' ? undefined : 1);
       for (const [name, text] of texts) add(name, valid ? 'item' : 'call', () => delimited(field, text));

@@ -35,14 +35,14 @@ export interface HttpRow {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body: () => string;
   readonly status: number;
-  /** Given if only one code is right. Fields of bodies have codes of their own. */
+  /** Set only if exactly one error code is correct. Body fields have their own codes. */
   readonly code?: string;
 }
 
-/** These two are small enough for the transport not to refuse the whole request. */
+/** These two sizes are small enough that the transport does not refuse the whole request. */
 const LIST_BYTES = 1_000_000;
 const PARAMETER_LENGTH = 12_000;
-/** Stands for the oversized value in the example, which then is not serialized again for each row. */
+/** Placeholder for the oversized value in the example, so that the example is not serialized again for each row. */
 const HOLE = '<hole>';
 const TEXTS = Object.entries(LONG_TEXTS).map(([name, make]) => [name, `"${make(TEXT_BYTES)}"`] as const);
 const NUMBER = '9'.repeat(10_000);
@@ -61,7 +61,7 @@ export function httpRowsOf(document: OpenApi): HttpRow[] {
 
 type Row = Omit<HttpRow, 'method'>;
 
-/** The URL with the examples of the required parameters, and with `given` in place of one. */
+/** Builds the URL with example values for the required parameters, and with `given` replacing one of them. */
 function urlOf(path: string, { parameters = [] }: Operation, given?: readonly [Parameter, string]): string {
   const query = new URLSearchParams();
   for (const parameter of parameters) {

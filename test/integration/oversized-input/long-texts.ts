@@ -3,7 +3,10 @@ import { testSize } from '../../support/test-size';
 /** The size of an oversized text, unless its field has a higher limit. */
 export const TEXT_BYTES = testSize(100_000, 1_000_000);
 
-/** Texts of a given size in bytes. A megabyte of each takes minutes if it reaches the wrong function. */
+/**
+ * Generators of pathological strings of a given size in bytes. A megabyte of any of them takes minutes in a function
+ * that is not linear.
+ */
 export const LONG_TEXTS: Readonly<Record<string, (bytes: number) => string>> = {
   // Unicode normalization sorts combining marks in quadratic time.
   'combining marks': (bytes) => `aaaa${'\u0301\u0316'.repeat(bytes / 4 - 1)}`,

@@ -1,9 +1,9 @@
 'use strict';
 
 /**
- * Loaded into a node before it starts (`NODE_OPTIONS=--require`), so that it can be killed at a step of a transfer between partitions.
- * The file named by DEATH_ORDER says at which; the node reads it on SIGUSR2. The first node that gets there takes the order and dies.
- * See moments.ts.
+ * Preloaded into a node (`NODE_OPTIONS=--require`) to kill it at a chosen step of a cross-partition transfer. The file
+ * named by DEATH_ORDER specifies the step, and the node reads it on SIGUSR2. The first node that reaches the step
+ * claims the order and kills itself. See moments.ts.
  */
 const { openSync, readFileSync, writeSync } = require('node:fs');
 const { isMainThread } = require('node:worker_threads');
@@ -38,7 +38,7 @@ function recordsIn(payload) {
     .flatMap((chunk) => Array.from({ length: chunk.count }, (_, i) => chunk.record(i)));
 }
 
-/** Replaces a method by one that is given the old one. */
+/** Replaces a method with a wrapper that receives the original. */
 function wrap(file, name, method, wrapper) {
   const { prototype } = built(file)[name];
   const inner = prototype[method];
@@ -50,7 +50,7 @@ function wrap(file, name, method, wrapper) {
 
 if (isMainThread && process.env.DEATH_ORDER) {
   process.on('SIGUSR2', () => (order = JSON.parse(readFileSync(process.env.DEATH_ORDER, 'utf8'))));
-  wrap('partitions/crossing-lane.js', 'CrossingLane', 'send', async function (send, chunk) {
+  wrap('partitions/cross-transfer-batcher.js', 'CrossTransferBatcher', 'send', async function (send, chunk) {
     const records = () => chunk.flatMap((one) => one.records);
     reach('sent', records);
     await send();

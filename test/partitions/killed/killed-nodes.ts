@@ -10,12 +10,15 @@ import { compareLogs, PartitionLog } from './partition-log';
 import { ACCOUNTS, PARTITIONS, Payments } from './payments';
 
 const NODES = 3;
-/** Some transfer gets to each step many times a second. */
+/** Timeout for reaching a step. Under load, each step is reached many times a second. */
 const REACH_MILLIS = 20_000;
 const END_MILLIS = 30_000;
 const LOOK_MILLIS = 10;
 
-/** Three real nodes with several partitions under load. One after the other dies at a step of a transfer, and comes back. */
+/**
+ * Three real nodes with several partitions under load. Nodes are repeatedly killed at a step of a transfer, and
+ * restarted.
+ */
 export class KilledNodes {
   readonly kills = new Map<Moment, number>();
   private readonly random: SeededRandom;
@@ -30,7 +33,7 @@ export class KilledNodes {
     this.random = new SeededRandom(seed);
   }
 
-  /** @returns what was found */
+  /** @returns the violations that were found */
   async toTheEnd(millis: number): Promise<string[]> {
     process.env['NODE_OPTIONS'] = `--require ${join(__dirname, 'die-at-step.cjs')}`;
     process.env['DEATH_ORDER'] = this.order;
@@ -73,7 +76,7 @@ export class KilledNodes {
     return order.sort((a, b) => a.place - b.place).map(({ moment }) => moment);
   }
 
-  /** @returns the names of those that were killed and are back; none if nothing got there */
+  /** @returns the names of the nodes that were killed and restarted; none if no node reached the step */
   private async killAt(cluster: ClusterProcess, moment: Moment): Promise<string[]> {
     const path = `${this.order}-${[...this.kills.values()].reduce((a, b) => a + b, 0)}`;
     writeFileSync(this.order, JSON.stringify({ ...moment, path }));
@@ -90,7 +93,7 @@ export class KilledNodes {
     }
     const node = victim();
     this.kills.set(moment, (this.kills.get(moment) ?? 0) + 1);
-    // Sometimes it takes another one with it, and the cluster stands still until one of them is back.
+    // Sometimes kill a second node too, so that the cluster is unavailable until one of them is back.
     const other = this.random.chance(0.15) ? [(node + 1 + this.random.below(NODES - 1)) % NODES] : [];
     await Promise.all(other.map((one) => cluster.kill9(one)));
     await pause(this.random.below(1_000));
@@ -99,7 +102,10 @@ export class KilledNodes {
     return victims.map((one) => cluster.node(one).name);
   }
 
-  /** Transfers are under way a little longer than their callers wait, and some holds have yet to expire. */
+  /**
+   * Waits until nothing is pending. Transfers stay in flight a little after their responses, and some holds have yet to
+   * expire.
+   */
   private async untilSettled(cluster: ClusterProcess): Promise<void> {
     const client = await LedgerClient.connect({ addresses: cluster.addresses });
     try {
@@ -110,14 +116,14 @@ export class KilledNodes {
         const isHeld = balances.some(({ creditsPending, debitsPending }) => !isZero(creditsPending + debitsPending));
         return !isHeld && sagas.flat().every(({ side, status }) => side === 'payee' && status !== 'held');
       });
-      // On a disk, a batch is known to be committed only by a later one. This adds one to each partition.
+      // On disk, only a later batch shows that a batch was committed. This call appends one to each partition.
       await client.createLedgers([{ code: 'END', scale: 0 }]);
     } finally {
       await client.close();
     }
   }
 
-  /** Every account has on every node what the answers say. */
+  /** Checks that every balance on every node matches the responses. */
   private async compareBalances(cluster: ClusterProcess, expected: ReadonlyMap<string, bigint>): Promise<string[]> {
     const findings: string[] = [];
     for (const address of cluster.addresses) {

@@ -16,7 +16,7 @@ interface Choice {
   readonly minutes: number;
   readonly seed: number;
   readonly moments: typeof MOMENTS;
-  /** Repeats the run. */
+  /** The command that reproduces the run. */
   readonly command: string;
 }
 
@@ -36,7 +36,10 @@ function chosen(argv: readonly string[]): Choice {
   return { minutes, seed, moments, command };
 }
 
-/** Runs what the arguments ask for and says what it found. @returns the exit status */
+/**
+ * Runs the test that the arguments describe, and prints the findings.
+ * @returns the exit status
+ */
 export async function main(argv: readonly string[], print: (text: string) => void): Promise<number> {
   let choice: Choice;
   try {

@@ -1,4 +1,7 @@
-/** When nodes are killed: at every step of a transfer between partitions, whoever has a part in it. See src/partitions/crossing.ts. */
+/**
+ * The points at which nodes are killed: every step of a cross-partition transfer, for every participant. See
+ * src/partitions/cross-transfer.ts.
+ */
 
 const STEPS = {
   start: ['taken', 'done', 'followed'],
@@ -9,7 +12,7 @@ const STEPS = {
   finish: ['sent', 'heard', 'taken', 'done', 'followed'],
 } as const;
 
-/** Who is killed, and when. */
+/** Which participant is killed, and when. */
 const WHO = {
   sent: 'coordinator, before it sends the record',
   heard: 'coordinator, when it has the answer',
@@ -31,7 +34,7 @@ export function nameOf({ step, moment }: Moment): string {
   return `${step}: ${WHO[moment]}`;
 }
 
-/** One line for each moment. */
+/** Formats a table with one line for each kill point. */
 export function tableOf(moments: readonly Moment[], kills: ReadonlyMap<Moment, number>): string {
   return moments.map((moment) => `${String(kills.get(moment) ?? 0).padStart(5)}  ${nameOf(moment)}\n`).join('');
 }

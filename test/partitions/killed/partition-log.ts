@@ -15,12 +15,12 @@ import { NodeFiles } from '../../../src/platform/node-files';
 
 const WHOLE_CHECK = 2_000;
 
-/** What the log of a partition says, after it was applied again batch by batch. */
+/** The facts found by replaying a partition's log batch by batch. */
 export class PartitionLog {
   readonly findings: string[] = [];
-  /** Whether each transfer that began here was posted, by the offset of its beginning. */
+  /** Whether each transfer that started in this partition was posted, by start offset. */
   readonly decided = new Map<number, boolean>();
-  /** Whether each transfer from another partition was posted, by that partition and the offset there. */
+  /** Whether each incoming transfer was posted, by source partition and start offset. */
   readonly settled = new Map<string, boolean>();
   readonly begun = new Set<number>();
   batches = 0;
@@ -31,7 +31,7 @@ export class PartitionLog {
     this.machine = new LedgerMachine(nowhere, 1, undefined, undefined, firstRulesOf(partition));
   }
 
-  /** Reads it from the data directory of a stopped node. */
+  /** Reads the log from the data directory of a stopped node. */
   static async read(dataDir: string, partition: number): Promise<PartitionLog> {
     const log = new PartitionLog(partition);
     const files = new NodeFiles();
@@ -71,10 +71,10 @@ export class PartitionLog {
     const isDone = result === ResultCode.OK;
     if (command.kind === 'settle_crossing' && isDone) this.noteEnd(command, command.posts);
     if (command.kind === 'resolve_crossing' && isDone) this.noteEnd(command, true);
-    // One that comes after the end is refused, and changes nothing.
+    // A step that arrives after the transfer has ended is refused, and changes nothing.
     const isLate = replayed || result === ResultCode.PENDING_TRANSFER_NOT_FOUND;
     if (command.kind === 'reserve_crossing' && command.settles && !isLate) this.noteEnd(command, isDone);
-    // A proposal moves nothing, and whoever decides about it says nothing of money.
+    // A proposal moves no money, and neither does the decision about it.
     const isProposal = command.kind === 'start_crossing' && command.spread !== undefined && !command.spread.proposal;
     if (replayed || isProposal) return;
     if (command.kind === 'start_crossing' && result === ResultCode.TRANSFER_UNDER_WAY) this.begun.add(offset);
@@ -83,14 +83,14 @@ export class PartitionLog {
     }
   }
 
-  /** It may be said several times, but never differently. */
+  /** Records how a transfer ended. The log may state this several times, but always with the same result. */
   private noteEnd({ from, start }: Pick<SettleCrossingCommand, 'from' | 'start'>, posts: boolean): void {
     const key = `${from} ${start}`;
     if ((this.settled.get(key) ?? posts) !== posts) this.findings.push(`transfer ${key} was posted and cancelled`);
     this.settled.set(key, posts);
   }
 
-  /** What must be true at every offset. */
+  /** Checks the invariants that must hold at every offset. */
   private check(index: number): void {
     this.batches += 1;
     if (this.batches % WHOLE_CHECK === 0) this.machine.assertInvariants();
@@ -111,14 +111,14 @@ export class PartitionLog {
   }
 }
 
-/** What does not fit together between the logs of all partitions, in the order of their numbers. */
+/** Returns the inconsistencies between the logs of all partitions. `logs` must be in partition order. */
 export function compareLogs(logs: readonly PartitionLog[]): string[] {
   const findings = logs.flatMap((log) => log.findings);
   for (const [from, { begun, decided, ledger }] of logs.entries()) {
     for (const start of begun) {
       const posts = decided.get(start);
       const others = logs.flatMap(({ settled }) => settled.get(`${from} ${start}`) ?? []);
-      // The payee's partition never hears of a vain attempt to end a hold.
+      // The payee's partition never sees a refused attempt to end a hold.
       if (posts !== undefined && (others.length === 0 ? !posts : others.length === 1 && others[0] === posts)) continue;
       findings.push(`transfer ${start} of partition ${from}: posted there ${posts}, at the payee ${others.join()}`);
     }

@@ -9,7 +9,7 @@ import {
 import { burnsId, resultCodeByName } from '../../../src/ledger/commands/result-codes';
 import { SeededRandom } from '../../support/seeded-random';
 
-/** Something that a caller repeats until it knows how it ended. Each of its transfers has an outcome. */
+/** A request that a caller retries until it has the final result. Each of its transfers has an outcome. */
 interface Wish {
   readonly transfers: readonly TransferInput[];
   readonly ask: (client: LedgerClient) => Promise<readonly TransferOutcome[]>;
@@ -20,10 +20,10 @@ const ACCOUNTS_EACH = 4;
 const FUNDS = 10_000n;
 const MAXIMUM = 12_000n;
 const CALLERS = 8;
-/** A call that is not answered in this time is repeated, and after so many repeats something is wrong. */
+/** A call is retried after this timeout. Exceeding the retry limit below indicates a bug. */
 const CALL_MILLIS = 10_000;
 const MOST_REPEATS = 60;
-/** What a caller has to repeat to hear how it ended. */
+/** Results that are not final, so the caller has to retry. */
 const OPEN = new Set(['transfer_under_way', 'partition_unavailable']);
 
 /** The accounts of each partition; the last one has a maximum balance. */
@@ -33,15 +33,15 @@ export const ACCOUNTS = Array.from({ length: PARTITIONS }, (_, partition) => {
 });
 
 /**
- * Callers that pay between partitions, alone or in linked groups, or hold money and post or void that. They repeat what they have no
- * answer to, and ask again for what they know.
+ * Callers that make cross-partition payments, alone or in transactions, or create holds and then post or void them.
+ * They retry requests that have no result, and also resend completed ones to check that the result is stable.
  */
 export class Payments {
   readonly findings: string[] = [];
   answered = 0;
   refused = 0;
   askedAgain = 0;
-  /** In cents, by account, as the answers say. */
+  /** The expected balance of each account in cents, according to the responses. */
   readonly balances = new Map(ACCOUNTS.flat().map((name) => [name, FUNDS]));
   private next = 0;
   private isEnded = false;
@@ -49,7 +49,7 @@ export class Payments {
 
   private constructor(
     private readonly seed: number,
-    /** The first one uses all nodes, and each of the others one. */
+    /** The first client uses all nodes. Each of the others uses a single node. */
     private readonly clients: readonly LedgerClient[],
   ) {}
 
@@ -85,7 +85,7 @@ export class Payments {
     if (failed) throw new Error(`The accounts could not be prepared: ${failed.result}.`);
   }
 
-  /** Resolves when every payment has its answer. */
+  /** Resolves when every payment has its result. */
   async end(): Promise<void> {
     this.isEnded = true;
     await Promise.all(this.callers);
@@ -104,7 +104,7 @@ export class Payments {
     }
   }
 
-  /** @returns how it ended */
+  /** @returns the final outcomes */
   private async do(wish: Wish, random: SeededRandom): Promise<readonly TransferOutcome[]> {
     const isTwice = random.chance(0.1);
     const asks = Array.from({ length: isTwice ? 2 : 1 }, () => this.insist(wish, this.anyClient(random)));
@@ -115,7 +115,7 @@ export class Payments {
     return outcomes;
   }
 
-  /** Some holds are left to expire. To the others, two callers do something at once. */
+  /** Creates a hold. Some holds are left to expire; on the others, two callers act concurrently. */
   private async hold(random: SeededRandom): Promise<void> {
     const expires = random.chance(0.3);
     const payment = this.draw(random);
@@ -151,13 +151,13 @@ export class Payments {
     return { transfers, ask: async (client) => (await client.transaction({ id, transfers })).transfers };
   }
 
-  /** Mostly the one that knows all nodes. */
+  /** Picks a client, usually the one that knows all nodes. */
   private anyClient(random: SeededRandom): LedgerClient {
     const [all] = this.clients as [LedgerClient];
     return random.chance(0.7) ? all : (this.clients[random.below(this.clients.length)] as LedgerClient);
   }
 
-  /** Repeats a wish until its outcomes are final. */
+  /** Retries a request until its outcomes are final. */
   private async insist(wish: Wish, client: LedgerClient): Promise<readonly TransferOutcome[]> {
     let why = '';
     for (let i = 0; i < MOST_REPEATS; i++) {
@@ -170,7 +170,7 @@ export class Payments {
         if (!(error instanceof LedgerError)) throw error;
         why = `${error.reason}: ${error.message}`;
       }
-      // The node may be down. So as not to ask a thousand times a second.
+      // The node may be down, so pause to avoid retrying in a tight loop.
       await pause(100);
     }
     throw new Error(`${nameOf(wish)} has no answer after ${MOST_REPEATS} calls; the last one ended with ${why}.`);
@@ -191,10 +191,10 @@ export class Payments {
     this.askedAgain += 1;
     const isDone = first.every(({ result }) => result === 'ok');
     const isGroup = first.length > 1;
-    // A group that was refused for good may fail for another reason the next time.
+    // A permanently refused transaction may fail for a different reason on retry.
     if (isGroup && !isDone && again.every(({ result }) => result !== 'ok')) return;
     const isSame = first.every((outcome, i) => {
-      // Other refusals don't use up the id. So the transfer is tried again, and refused again.
+      // Other refusals don't use up the id, so the transfer is evaluated again and refused again.
       const isKept = outcome.result === 'ok' || isFinal(outcome.result);
       const keys = isKept ? (['result', 'offset', 'timestamp', 'amountMoved'] as const) : (['result'] as const);
       return keys.every((key) => outcome[key] === again[i]?.[key]);
@@ -206,7 +206,7 @@ export class Payments {
 
 type Payment = Required<Pick<TransferInput, 'id' | 'debitAccount' | 'creditAccount' | 'amount'>>;
 
-/** @param accounts of what the transfer refers to */
+/** @param accounts the accounts of the referenced transfer */
 function alone(transfer: TransferInput, accounts: Partial<Payment> = {}): Wish {
   const { debitAccount, creditAccount } = { ...accounts, ...transfer };
   return {
@@ -224,7 +224,7 @@ function isFinal(result: string): boolean {
   return code !== undefined && burnsId(code);
 }
 
-/** The account in this partition that all others there are funded from. */
+/** Returns the account that funds all other accounts of this partition. */
 function bankOf(partition: number): string {
   const names = Array.from({ length: 1_000 }, (_, i) => `bank-${i}`);
   return names.find((name) => partitionOfKey(name, PARTITIONS) === partition) as string;
