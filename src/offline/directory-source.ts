@@ -29,7 +29,7 @@ interface LogSurvey {
   readonly configuration: Configuration | undefined;
 }
 
-/** Makes a backup from the data directory of a stopped node, and changes nothing in it. */
+/** Reads a backup from the data directory of a stopped node without modifying the directory. */
 export class DirectorySource implements BackupSource {
   private constructor(
     private readonly files: FileSystem,
@@ -43,12 +43,12 @@ export class DirectorySource implements BackupSource {
   /**
    * Reads the whole log and the snapshots once. The backup includes entries at the end of the log that are not known to
    * be committed, since they may have been acknowledged.
-   * @param report gets findings that don't prevent the backup, such as torn writes
+   * @param report receives findings that don't prevent the backup, such as torn writes
    * @throws StartupError if damage prevents the backup
    */
   static async open(given: FileSystem, dataDir: string, report: OnFinding): Promise<DirectorySource> {
     const files = new ReadOnlyFiles(given);
-    // Its findings are reported with those of the group.
+    // Findings are ignored here because openGroup runs the same audit again and reports them.
     const { identity } = await auditStable(files, dataDir, FIRST_GROUP, () => undefined);
     const ends = await endsOfLedger(files, dataDir, identity?.partitions ?? 0, report);
     return DirectorySource.openGroup(files, dataDir, FIRST_GROUP, ends, report);
@@ -135,13 +135,13 @@ export class DirectorySource implements BackupSource {
   }
 }
 
-/** Collects entries until a part is full. */
+/** Collects batches and their outcomes into one part of the backup. */
 class Part {
   bytes = 0;
   private batches: Buffer[] = [];
   private rows: Buffer[] = [];
 
-  /** @param batch is copied */
+  /** Copies `batch`, because the log reader reuses its buffer. */
   add(batch: Buffer, rows: Buffer): void {
     this.batches.push(Buffer.from(batch));
     this.rows.push(rows);
@@ -201,8 +201,8 @@ function boundaryAt({ index, term, baseOffset, count, time, hash }: BatchHeader)
 }
 
 /**
- * After a crash between storing a received snapshot and resetting the log, the log ends before the snapshot and is not
- * used.
+ * Describes an empty log that starts at the snapshot. After a crash between storing a received snapshot and resetting
+ * the log, the log on disk ends before the snapshot and must be ignored.
  */
 function emptyBehind({ meta }: GoodSnapshot): LogSurvey {
   return { before: meta, last: meta, commitIndex: meta.index, configuration: undefined };
@@ -215,7 +215,7 @@ function assertReaches(
   end: number,
 ): void {
   if (end !== Infinity && (last.index !== end || before.index > end)) {
-    const what = `${dataDir}: the partitions of the ledger end too far from one another for what is left of their logs`;
+    const what = `${dataDir}: the ledger partitions have no consistent end point within their retained logs`;
     throw new StartupError(`${what}. Use the directory of another node`, 1);
   }
   if (before.index === 0 || (snapshot && snapshot.meta.index >= before.index)) return;

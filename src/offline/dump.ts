@@ -21,12 +21,12 @@ import { ReadOnlyFiles } from './read-only-files';
 import { snapshotFolder } from './snapshot-audit';
 
 interface DumpOptions {
-  /** The caller holds its lock: see withDirectory. */
+  /** The caller must hold the lock on this directory: see withDirectoryLock. */
   readonly dataDir: string;
   readonly files: FileSystem;
   /** Group 0 by default. */
   readonly group?: number;
-  /** The first offset. Earlier entries are skipped. */
+  /** Offset of the first record to dump. Earlier entries are skipped. */
   readonly from: number;
 }
 
@@ -36,7 +36,7 @@ export interface DumpedEntry {
   readonly file: string;
   readonly position: number;
   readonly configuration?: Configuration;
-  /** The new version of the rules, for an entry that switches them. */
+  /** The new rules version, if the entry changes it. */
   readonly version?: number;
 }
 
@@ -48,9 +48,9 @@ export interface DumpedRecord {
   readonly type: number;
   /** The produced value; for type 1 a ledger.v1.LogRecord, with the outcome if it is known. */
   readonly value: Buffer;
-  /** Who wrote it; empty if nobody was authenticated. */
+  /** The authenticated subject that wrote the record; empty if the write was not authenticated. */
   readonly subject: string;
-  /** Of a producer's record. */
+  /** The record's other fields, if it was written by a producer. */
   readonly produced?: Omit<ProducedRecord, 'value'>;
 }
 

@@ -1,19 +1,19 @@
 /**
  * `damage` means that durable data was changed or lost. `torn` is an incomplete write after a crash, which the next
- * start cuts off. `note` is only information.
+ * start truncates. `note` is informational.
  */
 export type FindingKind = 'damage' | 'torn' | 'note';
 
-/** What an offline command found in a data directory. */
+/** A problem or observation that an offline command reports about a data directory. */
 export interface Finding {
   readonly kind: FindingKind;
   /** Path of the file. */
   readonly file: string;
   /** Position in the file, in bytes. */
   readonly position: number;
-  /** One or more sentences. */
+  /** Description of the finding, in one or more sentences. */
   readonly what: string;
-  /** The log entries that are damaged, missing or cut off, both ends included. */
+  /** Inclusive range of the log entries that are damaged, missing or truncated. */
   readonly fromIndex?: number;
   readonly toIndex?: number;
 }

@@ -5,12 +5,13 @@ import type { SnapshotPlace } from './snapshot-audit';
 import { SnapshotReader } from '../raft/snapshot';
 import { scratchMachine } from './scratch-machine';
 
-/** Maps ledger numbers to their codes while a log is printed, which may start in the middle of the log. */
+/** Maps ledger numbers to ledger codes for a log dump, which may start in the middle of the log. */
 export class LedgerCodesSeen {
   private readonly codes = new Map<number, string>();
 
   /**
-   * Reads the ledgers of the newest readable snapshot. Without one, only those created in the printed part are known.
+   * Loads the ledgers from the newest readable snapshot. Without a snapshot, only ledgers that are created in the
+   * dumped part of the log are known.
    */
   async learnFrom(files: FileSystem, snapshots: readonly SnapshotPlace[]): Promise<void> {
     for (const { path } of [...snapshots].reverse()) {
@@ -35,7 +36,10 @@ export class LedgerCodesSeen {
     }
   }
 
-  /** @param number missing for ledgers that a system record created */
+  /**
+   * Records the code of a new ledger.
+   * @param number undefined for a ledger that a system record created, which gets the next free number
+   */
   created(code: string, number?: number): void {
     if ([...this.codes.values()].includes(code)) return;
     this.codes.set(number ?? this.codes.size + 1, code);

@@ -6,18 +6,19 @@ import { consistentCut, followingEntry, type FollowingEntry, type PartitionLog }
 import type { OnFinding } from './finding';
 import { auditLog, logFolder } from './log-audit';
 
-/** So many entries at the end of each log can be left out. */
+/** Number of entries with dependencies that are tracked at the end of each log. Older ones cannot be left out. */
 const MOST_COMPARED = 100_000;
 
 interface ComparedLog extends PartitionLog {
-  /** What entries follow from that are too old to be left out. */
+  /** Offsets in other partitions that this log requires, because entries too old to be left out depend on them. */
   readonly needed: readonly SeenOffset[];
 }
 
 /**
- * One node may have less of one partition than of another one. Returns the index of the last entry of each partition up to which they
- * agree; nothing if there is only one.
- * @throws StartupError if that is too long ago
+ * Finds a consistent cut across the ledger partitions, since a node may be further behind in one partition than in
+ * another.
+ * @returns the index of the last entry to include for each partition; empty if there is only one partition
+ * @throws StartupError if the cut would lie before the tracked entries
  */
 export async function endsOfLedger(
   files: FileSystem,
@@ -31,19 +32,19 @@ export async function endsOfLedger(
   const ends = consistentCut(logs);
   for (const { partition, nextOffset } of logs.flatMap(({ needed }) => needed)) {
     if ((ends[partition]?.nextOffset ?? 0) >= nextOffset) continue;
-    const what = `${dataDir} has much less of partition ${partition} of the ledger than of others`;
+    const what = `${dataDir} is too far behind in ledger partition ${partition}, compared with its other partitions`;
     throw new StartupError(`${what}. Use the directory of another node`, 1);
   }
   for (const [group, { lastIndex }] of ends.entries()) {
     const last = logs[group]?.lastIndex ?? 0;
     if (lastIndex === last) continue;
-    const what = `Entries ${lastIndex + 1} to ${last} of partition ${group} are left out: they follow from entries that this node does not have.`;
+    const what = `Entries ${lastIndex + 1} to ${last} of partition ${group} are left out: they depend on entries that this node does not have.`;
     report({ kind: 'note', file: join(dataDir, 'groups', String(group), 'log'), position: 0, what });
   }
   return ends.map(({ lastIndex }) => lastIndex);
 }
 
-/** Damage is reported when the log is copied. */
+/** Reads the end of a partition's log and its dependencies. Damage is reported later, when the log is copied. */
 async function logOf(files: FileSystem, dataDir: string, group: number): Promise<ComparedLog> {
   const { segments } = await logFolder(files, join(dataDir, 'groups', String(group), 'log'));
   let [lastIndex, nextOffset] = [0, 0];

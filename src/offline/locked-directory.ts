@@ -7,8 +7,8 @@ import { DataDirInUseError, DataDirLock } from '../raft/stable';
 const WRONG_USAGE = 2;
 
 /**
- * Runs `work` while the directory is locked against nodes.
- * @throws StartupError if it is not a data directory or a node is using it
+ * Runs `work` while holding the lock on the data directory, so that no node can start in it.
+ * @throws StartupError if `dataDir` is not a data directory or a node is using it
  */
 export async function withDirectory<T>(dataDir: string, work: () => Promise<T>): Promise<T> {
   const files = new NodeFiles();
@@ -30,7 +30,7 @@ function isNoFolder(error: unknown): false {
   throw error;
 }
 
-/** Undefined on a read-only file system, where no node can run. */
+/** Returns undefined on a read-only file system, where no node can run and no lock is needed. */
 function locked(dataDir: string): DataDirLock | undefined {
   try {
     return DataDirLock.acquire(dataDir);

@@ -19,7 +19,9 @@ export interface SegmentPlace {
 export interface SegmentBegins {
   readonly kind: 'segment';
   readonly path: string;
-  /** The entry before it, from its header or else from the previous segment; undefined if both are damaged. */
+  /**
+   * The entry before this segment, from its header or else from the previous segment; undefined if both are damaged.
+   */
   readonly before: LogBoundary | undefined;
 }
 
@@ -27,11 +29,11 @@ export type LogItem = SegmentBegins | AuditedBatch | Finding;
 
 interface LogFolder {
   readonly segments: readonly SegmentPlace[];
-  /** What the next start has to complete. */
+  /** Notes about unfinished recovery work that the next start will complete. */
   readonly findings: readonly Finding[];
 }
 
-/** The segments of the log, oldest first. */
+/** Lists the segments of the log, oldest first. */
 export async function logFolder(files: FileSystem, directory: string): Promise<LogFolder> {
   const names = (await files.exists(directory)) ? await files.list(directory) : [];
   const findings: Finding[] = [];
@@ -62,8 +64,8 @@ interface AuditOptions {
 }
 
 /**
- * Reads the whole log of a group without changing it. Returns all batches in order, each verified, and all faults.
- * @throws LogVersionError if a newer program wrote the log
+ * Reads the whole log of a group without modifying it. Yields every verified batch in order, and every finding.
+ * @throws LogVersionError if a newer version of the program wrote the log
  */
 export async function* auditLog({ files, group, segments }: AuditOptions): AsyncGenerator<LogItem, void, undefined> {
   let end: LogBoundary | undefined;
@@ -96,7 +98,7 @@ export async function* auditLog({ files, group, segments }: AuditOptions): Async
   }
 }
 
-/** The commit index in the last batches, which are in the last segment that has any. */
+/** Returns the highest commit index recorded in the last segment that contains any batches. */
 export async function knownCommit({ files, group, segments }: AuditOptions): Promise<number> {
   for (let i = segments.length - 1; i >= 0; i--) {
     let commit: number | undefined;
@@ -117,7 +119,7 @@ async function placeOf(files: FileSystem, path: string, firstIndex: number): Pro
   }
 }
 
-/** The name of a segment that replaces the log does not contain its first index. */
+/** Reads the first index from the header of a reset segment (one that replaces the log), since its name lacks it. */
 async function resetIndex(files: FileSystem, path: string): Promise<number> {
   const file = await files.open(path, 'read');
   try {
@@ -139,7 +141,7 @@ async function readHeaderOf(
     throw new LogVersionError(`${place.path} was written by a newer program; use that program.`);
   if (header === 'damaged') return { ...at, what: 'The header of the segment cannot be read.' };
   if (header.group === group && header.before.index === place.firstIndex - 1) return header;
-  const what = `The header names group ${header.group} and first entry ${header.before.index + 1}, which do not match its place.`;
+  const what = `The header names group ${header.group} and first entry ${header.before.index + 1}, which do not match the path of the file.`;
   return { ...at, what };
 }
 
@@ -148,7 +150,7 @@ function boundaryFor({ firstIndex }: SegmentPlace, end: LogBoundary | undefined)
   return end?.index === firstIndex - 1 ? end : undefined;
 }
 
-/** Compares a segment with the end of the previous one. Missing entries in between were already reported. */
+/** Checks that a segment continues the previous one. A gap between the two has already been reported. */
 function brokenChain(
   place: SegmentPlace,
   before: LogBoundary | undefined,

@@ -1,8 +1,8 @@
 /**
- * Creates the data directory for the first node of a new cluster from a backup. Log, outcomes and state are the same,
- * byte for byte. An additional last entry makes this node the only voter, so that everything in the backup is committed
- * as soon as the node starts. The new cluster has another id, so that it rejects peers and gossip of the old one. Each
- * group is made in the same way.
+ * Creates the data directory for the first node of a new cluster from a backup. The log, outcomes and state are copied
+ * byte for byte. One extra entry at the end makes this node the only voter, so that everything in the backup is
+ * committed as soon as the node starts. The new cluster gets a new id, so that it rejects peers and gossip from the old
+ * cluster. Every group is created in the same way.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -34,12 +34,12 @@ const SYNC_EVERY_BYTES = 8 * MIB;
 /** A placeholder, which the node replaces with its address when it first starts. */
 const UNKNOWN_ADDRESS = '127.0.0.1:8300';
 const INCOMING = 'incoming.snapshot';
-/** Groups that one entry of the catalog places. */
+/** Maximum number of group placements per catalog entry. */
 const PLACED_AT_ONCE = 1_024;
 
 interface NewDirectoryOptions {
   readonly source: BackupSource;
-  /** Must not exist. After a failure, remove what is there. */
+  /** Must not exist yet. After a failure, the caller must remove the partly written directory. */
   readonly dataDir: string;
   readonly nodeName: string;
   readonly files: FileSystem;
@@ -66,7 +66,7 @@ export async function makeDirectory(options: NewDirectoryOptions): Promise<NewDi
   const clusterId = randomBytes(CLUSTER_ID_BYTES).toString('hex');
   const nodeId = randomBytes(NODE_ID_BYTES).toString('hex');
   const server = { id: nodeId, name: nodeName, rpcAddr: UNKNOWN_ADDRESS };
-  // The other groups get addresses from the first one.
+  // Only the first group stores addresses; the other groups look them up there.
   const inOthers = { ...server, rpcAddr: '' };
   const { partitions } = options.source.header;
   const stable = await LevelStableStore.open({ dataDir, files });
@@ -81,7 +81,7 @@ export async function makeDirectory(options: NewDirectoryOptions): Promise<NewDi
       groups.push(source.header.group);
     }
     if (groups.length > 0) await first.placeHere(groups);
-    // This comes last, since a node does not start by itself in a directory that belongs to no cluster.
+    // Joining comes last, because a node does not start on its own in a directory that belongs to no cluster.
     await stable.joinCluster(clusterId, partitions);
     return { clusterId, nodeId, configurationIndex };
   } finally {
@@ -114,7 +114,7 @@ class GroupMaker {
     return last.index;
   }
 
-  /** Says in the catalog, which is in this group, that only this node holds these groups. */
+  /** Records in the catalog, which this group stores, that this node is the only member of each of `groups`. */
   async placeHere(groups: readonly number[]): Promise<void> {
     const { stable, server } = this.options;
     const place = (group: number): Buffer => encodeCommand({ kind: 'place_group', group, members: [server.id] });
@@ -187,7 +187,7 @@ class GroupMaker {
       files: this.options.files,
       group: this.group,
       cacheBytes: CACHE_BYTES,
-      // The failed sync rejects as well.
+      // Recording the error is enough, because the failed sync also rejects.
       onFatal: (error) => (this.failure ??= error),
     });
   }
@@ -221,7 +221,7 @@ class GroupMaker {
     return this.append(log, end, { kind: BatchKind.Configuration, term }, encodeConfiguration(configuration));
   }
 
-  /** Appends an entry without offsets. */
+  /** Appends an entry that takes up no offsets. */
   private async append(
     log: SegmentedLog,
     end: LogBoundary,
@@ -251,7 +251,10 @@ class GroupMaker {
 
 const NO_SNAPSHOT = { index: 0, term: 0, file: '', configuration: EMPTY_CONFIGURATION };
 
-/** @param firstOffset offset of the first row */
+/**
+ * Stores the outcome rows that belong to one batch.
+ * @param firstOffset the log offset of the first row in `rows`
+ */
 function keepOutcomes(
   outcomes: OutcomeStore,
   { baseOffset, count }: BatchHeader,

@@ -28,7 +28,7 @@ export class ProjectionLog implements ProjectionSource {
     this.items = auditLog({ files, group: FIRST_GROUP, segments });
   }
 
-  /** @throws StartupError if the beginning of the log was dropped */
+  /** @throws StartupError if the log no longer starts at its first entry */
   static async open(given: FileSystem, dataDir: string, onProgress: OnProgress): Promise<ProjectionLog> {
     const files = new ReadOnlyFiles(given);
     const folder = join(dataDir, 'groups', String(FIRST_GROUP), 'log');
@@ -36,7 +36,7 @@ export class ProjectionLog implements ProjectionSource {
     const first = segments[0]?.firstIndex ?? 1;
     if (first !== 1) {
       throw new StartupError(
-        `${folder} begins with entry ${first}, but the rows can only be rebuilt from the whole log. Use the directory of a node that still has its first entry`,
+        `${folder} begins with entry ${first}, but the projection can only be rebuilt from the whole log. Use the directory of a node that still has its first entry`,
         1,
       );
     }

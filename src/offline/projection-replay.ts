@@ -1,4 +1,4 @@
-/** Replays the log of a stopped node up to the entry that its rows reflect. */
+/** Replays the log of a stopped node up to the last entry that its projection has applied. */
 import { join } from 'node:path';
 import { type BatchHeader, readHeader } from '../log/batch';
 import type { FileSystem } from '../platform/files';
@@ -12,8 +12,8 @@ import { auditSnapshot, restoreFrom, snapshotFolder } from './snapshot-audit';
 type Machine = ReturnType<typeof scratchMachine>;
 
 /**
- * Where the replay begins. `oldest`: with the first entry, or with the oldest snapshot if the log has lost its
- * beginning, so that it covers the whole log. `newest`: with the last snapshot before the end.
+ * Where the replay starts. `oldest` covers as much of the log as possible: it starts at the first entry, or at the
+ * oldest snapshot if the start of the log was dropped. `newest` starts at the last snapshot before the target entry.
  */
 export type ReplayBegin = 'oldest' | 'newest';
 
@@ -33,7 +33,7 @@ export class ProjectionReplay {
     private readonly until: number,
     private readonly onProgress: OnProgress,
     readonly machine: Machine,
-    /** The last entry that the machine has applied. */
+    /** Index of the last entry that the state machine has applied. */
     public at: number,
   ) {}
 
@@ -55,7 +55,9 @@ export class ProjectionReplay {
     return new ProjectionReplay(files, segments, until, options.onProgress, scratchMachine(files, snapshots), 0);
   }
 
-  /** Runs up to the end, or up to the first damaged or missing entry. `at` shows how far it came. */
+  /**
+   * Replays up to the target entry, or up to the first damaged or missing entry. `appliedIndex` shows how far it got.
+   */
   async run(onBatch: OnBatch): Promise<void> {
     const { machine, segments, until } = this;
     if (this.at >= until) return;

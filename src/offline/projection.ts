@@ -1,4 +1,4 @@
-/** Rebuilds the rows of a stopped node from its log, or compares them with it. */
+/** Rebuilds the projection of a stopped node from its log, or compares the projection with the log. */
 import { join } from 'node:path';
 import type { FileSystem } from '../platform/files';
 import { compareCheckpoint } from '../projection/compare/checkpoint';
@@ -24,7 +24,7 @@ import { ReadOnlyFiles } from './read-only-files';
 import { auditStable } from './stable-audit';
 
 export interface ProjectionOptions {
-  /** The caller holds its lock: see withDirectory. */
+  /** The caller must hold the lock on this directory: see withDirectoryLock. */
   readonly dataDir: string;
   readonly files: FileSystem;
   readonly database: NodeConfig['database'];
@@ -47,18 +47,19 @@ export async function rebuildProjection(options: ProjectionOptions): Promise<Reb
 }
 
 interface ProjectionReport extends Comparison {
-  /** The last entry of the log that the rows reflect. */
+  /** Index of the last log entry that the projection has applied. */
   readonly index: number;
-  /** The first offset whose rows were compared with the log, which may have lost its beginning. */
+  /** The first offset that was compared with the log. Above 0 if the replay had to start from a snapshot. */
   readonly comparedFrom: number;
 }
 
-/** The log has a gap before the entry that the rows reflect, so a replay from there ends too early. */
+/** Signals that the replay stopped at a gap in the log before it reached the projection's checkpoint. */
 const GAP = Symbol('gap');
 
 /**
- * @returns undefined if there are no rows to compare: no tables of this version, or an embedded folder that was not
- * closed cleanly
+ * Compares the projection with a replay of the log.
+ * @returns undefined if there is nothing to compare: the database has no tables of this version, or the embedded
+ * database was not closed cleanly
  */
 export async function checkProjection(options: ProjectionOptions): Promise<ProjectionReport | undefined> {
   const { clusterId } = await identityOf(options.files, options.dataDir);
@@ -75,7 +76,7 @@ export async function checkProjection(options: ProjectionOptions): Promise<Proje
   }
 }
 
-/** @param queries of a new transaction, so that all reads see the same state even if the rows are written meanwhile */
+/** @param queries a new transaction, so that all reads see one state even while a projector writes to the database */
 async function compareFrom(
   begin: ReplayBegin,
   queries: Queries,
@@ -137,7 +138,7 @@ async function compareWithLog(
 
 async function openRows(target: ProjectionTarget): Promise<Database | undefined> {
   if (target.kind === 'postgres') return PostgresDatabase.connect(target.url, { name: 'ledger-node verify' });
-  // A folder that was not closed cleanly would be emptied when it is opened.
+  // Opening an embedded database that was not closed cleanly would erase it.
   return (await EmbeddedFolder.isClean(target.dir)) ? EmbeddedDatabase.open(target.dir) : undefined;
 }
 
@@ -152,7 +153,7 @@ async function identityOf(given: FileSystem, dataDir: string): Promise<NodeIdent
     throw new StartupError(`${dataDir} does not belong to a cluster, so it has no rows`, 1);
   }
   if (identity.partitions > 1) {
-    const message = `${dataDir}: the rows of a ledger with several partitions (it has ${identity.partitions}) can neither be compared nor rebuilt yet`;
+    const message = `${dataDir}: the projection of a ledger with several partitions (it has ${identity.partitions}) can neither be compared nor rebuilt yet`;
     throw new StartupError(message, 1);
   }
   return identity;

@@ -20,7 +20,7 @@ export class ReadOnlyFiles implements FileSystem {
     return this.files.exists(path);
   }
 
-  /** Succeeds if the folder exists. */
+  /** Creates nothing, but succeeds if the directory already exists. */
   async makeDirectory(directory: string): Promise<void> {
     if (!(await this.files.exists(directory))) await refuse('make folder', directory);
   }

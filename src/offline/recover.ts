@@ -27,9 +27,9 @@ const TEMPORARY = '.recovering';
 const KEPT = '.before-recovery';
 
 /**
- * Creates a new cluster from the directory of one node after the majority of the old cluster was lost. The old
- * directory is only read, and kept under another name. After a crash it has either its own or that name.
- * @returns undefined if it was not confirmed
+ * Creates a new cluster from the directory of one node after the old cluster has lost its majority. The old directory
+ * is never modified, only renamed. After a crash it is found under either its original name or the new one.
+ * @returns undefined if the recovery was not confirmed
  */
 export async function recover(options: RecoverOptions): Promise<Recovered | undefined> {
   const { dataDir, files, onFinding, onProgress } = options;

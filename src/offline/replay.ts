@@ -1,6 +1,6 @@
 /**
- * Replays the log from the oldest usable state and compares the result with the directory: the state and position of
- * each snapshot and every outcome. At the end it checks the ledger's invariants.
+ * Replays the log from the oldest usable state and compares the result with the data directory: the state and log
+ * position of each snapshot, and every outcome. Finally it checks the ledger's invariants.
  */
 
 import { BatchKind, type BatchHeader } from '../log/batch';
@@ -19,29 +19,29 @@ interface ReplayOptions {
   readonly group: number;
   /** The snapshot folder. */
   readonly directory: string;
-  /** In ascending order of their index. */
+  /** Sorted by index, ascending. */
   readonly snapshots: readonly GoodSnapshot[];
-  /** Later entries are not applied, since they may never have been committed. */
+  /** The commit index. Later entries are not applied, since they may never have been committed. */
   readonly committed: number;
   readonly outcomes: OutcomeRows;
   readonly report: OnFinding;
 }
 
 export interface Replayed {
-  /** The entry of the initial state. */
+  /** Log index of the state from which the replay started. */
   readonly from: number | undefined;
   readonly to: number | undefined;
-  /** The state after `to`. */
+  /** Hash of the state after entry `to`. */
   readonly stateHash: string | undefined;
   readonly nextOffset: number;
-  /** The groups that the catalog names after `to`. */
+  /** The groups listed in the catalog after entry `to`. */
   readonly catalog: readonly number[];
 }
 
 export class Replay {
   private machine: ReturnType<typeof scratchMachine> | undefined;
   private from: number | undefined;
-  /** The last entry that `machine` has applied. */
+  /** Index of the last entry that `machine` has applied. */
   private at = 0;
   private previous = 0;
   private started = false;
@@ -50,17 +50,15 @@ export class Replay {
   constructor(private readonly options: ReplayOptions) {}
 
   /**
-   * Begins a segment.
-   * @param before the index before it; undefined if it is unknown
+   * Starts a new segment.
+   * @param before the index of the entry before the segment; undefined if it is unknown
    */
   async segment(path: string, before: number | undefined): Promise<void> {
     this.file = path;
     if (!this.started && before !== undefined) await this.ensureStateAt(before);
   }
 
-  /**
-   * Call it for all batches in order. After missing ones, the replay continues from a later snapshot, if there is one.
-   */
+  /** Must be called for every batch, in order. After a gap, the replay continues from a later snapshot, if any. */
   async take(item: AuditedBatch): Promise<void> {
     const { header, bytes, position } = item;
     this.comparePlace(header, position);
@@ -74,7 +72,7 @@ export class Replay {
     this.compareState(header.index);
   }
 
-  /** After the last batch. */
+  /** Checks the invariants and returns the result. Call this after the last batch. */
   async finish(): Promise<Replayed> {
     const { machine } = this;
     if (!machine) return { from: undefined, to: undefined, stateHash: undefined, nextOffset: 0, catalog: [] };
@@ -137,7 +135,10 @@ export class Replay {
     }
   }
 
-  /** @param derived the outcomes of the replay */
+  /**
+   * Compares the stored outcomes of a batch with the replayed ones.
+   * @param derived the outcomes that the replay produced
+   */
   private async compareRows({ header, bytes, position }: AuditedBatch, derived: Buffer): Promise<void> {
     if (header.kind !== BatchKind.Records || header.count === 0) return;
     const { outcomes, snapshots } = this.options;
@@ -163,13 +164,13 @@ export class Replay {
     }
   }
 
-  /** Checks that the last entry of a snapshot is the one that the log has at its index. */
+  /** Checks that a snapshot's last entry matches the log entry with the same index. */
   private comparePlace(header: BatchHeader, position: number): void {
     for (const { path, meta } of this.options.snapshots) {
       if (meta.index !== header.index) continue;
       const nextOffset = header.baseOffset + header.count;
       if (meta.term === header.term && meta.nextOffset === nextOffset && meta.hash.equals(header.hash)) continue;
-      const what = `The snapshot has another entry ${meta.index} than the log (${this.file}, byte ${position}).`;
+      const what = `Entry ${meta.index} in the snapshot differs from that entry in the log (${this.file}, byte ${position}).`;
       this.options.report({ kind: 'damage', file: path, position: 0, what });
     }
   }
@@ -194,7 +195,10 @@ export class Replay {
   }
 }
 
-/** Counts the rows from byte `at` on that are zeros and should not be. One stored row can stand for thousands. */
+/**
+ * Counts the consecutive rows from byte `at` that are all zeros although the replay has an outcome for them. They are
+ * reported together, because one lost row on disk can represent thousands of records.
+ */
 function missingRows(kept: Buffer, derived: Buffer, at: number): number {
   let end = at;
   while (end < kept.length && isOutcomeRowSet(derived, end) && isAllZero(kept, end, end + OUTCOME_ROW_BYTES)) {

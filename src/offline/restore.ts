@@ -44,7 +44,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   return restored;
 }
 
-/** Creates and verifies the directory at `place`, and first removes what an earlier attempt may have left there. */
+/** Creates and verifies a data directory at `directory`, after removing anything that an earlier attempt left there. */
 export async function makeVerified(options: RestoreOptions, place: string): Promise<Restored> {
   const { source, files, nodeName, onProgress, expectedBytes } = options;
   await rm(place, { recursive: true, force: true });

@@ -9,9 +9,9 @@ const SEEDS = 2 ** 32;
 const SILENT = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
 
 /**
- * An empty ledger that writes nothing: outcomes are only returned to the caller.
- * @param snapshots the snapshot folder, next to which the runs that snapshots need are
- * @param group decides under which rules the log begins
+ * Creates an empty ledger state machine that writes nothing to disk: outcomes are only returned to the caller.
+ * @param snapshots the snapshot directory; the id runs that snapshots refer to are in a sibling directory
+ * @param group determines the rules version with which the log starts
  */
 export function scratchMachine(files: FileSystem, snapshots: string, group = 0): LedgerMachine {
   const nowhere = { write: () => undefined, sync: () => Promise.resolve() };

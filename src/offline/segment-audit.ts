@@ -1,6 +1,6 @@
 /**
- * Reads a whole segment and reports all faults in it. After damage, it continues at the next intact batch. In contrast,
- * src/log/recovery.ts acts on the first fault when a log is opened; this changes nothing.
+ * Reads a whole segment and reports every defect in it. After damage, it continues at the next intact batch. Unlike
+ * src/log/recovery.ts, which acts on the first defect when a log is opened, this module never modifies the file.
  */
 
 import {
@@ -35,7 +35,7 @@ export interface AuditedBatch {
 
 type SegmentItem = AuditedBatch | Finding;
 
-/** Why the bytes at the current position are invalid. */
+/** Describes why the bytes at the current position are invalid. */
 interface Fault {
   readonly kind: 'fault';
   readonly what: string;
@@ -45,13 +45,13 @@ interface AuditedSegment {
   readonly file: RandomAccessFile;
   readonly size: number;
   readonly group: number;
-  /** The random id in its flush marks; undefined if both the header and the first mark are damaged. */
+  /** The random segment id in the flush marks; undefined if both the header and the first mark are damaged. */
   readonly id: Buffer | undefined;
-  /** First entry, according to the file name. */
+  /** Index of the first entry, according to the file name. */
   readonly firstIndex: number;
-  /** The entry before the first batch; undefined if the header is damaged and the previous segment does not show it. */
+  /** The entry before the first batch; undefined if neither the header nor the previous segment can provide it. */
   readonly before: LogBoundary | undefined;
-  /** First entry of the next segment; undefined for the last segment, which may end with a torn write. */
+  /** First index of the next segment; undefined for the last segment, which may end with a torn write. */
   readonly nextFirst: number | undefined;
 }
 
@@ -91,8 +91,8 @@ export class SegmentAudit {
   }
 
   /**
-   * Returns batches up to the first fault.
-   * @returns the fault; undefined if the batches ended between two flushes
+   * Yields batches up to the first defect.
+   * @returns a description of the defect; undefined if the batches ended between two flushes
    */
   private async *intactBatches(): AsyncGenerator<SegmentItem, string | undefined, undefined> {
     for (;;) {
@@ -142,8 +142,9 @@ export class SegmentAudit {
   }
 
   /**
-   * Begins the next flush.
-   * @returns `none` if there is no mark, or a fault of the mark or of the padding before it
+   * Reads the next flush mark and moves past it.
+   * @returns `none` if there is no mark, a defect if the mark is wrong, or a finding if the padding before it is not
+   * zero
    */
   private async takeMark(): Promise<Finding | Fault | 'none' | undefined> {
     const at = nextMarkPosition(this.position);
@@ -161,7 +162,7 @@ export class SegmentAudit {
     return this.damage(dirty, 'Bytes between two flushes are not zero; no entry is affected.');
   }
 
-  /** Judges the position where the intact batches end, and whether more of them follow. */
+  /** Determines why the intact batches end at the current position, and whether more batches follow. */
   private async judgeEnd(fault: string | undefined): Promise<{ finding?: Finding; continues: boolean }> {
     const { segment, position, expected } = this;
     const dirty = await this.search.firstNonZero(position, segment.size);
@@ -176,7 +177,7 @@ export class SegmentAudit {
     return this.skipDamage(fault, dirty ?? position);
   }
 
-  /** Describes the end of the last segment that the next start would cut off; undefined if intact batches follow. */
+  /** Describes the tail of the last segment that the next start would truncate; undefined if intact batches follow. */
   private async tailFinding(fault: string | undefined): Promise<Finding | undefined> {
     const { segment, position, mark, end } = this;
     if (!end) return undefined;
@@ -233,7 +234,7 @@ export class SegmentAudit {
     return { kind: 'damage', file: this.segment.file.path, position, what, ...entries };
   }
 
-  /** Throws if the batch is intact but has an unknown format: then a newer program wrote it, and it is not damaged. */
+  /** Throws if the batch has a valid checksum but an unknown format, which means that a newer version wrote it. */
   private async refuseNewer(cause: BatchFormatError): Promise<void> {
     const head = await this.window.view(this.position, BATCH_HEADER_BYTES);
     const length = head ? statedLength(head, 0) : 0;
@@ -250,7 +251,7 @@ function fault(what: string): Fault {
   return { kind: 'fault', what };
 }
 
-/** The entry before a batch, as far as the batch's own header shows it. */
+/** Reconstructs the entry before a batch, as far as that is possible from the batch's own header. */
 function boundaryBefore(header: BatchHeader): LogBoundary {
   const { index, term, baseOffset, previousHash, time } = header;
   return { index: index - 1, term, nextOffset: baseOffset, hash: Buffer.from(previousHash), time: time - 1 };

@@ -20,19 +20,19 @@ export interface SnapshotPlace {
 export interface GoodSnapshot {
   readonly path: string;
   readonly meta: SnapshotFileMeta;
-  /** Hash of its state. */
+  /** Hash of the snapshot's state. */
   readonly stateHash: string;
-  /** Root of the tree over the log that made the state. */
+  /** Root of the Merkle tree over the log entries that produced the state. */
   readonly logTreeRoot: string;
 }
 
 interface SnapshotOwnerId {
-  /** Undefined if the directory does not show it. */
+  /** Undefined if the cluster id cannot be read from the data directory. */
   readonly clusterId: string | undefined;
   readonly group: number;
 }
 
-/** The snapshots in a folder, in ascending order of their index. */
+/** Lists the snapshots in a directory, sorted by index, ascending. */
 export async function snapshotFolder(files: FileSystem, directory: string): Promise<SnapshotPlace[]> {
   const places: SnapshotPlace[] = [];
   const names = (await files.exists(directory)) ? await files.list(directory) : [];
@@ -49,7 +49,7 @@ export async function snapshotFolder(files: FileSystem, directory: string): Prom
 
 /**
  * Verifies a whole snapshot and the state in it.
- * @returns undefined, after a report, if it is damaged or does not belong in this directory
+ * @returns undefined, after reporting a finding, if the snapshot is damaged or belongs to another group or cluster
  */
 export async function auditSnapshot(
   files: FileSystem,
@@ -68,7 +68,7 @@ export async function auditSnapshot(
   }
 }
 
-/** Tracks the position in the snapshot, so that a fault can be located. */
+/** Tracks the read position in a snapshot, so that a finding can say where the damage is. */
 class SnapshotWalk {
   private at = 0;
 

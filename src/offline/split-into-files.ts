@@ -6,7 +6,7 @@ interface FilePart {
   readonly bytes: number;
 }
 
-/** Durably writes a stream that consists of several concatenated files. Its pieces need not end where the files do. */
+/** Durably writes a stream of concatenated files as separate files. A chunk of the stream may span a file boundary. */
 export async function splitIntoFiles(
   files: FileSystem,
   parts: readonly FilePart[],

@@ -25,7 +25,7 @@ export interface StableRecords {
   readonly groups: readonly number[];
   readonly vote: VoteState | undefined;
   readonly pointer: SnapshotPointer | undefined;
-  /** This node may have lost acknowledged entries up to here. */
+  /** This node may have lost acknowledged entries up to this position. */
   readonly loss: LogPosition | undefined;
   /** The end of the log when it was last closed. */
   readonly logEnd: LogPosition | undefined;
@@ -42,7 +42,7 @@ const NOTHING: StableRecords = {
 const STABLE = 'stable';
 const LEVEL_LOCK = 'LOCK';
 
-/** Reads the records of one group. Unreadable ones are reported and left out. */
+/** Reads the records of one group. Unreadable records are reported and omitted. */
 export async function auditStable(
   files: FileSystem,
   dataDir: string,
@@ -107,7 +107,7 @@ async function readCopy(dataDir: string, copy: string, group: number, report: On
   }
 }
 
-/** Reports contradicting votes as damage, and a slot that a crash interrupted as torn. */
+/** Reports contradictory votes as damage, and a slot whose write was interrupted by a crash as torn. */
 async function auditVote(
   files: FileSystem,
   path: string,
@@ -142,12 +142,14 @@ async function firstDamagedSlot(files: FileSystem, path: string): Promise<number
   }
 }
 
-/** The first configuration of a cluster, which is in no log entry or snapshot. */
+/** Returns the cluster's initial configuration, which is not stored in any log entry or snapshot. */
 export function firstConfiguration({ pointer }: StableRecords): Configuration | undefined {
   return pointer?.index === 0 ? pointer.configuration : undefined;
 }
 
-/** Leaves out groups that have moved to other nodes, of which only the votes are left. Ascending. */
+/**
+ * Returns the groups that have a log here, in ascending order. A group that moved away leaves only its votes behind.
+ */
 export async function groupsWithLog(
   files: FileSystem,
   dataDir: string,

@@ -10,14 +10,14 @@ import { auditSnapshot, type GoodSnapshot, snapshotFolder, type SnapshotPlace } 
 import { auditStable, groupsWithLog, type StableRecords } from './stable-audit';
 
 interface VerifyOptions {
-  /** The caller holds its lock: see withDirectory. */
+  /** The caller must hold the lock on this directory: see withDirectoryLock. */
   readonly dataDir: string;
   readonly files: FileSystem;
   readonly onFinding: OnFinding;
   readonly onProgress: OnProgress;
 }
 
-/** What was found in the folder of one group. */
+/** The verification result for one group. */
 export interface GroupReport {
   readonly group: number;
   readonly segments: number;
@@ -26,22 +26,22 @@ export interface GroupReport {
   readonly records: number;
   readonly firstIndex: number;
   readonly lastIndex: number;
-  /** Entries up to here are known to be committed. */
+  /** Index up to which entries are known to be committed. */
   readonly committed: number;
   readonly replayed: Omit<Replayed, 'catalog'>;
 }
 
-/** The figures are those of group 0. */
+/** The verification result for a data directory. The top-level counts are those of group 0. */
 export interface VerifyReport extends Omit<GroupReport, 'group'> {
-  /** Whether there is no damage. Torn writes don't count. */
+  /** True if no damage was found. Torn writes don't count as damage. */
   readonly clean: boolean;
   readonly damaged: number;
   readonly torn: number;
   readonly clusterId: string;
   readonly nodeName: string;
-  /** The partitions of streams that this node holds. Left out if there are none. */
+  /** Reports for the other groups on this node, such as stream partitions. Omitted if there are none. */
   readonly groups?: readonly GroupReport[];
-  /** Groups in the catalog that this node does not hold. */
+  /** Groups that are in the catalog but not stored on this node. */
   readonly elsewhere?: readonly number[];
 }
 
@@ -52,7 +52,7 @@ export interface VerifyReport extends Omit<GroupReport, 'group'> {
 export async function verifyDirectory(options: VerifyOptions): Promise<VerifyReport> {
   const { dataDir, onFinding } = options;
   const counts: Record<FindingKind, number> = { damage: 0, torn: 0, note: 0 };
-  // The database and its files are read again for each group.
+  // The stable store is audited again for each group, so its findings must be deduplicated.
   const reported = new Set<string>();
   const report: OnFinding = (finding) => {
     const key = JSON.stringify(finding);
@@ -155,7 +155,7 @@ class Verification {
     this.report({ kind: 'damage', file: join(directory, pointer.file), position: 0, what });
   }
 
-  /** Only a node that was stopped during its first start has no log. */
+  /** A missing log is damage, unless the node was stopped during its first start. */
   private reportNoLog(file: string, { identity, pointer }: StableRecords): void {
     const fresh = identity?.clusterId === '' || pointer === undefined || pointer.index === 0;
     const what = 'The log has no segments.';
@@ -178,7 +178,7 @@ class Verification {
         if (item.kind === 'segment') {
           await outcomes.segment(item.path, item.before?.nextOffset);
           await replay.segment(item.path, item.before?.index);
-          // Segment files have their full length from the start, so less than that may have been read.
+          // Segment files are preallocated, so the bytes read may fall short of the file sizes. Correct the progress.
           this.doneBytes = this.bytesBefore(segments, item.path);
         } else if (item.kind === 'batch') {
           this.count(item.header);
@@ -205,7 +205,7 @@ class Verification {
     this.lastIndex = index;
   }
 
-  /** Lost entries at the end don't show in the log itself, but its end is also recorded in the database. */
+  /** Detects entries lost from the end of the log by comparing its end with the one recorded in the stable store. */
   private checkEnd(file: string, { logEnd, loss }: StableRecords, snapshots: readonly GoodSnapshot[]): void {
     const end = Math.max(this.lastIndex, snapshots.at(-1)?.meta.index ?? 0);
     if (logEnd && logEnd.index > end) {
@@ -217,7 +217,7 @@ class Verification {
     this.report({ kind: 'note', file, position: 0, what });
   }
 
-  /** A log whose beginning was dropped needs a snapshot that covers it. */
+  /** If the start of the log was dropped, a snapshot must cover the dropped entries. */
   private checkBeginning(snapshots: readonly GoodSnapshot[], segments: readonly SegmentPlace[]): void {
     const first = segments[0];
     if (!first || first.firstIndex === 1) return;

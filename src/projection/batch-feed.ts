@@ -1,8 +1,8 @@
 import { type Fetched, type ProjectionSource } from './source';
 
 /**
- * Fetches the next batches while the database writes the last ones. At most one answer is held in advance, which bounds
- * the memory.
+ * Prefetches the next batches while the database writes the previous ones. At most one response is buffered, which
+ * bounds memory use.
  */
 export class BatchFeed {
   private outstanding = false;
@@ -10,13 +10,15 @@ export class BatchFeed {
   private failed: Error | undefined;
   private wake: (() => void) | undefined;
 
-  /** @param maxBytes of batches, about, in one answer */
+  /** @param maxBytes approximate limit on the total size of the batches in one response */
   constructor(
     private readonly source: ProjectionSource,
     private readonly maxBytes: number,
   ) {}
 
-  /** Requests the batches from `fromIndex` on. Does nothing if an answer is outstanding or was not taken yet. */
+  /**
+   * Requests the batches starting at `fromIndex`. Does nothing if a request is in flight or its result is still unread.
+   */
   request(fromIndex: number): void {
     if (this.outstanding || this.arrived || this.failed) return;
     this.outstanding = true;
@@ -37,8 +39,8 @@ export class BatchFeed {
   }
 
   /**
-   * Waits for the answer, for at most `waitMs` milliseconds or until `signal` is aborted; then it is undefined. Rejects
-   * if the source does. One caller at a time.
+   * Waits for the response. Returns undefined after `waitMs` milliseconds or when `signal` is aborted, and rejects if
+   * the fetch failed. Must not be called concurrently.
    */
   async take(signal: AbortSignal, waitMs?: number): Promise<Fetched | undefined> {
     if (this.outstanding && !signal.aborted) await this.settled(signal, waitMs);
@@ -49,7 +51,7 @@ export class BatchFeed {
     return arrived;
   }
 
-  /** Called for as long as the process lives, so it leaves no listener or timer behind. */
+  /** This is called repeatedly for the lifetime of the process, so it must not leak listeners or timers. */
   private settled(signal: AbortSignal, waitMs: number | undefined): Promise<void> {
     return new Promise((resolve) => {
       const done = () => {

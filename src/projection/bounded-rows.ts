@@ -1,21 +1,21 @@
-/** The limits of a statement that a user wrote, and the rows that are kept within them. */
+/** Result size limits for user-written SQL statements, and a row collector that enforces them. */
 import { type BoundedTable } from './database';
 
-/** Maximum number of characters in the values of an answer. */
+/** Maximum total number of characters in the values of a result. */
 const MAX_CHARACTERS = 1024 * 1024;
-/** An answer must fit into a gRPC message of 4 MiB, also if it consists of NULLs. */
+/** A result must fit into a gRPC message of 4 MiB, even if it consists only of NULLs. */
 const MAX_ANSWER_BYTES = 4_000_000;
 const BYTES_PER_VALUE = 8;
 /**
- * Maximum number of bytes that are read from Postgres for one statement. One row or one error message can have a
- * gigabyte, so the bytes are counted before they are parsed.
+ * Maximum number of bytes that are read from Postgres for one statement. A single row or error message can be a
+ * gigabyte long, so the bytes are counted before they are parsed.
  */
 const MAX_RECEIVED_BYTES = 8 * 1024 * 1024;
 
 /** Collects the rows of a result as they arrive, until a limit is reached. */
 export class BoundedRows {
   columns: readonly string[] = [];
-  /** The rest of the result is too large to be read, so the statement should be cancelled. */
+  /** True if the rest of the result is too large to read, in which case the statement should be cancelled. */
   isTooLarge = false;
   private hasMoreRows = false;
   private readonly rows: (readonly (string | null)[])[] = [];
@@ -58,7 +58,7 @@ export class BoundedRows {
 export const QUERY_CANCELED = '57014';
 const PROGRAM_LIMIT_EXCEEDED = '54000';
 
-/** A statement was ended by one of our limits. Like the errors of Postgres, it has an SQLSTATE. */
+/** A statement exceeded one of our own limits. Like a Postgres error, it carries an SQLSTATE code. */
 export class StatementError extends Error {
   override readonly name = 'StatementError';
 

@@ -1,18 +1,20 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 
-/** What the thread that watches the lifeline passes on: the number of a read to cancel, or that the node is gone. */
+/**
+ * A message from the thread that watches the control pipe: the number of a read to cancel, or that the node is gone.
+ */
 export type LifelineMessage = number | 'closed';
 
 /**
- * The reads that the node has cancelled. It writes their numbers to the lifeline, because the IPC channel is not read
- * while the embedded Postgres runs a statement.
+ * Tracks the reads that the node has cancelled. The node writes their numbers to a separate control pipe, because the
+ * IPC channel is not read while the embedded Postgres runs a statement.
  */
 export class Cancellations {
-  /** For the thread that reads the lifeline. */
+  /** The port to hand to the thread that reads the control pipe. */
   readonly sender: MessagePort;
   private readonly receiver: MessagePort;
   private readonly running = new Map<number, AbortController>();
-  /** Reads whose cancellation has overtaken them. */
+  /** Reads whose cancellation arrived before the read itself. */
   private readonly early = new Set<number>();
   private newest = 0;
 
@@ -29,7 +31,9 @@ export class Cancellations {
     return number;
   }
 
-  /** Runs a read with a signal that its cancellation aborts. Reads must begin in the order of their numbers. */
+  /**
+   * Runs a read with a signal that is aborted if the read is cancelled. Reads must start in the order of their numbers.
+   */
   async run<T>(number: number, read: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const controller = new AbortController();
     this.newest = number;
@@ -42,7 +46,7 @@ export class Cancellations {
     }
   }
 
-  /** Handles the waiting messages without the event loop. */
+  /** Handles queued messages synchronously, for use while the event loop is blocked. */
   poll(): void {
     for (let next = receiveMessageOnPort(this.receiver); next; next = receiveMessageOnPort(this.receiver)) {
       this.receive(next.message as LifelineMessage);

@@ -1,36 +1,36 @@
 import { type Database, type Transaction } from './database';
 
-/** How far the rows have come, and which projector may go on. */
+/** The log position up to which the projection has been written. */
 export interface Checkpoint {
-  /** The last batch that the rows reflect; 0: none. */
+  /** Index of the last projected batch, or 0 if there is none. */
   readonly index: number;
-  /** The last record; -1: none. */
+  /** Offset of the last projected record, or -1 if there is none. */
   readonly offset: number;
-  /** SHA-256 of that batch, which the next one names; zeros before the first. */
+  /** SHA-256 of the last projected batch, which the next batch must refer to. All zeros before the first batch. */
   readonly hash: Buffer;
 }
 
-/** Who projects: the cluster and group whose log it is, and a name that other nodes show to people. */
+/** Identifies a projector: the cluster and group whose log it projects, and a display name that other nodes report. */
 export interface ProjectorIdentity {
   readonly clusterId: string;
   readonly group: number;
   readonly projector: string;
 }
 
-/** Another projector has taken over, and this one didn't notice. */
+/** Thrown when a projector finds out that another projector has taken over the database. */
 export class FencedError extends Error {
   override readonly name = 'FencedError';
 }
 
-/** `ledg` in ASCII: advisory locks are shared by all programs of a database. */
+/** `ledg` in ASCII. A distinctive key is needed because all applications in a database share the advisory locks. */
 const LOCK_CLASS = 0x6c656467;
-/** Milliseconds for which a projector behind a pooler is taken to be there after it has touched the checkpoint. */
+/** Behind a connection pooler, a projector counts as active for this long after it last updated the checkpoint. */
 const LEASE = 10_000;
 
 /**
- * Whether no other projector is at work. Takes the lock that one projector at a time holds for as long as its session
- * lives. A pooler would leave the lock with a session that others use, so there the checkpoint tells who was here last,
- * and when.
+ * Returns true if no other projector is active. Normally this takes an advisory lock that is held until the session
+ * ends. Behind a connection pooler the lock would stay with a session that other clients reuse, so the projector name
+ * and update time in the checkpoint serve as a lease instead.
  */
 export async function tryLock(database: Database, { group, projector }: ProjectorIdentity): Promise<boolean> {
   if (database.isPooled) return database.transaction((transaction) => isFree(transaction, group, projector));
@@ -47,7 +47,7 @@ async function isFree(transaction: Transaction, group: number, projector: string
             to_regclass('ledger.checkpoint')::text AS checkpoint`,
     [String(LOCK_CLASS), String(group)],
   );
-  // A projector without a pooler has the lock.
+  // A projector with a direct connection holds the session lock.
   if (rows[0]?.['unlocked'] !== 'true') return false;
   if (rows[0]['checkpoint'] === null) return true;
   const [last] = (
@@ -59,14 +59,14 @@ async function isFree(transaction: Transaction, group: number, projector: string
   ).rows;
   if (!last) return true;
   if (last['projector'] !== projector && last['recent'] === 'true') return false;
-  // A long transaction shows its checkpoint only when it is committed, but has the row locked meanwhile.
+  // A long transaction's checkpoint update is invisible until it commits, but it keeps the row locked meanwhile.
   const idle = 'SELECT FROM ledger.checkpoint WHERE partition = $1::text::integer FOR UPDATE SKIP LOCKED';
   return (await transaction.query(idle, [String(group)])).affected === 1;
 }
 
 /**
- * Tells other projectors behind poolers that this one is still there while it has nothing to write.
- * @throws FencedError when another one has taken over
+ * Renews the lease while there is nothing to write, so that other projectors behind poolers do not take over.
+ * @throws FencedError if another projector has taken over
  */
 export async function renewLease(database: Database, group: number, epoch: string): Promise<void> {
   const { affected } = await database.query(
@@ -78,8 +78,8 @@ export async function renewLease(database: Database, group: number, epoch: strin
 }
 
 /**
- * Makes the caller the only projector that can write, by an epoch above all earlier ones. The lock alone is not enough:
- * a projector may have lost it without noticing.
+ * Makes the caller the only projector that can write, by incrementing the fencing epoch. The lock alone is not enough,
+ * because a projector may have lost it without noticing.
  * @throws Error if the database holds another cluster's rows
  */
 export async function claimCheckpoint(
@@ -116,10 +116,10 @@ export async function claimCheckpoint(
 }
 
 /**
- * Moves the checkpoint, before the rows of the same transaction are written. The lock on its row makes any other
- * projector wait, which then finds another epoch or index and writes nothing.
- * @param batchTime microseconds since the Unix epoch
- * @throws FencedError if it isn't where this projector left it
+ * Advances the checkpoint. Call this before writing the rows of the same transaction: the row lock makes any other
+ * projector wait, after which that projector sees a different epoch or index and writes nothing.
+ * @param to the new checkpoint, with `batchTime` in microseconds since the Unix epoch
+ * @throws FencedError if the stored checkpoint is not where this projector left it
  */
 export async function advanceCheckpoint(
   transaction: Transaction,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Extension, PGlite } from '@electric-sql/pglite' with { 'resolution-mode': 'import' };
 
 const WASM_PAGE_BYTES = 64 * 1024;
-/** The position of `state` in the file pg_control, and its value DB_SHUTDOWNED (catalog/pg_control.h). */
+/** The byte offset of `state` in the file pg_control, and its value DB_SHUTDOWNED (catalog/pg_control.h). */
 const STATE_POSITION = 16;
 const STATE_SHUT_DOWN = 1;
 
@@ -20,7 +20,7 @@ interface GrowingMemory {
 export class MemoryLimit {
   maxBytes = Infinity;
 
-  /** PGlite shows its memory only to extensions. */
+  /** PGlite exposes its memory only to extensions, so the limit is installed as one. */
   readonly extension: Extension = {
     name: 'memory limit',
     setup: (_database, { wasmMemory }: { readonly wasmMemory: GrowingMemory }) => {
@@ -34,22 +34,24 @@ export class MemoryLimit {
   };
 }
 
-/** Does to the backend what signals do to a Postgres process. It may be called while the backend is running. */
+/**
+ * Emulates the signals that a Postgres process would receive. Its methods may be called while the backend is running.
+ */
 export class EmbeddedBackend {
   constructor(
     private readonly pglite: PGlite,
     private readonly dataDir: string,
   ) {}
 
-  /** Like the handler of SIGINT: the statement fails at its next check for interrupts. */
+  /** Acts like the SIGINT handler: the statement fails at its next check for interrupts. */
   requestCancel(): void {
     this.write(this.addressOf('QueryCancelPending'), 1);
     this.write(this.addressOf('InterruptPending'), 1);
-    // The first field of a latch says that it is set, which wakes pg_sleep().
+    // Set the latch (its first field is the `is_set` flag), which wakes up pg_sleep().
     this.write(this.read('MyLatch'), 1);
   }
 
-  /** Withdraws a request that came too late, so that it cannot cancel the next statement. */
+  /** Clears a cancel request that arrived too late, so that it cannot cancel the next statement. */
   clearCancel(): void {
     this.write(this.addressOf('QueryCancelPending'), 0);
   }
@@ -60,7 +62,7 @@ export class EmbeddedBackend {
   }
 
   /**
-   * Aborts the transaction and writes all changed pages. The process must end afterwards.
+   * Aborts the transaction and flushes all dirty pages. The process must exit afterwards.
    * @returns whether Postgres has recorded a clean shutdown
    */
   shutDown(): boolean {
@@ -84,7 +86,7 @@ export class EmbeddedBackend {
     this.memory().setInt32(address, value, true);
   }
 
-  /** The buffer is replaced whenever the memory grows. */
+  /** The view cannot be cached, because the buffer is replaced whenever the memory grows. */
   private memory(): DataView {
     return new DataView((Reflect.get(this.pglite.Module, 'HEAPU8') as Uint8Array).buffer);
   }

@@ -20,8 +20,8 @@ import { EmbeddedFolder } from './embedded-folder';
 import { EmbeddedStatement, type StatementSupervisor } from './embedded-statement';
 
 /**
- * Only this process uses the database, and after a crash the folder is made again from the ledger's log. So it gets
- * little memory for pages and the shortest possible write-ahead log.
+ * Only this process uses the database, and after a crash it is rebuilt from the ledger's log. It therefore gets a small
+ * page cache and a minimal write-ahead log.
  */
 const SETTINGS = {
   shared_buffers: '32MB',
@@ -32,14 +32,14 @@ const SETTINGS = {
   min_wal_size: '32MB',
 };
 
-/** A new database, made by the build: to make one here would take seconds. The path is the same from src and dist. */
+/** An empty database created at build time, since initializing one takes seconds. The path works from src and dist. */
 const EMPTY = join(__dirname, '..', '..', 'dist', 'projection', 'empty-postgres.tgz');
 
-/** Object identifiers (pg_type.dat) of the types in the schema. Their values go in and come out as text. */
+/** Object identifiers (pg_type.dat) of the types in the schema. Their values are passed as text in both directions. */
 const TEXT_FOR = { bool: 16, bytea: 17, int8: 20, int2: 21, int4: 23, oid: 26, float8: 701, timestamptz: 1184 };
 const asText = Object.fromEntries(Object.values(TEXT_FOR).map((oid) => [oid, (value: string) => value]));
 
-/** A {@link Database} in this process (Postgres compiled to WebAssembly), in a folder of its own. */
+/** A {@link Database} that runs in this process (Postgres compiled to WebAssembly) and has its own directory. */
 export class EmbeddedDatabase implements Database {
   readonly persistence = 'UNLOGGED';
   readonly isPooled = false;
@@ -53,7 +53,7 @@ export class EmbeddedDatabase implements Database {
     private readonly supervisor: StatementSupervisor | undefined,
   ) {}
 
-  /** Rejects if another process has the folder. Empties a folder that was not closed cleanly. */
+  /** Rejects if another process has the directory open. Erases a database that was not closed cleanly. */
   static async open(dir: string, supervisor?: StatementSupervisor): Promise<EmbeddedDatabase> {
     const folder = await EmbeddedFolder.open(dir);
     const memory = new MemoryLimit();
@@ -82,7 +82,7 @@ export class EmbeddedDatabase implements Database {
     return this.pglite.transaction((inner) => work(this.transactionOn(inner)));
   }
 
-  /** Text for every type, since a statement may return types that the schema doesn't have. */
+  /** Returns options for array rows with every type as text, since a statement may return types outside the schema. */
   private async byColumn(queries: Pick<PGlite, 'query'>): Promise<{ rowMode: 'array'; parsers: typeof asText }> {
     if (!this.everyType) {
       const { rows } = await this.guarded(() => queries.query<{ oid: string }>('SELECT oid FROM pg_type'));
@@ -91,7 +91,7 @@ export class EmbeddedDatabase implements Database {
     return { rowMode: 'array', parsers: this.everyType };
   }
 
-  /** What autovacuum and the checkpointer do for a server. */
+  /** Does the work that autovacuum and the checkpointer do on a server. */
   async maintain(): Promise<void> {
     await this.script('VACUUM ledger.balances, ledger.checkpoint');
     await this.script('ANALYZE');
@@ -130,7 +130,9 @@ export class EmbeddedDatabase implements Database {
     return new EmbeddedStatement({ pglite, protocol, backend, memory, folder, supervisor }, statement).run();
   }
 
-  /** An error without an SQLSTATE doesn't come from Postgres: the WebAssembly machine has failed. */
+  /**
+   * Marks the database as broken on an error without an SQLSTATE, which means that the WebAssembly runtime has failed.
+   */
   private async guarded<T>(statement: () => Promise<T>): Promise<T> {
     if (this.broken) throw this.broken;
     try {
@@ -148,7 +150,7 @@ function hasSqlState(error: unknown): boolean {
 }
 
 async function start(dataDir: string, memory: MemoryLimit): Promise<PGlite> {
-  // Loaded here, so that a projection into a server does not pay for it.
+  // Imported lazily, so that a projection into a Postgres server does not load PGlite.
   const { PGlite } = await import('@electric-sql/pglite');
   const isNew = !existsSync(dataDir);
   const settings = Object.entries(SETTINGS).flatMap(([name, value]) => ['-c', `${name}=${value}`]);

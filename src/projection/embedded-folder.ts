@@ -12,27 +12,29 @@ import {
 import { mkdir, readFile, realpath, rm, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** The content of the mark `clean`. A folder with another layout would have another mark, and be made again. */
+/** Contents of the `clean` marker file. A different layout needs different contents, which forces a rebuild. */
 const CLEAN = 'closed cleanly, layout 1\n';
 const LOCK_ATTEMPTS = 3;
 
 /**
- * The folder of the embedded Postgres, which itself neither locks it nor ever syncs a file:
+ * The directory of the embedded Postgres. PGlite neither locks it nor syncs any file, so this class does both.
  *
  * ```
- * lock     who has it open: process id, start of that process
- * clean    there only while nobody has it open and every file of `data` is on the disk
- * data/    Postgres' own
+ * lock     process id and start time of the process that has the directory open
+ * clean    exists only while the directory is closed and every file in `data` is durable
+ * data/    the Postgres data directory
  * ```
- * Opening removes `clean` before anything in `data` is touched, closing syncs `data` before `clean` is there again. So a
- * folder without `clean` was left in the middle of something (a crash, a kill, a power loss) and is made again from the
- * log; one with it is whole. Every step is followed by a sync of the folder.
+ * Opening removes `clean` before anything in `data` is modified, and closing syncs `data` before it recreates `clean`.
+ * A directory without `clean` was therefore left by a crash, kill or power loss and is rebuilt from the log, while a
+ * directory with `clean` is consistent. The directory is synced after each of these steps.
  */
 export class EmbeddedFolder {
-  /** The lock file keeps other processes out, this the same process. */
+  /** Directories that are open in this process. The lock file only excludes other processes. */
   private static readonly openHere = new Set<string>();
 
-  /** @param onDisk what {@link statesBelow} said of `data` when everything in it was synced */
+  /**
+   * @param syncedStates the result of {@link collectFileStates} for `data` when all of it was last known to be durable
+   */
   private constructor(
     private readonly dir: string,
     private readonly onDisk: ReadonlyMap<string, string>,
@@ -42,7 +44,7 @@ export class EmbeddedFolder {
     return join(this.dir, 'data');
   }
 
-  /** @returns whether {@link open} would find what was kept; else it starts with nothing */
+  /** @returns true if {@link open} would keep the existing data, false if it would start with an empty database */
   static async isClean(dir: string): Promise<boolean> {
     return (await textOf(join(dir, 'clean'))) === CLEAN;
   }
@@ -72,7 +74,7 @@ export class EmbeddedFolder {
     return new EmbeddedFolder(dir, onDisk);
   }
 
-  /** Only once Postgres has shut down. It is synchronous, because it may be called from within a statement. */
+  /** Call this only after Postgres has shut down. It is synchronous because it may be called during a statement. */
   closeCleanly(): void {
     for (const [path, state] of statesBelow(this.dataDir)) {
       if (this.onDisk.get(path) !== state) syncPath(path);
@@ -85,7 +87,7 @@ export class EmbeddedFolder {
     EmbeddedFolder.openHere.delete(this.dir);
   }
 
-  /** Gives the folder up. Unless it was closed cleanly before, whoever opens it next starts with nothing. */
+  /** Releases the directory without marking it clean, so that the next open starts with an empty database. */
   async leaveDirty(): Promise<void> {
     await unlink(join(this.dir, 'lock'));
     EmbeddedFolder.openHere.delete(this.dir);
@@ -105,19 +107,18 @@ async function lock(dir: string): Promise<void> {
     if (isAlive(Number(pid), start ?? '')) {
       throw inUse(dir, Number(pid));
     }
-    // Left by a process that was killed.
+    // The lock is stale: the process that created it was killed.
     await rm(path, { force: true });
   }
-  throw new Error(`The lock of ${dir} could not be taken: another process keeps taking it and letting it go.`);
+  throw new Error(`The lock of ${dir} could not be acquired: another process keeps acquiring and releasing it.`);
 }
 
 function inUse(dir: string, pid: number): Error {
-  return new Error(`The folder ${dir} is in use by process ${pid}; only one at a time may have it.`);
+  return new Error(`The folder ${dir} is in use by process ${pid}; only one process at a time may open it.`);
 }
 
 function isAlive(pid: number, start: string): boolean {
-  // In a container that was started again, numbers come back: this very process may have the number of the one before
-  // it.
+  // Process ids are reused in a restarted container, so this process may have the same id as its dead predecessor.
   if (!Number.isInteger(pid) || pid <= 0 || pid === process.pid) return false;
   try {
     process.kill(pid, 0);
@@ -128,7 +129,7 @@ function isAlive(pid: number, start: string): boolean {
   return start === '' || now === '' || now === start;
 }
 
-/** When the process was started, in ticks since the machine was (Linux, proc(5), field 22); empty where nobody says. */
+/** Returns the process start time in ticks since boot (Linux, proc(5), field 22), or '' if it is not available. */
 function startOf(pid: number): string {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
@@ -151,8 +152,9 @@ async function textOf(path: string): Promise<string | undefined> {
 }
 
 /**
- * Size and time of change of a folder and all that is in it. Postgres has a thousand files, of which a session changes
- * a few; to sync the others again could take longer than a node has to stop.
+ * Collects the inode, size and modification time of a directory and everything in it, so that only changed files are
+ * synced. Postgres has about a thousand files, of which a session changes few, and syncing all of them could exceed the
+ * node's shutdown timeout.
  */
 function statesBelow(dir: string, states = new Map<string, string>()): Map<string, string> {
   const state = (path: string): void => {
@@ -169,7 +171,7 @@ function statesBelow(dir: string, states = new Map<string, string>()): Map<strin
 }
 
 function syncPath(path: string): void {
-  // Windows syncs only files that are open for writing, and no folders.
+  // Windows can only sync files that are open for writing, and cannot sync directories.
   const isWindows = process.platform === 'win32';
   if (isWindows && statSync(path).isDirectory()) return;
   const descriptor = openSync(path, isWindows ? 'r+' : 'r');

@@ -1,7 +1,7 @@
 /**
- * Runs a user's statement in the embedded Postgres, which computes on the main thread. An {@link InterruptTimer}
- * cancels the statement from within. The process is never simply killed, because the folder would then be rebuilt from
- * a log that may no longer have its beginning.
+ * Runs a user's statement in the embedded Postgres, which executes on the main thread. An {@link InterruptTimer}
+ * cancels the statement from inside that thread. The process is never simply killed, because the database would then
+ * have to be rebuilt from a log whose start may have been dropped.
  */
 import type { PGlite, messages, protocol } from '@electric-sql/pglite' with { 'resolution-mode': 'import' };
 import { BoundedRows } from './bounded-rows';
@@ -10,28 +10,28 @@ import { type EmbeddedBackend, type MemoryLimit } from './embedded-backend';
 import { type EmbeddedFolder } from './embedded-folder';
 import { INTERRUPT_INTERVAL_MS, InterruptTimer } from './interrupt-timer';
 
-/** The memory of the whole database, of which it needs about 200 MiB without a statement. */
+/** Memory limit for the whole database, which needs about 200 MiB when idle. */
 const MAX_MEMORY_BYTES = 512 * 1024 * 1024;
 const SETTINGS = [
-  // The files are on the same disk as the log.
+  // Temporary files are on the same disk as the log, so they must not fill it.
   `SET LOCAL temp_file_limit = '512MB'`,
   // An error message can quote a huge value, and the server log passes through JavaScript's heap.
   `SET LOCAL log_min_messages = 'panic'`,
 ].join(';');
-/** After so many interrupts, the status says that the statement keeps the projection waiting. */
+/** After this many interrupts (one second), the status reports that the statement is blocking the projection. */
 const REPORT_AFTER_INTERRUPTS = 1_000 / INTERRUPT_INTERVAL_MS;
-/** A few functions of Postgres never check for a cancel request. After so many requests, it is shut down. */
+/** A few Postgres functions never check for a cancel request. After this many requests, Postgres is shut down. */
 const MAX_CANCEL_REQUESTS = 1_000 / INTERRUPT_INTERVAL_MS;
 
-/** What the process does for a statement that blocks its event loop. */
+/** Services that the projection process provides to a statement that blocks its event loop. */
 export interface StatementSupervisor {
-  /** Resolves when all messages to the node are written, since none can be finished during the statement. */
+  /** Resolves when all messages to the node have been written. No write can complete while the statement runs. */
   flush(): Promise<void>;
   /** Aborts the signals of the statements that the node has cancelled. */
   pollCancellations(): void;
-  /** Called repeatedly with true while the statement blocks the projection, and with false at its end. */
+  /** Called repeatedly with true while the statement blocks the projection, and with false when the statement ends. */
   reportBlocked(isBlocked: boolean): void;
-  /** Refuses the statement with this message, ends the process at once, and has the node start a new one. */
+  /** Fails the statement with this message, exits the process immediately, and asks the node to start a new one. */
   restart(message: string): void;
 }
 
@@ -41,13 +41,13 @@ interface EmbeddedParts {
   readonly backend: EmbeddedBackend;
   readonly memory: MemoryLimit;
   readonly folder: EmbeddedFolder;
-  /** Without one, statements have limits on memory and size but cannot be cancelled. */
+  /** Without a supervisor, statements still have memory and size limits but cannot be cancelled. */
   readonly supervisor: StatementSupervisor | undefined;
 }
 
 let timer: Promise<InterruptTimer> | undefined;
 
-/** One run of a statement, inside a transaction that is rolled back afterwards. */
+/** One execution of a statement, inside a transaction that is rolled back afterwards. */
 export class EmbeddedStatement {
   private readonly rows: BoundedRows;
   private error: messages.DatabaseError | undefined;
@@ -73,7 +73,7 @@ export class EmbeddedStatement {
       if (!this.rows.isTooLarge) parser.parse(bytes.slice(), (message) => this.receive(message));
       if (this.rows.isTooLarge) backend.requestCancel();
     };
-    // PGlite does all the work before it returns the promise.
+    // PGlite executes the statement synchronously, before it returns the promise.
     const execute = (): Promise<void> => pglite.execProtocolRawStream(this.request(), { onRawData });
     memory.maxBytes = MAX_MEMORY_BYTES;
     try {
@@ -115,7 +115,7 @@ export class EmbeddedStatement {
     if (this.rows.isTooLarge) return this.rows.table();
     if (this.error?.severity === 'ERROR') throw this.error;
     if (!this.error && this.completions === (this.statement.cursor === undefined ? 1 : 2)) return this.rows.table();
-    // PGlite swallows a failure of the WebAssembly machine, such as a stack overflow. The session cannot go on then.
+    // PGlite swallows WebAssembly failures such as a stack overflow, after which the session is unusable.
     const message =
       this.error?.message ?? 'The statement or one of its values is nested too deeply for the embedded Postgres.';
     if (this.parts.backend.canShutDown) this.restart(message);
@@ -133,7 +133,7 @@ export class EmbeddedStatement {
       this.restart('The statement was cancelled.');
   }
 
-  /** The statement has only read, so a shutdown in the middle of it keeps all rows. */
+  /** The statement is read-only, so shutting down in the middle of it loses no data. */
   private restart(message: string): void {
     const { backend, folder, memory, supervisor } = this.parts;
     if (!supervisor) return;

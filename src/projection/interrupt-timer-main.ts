@@ -1,4 +1,4 @@
-/** The program of the thread that {@link InterruptTimer} starts. */
+/** Entry point of the worker thread that {@link InterruptTimer} starts. */
 import { Session } from 'node:inspector';
 import { parentPort, workerData } from 'node:worker_threads';
 import { type InterruptTimerData } from './interrupt-timer';
@@ -13,7 +13,7 @@ function interrupt(): void {
     session.connectToMainThread();
   }
   const current = session;
-  // The next interrupt is scheduled when this one was handled, so that they never pile up.
+  // Schedule the next interrupt only after this one has been handled, so that they never pile up.
   current.post('Runtime.evaluate', { expression }, () => {
     if (session === current) timer = setTimeout(interrupt, intervalMs);
   });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 
 export interface InterruptTimerData {
-  /** What the main thread evaluates at each interrupt. */
+  /** The expression that the main thread evaluates on each interrupt. */
   readonly expression: string;
   readonly intervalMs: number;
 }
@@ -12,9 +12,9 @@ export const INTERRUPT_INTERVAL_MS = 50;
 const HANDLER = 'ledger-node.interrupt';
 
 /**
- * A timer that fires while the main thread is busy in synchronous code, as a signal would. WebAssembly has no signals,
- * and its memory is not shared with other threads. But V8 handles the messages of an inspector session in the middle
- * of any loop, so a thread sends such messages. The session is internal to the process and opens no port.
+ * A timer that fires while the main thread is busy in synchronous code, like a signal. WebAssembly has no signals, and
+ * its memory is not shared with other threads. However, V8 handles inspector messages even in the middle of a loop, so
+ * a worker thread sends such messages. The inspector session is internal to the process and opens no port.
  */
 export class InterruptTimer {
   private handler: (() => void) | undefined;
@@ -23,7 +23,7 @@ export class InterruptTimer {
     Object.assign(globalThis, { [Symbol.for(HANDLER)]: () => this.handler?.() });
   }
 
-  /** A process has at most one. */
+  /** Starts the timer thread. A process may have at most one timer. */
   static async start(): Promise<InterruptTimer> {
     const workerData: InterruptTimerData = {
       expression: `globalThis[Symbol.for('${HANDLER}')]()`,

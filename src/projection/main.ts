@@ -1,6 +1,6 @@
 /**
- * The program of the projection's process. The node starts it ({@link ProjectionProcess}); it talks to the node and to
- * the database only, and ends when the node is gone.
+ * Entry point of the projection process, which the node starts through {@link ProjectionProcess}. It communicates only
+ * with the node and the database, and exits when the node is gone.
  */
 import { readdirSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
@@ -22,10 +22,12 @@ import { NamedSchema } from './schema/named-schema';
 import { schemaOf, separateSchemas, uniteSchemas } from './schema/united-schema';
 import { type MigrationSteps } from './session';
 
-/** Milliseconds. */
+/** Bounds of the backoff between projector retries. */
 const FIRST_RETRY = 250;
 const LONGEST_RETRY = 15_000;
-/** Milliseconds for closing the database after the node is gone. Until then a new node has to wait for the folder. */
+/**
+ * Time allowed for closing the database after the node has exited. A new node must wait that long at most to open it.
+ */
 const ORPHAN_DEADLINE = 30_000;
 
 async function main(): Promise<void> {
@@ -37,10 +39,10 @@ async function main(): Promise<void> {
     () => stop.abort(),
     (request, signal) => (desk ? desk.read(request, signal) : Promise.reject(notYet)),
   );
-  // Ctrl-C and a service manager signal this process as well, but the node decides when it ends.
+  // Ctrl-C and service managers signal this process too. Ignore them, because the node decides when it exits.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
   process.once('disconnect', () => stop.abort());
-  // A node that runs while another version is installed starts this program without the argument.
+  // The argument is missing if an older node is still running after this version was installed.
   const [, , lifeline] = process.argv;
   if (lifeline !== undefined) {
     endWithNode({ lifeline: Number(lifeline), graceMs: ORPHAN_DEADLINE, cancellations: link.cancellations.sender });
@@ -62,7 +64,7 @@ async function main(): Promise<void> {
   if (process.connected) process.disconnect();
 }
 
-/** @param opened where the database is put while it is open */
+/** @param opened receives the database while it is open */
 async function project(
   config: ProjectionConfig,
   link: NodeLink,
@@ -108,7 +110,7 @@ async function openDatabase(target: ProjectionTarget, schema: string, link: Node
   return schema === 'ledger' ? database : new NamedSchema(database, schema);
 }
 
-/** The views over all partitions. */
+/** Returns migration hooks that drop the views over all partitions beforehand and recreate them afterwards. */
 function unionIn(url: string, partitions: number): MigrationSteps {
   const connected = async (work: (database: Database) => Promise<void>): Promise<void> => {
     const database = await PostgresDatabase.connect(url);
@@ -121,8 +123,8 @@ function unionIn(url: string, partitions: number): MigrationSteps {
 }
 
 /**
- * Consensus comes first on a busy machine. On Linux each thread has a priority of its own, and V8 has already started
- * some.
+ * Lowers the process priority so that consensus comes first on a busy machine. On Linux each thread has its own
+ * priority, and V8 has already started some threads.
  */
 function lowerPriority(): void {
   const low = constants.priority.PRIORITY_BELOW_NORMAL;

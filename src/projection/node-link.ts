@@ -6,18 +6,18 @@ import { type FromChild, HEARTBEAT, type ProjectionConfig, type ToChild } from '
 import { type ReadAnswer, ReadRefusedError, type ReadRequest } from './read-rows';
 import { type Fetched, type ProjectionSource, type ProjectionStatus } from './source';
 
-/**
- * Milliseconds between reports of progress, since reads may be waiting for it. A change of state is reported at once.
- */
+/** Interval between progress reports. It is short because reads may be waiting. State changes are reported at once. */
 const REPORT_INTERVAL = 25;
 const BLOCKED = 'a long SQL statement is using the embedded Postgres; it is cancelled at its timeout';
 
-/** @returns the answer, rejects with a {@link HistoryRefusal} */
+/** Runs a history query. Rejects with a {@link HistoryRefusal}. */
 type Answerer = (question: HistoryQuestion, needs: AsOf, deadlineMs: number) => Promise<object>;
 
-/** The projection's end of the IPC channel: fetches batches from the node, reports progress, and takes questions. */
+/**
+ * The projection's end of the IPC channel. It fetches batches from the node, reports progress, and receives queries.
+ */
 export class NodeLink implements ProjectionSource, StatementSupervisor {
-  /** Resolves when the node has sent it. */
+  /** Resolves when the node has sent the configuration. */
   readonly configuration: Promise<ProjectionConfig>;
   readonly cancellations = new Cancellations();
   private group = 0;
@@ -26,7 +26,7 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
   private latest: ProjectionStatus | undefined;
   private reported: ProjectionStatus | undefined;
   private reportedAt = 0;
-  /** Replaces `latest` while a statement blocks the projector. */
+  /** The status to report instead of `latest` while a statement blocks the projector. */
   private blocked: ProjectionStatus | undefined;
   /** Resolves when the last message has been written. */
   private sent: Promise<void> = Promise.resolve();
@@ -35,8 +35,8 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
   private give!: (answerer: Answerer) => void;
 
   /**
-   * @param onStop called when the node wants this process to end
-   * @param read answers somebody's question about the rows
+   * @param onStop called when the node wants this process to exit
+   * @param read runs a user's SQL statement
    */
   constructor(onStop: () => void, read: (request: ReadRequest, signal: AbortSignal) => Promise<ReadAnswer>) {
     this.answerer = new Promise((resolve) => (this.give = resolve));
@@ -62,7 +62,7 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
     this.timer = setInterval(() => this.report(), REPORT_INTERVAL);
   }
 
-  /** Sets who answers questions about history. Earlier questions have waited for this. */
+  /** Sets the handler for history queries. Queries that arrive earlier wait until it is set. */
   answerWith(answerer: Answerer): void {
     this.give(answerer);
   }
@@ -108,7 +108,7 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
     process.kill(process.pid, 'SIGKILL');
   }
 
-  /** Reports for the last time and lets the process end. */
+  /** Sends a final status report and stops the timer, so that the process can exit. */
   close(): void {
     clearInterval(this.timer);
     this.report();
@@ -154,7 +154,7 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
   }
 
   private send(message: FromChild): void {
-    // Without a channel the node is gone, and this process is ending.
+    // A closed channel means that the node is gone and this process is about to exit.
     if (!process.connected) return;
     this.sent = new Promise((resolve) => process.send?.(message, undefined, undefined, () => resolve()));
   }

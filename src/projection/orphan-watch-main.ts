@@ -1,10 +1,10 @@
-/** The program of the thread that {@link endWithNode} starts. */
+/** Entry point of the worker thread that {@link exitWithNode} starts. */
 import { Socket } from 'node:net';
 import { workerData } from 'node:worker_threads';
 import { type LifelineMessage } from './cancellations';
 import { type OrphanWatchData } from './orphan-watch';
 
-/** The grace is counted in steps and not on a clock, since a process that was suspended could not close either. */
+/** The grace period is counted in timer ticks, not clock time, so that time spent suspended does not use it up. */
 const STEPS = 30;
 
 const { lifeline, graceMs, cancellations } = workerData as OrphanWatchData;
@@ -18,7 +18,7 @@ function endSoon(): void {
   }, graceMs / STEPS);
 }
 
-// The node writes one line for each read that it cancels. An error, too, means that it is gone; `close` follows.
+// The node writes one line per cancelled read. A socket error also means that the node is gone, and `close` follows.
 let unfinished = '';
 new Socket({ fd: lifeline, readable: true, writable: false })
   .setEncoding('ascii')

@@ -2,17 +2,17 @@ import { join } from 'node:path';
 import { type MessagePort, Worker } from 'node:worker_threads';
 
 export interface OrphanWatchData {
-  /** File descriptor of a pipe whose other end only the node has. */
+  /** File descriptor of a pipe whose other end is held only by the node, so it closes when the node exits. */
   readonly lifeline: number;
-  /** Milliseconds from the node's end to that of this process. */
+  /** Time between the node's exit and the killing of this process. */
   readonly graceMs: number;
-  /** Receives what the node writes to the pipe, and its end. See {@link Cancellations}. */
+  /** Receives the messages that the node writes to the pipe, and a notice when it closes. See {@link Cancellations}. */
   readonly cancellations?: MessagePort;
 }
 
 /**
- * Kills this process if it outlives its node. A thread of its own watches, since a crashed WebAssembly machine can keep
- * the main thread in a loop for ever.
+ * Kills this process if it outlives its node. The check runs on a separate thread, since a crashed WebAssembly module
+ * can keep the main thread in an endless loop.
  */
 export function endWithNode(data: OrphanWatchData): void {
   const watch = new Worker(join(__dirname, 'orphan-watch-main.js'), {

@@ -12,12 +12,12 @@ export function sleep(ms: number, signal: AbortSignal): Promise<void> {
   });
 }
 
-/** Lets the event loop serve sockets and files once. */
+/** Yields to the event loop once, so that pending I/O is handled. */
 export function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Milliseconds between attempts: doubling up to a limit, with some jitter so that callers spread out. */
+/** Exponential backoff in milliseconds: the delay doubles up to a limit, with jitter so that retries spread out. */
 export class Backoff {
   private attempts = 0;
 

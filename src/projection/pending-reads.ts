@@ -4,11 +4,11 @@ import { cancelledRead, lateRead, type ReadAnswer, ReadRefusedError } from './re
 interface PendingRead {
   readonly resolve: (answer: ReadAnswer) => void;
   readonly reject: (error: Error) => void;
-  /** Stops watching the timeout and the caller's signal. */
+  /** Clears the timeout and removes the listener from the caller's signal. */
   readonly release: () => void;
 }
 
-/** The reads that the node has sent to the projection's process. */
+/** Tracks the reads that the node has sent to the projection process. */
 export class PendingReads {
   private readonly reads = new Map<number, PendingRead>();
   private last = 0;
@@ -16,7 +16,10 @@ export class PendingReads {
   /** @param cancel tells the process that the read with this number is no longer wanted */
   constructor(private readonly cancel: (number: number) => void) {}
 
-  /** @param send given the number of the read. Rejects with {@link ReadRefusedError} */
+  /**
+   * Registers a read and waits for its result. Rejects with {@link ReadRefusedError}.
+   * @param send sends the read under the number that was assigned to it
+   */
   add(timeoutMs: number, signal: AbortSignal | undefined, send: (number: number) => void): Promise<ReadAnswer> {
     if (signal?.aborted) return Promise.reject(cancelledRead());
     const number = ++this.last;
@@ -33,14 +36,14 @@ export class PendingReads {
     });
   }
 
-  /** Drops the answer if the read was cancelled. */
+  /** Delivers a response. The response is dropped if its read was cancelled. */
   settle(message: Extract<FromChild, { number: number }>): void {
     const read = this.take(message.number);
     if (message.type === 'readFailed') read?.reject(new ReadRefusedError(message.reason, message.message));
     else read?.resolve(message);
   }
 
-  /** Cancels all reads, since the process is ending or gone. */
+  /** Cancels all reads because the process is stopping or has exited. */
   failAll(why: string): void {
     for (const number of [...this.reads.keys()]) this.fail(number, new ReadRefusedError('unavailable', why));
   }

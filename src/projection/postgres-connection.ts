@@ -1,6 +1,6 @@
 /**
- * Connects to the Postgres that a URL names: hosts, TLS and authentication, and what there is to know about the other
- * end.
+ * Connects to the Postgres server in a URL. Handles multiple hosts, TLS and authentication, and detects connection
+ * poolers and standbys.
  */
 import { isIP } from 'node:net';
 import { Client } from 'pg';
@@ -8,33 +8,34 @@ import { DatabaseLostError } from './database';
 import { parsePostgresUrl, type PostgresHost, type PostgresSettings, type SslMode } from './postgres-url';
 
 interface ConnectOptions {
-  /** What the server shows of the connection. */
+  /** The `application_name` that the server shows for the connection. */
   readonly name: string;
-  /** Milliseconds for each host. */
+  /** Connection timeout per host, in milliseconds. */
   readonly connectTimeout: number;
 }
 
 export interface PostgresConnection {
   readonly client: Client;
   /**
-   * A pooler stands between (PgBouncer, Supavisor, Neon's …): each transaction may run in another session, which an
-   * application has before it and after it.
+   * True if the connection goes through a pooler such as PgBouncer, Supavisor or Neon's. Each transaction may then run
+   * in a different session, which other applications use before and after it.
    */
   readonly isPooled: boolean;
-  /** It takes no writes. */
+  /** True if the server is a standby, which accepts no writes. */
   readonly isStandby: boolean;
-  /** Such as 170004. */
+  /** The server's `server_version_num`, such as 170004. */
   readonly serverVersion: number;
 }
 
-/** Milliseconds of silence after which a connection is probed, so that one that a firewall has dropped is noticed. */
+/** Idle time before TCP keep-alive probes start, so that a connection dropped by a firewall is detected. */
 const KEEP_ALIVE_AFTER = 15_000;
-/** Everything as Postgres prints it. */
+/** A type parser that leaves every value as the text that Postgres sends. */
 const asText = () => (value: string) => value;
 
 /**
- * The first host that takes writes; if none does, the first standby that answers, for whoever only reads.
- * @throws DatabaseLostError when nothing answers
+ * Connects to the first host that accepts writes. If none does, it returns the first reachable standby, which is enough
+ * for read-only callers.
+ * @throws DatabaseLostError if no host is reachable
  */
 export async function connectToPostgres(url: string, options: ConnectOptions): Promise<PostgresConnection> {
   const settings = parsePostgresUrl(url);
@@ -57,7 +58,10 @@ export async function connectToPostgres(url: string, options: ConnectOptions): P
   throw new DatabaseLostError(`Postgres cannot be reached: ${failures.join('; ')}.`);
 }
 
-/** A refused connection to a name with several addresses is an AggregateError, which has no message of its own. */
+/**
+ * Returns an error's message. A refused connection to a name with several addresses yields an AggregateError, which has
+ * no message of its own.
+ */
 export function reasonOf(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(reasonOf).join('; ');
   return error instanceof Error ? error.message : String(error);
@@ -83,8 +87,8 @@ async function connectToHost(
 }
 
 /**
- * Whether to encrypt, in the order in which it is tried, as libpq does it. Where the URL doesn't say: within one
- * machine encryption only costs time.
+ * Returns the encryption settings to try, in libpq's order. Without an `sslmode`, loopback connections try plaintext
+ * first, because encryption within one machine only costs time.
  */
 function attemptsFor(mode: SslMode | undefined, { host }: PostgresHost): readonly boolean[] {
   if (host.startsWith('/')) return [false];
@@ -119,12 +123,14 @@ function clientFor(
     keepAliveInitialDelayMillis: KEEP_ALIVE_AFTER,
     types: { getTypeParser: asText as never },
   });
-  // Whoever uses a connection that was lost while it was idle is told then.
+  // Ignore errors on an idle connection: the next query on it reports the failure.
   client.on('error', () => undefined);
   return client;
 }
 
-/** @param timeout milliseconds: a pooler may let us in and then have no session to spare */
+/**
+ * @param timeout in milliseconds. It covers the first query too, since a pooler may accept us but have no free session.
+ */
 async function open(client: Client, requiresChannelBinding: boolean, timeout: number): Promise<PostgresConnection> {
   const giveUp = (why: string): unknown => client.connection.stream.destroy(new Error(why));
   const late = setTimeout(() => giveUp(`no answer within ${timeout / 1000} s`), timeout);
@@ -137,7 +143,7 @@ async function open(client: Client, requiresChannelBinding: boolean, timeout: nu
     const { pid, standby, version } = rows[0] ?? { pid: '', standby: '', version: '' };
     return {
       client,
-      // A pooler makes up the process id that it gives to its clients.
+      // A pooler reports a made-up process id to its clients, which differs from that of the real backend.
       isPooled: Number(pid) !== (client as Client & { readonly processID: number | null }).processID,
       isStandby: standby === 'true',
       serverVersion: Number(version),
@@ -147,7 +153,10 @@ async function open(client: Client, requiresChannelBinding: boolean, timeout: nu
   }
 }
 
-/** Otherwise the driver would send a password to a server that doesn't prove to be the one with the certificate. */
+/**
+ * Aborts the connection unless the server offers channel binding. Otherwise the driver would send the password to a
+ * server that has not proved that it owns the certificate.
+ */
 function demandChannelBinding({ connection }: Client, giveUp: (why: string) => unknown): void {
   let isOffered = false;
   const check = (): void => {

@@ -14,8 +14,8 @@ import { connectToPostgres, type PostgresConnection, reasonOf } from './postgres
 import { runOnServer } from './postgres-statement';
 
 /**
- * Milliseconds. No statement takes as long (but for those that come with a patience of their own), unless the server or
- * the way to it is gone.
+ * Default timeout for a response. An ordinary statement only reaches it if the server or the network has failed; slow
+ * statements pass their own timeout.
  */
 const ANSWER_DEADLINE = 120_000;
 const CONNECT_DEADLINE = 10_000;
@@ -24,8 +24,8 @@ const CLOSE_DEADLINE = 2_000;
 type Settings = Readonly<Record<string, string>>;
 
 /**
- * Whatever the role, the database or the server has set, these hold. What a crash of the server loses is written again
- * from the log, together with the checkpoint, so a commit need not wait for the server's disk.
+ * Settings that override the defaults of the role, the database and the server. Commits need not wait for the server's
+ * disk, because rows lost in a server crash are lost together with their checkpoint and are written again from the log.
  */
 const SETTINGS: Settings = {
   search_path: 'pg_catalog',
@@ -34,13 +34,13 @@ const SETTINGS: Settings = {
   lock_timeout: '0',
   idle_in_transaction_session_timeout: '60s',
 };
-/** Settings that limit how long a transaction may take, from the version on that has them. */
+/** Transaction timeout settings, each with the first server version that supports it. */
 const NEWER_SETTINGS: readonly (readonly [version: number, settings: Settings])[] = [
   [170_000, { transaction_timeout: '0' }],
 ];
 /**
- * For a session of our own. The advisory lock of a projector that vanished without a word is free only when the server
- * notices: so it is asked to look after 15 s of silence, three times, 5 s apart.
+ * Settings for a direct connection without a pooler. If a projector disappears, its advisory lock is only released when
+ * the server notices, so the server sends three keep-alive probes, 5 s apart, after 15 s of silence.
  */
 const OWN_SESSION: readonly (readonly [version: number, settings: Settings])[] = [
   [0, { tcp_keepalives_idle: '15', tcp_keepalives_interval: '5', tcp_keepalives_count: '3' }],
@@ -48,26 +48,26 @@ const OWN_SESSION: readonly (readonly [version: number, settings: Settings])[] =
 ];
 
 /**
- * SQLSTATEs with which a server or a pooler ends the session: connection exceptions, timeouts of idle sessions, and
- * shutdowns. The severity doesn't tell: it is translated.
+ * SQLSTATEs with which a server or pooler ends the session: connection exceptions, idle timeouts and shutdowns. The
+ * error's severity cannot be used for this, because it is localized.
  */
 const ENDS_SESSION = /^(08|57P0[1-5]$|25P0[34]$)/;
 
 export interface PostgresOptions {
-  /** What the server shows of the connection. */
+  /** The `application_name` that the server shows for the connection. */
   readonly name?: string;
-  /** Beside those that every session of this program has. */
+  /** Session settings in addition to the defaults. */
   readonly settings?: Settings;
-  /** Milliseconds for each host. */
+  /** Connection timeout per host. */
   readonly connectDeadline?: number;
-  /** Milliseconds for a statement that doesn't come with a patience of its own. */
+  /** Response timeout for statements that do not specify their own. */
   readonly answerDeadline?: number;
 }
 
 /**
- * A {@link Database} on a Postgres server, through one connection. Behind a pooler the session belongs to others before
- * and after each transaction: so settings are those of the transaction there, statements have no names, and each
- * statement is a transaction.
+ * A {@link Database} on a Postgres server, over a single connection. Behind a pooler, other clients use the session
+ * between transactions. In that case settings are applied per transaction, prepared statements are unnamed, and every
+ * statement runs in a transaction.
  */
 export class PostgresDatabase implements Database {
   readonly persistence = 'LOGGED';
@@ -91,7 +91,7 @@ export class PostgresDatabase implements Database {
 
   /**
    * @param url `postgres://…`
-   * @throws DatabaseLostError when nothing answers there
+   * @throws DatabaseLostError if the server is unreachable
    */
   static async connect(url: string, options: PostgresOptions = {}): Promise<PostgresDatabase> {
     const {
@@ -110,7 +110,7 @@ export class PostgresDatabase implements Database {
     return database;
   }
 
-  /** Whether the connection can still be used, as far as is known without asking the server. */
+  /** True if the connection is known to be unusable. This does not contact the server. */
   get isLost(): boolean {
     return this.lost !== undefined;
   }
@@ -127,7 +127,7 @@ export class PostgresDatabase implements Database {
     return this.alone((transaction) => transaction.script(sql, patience));
   }
 
-  /** As `query`, for a statement that is asked often: a session of our own plans it once. */
+  /** Like `query`, for a frequently used statement. On a direct connection it is prepared only once. */
   prepared(name: string, sql: string, parameters: readonly (string | null)[]): Promise<QueryResult> {
     return this.isPooled ? this.query(sql, parameters) : this.runOne(sql, parameters, name);
   }
@@ -138,7 +138,7 @@ export class PostgresDatabase implements Database {
       await this.run(this.begin);
       result = await work(this.statements);
     } catch (error) {
-      // A connection that is gone has rolled back by itself.
+      // If the connection is lost, the server has already rolled back.
       if (!this.isLost) await this.run('ROLLBACK');
       throw error;
     }
@@ -146,12 +146,12 @@ export class PostgresDatabase implements Database {
     return result;
   }
 
-  /** A server has a background of its own for this. */
+  /** Does nothing, because a server has background processes for maintenance. */
   async maintain(): Promise<void> {}
 
-  /** Also after an error, so that the server frees the session's locks. */
+  /** Must be called even after an error, so that the server releases the session's locks. */
   async close(): Promise<void> {
-    const late = setTimeout(() => this.cut('the server did not say good-bye in time'), CLOSE_DEADLINE);
+    const late = setTimeout(() => this.cut('the server did not close the connection in time'), CLOSE_DEADLINE);
     try {
       await this.client.end();
     } finally {
@@ -194,13 +194,13 @@ export class PostgresDatabase implements Database {
     return new Promise((resolve, reject) => {
       stream.once('error', reject);
       stream.once('finish', () => resolve(stream.rowCount));
-      // The pieces are in memory anyway: waiting for the socket between them would save none.
+      // Backpressure is ignored: the chunks are already in memory, so waiting for the socket would save nothing.
       for (const piece of rows) stream.write(piece);
       stream.end();
     });
   }
 
-  /** Passes the answer on; makes a lost or silent connection a {@link DatabaseLostError}. */
+  /** Runs a request with a timeout, and turns a lost or unresponsive connection into a {@link DatabaseLostError}. */
   private async answered<T>(ask: () => Promise<T>, patience = this.answerDeadline): Promise<T> {
     const late = setTimeout(() => this.cut(`it has not answered for ${patience / 1000} s`), patience);
     try {
@@ -228,8 +228,8 @@ function setAll(scope: 'LOCAL' | 'SESSION', settings: Settings): string {
 }
 
 /**
- * By the protocol that takes one statement: without parameters the driver would use the other one, where `SELECT 1;
- * COMMIT; DROP …` is three.
+ * Forces the extended protocol, which allows only one statement. Without parameters the driver would use the simple
+ * protocol, which runs `SELECT 1; COMMIT; DROP …` as three statements.
  */
 function oneStatement(text: string, parameters: readonly (string | null)[]) {
   return { text, values: [...parameters], queryMode: 'extended' };

@@ -1,7 +1,7 @@
 import { DatabaseLostError } from './database';
 import { PostgresDatabase, type PostgresOptions } from './postgres-database';
 
-/** Milliseconds that a connection is kept that nobody uses. */
+/** How long an idle connection is kept open. */
 const KEPT_IDLE = 30_000;
 
 interface IdleConnection {
@@ -9,7 +9,7 @@ interface IdleConnection {
   readonly expiry: NodeJS.Timeout;
 }
 
-/** Connections for reads, kept for a while. How many are in use at a time is for the callers to limit. */
+/** A pool of connections for reads. It does not limit how many are in use; callers must do that. */
 export class PostgresPool {
   private readonly idle: IdleConnection[] = [];
   private isClosed = false;
@@ -19,7 +19,7 @@ export class PostgresPool {
     private readonly options: PostgresOptions,
   ) {}
 
-  /** @param read changes nothing, so it may be done again where a kept connection turns out to be lost */
+  /** @param read must be read-only, because it is retried if a pooled connection turns out to be dead */
   async use<T>(read: (database: PostgresDatabase) => Promise<T>): Promise<T> {
     const kept = this.take();
     if (kept) {
@@ -27,7 +27,7 @@ export class PostgresPool {
         return await this.useOnce(kept, read);
       } catch (error) {
         if (!(error instanceof DatabaseLostError)) throw error;
-        // The server was restarted, so the others are lost as well.
+        // The server has probably restarted, so the other idle connections are dead as well.
         await this.closeIdle();
       }
     }

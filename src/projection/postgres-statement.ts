@@ -45,7 +45,7 @@ export async function runOnServer(
   const wasRunning = !query.ended.aborted;
   for (let attempt = 0; attempt < CANCEL_ATTEMPTS && !query.ended.aborted; attempt++) {
     await sendCancelRequest(client as KeyedClient);
-    // The paused connection cannot report the end of the statement.
+    // A paused connection cannot report the end of the statement, so there is no point in waiting for it.
     if (rows.isTooLarge) break;
     await sleep(CANCEL_INTERVAL_MS, query.ended);
   }
@@ -57,7 +57,7 @@ export async function runOnServer(
   return rows.table();
 }
 
-/** A query for the driver that reads a limited number of rows and keeps none of them itself. */
+/** A driver query that streams a limited number of rows to {@link BoundedRows} instead of buffering them. */
 class StreamedQuery implements Submittable {
   error: Error | undefined;
   private readonly ending = new AbortController();
@@ -92,7 +92,7 @@ class StreamedQuery implements Submittable {
   }
 
   handleError(error: Error): void {
-    // Postgres calls a wrong number of parameters a protocol violation, but the connection stays usable.
+    // Postgres reports a wrong number of parameters as a protocol violation, but the connection stays usable.
     const isAboutParameters = error instanceof DatabaseError && error.routine === 'exec_bind_message';
     this.error = isAboutParameters ? new StatementError(UNDEFINED_PARAMETER, error.message) : error;
     this.ending.abort();
@@ -102,13 +102,13 @@ class StreamedQuery implements Submittable {
     this.ending.abort();
   }
 
-  // The driver calls these too. ReadyForQuery follows each of them.
+  // The driver requires these handlers. They can be empty, because ReadyForQuery follows each of these messages.
   handleCommandComplete(): void {}
   handlePortalSuspended(): void {}
 }
 
 /**
- * Resolves when the server has closed the request's connection, which is its only answer. If the request cannot be
+ * Resolves when the server closes the cancel request's connection, which is its only response. If the request cannot be
  * delivered, `statement_timeout` still ends the statement.
  */
 function sendCancelRequest({ host, port, processID, secretKey }: KeyedClient): Promise<void> {

@@ -1,6 +1,6 @@
 /**
- * Reads `--database-url` the way libpq reads a connection URI (PostgreSQL's documentation, "Connection Strings"). What
- * the URL leaves out comes from the `PG…` variables.
+ * Parses `--database-url` the way libpq parses a connection URI (PostgreSQL manual, "Connection Strings"). Values that
+ * the URL omits come from the `PG…` environment variables.
  */
 import { readFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
@@ -8,24 +8,24 @@ import { userInfo } from 'node:os';
 import { type ConnectionOptions } from 'node:tls';
 
 export interface PostgresHost {
-  /** A name, an address, or the folder of a Unix socket. */
+  /** A host name, an IP address, or the directory of a Unix socket. */
   readonly host: string;
   readonly port: number;
 }
 
 export interface PostgresSettings {
-  /** Tried in this order. */
+  /** The hosts, in the order in which they are tried. */
   readonly hosts: readonly PostgresHost[];
   readonly user: string;
-  /** Undefined: looked up in `~/.pgpass`. */
+  /** If undefined, the driver looks the password up in `~/.pgpass`. */
   readonly password: string | undefined;
   readonly database: string;
-  /** Undefined: the URL doesn't say, so it depends on the host. */
+  /** Undefined if the URL does not specify it, in which case the default depends on the host. */
   readonly sslMode: SslMode | undefined;
-  /** The certificates, and what is checked of the server's. */
+  /** The certificates, and how the server's certificate is verified. */
   readonly tls: ConnectionOptions;
   readonly requiresChannelBinding: boolean;
-  /** Milliseconds for each host; undefined: the caller's default. */
+  /** Connection timeout per host in milliseconds, or undefined to use the caller's default. */
   readonly connectTimeout: number | undefined;
   /** Command-line options for the server process. */
   readonly options: string | undefined;
@@ -34,7 +34,7 @@ export interface PostgresSettings {
 const SSL_MODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
 export type SslMode = (typeof SSL_MODES)[number];
 
-/** Says what is wrong with the URL and how to write it. Never quotes credentials. */
+/** The message says what is wrong with the URL and how to fix it. It never quotes credentials. */
 export class PostgresUrlError extends Error {
   override readonly name = 'PostgresUrlError';
 }
@@ -43,10 +43,10 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 const SCHEME = /^postgres(ql)?:\/\//;
 const DEFAULT_PORT = '5432';
-/** Characters of a bad value that an error quotes. */
+/** Maximum number of characters of an invalid value that an error message quotes. */
 const QUOTED = 40;
 
-/** The parameters of libpq that take effect, each with the variable that stands in for it. */
+/** The supported libpq parameters, each with the environment variable that provides its default. */
 const PARAMETERS = {
   host: 'PGHOST',
   port: 'PGPORT',
@@ -67,8 +67,8 @@ type Parameter = keyof typeof PARAMETERS;
 type Parameters = (name: Parameter) => string | undefined;
 
 /**
- * Accepted without effect, so that a string copied from a hosting provider or from an application works: they tune the
- * pool of another driver, or something that this program sets itself.
+ * Parameters that are accepted but ignored, so that a URL copied from a hosting provider or an application works. They
+ * configure another driver's pool, or something that this program sets itself.
  */
 const WITHOUT_EFFECT = new Set([
   ...['application_name', 'fallback_application_name', 'load_balance_hosts', 'sslsni', 'sslcompression'],
@@ -78,7 +78,7 @@ const WITHOUT_EFFECT = new Set([
   ...['statement_cache_size', 'prepared_statements', 'prepareThreshold', 'supa', 'workaround'],
 ]);
 
-/** @throws PostgresUrlError also where a certificate cannot be read */
+/** @throws PostgresUrlError if the URL is invalid or a certificate file cannot be read */
 export function parsePostgresUrl(url: string, environment: Environment = process.env): PostgresSettings {
   const { authority, user, password, database, query } = split(url);
   const given = new Map<string, string>([
@@ -114,8 +114,8 @@ interface UrlParts {
 }
 
 /**
- * Credentials end at the last `@` before the first `/`. So `#`, `?`, `:`, `@` and a single `%` may stand in a password
- * as they are; only `/` has to be written `%2F`.
+ * Splits the URL into its parts. Credentials end at the last `@` before the first `/`, so a password may contain `#`,
+ * `?`, `:`, `@` and a lone `%` unescaped. Only `/` must be written as `%2F`.
  */
 function split(url: string): UrlParts {
   if (!SCHEME.test(url)) throw new PostgresUrlError('it does not begin with postgres://');
@@ -138,16 +138,16 @@ function split(url: string): UrlParts {
   };
 }
 
-/** A `%` that two hexadecimal digits don't follow stands for itself. */
+/** Percent-decodes text. A `%` that is not followed by two hexadecimal digits is taken literally. */
 function decoded(text: string): string {
   try {
     return decodeURIComponent(text.replace(/%(?![0-9a-f]{2})/gi, '%25'));
   } catch {
-    throw new PostgresUrlError('a "%" in it begins something that is not UTF-8: write "%" itself as %25');
+    throw new PostgresUrlError('it contains a "%" escape that is not valid UTF-8: write "%" itself as %25');
   }
 }
 
-/** `ssl` is node-postgres' own way to say `sslmode`. */
+/** Parses the query string. It also accepts `ssl`, which is the node-postgres equivalent of `sslmode`. */
 function parametersOf(query: string): [string, string][] {
   const pairs = query.split('&').filter((pair) => pair !== '');
   return pairs.flatMap((pair): [string, string][] => {
@@ -157,7 +157,7 @@ function parametersOf(query: string): [string, string][] {
     if (Object.hasOwn(PARAMETERS, name) || name === 'ssl') return [[name, value]];
     if (name === 'client_encoding' && /^(utf-?8|unicode|auto)$/i.test(value)) return [];
     if (name === 'gssencmode' && value !== 'require') return [];
-    // With an unescaped "&" or "?" in a password, this name is a part of that password.
+    // Don't quote the name: it could be part of a password that contains an unescaped "&" or "?".
     if (/password=|@/i.test(query)) {
       throw new PostgresUrlError(
         'it has a parameter that this node does not support. In a password write "&" as %26, "/" as %2F and "?" as %3F. ' +
@@ -193,7 +193,7 @@ function hostsOf(authority: string, given: ReadonlyMap<string, string>, environm
     const port = Number((ports.length === 1 ? ports[0] : ports[i]) || environment['PGPORT'] || DEFAULT_PORT);
     if (Number.isInteger(port) && port >= 1 && port <= 65_535) return { host, port };
     throw new PostgresUrlError(
-      'what follows the ":" of a host is not a port from 1 to 65535. In a password write "/" as %2F and "@" as %40',
+      'the text after the ":" of a host is not a port from 1 to 65535. In a password write "/" as %2F and "@" as %40',
     );
   });
 }
@@ -202,12 +202,12 @@ function hostAndPort(text: string): { readonly host: string; readonly port: stri
   const parts = /^(?:\[(?<address>.*)\]|(?<name>[^:]*))(?::(?<port>.*))?$/s.exec(text)?.groups;
   const { address, name = '', port = '' } = parts ?? {};
   if (!parts || (address !== undefined && !isIPv6(address))) {
-    throw new PostgresUrlError('what it has in [ ] is not an IPv6 address');
+    throw new PostgresUrlError('the text in [ ] is not an IPv6 address');
   }
   return { host: address ?? decoded(name), port };
 }
 
-/** Whoever names a certificate wants it to count, so that alone means `verify-full`. */
+/** Determines the SSL mode. Specifying a certificate without a mode implies `verify-full`. */
 function sslModeOf(value: Parameters, ssl: string | undefined): SslMode | undefined {
   const mode = value('sslmode');
   if (mode === 'no-verify' || (mode === undefined && ssl === 'no-verify')) return 'require';
@@ -221,8 +221,8 @@ function sslModeOf(value: Parameters, ssl: string | undefined): SslMode | undefi
 }
 
 /**
- * Without a root certificate those that Node.js brings are trusted. They vouch for anybody, so `verify-ca` checks the
- * name then, too.
+ * Builds the TLS options. Without a root certificate, the CAs bundled with Node.js are trusted. Anyone can get a
+ * certificate from those, so in that case `verify-ca` also checks the host name.
  */
 function tlsOf(mode: SslMode | undefined, value: Parameters): ConnectionOptions {
   const [root, cert, key, passphrase] = [value('sslrootcert'), value('sslcert'), value('sslkey'), value('sslpassword')];

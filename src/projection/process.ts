@@ -12,44 +12,46 @@ import { type ReadAnswer, ReadRefusedError, type ReadRequest } from './read-rows
 import { type ProjectionSource, type ProjectionStatus, STANDING_BY } from './source';
 
 interface ProjectionProcessOptions {
-  /** What to project and where to. */
+  /** The group to project and the target database. */
   readonly config: ProjectionConfig;
   readonly source: ProjectionSource;
-  /** Called with every report, for logs and metrics. */
+  /** Called with every status report, for logs and metrics. */
   readonly onStatus?: (status: ProjectionStatus) => void;
-  /** Called with what the process printed before it ended unexpectedly, stack traces included. */
+  /** Called with the process's stderr output, including stack traces, after it has exited unexpectedly. */
   readonly onCrash?: (stderr: string) => void;
-  /** The program of the process; by default the one beside this file. */
+  /** Path of the process's entry point. Defaults to main.js next to this file. */
   readonly entry?: string;
-  /** Milliseconds that `stop` gives the process to close the database. */
+  /** Time that `stop` gives the process to close the database before killing it. */
   readonly stopDeadline?: number;
 }
 
-/** Milliseconds between starts of a process that ends by itself. */
+/** Bounds of the backoff between restarts after the process has exited unexpectedly. */
 const FIRST_RESTART = 500;
 const LONGEST_RESTART = 30_000;
 const STOP_DEADLINE = 5_000;
-/** Milliseconds without a sign of life before it is killed: a crashed WebAssembly machine can spin for ever. */
+/** The process is killed after this long without a message, since a crashed WebAssembly module can loop forever. */
 const SILENCE_DEADLINE = 180_000;
-/** The longest that a user's statement may run. In the embedded Postgres, the projection waits for it. */
+/** Maximum run time of a user's statement. It is lower for the embedded Postgres, where it blocks the projection. */
 const MAX_READ_MS = { embedded: 60_000, postgres: 600_000 };
-/** Milliseconds between checks of the checkpoint while another node writes the rows. */
+/** Interval between checks of the checkpoint while another node writes the projection. */
 const STANDBY_POLL_MS = 25;
 const KEPT_STDERR = 4_096;
-/** File descriptor, in the process, of a pipe that ends with this one. It carries the numbers of cancelled reads. */
+/**
+ * The child's file descriptor for the control pipe, which closes when the node exits and carries read cancellations.
+ */
 const LIFELINE = 4;
-/** Mebibytes of JavaScript's heap; buffers and WebAssembly's memory are bounded elsewhere. */
+/** Limit on the child's JavaScript heap. Buffers and WebAssembly memory are limited elsewhere. */
 const HEAP_LIMIT = 256;
 
-/** Processes that were told to stop. A node whose own stop takes too long exits before their deadline, and kills them. */
+/** Child processes that were told to stop. If the node exits before their stop timeout expires, it kills them. */
 const stopping = new Set<ChildProcess>();
 process.once('exit', () => {
   for (const child of stopping) child.kill('SIGKILL');
 });
 
 /**
- * The node's end of the projection. It runs in a process of its own, so that SQL never takes time or memory from
- * consensus, and is started again whenever it ends.
+ * The node's handle on the projection. The projection runs in a separate process, so that SQL never takes time or
+ * memory away from consensus, and is restarted whenever it exits.
  */
 export class ProjectionProcess {
   private child: ChildProcess | undefined;
@@ -81,19 +83,19 @@ export class ProjectionProcess {
     return this.latest;
   }
 
-  /** The process id while there is one. */
+  /** The child's process id, or undefined if it is not running. */
   get pid(): number | undefined {
     return this.child?.pid;
   }
 
   /**
-   * Reads the rows as they are now, however far behind. Rejects with {@link ReadRefusedError}.
+   * Runs a statement on the current projection, however far it lags. Rejects with {@link ReadRefusedError}.
    * @param signal cancels the statement
    */
   read(request: ReadRequest, signal?: AbortSignal): Promise<ReadAnswer> {
     const { child } = this;
     if (!child || !this.wanted) {
-      return Promise.reject(new ReadRefusedError('unavailable', `The projection does not run: ${this.latest.why}`));
+      return Promise.reject(new ReadRefusedError('unavailable', `The projection is not running: ${this.latest.why}`));
     }
     const timeoutMs = Math.min(request.timeoutMs, MAX_READ_MS[this.options.config.target.kind]);
     return this.reads.add(timeoutMs, signal, (number) =>
@@ -101,7 +103,7 @@ export class ProjectionProcess {
     );
   }
 
-  /** Resolves when the rows reflect the batch at `index`; rejects with {@link ReadRefusedError} after `timeoutMs`. */
+  /** Resolves when the batch at `index` has been projected. Rejects with {@link ReadRefusedError} after `timeoutMs`. */
   async reached(index: number, timeoutMs: number): Promise<void> {
     const until = performance.now() + timeoutMs;
     while (this.latest.checkpointIndex < index) {
@@ -114,8 +116,8 @@ export class ProjectionProcess {
   }
 
   /**
-   * Answers a question about history once the rows reflect what it needs.
-   * @param deadlineMs milliseconds from now on
+   * Runs a history query once the projection has reached the position `needs`.
+   * @param deadlineMs the timeout, in milliseconds from now
    * @throws HistoryRefusal
    */
   async ask<Q extends HistoryQuestion>(question: Q, needs: AsOf, deadlineMs: number): Promise<AnswerTo<Q>> {
@@ -124,7 +126,7 @@ export class ProjectionProcess {
       throw new HistoryRefusal('PAUSED', `The projection is paused: ${this.latest.why}.`);
     }
     return this.questions.ask(question, needs, deadlineMs, (message) => {
-      // Without a process the question waits for the one that is about to start.
+      // During a planned restart there is no child. The query is then sent to the new one when it starts.
       if (child) this.send(child, message);
     });
   }
@@ -135,13 +137,13 @@ export class ProjectionProcess {
     this.spawn();
   }
 
-  /** Resolves when the process is gone. It has time to close its database; after the deadline it is killed. */
+  /** Resolves when the process has exited. It gets time to close its database, and is killed after the stop timeout. */
   async stop(): Promise<void> {
     this.wanted = false;
     clearTimeout(this.restart);
     const { child } = this;
     if (child) {
-      // A statement that went on would keep the embedded database from closing in time.
+      // A running statement would keep the embedded database from closing in time.
       this.reads.failAll('The node is stopping.');
       this.send(child, { type: 'stop' });
       stopping.add(child);
@@ -164,11 +166,11 @@ export class ProjectionProcess {
     const paused = state === 'paused' ? ` It is paused: ${why}` : '';
     return new ReadRefusedError(
       'unavailable',
-      `The rows are at Raft index ${checkpointIndex}, and have not come to ${index} within ${Math.round(timeoutMs)} ms.${paused}`,
+      `The projection is at Raft index ${checkpointIndex} and did not reach ${index} within ${Math.round(timeoutMs)} ms.${paused}`,
     );
   }
 
-  /** Resolves with the next report, or after so many milliseconds. */
+  /** Resolves on the next status report, or after `ms` milliseconds. */
   private moved(ms: number): Promise<void> {
     return new Promise((resolve) => {
       const done = () => {
@@ -191,7 +193,7 @@ export class ProjectionProcess {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
     });
     this.child = child;
-    // A write fails only if the process is ending, and `close` follows.
+    // A write fails only if the process is exiting, and the `close` event handles that.
     this.lifeline = (child.stdio?.[LIFELINE] as Writable | undefined)?.on('error', () => undefined);
     this.heardAt = performance.now();
     this.watch = setInterval(() => this.killWhenSilent(child), HEARTBEAT);
@@ -221,7 +223,7 @@ export class ProjectionProcess {
     this.reads.failAll(
       this.startAgain
         ? 'The embedded Postgres is being restarted; try again soon.'
-        : `The process of the projection ended (${how}).`,
+        : `The projection process ended (${how}).`,
     );
     if (!this.startAgain || !this.wanted) this.questions.refuseAll(`its process ended (${how})`);
     if (!this.wanted) return;
@@ -263,14 +265,14 @@ export class ProjectionProcess {
   }
 
   private send(child: ChildProcess, message: ToChild): void {
-    // If the channel is closed, the process is ending, and `close` follows.
+    // If the channel is closed, the process is exiting, and the `close` event handles that.
     if (child.connected) child.send(message, () => undefined);
   }
 
   private killWhenSilent(child: ChildProcess): void {
     const silent = performance.now() - this.heardAt;
     if (silent < SILENCE_DEADLINE) return;
-    this.complaint = `it gave no sign of life for ${Math.round(silent / 1000)} s`;
+    this.complaint = `it sent no heartbeat for ${Math.round(silent / 1000)} s`;
     child.kill('SIGKILL');
   }
 

@@ -14,33 +14,34 @@ interface ProjectorOptions {
   readonly onMigration?: MigrationSteps | undefined;
   readonly source: ProjectionSource;
   readonly onStatus: (status: ProjectionStatus) => void;
-  /** Milliseconds since any fixed moment, never going back. */
+  /** A monotonic clock, in milliseconds. */
   readonly monotonic: () => number;
   readonly backoff: Backoff;
-  /** Offsets per part of `ledger.transfers`; the default suits large databases. */
+  /** Number of offsets per part of `ledger.transfers`. The default suits large databases. */
   readonly partOffsets?: number;
 }
 
-/** Bytes of batches in one answer of the node: it copies them on its main thread, in about a millisecond. */
+/** Size limit of one fetch. The node copies the batches on its main thread, which takes about a millisecond. */
 const FETCH_BYTES = 1024 * 1024;
-/** A transaction ends at these sizes, or when nothing more is waiting. */
+/** A change set is closed when it reaches one of these sizes, or when no more records are waiting. */
 const TRANSACTION_RECORDS = 65_536;
 const TRANSACTION_BYTES = 8 * 1024 * 1024;
-/** Milliseconds to wait for more records that are known to be committed. */
+/** Time to wait for more records that are known to be committed. */
 const GATHER = 20;
-/** The same while there is a backlog: more is certain to come, and belongs to the transaction that is under way. */
+/** The longer wait during a backlog, when more records are certain to arrive and should join the open transaction. */
 const GATHER_MANY = 1_000;
 /**
- * Milliseconds for a node that has just started to catch up with the checkpoint; a heartbeat of the leader is enough.
+ * Time allowed for a freshly started node's commit index to reach the checkpoint. One heartbeat from the leader is
+ * enough for that.
  */
 const BEHIND_PATIENCE = 5_000;
 const BEHIND_POLL = 250;
-/** Milliseconds over which the speed is measured. */
+/** Interval over which throughput is measured. */
 const SPEED_WINDOW = 1_000;
 
 /**
- * Follows the log and writes it to the database, starting from the database's own checkpoint. After any failure it
- * reports `paused` with the reason and starts again from there, so nothing is ever left out.
+ * Follows the log and writes it to the database, starting from the checkpoint stored there. After any failure it
+ * reports `paused` with the reason and resumes from the checkpoint, so no record is ever skipped.
  */
 export class Projector {
   private status: ProjectionStatus = {
@@ -56,8 +57,8 @@ export class Projector {
   constructor(private readonly options: ProjectorOptions) {}
 
   /**
-   * Runs until `signal` is aborted, then finishes what is in flight and closes the database.
-   * @throws DatabaseBrokenError if only a new process can go on
+   * Runs until `signal` is aborted, then finishes the work in flight and closes the database.
+   * @throws DatabaseBrokenError if the process has to be restarted
    */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
@@ -104,7 +105,8 @@ export class Projector {
   }
 
   /**
-   * Writes what has arrived and whatever follows, gathering the next records while the database writes the last ones.
+   * Writes `first` and the batches that follow it, collecting the next records while the database writes the previous
+   * ones.
    */
   private async writeBacklog(
     session: ProjectionSession,
@@ -118,7 +120,7 @@ export class Projector {
       for (let fetched: Fetched | undefined = from; fetched;) {
         await session.add(fold, fetched.batches);
         ahead = fetched.nextOffset - 1 - fold.lastOffset;
-        // Asked for now, so that the node answers while the database writes.
+        // Request the next batches now, so that the node responds while the database is writing.
         feed.request(fold.lastIndex + 1);
         const more: boolean = fold.lastIndex < fetched.commitIndex && fetched.batches.length > 0;
         fetched = more && !isFull(session, fold) ? await feed.take(signal, GATHER) : undefined;
@@ -145,8 +147,8 @@ export class Projector {
   }
 
   /**
-   * A node that has just started knows of fewer commits than before. That alone doesn't mean that its log is another
-   * one.
+   * Waits while the node's commit index is behind the checkpoint. This is normal just after the node has started, so it
+   * does not by itself mean that the log differs from the projected one.
    */
   private async waitBehind(
     session: ProjectionSession,
@@ -157,7 +159,7 @@ export class Projector {
     const now = this.options.monotonic();
     const why =
       `the database is at Raft index ${session.checkpoint.index}, this node's log is committed up to ` +
-      `${fetched.commitIndex} only: it goes on when the log is there again (if the log was restored from an older ` +
+      `${fetched.commitIndex} only: the projection resumes when the log has caught up (if the log was restored from an older ` +
       'state, rebuild the projection)';
     if (since !== undefined && now - since > BEHIND_PATIENCE) throw new Error(why);
     this.pause(why);

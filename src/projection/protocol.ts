@@ -1,7 +1,7 @@
 /**
- * The messages between the node and the projection's process, over Node's IPC channel (with advanced serialization, so
- * that buffers travel as bytes). The process asks for batches, so it never gets more than it can take. The node asks
- * about history, a bounded number of questions at a time ({@link AskedQuestions}).
+ * The messages between the node and the projection process. They use Node's IPC channel with advanced serialization, so
+ * that buffers are sent as bytes. The process pulls batches, which provides backpressure. The node sends a bounded
+ * number of history queries at a time ({@link PendingHistoryQueries}).
  */
 import { type AsOf, type HistoryQuestion } from '../ledger/history';
 import { type ProjectorIdentity } from './checkpoint';
@@ -12,30 +12,30 @@ import { type Fetched, type ProjectionStatus } from './source';
 
 export interface ProjectionConfig extends ProjectorIdentity {
   readonly target: ProjectionTarget;
-  /** Of the ledger. If there are several, each has a process of its own, and the target is a server. */
+  /** Number of ledger partitions. If there are several, each has its own process, and the target must be a server. */
   readonly partitions: number;
 }
 
 export type ToChild =
-  /** First of all. Not in the arguments or the environment: a URL may hold a password. */
+  /** Always the first message. The URL may contain a password, so it is not passed in arguments or the environment. */
   | ({ readonly type: 'configure' } & ProjectionConfig)
   | ({ readonly type: 'fetched'; readonly request: number } & Fetched)
   | { readonly type: 'fetchFailed'; readonly request: number; readonly message: string }
-  /** A user's statement. The process refuses more than it can take. {@link Cancellations} cancels one. */
+  /** A user's statement. The process refuses it if too many are waiting. See {@link Cancellations} for cancelling. */
   | ({ readonly type: 'read'; readonly number: number } & ReadRequest)
   | {
       readonly type: 'ask';
       readonly request: number;
       readonly question: HistoryQuestion;
       readonly needs: AsOf;
-      /** Milliseconds from now on. */
+      /** The timeout, in milliseconds from now. */
       readonly deadlineMs: number;
     }
-  /** Finish the transaction that is in flight, close, exit. */
+  /** Tells the process to finish the transaction in flight, close the database and exit. */
   | { readonly type: 'stop' };
 
 export type FromChild =
-  /** One outstanding at a time. */
+  /** Requests batches. At most one request is in flight at a time. */
   | {
       readonly type: 'fetch';
       readonly request: number;
@@ -45,9 +45,9 @@ export type FromChild =
     }
   | ({ readonly type: 'readDone'; readonly number: number } & ReadAnswer)
   | { readonly type: 'readFailed'; readonly number: number; readonly reason: ReadFailure; readonly message: string }
-  /** On every change, and every few seconds as a sign of life. */
+  /** Sent on every status change, and every few seconds as a heartbeat. */
   | { readonly type: 'status'; readonly status: ProjectionStatus }
-  /** An answer as JSON, which costs the node less than a structure would. */
+  /** The result of a history query as JSON, which is cheaper for the node to decode than a structured clone. */
   | { readonly type: 'answered'; readonly request: number; readonly answer: string }
   | {
       readonly type: 'notAnswered';
@@ -56,10 +56,11 @@ export type FromChild =
       readonly message: string;
     }
   /**
-   * The process ends as planned. Either it has created the embedded folder, which takes four times the memory that a
-   * fresh process needs, or it has shut Postgres down to end a statement.
+   * Announces a planned exit, after which the node restarts the process at once. Either the process has just created
+   * the embedded database, which leaves it with four times the memory of a fresh process, or it has shut Postgres down
+   * to stop a statement.
    */
   | { readonly type: 'startAgain' };
 
-/** Milliseconds between signs of life. */
+/** Interval between heartbeats from the projection process. */
 export const HEARTBEAT = 5_000;

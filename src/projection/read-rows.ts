@@ -1,27 +1,30 @@
-/** Runs a user's statement: a single one that only reads, with limits on rows, size and time. */
+/** Runs a single read-only user statement, with limits on rows, size and time. */
 import { QUERY_CANCELED } from './bounded-rows';
 import { type BoundedTable, type Database, DatabaseBrokenError, type Transaction } from './database';
 
 export interface ReadRequest {
-  /** One statement; `$1` … stand for the parameters. */
+  /** A single statement, with `$1`, `$2` and so on as placeholders for the parameters. */
   readonly sql: string;
   readonly parameters: readonly (string | null)[];
-  /** Rows of the answer at most. */
+  /** Maximum number of rows to return. */
   readonly maxRows: number;
-  /** Milliseconds. */
+  /** The statement is cancelled after this time. */
   readonly timeoutMs: number;
 }
 
-/** Values as Postgres prints them. */
+/** The result of a read. Values are text as Postgres prints them. */
 export interface ReadAnswer extends BoundedTable {
-  /** The last record and the last entry of the log that the rows reflect; -1 and 0: none. */
+  /** The last projected offset (-1 if there is none) and, in `index`, the last projected entry (0 if there is none). */
   readonly offset: number;
   readonly index: number;
-  /** The last record of each partition of the ledger. */
+  /** The last projected offset of each ledger partition. */
   readonly offsets: readonly number[];
 }
 
-/** `refused`: what was asked for is to blame. `late`: it took too long. `busy`: too many are being answered. */
+/**
+ * `refused`: the statement is invalid or not allowed. `late`: it timed out or was cancelled. `busy`: too many reads are
+ * waiting. `unavailable`: the projection cannot be read at the moment.
+ */
 export type ReadFailure = 'refused' | 'late' | 'busy' | 'unavailable';
 
 export class ReadRefusedError extends Error {
@@ -36,9 +39,9 @@ export class ReadRefusedError extends Error {
   }
 }
 
-/** An error message of Postgres can quote a value of any length. */
+/** Messages are truncated, because a Postgres error can quote a value of any length. */
 const MAX_MESSAGE_LENGTH = 1_000;
-/** Statements that cannot be used with a cursor. Every other one must be a query, or DECLARE refuses it. */
+/** Statements that cannot run through a cursor. Any other statement must be a query, or DECLARE rejects it. */
 const DIRECT = /^\s*(explain|show)\b/i;
 const CURSOR = 'asked';
 
@@ -52,7 +55,9 @@ export function cancelledRead(): ReadRefusedError {
 }
 
 interface ReadLimits {
-  /** By `performance.now()`. The statement is cancelled then, or when `signal` is aborted. */
+  /**
+   * The time, on the `performance.now()` clock, at which the statement is cancelled. Aborting `signal` cancels it too.
+   */
   readonly deadline: number;
   readonly signal: AbortSignal;
   readonly isOnServer: boolean;
@@ -71,10 +76,10 @@ export async function readRows(database: Database, request: ReadRequest, limits:
     if (error.code === QUERY_CANCELED) throw limits.signal.aborted ? cancelledRead() : lateRead(request.timeoutMs);
     throw new ReadRefusedError('refused', error.message.slice(0, MAX_MESSAGE_LENGTH), { cause: error });
   }
-  throw new Error('A transaction that throws its answer has returned.');
+  throw new Error('The read transaction committed, but it should always roll back.');
 }
 
-/** Thrown to roll the transaction back, so that nothing that the statement has set outlives it. */
+/** Carries the result out of the transaction. Throwing it rolls back any settings that the statement has changed. */
 class Answered extends Error {
   constructor(readonly rows: ReadAnswer) {
     super('answered');
@@ -86,9 +91,9 @@ async function answer(
   { sql, parameters, maxRows, timeoutMs }: ReadRequest,
   { deadline, signal, isOnServer }: ReadLimits,
 ): Promise<ReadAnswer> {
-  // One snapshot, so that the checkpoint belongs to the rows.
+  // Use a single snapshot, so that the reported checkpoint matches the rows.
   await transaction.query('SET TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY');
-  // A server ends the statement by itself if this process dies. The embedded Postgres has no timers.
+  // With this timeout a server stops the statement even if this process dies. The embedded Postgres has no timers.
   if (isOnServer) await transaction.query(`SET LOCAL statement_timeout = ${Math.max(1, Math.ceil(timeoutMs))}`);
   await transaction.query('SET LOCAL search_path = ledger, pg_catalog');
   const place = await placeOf(transaction);

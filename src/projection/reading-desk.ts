@@ -3,9 +3,9 @@ import { turn } from './pause';
 import { PostgresPool } from './postgres-pool';
 import { cancelledRead, type ReadAnswer, ReadRefusedError, type ReadRequest, readRows } from './read-rows';
 
-/** Connections for reads, beside the projector's own. */
+/** Maximum number of connections for reads, in addition to the projector's own. */
 const MAX_CONNECTIONS = 4;
-/** Reads that may wait for their turn. */
+/** Maximum number of reads that may wait for a free slot. */
 const MAX_WAITING = 64;
 const NEVER_ABORTED = new AbortController().signal;
 
@@ -16,7 +16,7 @@ export interface ReadingDesk {
   close(): Promise<void>;
 }
 
-/** On a server, over connections of its own, so that the projector isn't disturbed. */
+/** Runs reads on a Postgres server, over separate connections so that they do not block the projector. */
 export class ServerDesk implements ReadingDesk {
   private readonly pool: PostgresPool;
   private readonly queue = new ReadQueue(MAX_CONNECTIONS);
@@ -35,17 +35,17 @@ export class ServerDesk implements ReadingDesk {
   }
 }
 
-/** In the embedded database, which reads and the projector use in turns. */
+/** Runs reads in the embedded database, alternating with the projector. */
 export class EmbeddedDesk implements ReadingDesk {
   private readonly queue = new ReadQueue(1);
 
-  /** @param current the database while it is open */
+  /** @param currentDatabase returns the database, or undefined while it is not open */
   constructor(private readonly current: () => Database | undefined) {}
 
   read(request: ReadRequest, signal: AbortSignal = NEVER_ABORTED): Promise<ReadAnswer> {
     const limits = { deadline: performance.now() + request.timeoutMs, signal, isOnServer: false };
     return this.queue.run(signal, async () => {
-      // Batches and questions about history that arrived during the previous statement go first.
+      // Yield first, so that batches and history queries that arrived during the previous statement take priority.
       await turn();
       const database = this.current();
       if (database) return readRows(database, request, limits);
@@ -53,7 +53,7 @@ export class EmbeddedDesk implements ReadingDesk {
     });
   }
 
-  /** The projector closes it. */
+  /** Does nothing, because the projector owns the database and closes it. */
   async close(): Promise<void> {}
 }
 
@@ -72,7 +72,7 @@ class ReadQueue {
       return await read();
     } finally {
       const [next] = this.waiting;
-      // The next one takes this one's place, so the count stays.
+      // The next read inherits this read's slot, so the count does not change.
       if (next) next();
       else this.running--;
     }

@@ -1,4 +1,4 @@
-/** Makes all rows again from the log, beside the old ones, and switches at the end. */
+/** Rebuilds the whole projection from the log next to the existing one, and swaps the two at the end. */
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { type ProjectorIdentity, tryLock } from './checkpoint';
 import { type Database, PATIENCE_WITH_ROWS, type ProjectionTarget, type Queries } from './database';
@@ -12,43 +12,43 @@ import { type TransactionFold } from './rows/transaction-fold';
 interface RebuildOptions {
   readonly identity: ProjectorIdentity;
   readonly target: ProjectionTarget;
-  /** The log. When it has no more batches, the rows are complete. */
+  /** The log. The rebuild is complete when the source returns no more batches. */
   readonly source: ProjectionSource;
-  /** Told after each transaction. */
+  /** Called after each transaction with the number of records written so far. */
   readonly onProgress: (records: number) => void;
-  /** Offsets per part of `ledger.transfers`; the default suits large databases. */
+  /** Number of offsets per part of `ledger.transfers`. The default suits large databases. */
   readonly partOffsets?: number | undefined;
 }
 
 export interface Rebuilt {
   readonly records: number;
-  /** The last batch and the last record that the rows reflect. */
+  /** The index of the last projected batch and the offset of the last projected record. */
   readonly index: number;
   readonly offset: number;
 }
 
-/** Nothing was changed, for a reason that the operator can remove. */
+/** The rebuild was refused for a reason that the operator can fix. Nothing was changed. */
 export class RebuildRefusedError extends Error {
   override readonly name = 'RebuildRefusedError';
 }
 
-/** What the server shows of the connections. */
+/** The `application_name` that the server shows for the connections. */
 const NAME = 'ledger-node rebuild';
 const POOLED =
-  'There is a connection pooler in front of this Postgres, which cannot keep others out for as long as a rebuild takes: ' +
+  'There is a connection pooler in front of this Postgres, which cannot hold a lock for the duration of a rebuild: ' +
   'give --database-url the address of the server itself.';
-/** Where the tables are while they are built beside the live ones. */
+/** The schema in which the new tables are built while the live ones stay in use. */
 const SHADOW = 'ledger_rebuild';
-/** The schema that was in use, until it is dropped. */
+/** The name of the old schema between the swap and its removal. */
 const REPLACED = 'ledger_replaced';
 const FETCH_BYTES = 1024 * 1024;
-/** The size of a fold. The next one is gathered while the database writes the last one. */
+/** Size limits of one change set. The next change set is built while the database writes the previous one. */
 const TRANSACTION_RECORDS = 65_536;
 const TRANSACTION_BYTES = 32 * 1024 * 1024;
 
 /**
- * @throws RebuildRefusedError if a node projects into the database, the rows belong to another cluster, or other views
- * depend on them
+ * @throws RebuildRefusedError if a node is projecting into the database, the existing projection belongs to another
+ * cluster, or views in other schemas depend on it
  */
 export async function rebuild(options: RebuildOptions): Promise<Rebuilt> {
   const { target } = options;
@@ -69,7 +69,7 @@ async function rebuildServer(options: RebuildOptions, url: string): Promise<Rebu
       new NamedSchema(await PostgresDatabase.connect(url, { name: NAME }), SHADOW, 'ledger');
     const rebuilt = await fill(new NamedSchema(live, SHADOW, 'ledger'), options, openBeside);
     await live.transaction(async (transaction) => {
-      // Above all epochs so far, so that an old projector cannot go on.
+      // Raise the epoch above all earlier ones, so that an old projector is fenced off.
       await transaction.script(`
         DO $switch$ BEGIN
           IF to_regclass('ledger.checkpoint') IS NOT NULL THEN
@@ -87,7 +87,8 @@ async function rebuildServer(options: RebuildOptions, url: string): Promise<Rebu
 }
 
 /**
- * Part by part: a transaction locks each table and index that it drops, and a server has room for some thousand locks.
+ * Drops the table parts one at a time, because a transaction locks every table and index that it drops, and a server
+ * only has capacity for a few thousand locks.
  */
 async function dropSchema(live: Database, schema: string): Promise<void> {
   const { rows } = await live.query(
@@ -110,7 +111,7 @@ async function rebuildFolder(options: RebuildOptions, dir: string): Promise<Rebu
   } finally {
     await database.close();
   }
-  // After a crash between these two there is no folder, and the node makes a new one from the log.
+  // A crash between the two renames leaves no directory, in which case the node rebuilds it from the log.
   await rm(before, { recursive: true, force: true });
   await mkdir(dir, { recursive: true });
   await rename(dir, before);
@@ -119,7 +120,7 @@ async function rebuildFolder(options: RebuildOptions, dir: string): Promise<Rebu
   return rebuilt;
 }
 
-/** Fills an empty database. All records are waiting, so each part is filled first and indexed afterwards. */
+/** Fills an empty database. The whole log is available, so each table part is loaded first and indexed afterwards. */
 async function fill(
   database: Database,
   { identity, source, onProgress, partOffsets }: RebuildOptions,
@@ -128,7 +129,7 @@ async function fill(
   const { signal } = new AbortController();
   const options = { openBeside, partOffsets };
   const session = await ProjectionSession.open(database, identity, signal, () => undefined, options);
-  if (!session) throw new Error('A session that nobody aborted was not opened.');
+  if (!session) throw new Error('The projection session did not open, although it was not aborted.');
   let records = 0;
   const next = async (): Promise<TransactionFold | undefined> => {
     const fold = session.begin();
@@ -168,11 +169,11 @@ async function refuseToReplace(live: Queries, clusterId: string): Promise<void> 
   const [dependent] = (await live.query(DEPENDENTS)).rows;
   if (typeof dependent?.['names'] !== 'string') return;
   throw new RebuildRefusedError(
-    `These depend on tables that would be replaced: ${dependent['names']}. Drop them, and make them again afterwards.`,
+    `These depend on tables that would be replaced: ${dependent['names']}. Drop them, and recreate them afterwards.`,
   );
 }
 
-/** Other people's views on the schema, which would be dropped with it. */
+/** Finds views in other schemas that depend on the `ledger` schema and would be dropped with it. */
 const DEPENDENTS = `
 SELECT string_agg(DISTINCT format('%I.%I', n.nspname, c.relname), ', ') AS names
   FROM pg_depend d

@@ -19,33 +19,35 @@ import { type FetchedBatch } from './source';
 import { type TransferPart, TransferParts } from './rows/transfer-parts';
 import { type KnownRows, TransactionFold, type TransactionEnd } from './rows/transaction-fold';
 
-/** Milliseconds between two attempts to get the lock. */
+/** Interval between attempts to acquire the projector lock. */
 const STANDBY_POLL = 1_000;
-/** Milliseconds between two renewals of the lease that a projector behind a pooler has. */
+/** Interval between lease renewals for a projector behind a connection pooler. */
 const RENEW_INTERVAL = 2_500;
-/** An embedded database is vacuumed after so many transactions or updated balances. */
+/** The embedded database is vacuumed after this many transactions or balance updates. */
 const MAINTAIN_AFTER_TRANSACTIONS = 20_000;
 const MAINTAIN_AFTER_BALANCES = 1_000_000;
 
 /**
- * If the backlog is at least this share of a part, the part is filled first and indexed afterwards, which is faster.
+ * If the backlog is at least this fraction of a table part, the part is bulk-loaded and indexed afterwards, which is
+ * faster.
  */
 const SHARE_AHEAD = 1 / 32;
 /**
- * After so many records (about 5 ms) the event loop gets a turn, so that a COPY that is under way goes on: the database
- * would otherwise sit idle, waiting for its next bytes.
+ * Yield to the event loop after this many records (about 5 ms), so that a COPY in progress can continue. Otherwise the
+ * database would sit idle, waiting for more bytes.
  */
 const RECORDS_PER_TURN = 4096;
 
-/** Supplies a session with more folds, and is told of its progress. */
+/** Supplies a session with further change sets, and is notified of its commits. */
 export interface Following {
-  /** About how many committed records have not been folded yet. */
+  /** Approximate number of committed records that are not in a change set yet. */
   ahead(): number;
   /**
-   * The next fold, gathered while the one before is being written. Undefined: nothing is waiting. One call at a time.
+   * Builds the next change set while the previous one is being written. Returns undefined if no records are waiting. It
+   * is never called concurrently.
    */
   next(): Promise<TransactionFold | undefined>;
-  /** Called after each commit, when {@link ProjectionSession.checkpoint} has moved. */
+  /** Called after each commit, when {@link ProjectionSession.checkpoint} has advanced. */
   committed(records: number): void;
 }
 
@@ -56,11 +58,13 @@ const NOTHING_FOLLOWS: Following = {
 };
 
 export interface SessionOptions {
-  /** Offsets per part of `ledger.transfers`; the default suits large databases. */
+  /** Number of offsets per part of `ledger.transfers`. The default suits large databases. */
   readonly partOffsets?: number | undefined;
-  /** Opens a second connection, on which indexes are built while rows are written. Undefined: there can only be one. */
+  /**
+   * Opens a second connection, which builds indexes while rows are written. Omit it if only one connection is possible.
+   */
   readonly openBeside?: (() => Promise<Database>) | undefined;
-  /** For a schema that others build on. */
+  /** Hooks that run before and after the migration, for a schema on which other views depend. */
   readonly onMigration?: MigrationSteps | undefined;
 }
 
@@ -70,8 +74,7 @@ export interface MigrationSteps {
 }
 
 /**
- * A database that this projector has to itself, with its schema up to date. Everything that is written to it goes
- * through here.
+ * Exclusive write access to a database whose schema is up to date. All of a projector's writes go through this class.
  */
 export class ProjectionSession {
   /** The last committed checkpoint. */
@@ -82,11 +85,11 @@ export class ProjectionSession {
   private renewedAt = 0;
   /** The checkpoint that the current transaction has written. */
   private written: Checkpoint;
-  /** Where the last fold ends, and the next one begins. */
+  /** The position at which the last change set ends and the next one begins. */
   private folded: Checkpoint;
-  /** Settles when the last fold is written; reads wait for it. */
+  /** Settles when the last change set has been written. Reads wait for it. */
   private writing: Promise<void> = Promise.resolve();
-  /** What to read from: a transaction that spans several folds while there is one, since only it sees their rows. */
+  /** The source for reads. During a bulk load it is the open transaction, since only that can see its own rows. */
   private reader: Queries;
 
   private constructor(
@@ -105,9 +108,9 @@ export class ProjectionSession {
   }
 
   /**
-   * Stands by while another node projects into the database. If this rejects, the database is closed.
-   * @param onStandby called after each attempt that found another node at work
-   * @returns undefined if `signal` was aborted while standing by
+   * Opens a session, waiting on standby while another node projects into the database. Closes the database on failure.
+   * @param onStandby called after each attempt that found another projector active
+   * @returns undefined if `signal` was aborted while waiting
    */
   static async open(
     database: Database,
@@ -140,12 +143,12 @@ export class ProjectionSession {
     }
   }
 
-  /** Begins a fold where the last one ended. One at a time, since folds change the accounts that the session knows. */
+  /** Starts a change set where the last one ended. Only one may be open, since change sets modify the account cache. */
   begin(): TransactionFold {
     return new TransactionFold(this.folded, this.group, this.known, this.parts.end);
   }
 
-  /** Adds batches to a fold. Accounts and holds that the session doesn't know yet are read from the database. */
+  /** Adds batches to a change set, after loading any uncached accounts and holds from the database. */
   async add(fold: TransactionFold, batches: readonly FetchedBatch[]): Promise<void> {
     await fold.prepare(async () => {
       await this.writing;
@@ -160,15 +163,15 @@ export class ProjectionSession {
     }
   }
 
-  /** Whether its last transfers belong to a part that doesn't exist yet. The fold should end there. */
+  /** Whether the last transfers in a change set need a table part that doesn't exist yet. If so, it should be ended. */
   needsPart(fold: TransactionFold): boolean {
     return fold.transfers > 0 && this.parts.lack(fold.lastOffset);
   }
 
   /**
-   * Writes a fold and then whatever follows it, until nothing does. Rows, balances and checkpoint are committed
-   * together. If this rejects, close the session: only the database knows whether the last commit went through, and the
-   * next session asks it.
+   * Writes a change set, and then further ones until the supplier has no more. Rows, balances and checkpoint are
+   * committed together. If this rejects, close the session: only the database knows whether the last commit succeeded,
+   * and the next session reads the checkpoint from there.
    */
   async write(first: TransactionFold, following = NOTHING_FOLLOWS): Promise<void> {
     for (let fold: TransactionFold | undefined = first; fold;) {
@@ -189,7 +192,7 @@ export class ProjectionSession {
     const to = this.end(fold);
     const parts = this.needsPart(fold) ? [...this.parts.open(fold.firstOffset, fold.lastOffset)] : [];
     const balances = new BalanceUpdates();
-    // Ids are looked up in all parts, so each needs its index.
+    // Ids are looked up in all table parts, so every part must have its index first.
     if (fold.undecided.length > 0) await this.indexer?.settled();
     this.indexer?.check();
     this.writing = this.database
@@ -209,9 +212,9 @@ export class ProjectionSession {
   }
 
   /**
-   * Fills a new part in one transaction, and only then builds its indexes. It ends with the batch that reaches the end
-   * of the part, or when nothing is waiting any more. The indexes of a full part are built while the next one is being
-   * filled.
+   * Bulk-loads a new table part in one transaction, and builds its indexes afterwards. Loading ends with the batch that
+   * reaches the end of the part, or when no more records are waiting. The indexes of a full part are built while the
+   * next part is being loaded.
    */
   private async fillPart(first: TransactionFold, following: Following): Promise<TransactionFold | undefined> {
     const part = this.parts.next(Math.max(first.firstOffset, this.parts.end));
@@ -248,14 +251,14 @@ export class ProjectionSession {
     this.reader = this.database;
     await this.committed(records, following);
     if (isFull) {
-      // One part at a time, so that the server has two things to do, not three.
+      // Index one part at a time, so that the server runs at most one load and one index build.
       await this.indexer?.settled();
       this.indexer?.add(part.name);
     }
     return after;
   }
 
-  /** Ends a fold; the next one may begin. */
+  /** Ends a change set, so that the next one can begin. */
   private end(fold: TransactionFold): TransactionEnd {
     const to = fold.end();
     this.folded = to;
@@ -272,7 +275,7 @@ export class ProjectionSession {
     this.balances = 0;
   }
 
-  /** Once the database has the new balances, accounts that were not used lately can be forgotten. */
+  /** Writes the new balances. Once the database has them, unused accounts can be evicted from the cache. */
   private async updateBalances(transaction: Transaction, balances: BalanceUpdates): Promise<void> {
     if (balances.size > 0) {
       assertCount('ledger.balances', await updateBalances(transaction, balances), balances.size);
@@ -299,7 +302,7 @@ export class ProjectionSession {
   }
 }
 
-/** Waits for both, even if one of them fails. */
+/** Runs `next` while the write is in progress, and waits for both even if one of them fails. */
 async function meanwhile<T>(writing: Promise<void>, next: () => Promise<T>): Promise<T> {
   const [written, following] = await Promise.allSettled([writing, next()]);
   if (written.status === 'rejected') throw written.reason;

@@ -1,16 +1,16 @@
-/** Where the projection gets its batches from, and how it reports its progress. */
+/** The interfaces through which the projection gets its batches and reports its progress. */
 
 export interface FetchedBatch {
-  /** The sealed batch, as it is in the log. */
+  /** The sealed batch, exactly as it is stored in the log. */
   readonly batch: Buffer;
-  /** What apply decided: 64 bytes a record for a batch of records, empty for any other. */
+  /** The state machine's outcomes: 64 bytes per record for a batch of records, and empty for any other batch. */
   readonly outcomes: Buffer;
 }
 
 export interface Fetched {
-  /** Consecutive, beginning with the one asked for. Empty if nothing came while the source waited. */
+  /** Consecutive batches, starting with the requested one. Empty if none arrived while the source waited. */
   readonly batches: readonly FetchedBatch[];
-  /** What the node knows to be committed. */
+  /** The node's commit index. */
   readonly commitIndex: number;
   /** The offset that the next record of the log will have. */
   readonly nextOffset: number;
@@ -18,24 +18,24 @@ export interface Fetched {
 
 export interface ProjectionSource {
   /**
-   * Batches that are committed and applied: about `maxBytes`, but at least one. If there is none yet, it waits for a
-   * while (a long poll). Rejects if neither this node nor a peer has them.
+   * Returns committed and applied batches totalling about `maxBytes`, but at least one. If none is available yet, it
+   * waits for a while (a long poll). Rejects if neither this node nor a peer has the batches.
    */
   fetch(fromIndex: number, maxBytes: number): Promise<Fetched>;
 }
 
 export interface ProjectionStatus {
-  /** `paused`: nothing is being written, for the reason in `why`. It tries again by itself. */
+  /** `paused` means that nothing is being written, for the reason in `why`. The projector retries automatically. */
   readonly state: 'starting' | 'running' | 'paused';
-  /** A sentence for the operator; empty while it runs. */
+  /** An explanation of the state for the operator; empty while the projection is running. */
   readonly why: string;
-  /** The last batch that the rows reflect; 0: none. */
+  /** Index of the last projected batch, or 0 if there is none. */
   readonly checkpointIndex: number;
-  /** The last record that the rows reflect; -1: none. */
+  /** Offset of the last projected record, or -1 if there is none. */
   readonly checkpointOffset: number;
-  /** Records written in the last second or so. */
+  /** Records written per second, measured over roughly the last second. */
   readonly rowsPerSecond: number;
 }
 
-/** Why a projection is paused while the rows advance all the same. */
+/** The pause reason of a standby projector. The projection still advances, because another node writes it. */
 export const STANDING_BY = 'another node projects into this database';

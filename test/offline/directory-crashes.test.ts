@@ -12,7 +12,7 @@ import { DoomedProcess } from './doomed-process';
 import { ENTRIES, fingerprint, RECORDS, smallDirectory } from './small-directory';
 
 const PATIENCE = 600_000;
-/** A repetition syncs as much as the attempt did: of those that find a half-made directory, every sixth is made. */
+/** A retry syncs as much as the first attempt, so only every sixth crash that leaves a partial directory is retried. */
 const EVERY = 6;
 const silent = { onFinding: () => undefined, onProgress: () => undefined };
 
@@ -28,7 +28,10 @@ beforeAll(async () => {
   before = fingerprint(old);
 });
 
-/** Kills a process after each of its changes of the disk, and looks at what it left. @returns how many changes it makes */
+/**
+ * Kills a process after each of its disk changes in turn, and checks what it left behind.
+ * @returns the number of changes that a complete run makes
+ */
 async function killedEverywhere(
   run: (files: FileSystem, place: string) => Promise<unknown>,
   prepare: (place: string) => void,
@@ -51,7 +54,7 @@ async function killedEverywhere(
   }
 }
 
-/** Everything that the old directory had, and the entry of the new cluster behind it. */
+/** Checks that the directory has everything from the old one, followed by the new cluster's configuration entry. */
 async function expectWhole(place: string): Promise<void> {
   const report = await verifyDirectory({ dataDir: place, files: new NodeFiles(), ...silent });
   expect(report).toMatchObject({ clean: true, lastIndex: ENTRIES + 1, records: RECORDS, snapshots: 1 });
@@ -79,7 +82,8 @@ describe('killed after each of its changes of the disk', () => {
           expect([ended, fingerprint(kept)]).toEqual([false, before]);
           await expect(again(place)).rejects.toThrow(`rename ${kept} back to ${place} and try again`);
           renameSync(kept, place);
-          // The lock of a process that is gone; here it is this one, which is not.
+          // A killed process leaves a stale lock. Here its owner is the test process, which is still alive, so remove
+          // it.
           rmSync(join(place, 'lock'), { force: true });
           await again(place);
         } else {

@@ -2,7 +2,7 @@ import { promises } from 'node:fs';
 import type { FileSystem, OpenMode, RandomAccessFile } from '../../src/platform/files';
 import { LevelStableStore } from '../../src/raft/stable';
 
-/** What is thrown where the process is no more. */
+/** Thrown by every operation after the simulated process has been killed. */
 export class Killed extends Error {
   override readonly name = 'Killed';
 }
@@ -18,9 +18,9 @@ const OF_THE_STORE = [
 const OF_FOLDERS = ['rename', 'rmdir', 'rm'] as const;
 
 /**
- * A process that is killed after so many changes of the disk. What it did is there, and nothing of what it does afterwards
- * happens, be it in a `catch`. Changes are those of files and names, whole writes of the stable store, and the renames and
- * removals of folders, for which `FileSystem` has no call.
+ * Simulates a process that is killed after a given number of disk changes. Earlier changes persist, and no later change
+ * takes effect, even in a `catch` block. A change is a write to a file or directory entry, a whole write to the stable
+ * store, or a rename or removal of a directory that bypasses `FileSystem`.
  */
 export class DoomedProcess implements FileSystem {
   changes = 0;
@@ -30,7 +30,10 @@ export class DoomedProcess implements FileSystem {
     private readonly killedAfter: number,
   ) {}
 
-  /** Runs `work` as this process. @returns whether it came to its end */
+  /**
+   * Runs `work` as this process.
+   * @returns whether it finished before being killed
+   */
   async run(work: () => Promise<unknown>): Promise<boolean> {
     this.putInPlace();
     try {

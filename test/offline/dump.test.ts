@@ -56,7 +56,7 @@ describe('dump', () => {
       expect(first!.offset).toBe(from);
       expect(others).toHaveLength(1261 - from);
     }
-    // The code of a ledger is known although the record that made it is not read.
+    // The ledger's code is known even though the record that created the ledger is not read.
     const [last] = records(await dump(written.dataDir, 1261));
     expect(decodeLedgerRecord(last!.value).outcome).toMatchObject({ ledger: 'USD' });
   });

@@ -32,8 +32,9 @@ function source(): Promise<DirectorySource> {
 }
 
 /**
- * Log, outcomes, snapshot and votes are on a disk in memory; the database is a real one, in which every write is synced, so
- * it counts as durable. @returns whether it came to its end
+ * Creates the directory. The log, outcomes, snapshot and votes are on an in-memory disk. The stable store is a real
+ * database that syncs every write, so it counts as durable.
+ * @returns whether the creation finished
  */
 async function made(dataDir: string, files: FaultyFiles): Promise<boolean> {
   mkdirSync(dataDir);
@@ -47,7 +48,7 @@ async function made(dataDir: string, files: FaultyFiles): Promise<boolean> {
   }
 }
 
-/** Of which cluster the directory says it is; nothing where it cannot even be opened. */
+/** Returns the directory's cluster id, or '' if it has none or cannot be opened. */
 async function clusterOf(dataDir: string, files: FaultyFiles): Promise<string> {
   try {
     const stable = await LevelStableStore.open({ dataDir, files });
@@ -60,7 +61,7 @@ async function clusterOf(dataDir: string, files: FaultyFiles): Promise<string> {
   }
 }
 
-/** Starts the group on it, as a node would. */
+/** Starts the group on the directory, as a node would, and checks that it is complete. */
 async function expectWhole(dataDir: string, files: FaultyFiles): Promise<void> {
   const stable = await LevelStableStore.open({ dataDir, files });
   const { clusterId, nodeId } = stable.identity!;

@@ -15,7 +15,9 @@ const ACCOUNTS = 3;
 const TRANSFERS = 400;
 const files = new NodeFiles();
 
-/** A stopped node whose log has two chunks of plain transfers, one of them before the snapshot. */
+/**
+ * Creates the directory of a stopped node whose log has two chunks of plain transfers, one of them before the snapshot.
+ */
 async function directory(): Promise<string> {
   const dataDir = join(scratchFolder(), 'node');
   await smallDirectory(dataDir, [

@@ -96,7 +96,8 @@ describe('the rows of a stopped node', () => {
         ]);
         await database.script(`UPDATE ledger.transfers SET code = 0, amount_moved = 1.00 WHERE code = 7`);
       }
-      // From the older one of two snapshots where the log goes on from it, from the newer one where there is a gap between them.
+      // The replay starts at the older of two snapshots if the log continues from it, and at the newer one if there is
+      // a gap.
       expect(begins[0]).toBeLessThan(begins[1]!);
       await database.close();
     },

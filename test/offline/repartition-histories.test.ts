@@ -30,7 +30,7 @@ const files = new NodeFiles();
 const folder = mkdtempSync(join(tmpdir(), 'ledger-repartition-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** Resolves to whether the history fits into so many partitions. */
+/** Repartitions the history into `count` partitions, and resolves to whether that was possible. */
 async function divide(history: readonly Command[][], count: number): Promise<boolean> {
   const place = mkdtempSync(join(folder, 'run-'));
   const old = scratchMachine(files, join(place, 'none', 'snapshots'));
@@ -57,7 +57,7 @@ async function divide(history: readonly Command[][], count: number): Promise<boo
   }
 }
 
-/** Whoever repeats a transfer gets its answer, or a refusal. Nothing is done twice. */
+/** Checks that retrying a transfer returns its original result or a refusal, and never executes it twice. */
 async function expectNothingNew(
   commands: readonly Command[],
   old: ReturnType<typeof scratchMachine>,
@@ -67,7 +67,7 @@ async function expectNothingNew(
   for (const command of commands) {
     if (command.kind !== 'transfer') continue;
     const [debit, credit] = [command.debit, command.credit].map((ref) => named(ref, old.reader));
-    // Handles have changed, so nobody can use the old ones.
+    // Handles have changed, so a transfer cannot be retried with the old ones.
     if (!debit || !credit) continue;
     const again: TransferCommand = { ...command, debit, credit, group: undefined };
     const before = old.dryRun(0, encodeValues(RecordType.Ledger, [encodeCommand(again)]), (rows) =>

@@ -11,12 +11,15 @@ import { refusedRecords } from '../group/storage-crash-kit';
 import { BatchChain, type NextBatch } from '../support/batch-chain';
 import { filesBelow } from './written-directory';
 
-/** A record, or a few, each refused: so their outcomes are not zeros. */
+/** Batches of one to three records. Every record is refused, so that its outcome is not all zeros. */
 const BATCHES: readonly NextBatch[] = Array.from({ length: 8 }, (_, n) => refusedRecords(1 + (n % 3), 300));
 export const ENTRIES = BATCHES.length;
 export const RECORDS = BATCHES.reduce((sum, { count = 0 }) => sum + count, 0);
 
-/** The directory of a stopped node, one of three: a log in several segments, a snapshot in its middle, outcomes. All of it is real. */
+/**
+ * Creates a real data directory of one stopped node out of three, with several log segments, outcomes, and a snapshot
+ * in the middle of the log.
+ */
 export async function smallDirectory(dataDir: string, batches = BATCHES): Promise<void> {
   const files = new NodeFiles();
   const stable = await LevelStableStore.open({ dataDir, files });
@@ -57,7 +60,7 @@ export async function smallDirectory(dataDir: string, batches = BATCHES): Promis
   await stable.close();
 }
 
-/** Says whether two directories hold the same bytes under the same names; who holds them at the moment does not count. */
+/** Hashes the file names and contents of a data directory, except for the lock file and the stable store. */
 export function fingerprint(dataDir: string): string {
   const hash = createHash('sha256');
   for (const name of filesBelow(dataDir)) {

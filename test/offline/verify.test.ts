@@ -15,7 +15,7 @@ import { SeededRandom } from '../support/seeded-random';
 import { filesBelow, flipBit, writeAt, WrittenDirectory } from './written-directory';
 import { testSize } from '../support/test-size';
 
-/** Rows of accounts have 64 bytes; when one was opened is 24 bytes before the end of its row. */
+/** An account row has 64 bytes, and its opening time starts 24 bytes before the end of the row. */
 const OPENED_AT_FROM_END = 24;
 
 let written: WrittenDirectory;
@@ -51,7 +51,7 @@ const snapshots = (dataDir: string): string[] =>
     .sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
     .map((name) => join(dataDir, 'groups', '0', 'snapshots', name));
 
-/** Where the batches of a segment begin, in the order of the file. */
+/** Returns the positions of a segment's batches, in file order. */
 function batchesIn(path: string): { position: number; length: number; index: number }[] {
   const bytes = readFileSync(path);
   const found = [];
@@ -105,7 +105,7 @@ describe('a directory in which all is well', () => {
 
   test('nothing is changed, not even what a start would clear away or cut off', async () => {
     const dataDir = killed.copy();
-    // Half a flush at the end: a start would cut it, remove the spare file, and finish a vote.
+    // Leave a partial flush at the end. Starting a node would truncate it, remove the spare file and complete a vote.
     tearLastFlush(dataDir);
     const before = fingerprint(dataDir);
     expect(before.some(([name]) => name.endsWith('.spare'))).toBe(true);
@@ -114,7 +114,10 @@ describe('a directory in which all is well', () => {
   });
 });
 
-/** The last flush that is longer than two sectors loses its last ones, and what follows it goes. @returns the segment's path */
+/**
+ * Tears the last flush that is longer than two sectors by erasing its last sectors and everything after it.
+ * @returns the segment's path
+ */
 function tearLastFlush(dataDir: string): string {
   const path = segments(dataDir).at(-1)!;
   const last = batchesIn(path)
@@ -164,7 +167,7 @@ describe('damage', () => {
   test('all of it is named by file and place, not only the first', async () => {
     const dataDir = written.copy();
     const [first, second] = segments(dataDir) as [string, string];
-    // Long ones: the flipped bits are theirs, however many short ones the node began with.
+    // Pick long batches, so that the flipped bits fall inside them however many short batches the node wrote first.
     const long = batchesIn(first).filter(({ length }) => length > SECTOR_BYTES);
     const [early, late] = [long[1]!, long[5]!];
     flipBit(first, early.position + 170);
@@ -205,7 +208,7 @@ describe('damage', () => {
       { file: first, fromIndex: from, toIndex: to - 1 },
       { file: third, position: 0 },
     ]);
-    // What is behind the damage is still verified, and replayed from a snapshot where there is one.
+    // The log after the damage is still verified, and is replayed from a snapshot if there is one.
     expect(findings.some(({ what }) => what.includes('the replay continues from the snapshot'))).toBe(true);
   });
 
@@ -214,7 +217,8 @@ describe('damage', () => {
     async (what) => {
       const dataDir = written.copy();
       const newest = snapshots(dataDir).at(-1)!;
-      // When an account was opened, or what the log was, is changed, with every checksum right: only a replay can tell.
+      // Change an account's opening time or the log's Merkle tree but keep all checksums valid, so only a replay can
+      // tell.
       await forge(newest, what);
       const { findings } = await verify(dataDir);
       expect(findings).toMatchObject([{ kind: 'damage', file: newest, position: 0 }]);
@@ -239,7 +243,7 @@ describe('damage', () => {
       flipBit(path, position, bit);
       const named = findings.some(({ kind, file }) => kind !== 'note' && file === path);
       const last = path === `${segments(dataDir).at(-1)!}.outcomes` && position >= used - 64;
-      // The last record is not known to be committed, so its outcome cannot be held against anything.
+      // The last record is not known to be committed, so its outcome cannot be checked.
       if (!named && !last) {
         throw new Error(
           `Bit ${bit} of byte ${position} of ${path} was not found: VERIFY_SEED=${seed} npm test -- test/offline/verify`,
@@ -250,8 +254,7 @@ describe('damage', () => {
   }, 600_000);
 });
 
-/** Changes one byte of the state that a snapshot holds, and writes it as a file that is whole in itself. */
-/** What stands before the tree's hashes at the beginning of a snapshot. */
+/** Size of the fields that precede the Merkle tree's hashes at the start of a snapshot. */
 const HISTORY_HEAD_BYTES = 16;
 
 async function forge(path: string, what: 'an account' | 'history'): Promise<void> {
@@ -270,7 +273,7 @@ async function forge(path: string, what: 'an account' | 'history'): Promise<void
     at += FRAME_HEADER_BYTES + state.readUInt32LE(at + 4)
   ) {
     if (state.readUInt32LE(at) !== FrameKind.COLD) continue;
-    // The last bytes of the page are of the account that was opened last.
+    // The last bytes of the page belong to the most recently opened account.
     state[at + FRAME_HEADER_BYTES + state.readUInt32LE(at + 4) - OPENED_AT_FROM_END]! ^= 1;
   }
   await writeSnapshot(forged, owner, meta, [state]);

@@ -8,7 +8,7 @@ import { LedgerClient } from '../../src/client';
 const VALUE_BYTES = 3_000;
 const STOPPED = 0;
 
-/** The data directory that a real node has left: several segments, two snapshots, money and values. */
+/** A data directory written by a real node, with several segments, two snapshots, transfers and produced values. */
 export class WrittenDirectory {
   private copies = 0;
 
@@ -40,7 +40,7 @@ export class WrittenDirectory {
     }
   }
 
-  /** A copy to be spoilt. */
+  /** Returns a copy that a test may corrupt. */
   copy(): string {
     const target = join(this.folder, `copy-${++this.copies}`);
     cpSync(this.dataDir, target, { recursive: true });
@@ -64,7 +64,7 @@ async function write(client: LedgerClient): Promise<void> {
   }
 }
 
-/** Every file below a folder, by its path in it. */
+/** Returns the relative paths of all files under a directory. */
 export function filesBelow(folder: string): string[] {
   return (readdirSync(folder, { recursive: true }) as string[])
     .filter((name) => statSync(join(folder, name)).isFile())

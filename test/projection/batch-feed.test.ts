@@ -3,7 +3,7 @@ import { type Fetched } from '../../src/projection/source';
 
 const ANSWER: Fetched = { batches: [], commitIndex: 7, nextOffset: 3 };
 
-/** A source whose answers the test gives by hand. */
+/** Creates a source whose responses the test supplies manually. */
 function manualSource() {
   const asked: { from: number; resolve: (fetched: Fetched) => void; reject: (error: Error) => void }[] = [];
   const fetch = (from: number) =>

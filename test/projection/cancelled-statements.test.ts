@@ -9,7 +9,7 @@ import { until } from './until';
 
 const MINUTES = 600_000;
 const ENDLESS = 'WITH RECURSIVE t(n) AS (SELECT 1 UNION ALL SELECT n FROM t) SELECT count(*) FROM t';
-/** It takes hours, and Postgres does not check for a cancel request inside strpos(). */
+/** A statement that runs for hours inside strpos(), where Postgres does not check for a cancel request. */
 const UNINTERRUPTIBLE = `SELECT strpos(repeat(a, 2000), 'b' || repeat(a, 1000)) FROM repeat('a', 1000) a`;
 
 describe.each(KINDS)('a statement that does not end, in %s', (kind) => {
@@ -48,7 +48,9 @@ describe.each(KINDS)('a statement that does not end, in %s', (kind) => {
     }
   }
 
-  /** The old rows are there although the log no longer has them, and new ones follow. */
+  /**
+   * Checks that the old rows survive although their entries are gone from the log, and that new rows are still added.
+   */
   async function expectProjectionToGoOn(): Promise<void> {
     await eventually(false);
     await until('the projection runs', () => projection.status().state === 'running');

@@ -24,13 +24,13 @@ const BATCHES = testSize(20, 80);
 
 interface Table {
   readonly name: string;
-  /** A column that tells its rows apart, at least those that are looked at. */
+  /** A column that uniquely identifies the rows that the test changes. */
   readonly key: string;
-  /** Columns that make it another row, or are not of the log. */
+  /** Columns that the test does not change, because they identify the row or do not come from the log. */
   readonly leftOut: readonly string[];
-  /** What has to be out of the way, so that it can be changed at all. */
+  /** SQL that drops any constraint or index that would prevent the change. */
   readonly loose?: string;
-  /** How a sentence begins about the row with a key. */
+  /** Returns the start of the difference message for the row with this key. */
   readonly at: (key: string) => string;
 }
 
@@ -66,7 +66,7 @@ const TABLES: readonly Table[] = [
   },
 ];
 
-/** Another value than there is, by type. */
+/** For each column type, an SQL expression for a value that differs from the current one. */
 const OTHER: Record<string, string> = {
   ...{ bigint: 'coalesce(%, 0) + 1000', integer: 'coalesce(%, 0) + 1000', boolean: 'NOT coalesce(%, false)' },
   ...{ numeric: 'coalesce(%, 0) + 1', text: `coalesce(%, '') || 'x'`, bytea: `coalesce(%, '') || '\\x07'::bytea` },
@@ -102,7 +102,7 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
     await place.remove();
   }, MINUTES);
 
-  /** Name and type of each. */
+  /** Returns the name and type of each column. */
   const columnsOf = async ({ name }: Table): Promise<(readonly [string, string])[]> => {
     const { rows } = await database.query(
       `SELECT attname AS name, format_type(atttypid, NULL) AS type FROM pg_attribute
@@ -111,7 +111,7 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
     return rows.map((row) => [row['name'] ?? '', row['type'] ?? '']);
   };
 
-  /** What a comparison says of a change, which is taken back afterwards. */
+  /** Applies a change, returns the differences that a comparison reports, and rolls the change back. */
   const told = async (change: (queries: Transaction) => Promise<unknown>): Promise<readonly string[]> => {
     const taken: string[] = [];
     const done = database.transaction(async (queries) => {
@@ -138,8 +138,8 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
     MINUTES,
   );
 
-  // Each column takes a whole comparison, whose code is the same for both databases. So only the nightly run repeats all
-  // columns on the slower one.
+  // Each column needs a full comparison, and the comparison code is the same for both databases. Only the nightly run
+  // therefore tests all columns on the slower database.
   const FEW = TABLES.filter(({ name }) => name === 'balances' || name === 'batches');
   test.each(kind === 'postgres' || isNightly() ? TABLES : FEW)(
     'every column of $name is compared: a value that was changed is named, and one where there was none',
@@ -163,7 +163,7 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
           const named = found.filter((text) => text.startsWith(at(one)) && says(text, column));
           expect({ column, one, named }).not.toEqual({ column, one, named: [] });
         }
-        // Not every sentence says which row it is about: there is one for each at least.
+        // Not every message identifies its row, so only check that there is at least one message per row.
         expect(found.filter((text) => says(text, column)).length).toBeGreaterThanOrEqual(keys.length);
       }
     },
@@ -251,14 +251,14 @@ const ROOM_BEYOND = `
   CREATE TABLE ledger.beyond (LIKE ledger.transfers INCLUDING DEFAULTS);
   ALTER TABLE ledger.transfers ATTACH PARTITION ledger.beyond FOR VALUES FROM (8388608) TO (10485760);`;
 
-/** Whether a sentence is about a column. */
+/** Whether a difference message is about a column. */
 function says(text: string, column: string): boolean {
   return [`has ${column} `, `has holds.${column} `, `are ${column} `, `, ${column} `, `with ${column} `].some((part) =>
     text.includes(part),
   );
 }
 
-/** In one batch, so that the state before it has nothing of them. */
+/** Opens and changes accounts in one batch, so that the state before the batch does not contain them. */
 function openAndChange(history: DatedHistory): void {
   const change = (name: string, terms: Partial<UpdateAccountCommand>): Command => ({
     ...{ kind: 'update_account', account: { name }, min: undefined, max: undefined, closed: undefined },
@@ -288,7 +288,7 @@ function isEnough(history: DatedHistory): boolean {
   return events.filter(isTransferRow).length > 110 && events.some(({ kind }) => kind === 'malformed');
 }
 
-/** @param begin the entry whose state is taken as given */
+/** @param begin the index of the entry from whose state the comparison starts */
 async function compared(queries: Transaction, history: DatedHistory, begin = 0): Promise<readonly string[]> {
   const differences = new Differences();
   const state = history.stateAt(begin);

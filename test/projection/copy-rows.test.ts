@@ -75,7 +75,7 @@ describe('rows of usual transfers', () => {
 
   const quantity = fc.oneof(
     fc.nat({ max: Number.MAX_SAFE_INTEGER }),
-    // Zeros at the end are left out, four at a time.
+    // Include trailing zeros, which the encoding omits in groups of four.
     fc.tuple(fc.nat({ max: 90_000 }), fc.nat({ max: 11 })).map(([n, zeros]) => n * 10 ** zeros),
     fc.bigInt({ min: 2n ** 53n, max: 2n ** 126n }),
   );
@@ -137,7 +137,7 @@ describe('rows of usual transfers', () => {
     );
   });
 
-  /** As numeric_recv reads it. */
+  /** Decodes a binary numeric as Postgres' numeric_recv does. */
   function minorOf(bytes: Buffer, scale: number): bigint {
     const groups = bytes.readUInt16BE(0);
     const weight = bytes.readInt16BE(2);
@@ -149,7 +149,7 @@ describe('rows of usual transfers', () => {
     for (let i = 0; i < groups; i++) {
       const group = bytes.readUInt16BE(8 + 2 * i);
       expect(group).toBeLessThan(10_000);
-      // In units of 10^-20, so that every place of a group is a whole number.
+      // Sum in units of 10^-20, so that every group's weight is an integer.
       units += BigInt(group) * 10n ** BigInt(20 + 4 * (weight - i));
     }
     const minor = units / 10n ** BigInt(20 - scale);

@@ -3,7 +3,7 @@ import { CopyRows } from '../../src/projection/rows/copy-rows';
 import { KINDS, makePlace, type TestPlace } from './databases';
 
 const LARGEST = 10n ** 38n - 1n;
-/** Minor units and scale, and what Postgres is to print. */
+/** Minor units, scale, and the text that Postgres should print. */
 const NUMBERS: [bigint | number, number, string][] = [
   [0, 0, '0'],
   [0n, 2, '0.00'],

@@ -7,21 +7,23 @@ import { PostgresDatabase } from '../../src/projection/postgres-database';
 import { start, type TestPostgres } from '../support/postgres';
 import { isNightly } from '../support/test-size';
 
-/** Both kinds of database that the projection writes to, for suites that each must pass. */
+/** The two kinds of database that the projection writes to, for suites that must pass on both. */
 export const KINDS: readonly ProjectionTarget['kind'][] = ['postgres', 'embedded'];
 
-/** A place for a projection, of one test file's own. */
+/** A projection database for the exclusive use of one test file. */
 export interface TestPlace {
   readonly target: ProjectionTarget;
-  /** The server, where there is one. */
+  /** The Postgres server; undefined for the embedded database. */
   readonly server: TestPostgres | undefined;
   open(): Promise<Database>;
-  /** Everything in it is gone. */
+  /** Deletes everything in the database. */
   empty(): Promise<void>;
-  /** Closes a database that the place keeps open. Call it before other code opens `target`. */
+  /** Closes the database if it is being kept open. Call this before other code opens `target`. */
   release(): Promise<void>;
   remove(): Promise<void>;
-  /** Of a warm place: the same place, but each `open` really opens the database. Call `release` first. */
+  /**
+   * Only set by {@link makeWarmTestDatabase}: the same database, but each `open` really opens it. Call `release` first.
+   */
   readonly cold?: TestPlace;
 }
 
@@ -30,8 +32,8 @@ export async function makePlace(kind: ProjectionTarget['kind']): Promise<TestPla
 }
 
 /**
- * Like {@link makePlace}, but an embedded database stays open between its users, because each start takes a second or more.
- * The nightly run closes it each time.
+ * Like {@link makeTestDatabase}, but an embedded database stays open between uses, because each start takes a second or
+ * more. The nightly run closes it each time.
  */
 export async function makeWarmPlace(kind: ProjectionTarget['kind']): Promise<TestPlace> {
   const place = await makePlace(kind);

@@ -18,12 +18,12 @@ const NO_ACCOUNT = (name: string): TextRow => ({
   [`${name}_credits_pending`]: null,
 });
 
-/** How many offsets the database is asked about, each for every account. */
+/** Number of offsets at which the balance of every account is checked. */
 const ASKED = 6;
 
 /**
- * What each row says of its two accounts is what adding up the outcomes so far comes to, and the database finds the
- * balance of every account at an offset and at a time.
+ * Checks that each row's running totals equal the sum of the outcomes up to that row, and that the database returns the
+ * right balance for every account at an offset and at a time.
  */
 export async function expectBalanceHistory(
   database: Queries,
@@ -58,7 +58,10 @@ export async function expectBalanceHistory(
   for (const moment of moments) await expectEffectiveBalances(database, moment);
 }
 
-/** Found by sums of days, hours and moments it is what adding up all transfers that count by then comes to. */
+/**
+ * Checks that the balance computed from the day, hour and moment totals equals the sum of all transfers effective by
+ * then.
+ */
 export async function expectEffectiveBalances(database: Queries, micros: number): Promise<void> {
   const { rows } = await database.query(
     `WITH asked AS (SELECT timestamptz 'epoch' + $1::text::bigint * interval '1 microsecond' AS moment),
@@ -116,7 +119,7 @@ function allOf(totals: Map<number, Totals>, scales: Map<number, number>): TextRo
   return all;
 }
 
-/** An account that nothing has touched yet has zeros. */
+/** Checks an account's totals as of a record. An account without any transfers yet has zero totals. */
 async function expectTotalsThen(database: Queries, { offset, time }: Event, then: TextRow): Promise<void> {
   const sums = `string_agg(round(x, l.scale)::text, ' ' ORDER BY n)`;
   const of = (balance: string): string =>

@@ -8,8 +8,8 @@ import { type History } from './history';
 const EVERYTHING = Number.MAX_SAFE_INTEGER;
 
 /**
- * The database at its own checkpoint is what the state machine has there: ledgers, accounts, balances and every
- * transfer.
+ * Checks that the database matches the state machine at the database's checkpoint: ledgers, accounts, balances and
+ * every transfer.
  */
 export async function expectRowsToEqualState(database: Queries, history: History): Promise<number> {
   const [checkpoint] = (await database.query('SELECT raft_index, log_offset FROM ledger.checkpoint')).rows;
@@ -117,7 +117,9 @@ async function expectHolds(database: Queries, reader: LedgerReader): Promise<voi
   expect(reader.hold(number + 1)).toBeUndefined();
 }
 
-/** Each change begins where the one before it ended, and the last one is what the account has now. */
+/**
+ * Checks that each account change starts from the result of the previous one, and that the last matches the account.
+ */
 async function expectAccountChanges(database: Queries): Promise<void> {
   const { rows } = await database.query(
     `SELECT c.log_offset, c.result, (c.min_balance, c.max_balance, c.closed)::text AS after,

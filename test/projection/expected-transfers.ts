@@ -10,7 +10,7 @@ import { History } from './history';
 const MICROS = '(extract(epoch FROM %) * 1000000)::bigint';
 export const micros = (column: string): string => MICROS.replace('%', column);
 
-/** One record that is no repeat, and no producer's value. */
+/** A ledger record that is neither a retry nor a producer's value. */
 export interface Event {
   readonly offset: number;
   readonly time: number;
@@ -36,12 +36,12 @@ export function eventsOf(history: History, index: number): Event[] {
   return events;
 }
 
-/** Whether it is a row of `ledger.transfers`. */
+/** Whether the record produces a row in `ledger.transfers`. */
 export function isTransferRow({ kind, outcome }: Event): boolean {
   return kind === 'transfer' || kind === 'refer' || (kind === 'expire_hold' && outcome.effect === 'released');
 }
 
-/** What the outcomes say of each transfer that is no repeat, and what the state says of those whose ids are spent. */
+/** Checks every transfer row against its outcome and, if the transfer spent its id, against the ledger state. */
 export async function expectTransfers(
   database: Queries,
   reader: LedgerReader,
@@ -93,7 +93,7 @@ function expectSpentId(row: TextRow, reader: LedgerReader): void {
   const { amount_held, hold, kind, result } = row;
   const made = view.hold;
   const scale = view.ledger?.scale ?? 0;
-  // Of a refusal the state works out what was left to another transfer; the row says that it was left.
+  // For a refused transfer that inherits its amount, the state resolves the amount while the row leaves it NULL.
   const amount = row['amount'] ?? view.amount;
   expect({ ...row, amount, hold: kind === 'pending' ? hold : null }).toMatchObject({
     log_offset: String(view.offset),

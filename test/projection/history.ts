@@ -8,13 +8,16 @@ import { recordAt } from '../support/record-bytes';
 
 const START = 1_700_000_000_000_000;
 
-/** A log of sealed batches with the outcomes that the real state machine gives, and the source that a node would be. */
+/**
+ * A log of sealed batches with outcomes from the real state machine. It stands in for a node as the projection's
+ * source.
+ */
 export class History implements ProjectionSource {
   readonly batches: FetchedBatch[] = [];
   readonly state = new LedgerState();
-  /** What the source gives away; batches above it are not committed yet. */
+  /** The source only serves batches up to this index. Later ones count as uncommitted. */
   commitIndex = 0;
-  /** Milliseconds that a fetch waits at the end. */
+  /** Time that a fetch waits when there are no more batches. */
   patience = 50;
   private hash = NO_HASH;
   private time = START;
@@ -26,7 +29,7 @@ export class History implements ProjectionSource {
     return this.batches.length;
   }
 
-  /** Seals a batch, applies it, commits it. `count` is what its header promises. */
+  /** Seals, applies and commits a batch. `count` is the record count in its header. */
   append(kind: number, payload: Buffer[], count = 0): void {
     const baseOffset = this.state.nextOffset;
     this.time += 1_000_003;
@@ -60,12 +63,12 @@ export class History implements ProjectionSource {
     this.append(BatchKind.Records, [encodeValues(RecordType.Ledger, records)], records.length);
   }
 
-  /** Switches to the newest rules, which know who writes. */
+  /** Switches to the newest rules version, which records the subject of each write. */
   switchRules(): void {
     this.append(BatchKind.Version, [encodeRulesVersion(RULES_VERSIONS.length)]);
   }
 
-  /** One batch with a chunk for each writer; an empty name is nobody. */
+  /** Appends one batch with a chunk for each subject. An empty subject means an unauthenticated write. */
   appendSigned(...written: readonly (readonly [string, readonly Command[]])[]): void {
     const chunks = written.map(([subject, commands]) => {
       const chunk = encodeValues(RecordType.Ledger, commands.map(encodeCommand));
@@ -92,14 +95,14 @@ export class History implements ProjectionSource {
     return { batches, commitIndex: this.commitIndex, nextOffset: this.state.nextOffset };
   }
 
-  /** The state after the batch at `index`, from a replay of its own. */
+  /** Returns the state after the batch at `index`, computed by a separate replay. */
   stateAt(index: number): LedgerState {
     const state = new LedgerState();
     for (const { batch } of this.batches.slice(0, index)) applyTo(state, batch);
     return state;
   }
 
-  /** What a record asks for; a packed one is a transfer, and so is one that nobody can decode. */
+  /** Returns a record's command kind. Packed and undecodable records count as transfers. */
   static kindOf(payload: Buffer, ordinal: number): Command['kind'] {
     const record = recordAt(payload, ordinal);
     return (record?.width === 0 ? decodeCommand(record.value)?.kind : undefined) ?? 'transfer';

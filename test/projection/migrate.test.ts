@@ -9,9 +9,9 @@ import { testSeed } from '../support/test-seed';
 const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/migrate.test.ts`;
 const MINUTES = 600_000;
-/** Steps of the schema when it knew plain transfers alone. */
+/** The last schema version that supports only plain transfers. */
 const STEPS_OF_OLD = 2;
-/** When all transfers were in one table. */
+/** The last schema version that stores all transfers in one table. */
 const STEPS_OF_WHOLE = 6;
 const OLD_COLUMNS = {
   checkpoint: 'partition, cluster_id, raft_index, log_offset, batch_hash, batch_time, epoch, projector',
@@ -108,7 +108,7 @@ describe.each(KINDS)('a database of an earlier schema (%s)', (kind) => {
   );
 });
 
-/** The same rows, as the program of then had written them. */
+/** Stores the same rows in the schema version that supports only plain transfers. */
 async function makeOld(database: Database): Promise<void> {
   await beginOld(database, STEPS_OF_OLD);
   for (const [table, columns] of Object.entries(OLD_COLUMNS)) {
@@ -117,7 +117,7 @@ async function makeOld(database: Database): Promise<void> {
   await database.script('DROP SCHEMA newer CASCADE');
 }
 
-/** The same rows in one table, as before there were parts. */
+/** Stores the same rows in the schema version with an unpartitioned transfers table. */
 async function makeWhole(database: Database): Promise<void> {
   await beginOld(database, STEPS_OF_WHOLE);
   await database.script(

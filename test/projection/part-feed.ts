@@ -2,7 +2,7 @@ import { type Following, type ProjectionSession } from '../../src/projection/ses
 import { type TransactionFold } from '../../src/projection/rows/transaction-fold';
 import { type RandomHistory } from './random-history';
 
-/** A little at a time, to the end of what is committed, as the projector does it with much. */
+/** Supplies small change sets up to the commit index, in the way that the projector supplies large ones. */
 export class PartFeed implements Following {
   commits = 0;
   private readonly session: ProjectionSession;

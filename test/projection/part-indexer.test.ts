@@ -27,7 +27,7 @@ describe('indexes that are made beside the rows of the next part', () => {
     history = new RandomHistory(SEED);
     history.patience = 1;
     history.grow(50);
-    // Chance makes some histories short, and several parts are to be full.
+    // Some random histories are short, and the test needs several full parts.
     while (history.state.nextOffset < 5 * PART) history.grow(1);
   });
 
@@ -49,7 +49,7 @@ describe('indexes that are made beside the rows of the next part', () => {
     }
   }
 
-  /** So many connections beside the first one are there to be had. */
+  /** Returns a connection factory that allows this many extra connections and then fails. */
   function refusedAfter(connections: number): () => Promise<Database> {
     let left = connections;
     return () =>
@@ -148,7 +148,7 @@ describe('indexes that are made beside the rows of the next part', () => {
       const database = await place.open();
       await expect(project(refusedAfter(1))).rejects.toThrow('too many connections');
       const { without } = await look();
-      // Somebody writes to the part and does not come to an end: its indexes have to wait for that.
+      // Simulate a writer that never finishes, so that building the part's indexes has to wait.
       await database.script(`BEGIN; LOCK TABLE ledger.${without[0]} IN ROW EXCLUSIVE MODE`);
       const open = async () => {
         opened++;

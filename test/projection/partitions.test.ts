@@ -44,8 +44,8 @@ class TwoLogs {
   }
 
   /**
-   * Alice is in partition 0, and Bob in partition 1. Resolves to the offset that names the transfer.
-   * @param settles false for a transfer whose payee has to wait for others, as in a linked group
+   * Starts a transfer from Alice in partition 0 to Bob in partition 1, and returns the offset that identifies it.
+   * @param settles false if the payee's side has to wait for other transfers, as in a transaction
    */
   begin(
     id: string,
@@ -131,7 +131,7 @@ describe('the rows of two partitions in one database', () => {
       cluster.end(refused.start, refused.reserved.result);
       const open = cluster.begin('open', '1', { settles: false });
       await Promise.all([caughtUp(0), caughtUp(1)]);
-      // Partition 1 goes on while the projector of partition 0 is being started again in the middle of a transfer.
+      // Partition 1 continues while the projector of partition 0 is restarted in the middle of a transfer.
       const { pid } = processes[0]!;
       process.kill(pid!, 'SIGKILL');
       cluster.logs[1].appendCommands(transfer('inside', 'Bob', 'Carol', '0.25'));

@@ -37,7 +37,7 @@ describe.each(POOLERS)('a projection through a pooler in transaction mode', ({ k
     }, MINUTES);
 
     /**
-     * What an application finds in the sessions that it shares with the projection: all of them, one beside the other.
+     * Returns the session state that an application would see in the pooled sessions. It checks all sessions at once.
      */
     async function leftBehind(): Promise<unknown[]> {
       const clients = Array.from({ length: POOLED_SESSIONS }, () => new Client({ connectionString: pooler.url }));
@@ -100,7 +100,7 @@ describe.each(POOLERS)('a projection through a pooler in transaction mode', ({ k
         await first.stop();
         history.grow(3);
         await second.reaches(history.lastIndex);
-        // One with a session of its own has a lock that those behind a pooler respect.
+        // A projector with a direct connection holds a lock that projectors behind a pooler respect.
         const direct = new RunningProjector(place, history, CLUSTER, 'direct');
         await direct.reaches(history.lastIndex);
         await second.says('Another node has taken over this database');

@@ -10,15 +10,15 @@ import { errorMessage, int32, message, Messages, typeOf } from './wire';
 
 /** A connection pooler in transaction mode, in front of a test's own server. */
 export interface Pooler {
-  /** `postgres://…` of the same database, by way of the pooler. */
+  /** The `postgres://…` URL of the same database, through the pooler. */
   readonly url: string;
   close(): Promise<void>;
 }
 
-/** Sessions of the server that all clients share. */
+/** Number of server sessions that all clients share. */
 export const POOLED_SESSIONS = 4;
 
-/** Each kind of pooler, and why this machine cannot run it. */
+/** Each kind of pooler, with the reason to skip it if this machine cannot run it. */
 export const POOLERS = [
   { kind: 'own', missing: undefined },
   { kind: 'PgBouncer', missing: pgBouncer() === undefined ? 'there is no program "pgbouncer" on PATH' : undefined },
@@ -29,7 +29,7 @@ export function startPooler(kind: string, url: string): Promise<Pooler> {
 }
 
 const VERSION = 196_608;
-/** What PgBouncer takes at the start of a session; anything else is refused. */
+/** The startup parameters that PgBouncer accepts. It refuses all others. */
 const TRACKED = ['user', 'database', 'application_name', 'client_encoding', 'DateStyle', 'TimeZone'];
 
 interface ServerSession {
@@ -37,7 +37,7 @@ interface ServerSession {
   client: Socket | undefined;
 }
 
-/** Does what PgBouncer does with `pool_mode = transaction`: a client has a session until its transaction ends. */
+/** Imitates PgBouncer with `pool_mode = transaction`: a client keeps a session until its transaction ends. */
 class TransactionPooler implements Pooler {
   private readonly idle: ServerSession[] = [];
   private readonly waiting: ((session: ServerSession) => void)[] = [];
@@ -84,11 +84,11 @@ class TransactionPooler implements Pooler {
         }
       }
     });
-    // A session in the middle of a transaction is of no use to anybody else.
+    // A session that is left in the middle of a transaction cannot be reused by another client.
     client.on('close', () => void session?.then((held) => held.client === client && held.socket.destroy()));
   }
 
-  /** @returns whether the client is in; what it asks for before that is encryption */
+  /** @returns true if the client was accepted; false if it was refused or only asked for encryption */
   private greet(client: Socket, startup: Buffer): boolean {
     if (startup.readInt32BE(4) !== VERSION) {
       client.write('N');
@@ -119,7 +119,7 @@ class TransactionPooler implements Pooler {
     return session;
   }
 
-  /** The one that was used last comes first, as in PgBouncer. */
+  /** Returns the most recently used free session, as PgBouncer does. */
   private free(): Promise<ServerSession> {
     const idle = this.idle.pop();
     if (idle) return Promise.resolve(idle);
@@ -191,7 +191,7 @@ pool_mode = transaction
 default_pool_size = ${POOLED_SESSIONS}
 `,
   );
-  // It refuses to run as root, as Postgres does.
+  // Like Postgres, PgBouncer refuses to run as root.
   const runAs = process.getuid?.() === 0 ? nobody() : undefined;
   if (runAs) for (const name of ['', 'users', 'pgbouncer.ini']) chownSync(join(folder, name), runAs.uid, runAs.gid);
   const child = spawn(pgBouncer() ?? '', [join(folder, 'pgbouncer.ini')], { ...runAs, stdio: 'ignore' });

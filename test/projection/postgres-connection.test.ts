@@ -9,7 +9,7 @@ const CERTIFICATES = join(__dirname, 'certificates');
 const AUTHORITY = join(CERTIFICATES, 'authority.pem');
 const [CERTIFICATE, KEY] = [join(CERTIFICATES, 'localhost.pem'), join(CERTIFICATES, 'localhost.key')];
 
-/** The same server under its name and under its address. */
+/** The host name and the IP address of the same server. */
 const [NAME, ADDRESS] = ['localhost', '127.0.0.1'];
 
 async function connected<T>(url: string, ask: (database: PostgresDatabase) => Promise<T>): Promise<T> {
@@ -47,7 +47,7 @@ describe('a connection to Postgres', () => {
     return url.href;
   }
 
-  /** @returns whether it is encrypted, and whom the server takes the client for */
+  /** @returns whether the connection is encrypted, and the client identity that the server sees */
   const encryption = (host: string, query: string) =>
     connected(urlOf(host, query), async (database) => {
       const { rows } = await database.query(
@@ -61,7 +61,7 @@ describe('a connection to Postgres', () => {
     async () => {
       expect(await encryption(ADDRESS, 'sslmode=prefer')).toEqual(['false', null]);
       await expect(encryption(ADDRESS, 'sslmode=require')).rejects.toThrow('does not support SSL');
-      // By the server itself, which may run as another user and is particular about who may read its key.
+      // The server writes the files itself, because it may run as another user and checks the permissions of its key.
       const write = (from: string, to: string) =>
         `COPY (SELECT unnest(string_to_array('${readFileSync(from, 'utf8').trim()}', E'\\n'))) TO PROGRAM 'umask 077; cat > ${to}'`;
       const settings = { ssl: 'on', ssl_cert_file: 'a.pem', ssl_key_file: 'a.key', ssl_ca_file: 'ca.pem' };
@@ -81,7 +81,7 @@ describe('a connection to Postgres', () => {
       await expect(encryption(ADDRESS, `sslmode=verify-full&${verified}`)).rejects.toThrow(
         "does not match certificate's",
       );
-      // Nobody whom Node.js trusts vouches for it.
+      // The certificate is not signed by a CA that Node.js trusts.
       await expect(encryption(NAME, 'sslmode=verify-full')).rejects.toThrow('certificate');
       await expect(encryption(NAME, 'sslmode=verify-ca')).rejects.toThrow('certificate');
       const own = `sslcert=${CERTIFICATE}&sslkey=${KEY}`;

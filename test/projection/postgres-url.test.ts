@@ -94,7 +94,7 @@ describe('the URL of a Postgres', () => {
     expect(checks('sslmode=require')).toEqual([false, false]);
     expect(checks(`sslmode=require&sslrootcert=${ca}`)).toEqual(['authority', false]);
     expect(checks(`sslmode=verify-ca&sslrootcert=${ca}`)).toEqual(['authority', false]);
-    // Authorities that vouch for everybody say nothing without the name.
+    // Public CAs issue certificates to anyone, so the host name must be checked as well.
     expect(checks('sslmode=verify-ca')).toEqual(['authority', 'name']);
     expect(checks('sslmode=verify-full')).toEqual(['authority', 'name']);
     expect(checks(`sslrootcert=${ca}`)).toEqual(['authority', 'name']);

@@ -11,21 +11,21 @@ import { testSeed } from '../support/test-seed';
 const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/process-kill.test.ts`;
 const MINUTES = 300_000;
-/** After a kill the embedded one makes its folder again, which takes seconds. */
+/** The embedded database gets fewer kills, because rebuilding it after each one takes seconds. */
 const KILLS = { postgres: 5, embedded: 1 };
 /**
- * Histories, each from a seed of its own; `./scripts/projection-faults` makes them 22 on a server, which is more than
+ * Number of histories, each with its own seed. `./scripts/projection-faults` runs 22 on a server, which gives more than
  * 100 kills.
  */
 const ROUNDS = { postgres: Number(process.env['LEDGER_TEST_ROUNDS'] ?? 1), embedded: 1 };
-/** Milliseconds: about what a small transaction takes. */
+/** Roughly the duration of a small transaction. */
 const LONGEST_DELAY = 6;
-/** Batches between two kills. Few, since every check replays all. */
+/** Number of batches between two kills. It is small, since every check replays the whole log. */
 const BETWEEN = 40;
 
 /**
- * Gives away one batch at a time and knows of no more, so that there are many small transactions, and tells when one is
- * being written.
+ * A source that serves one batch at a time and hides later ones, so that there are many small transactions. It also
+ * signals when a batch is being written.
  */
 class Sips implements ProjectionSource {
   private awaited = Infinity;
@@ -34,14 +34,14 @@ class Sips implements ProjectionSource {
   constructor(readonly history: RandomHistory) {}
 
   async fetch(fromIndex: number): Promise<Fetched> {
-    // The batch before is asked for no more: now it is written.
+    // Once the projector requests a later batch, it is writing the awaited one.
     if (fromIndex > this.awaited) this.reached();
     const fetched = await this.history.fetch(fromIndex, 1);
     const commitIndex = Math.min(fromIndex, fetched.commitIndex);
     return { ...fetched, batches: fetched.batches.slice(0, 1), commitIndex };
   }
 
-  /** Resolves when the batch at `index`, or one behind it, is on its way into the database. */
+  /** Resolves when the batch at `index`, or a later one, is being written to the database. */
   writing(index: number): Promise<void> {
     this.awaited = index;
     return new Promise((resolve) => {
@@ -66,7 +66,7 @@ describe.each(KINDS)('a projection into %s whose process is killed', (kind) => {
   async function rowsEqualState(history: RandomHistory): Promise<number> {
     const database = await place.open();
     try {
-      // The next process may have begun to write: all is looked at as it is at one moment.
+      // The next process may already be writing, so run all checks on one snapshot.
       return await database.transaction(async (transaction) => {
         await transaction.script('SET TRANSACTION ISOLATION LEVEL REPEATABLE READ');
         return expectRowsToEqualState(transaction, history);
@@ -119,8 +119,8 @@ describe.each(KINDS)('a projection into %s whose process is killed', (kind) => {
         await until('the process is gone', () => running.pid !== pid);
         if (kind === 'postgres') {
           const now = await rowsEqualState(history);
-          // What it had taken may have been gathered beside a transaction that was not committed: then nothing came of
-          // it.
+          // The checkpoint need not advance: the fetched batches may have been waiting for a transaction that never
+          // committed.
           expect(now).toBeGreaterThanOrEqual(checked);
           expect(now).toBeLessThan(history.lastIndex);
           moved += now > checked ? 1 : 0;

@@ -217,7 +217,7 @@ describe('a projection whose node ends', () => {
     rmSync(dir, { recursive: true });
   });
 
-  /** @returns the node, and the id of the projection's process */
+  /** @returns the node process and the pid of its projection process */
   async function startNode(entry = compiled('main')): Promise<[ChildProcess, number]> {
     const node = spawn(process.execPath, ['-e', NODE, compiled('process'), join(dir, 'projection'), entry], {
       stdio: ['ignore', 'pipe', 'inherit'],
@@ -227,7 +227,7 @@ describe('a projection whose node ends', () => {
     return [node, Number(line)];
   }
 
-  /** A program that reports that it runs, and whose main thread then never does anything else. */
+  /** Writes an entry point that reports that it is running and then blocks its main thread forever. */
   function stuckEntry(graceMs: number): string {
     const entry = join(dir, 'stuck.js');
     writeFileSync(
@@ -271,8 +271,8 @@ describe('a projection whose node ends', () => {
 });
 
 /**
- * A node that has nothing to project; prints the id of the projection's process once that runs. SIGTERM lets it exit in
- * the middle of its stop.
+ * A fake node with nothing to project. It prints the pid of the projection process once that is running. On SIGTERM it
+ * exits without waiting for the projection to stop.
  */
 const NODE = `
   const { ProjectionProcess } = require(process.argv[1]);

@@ -11,7 +11,7 @@ import { testSeed } from '../support/test-seed';
 const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/projector.test.ts`;
 const MINUTES = 600_000;
-/** Of histories, and an hour, in microseconds. */
+/** The start time of test histories, and the length of an hour, in microseconds. */
 const BEGUN = 1_700_000_000_000_000;
 const HOUR = 3_600_000_000;
 

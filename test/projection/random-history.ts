@@ -10,10 +10,10 @@ import { encodePackedRows } from '../support/record-bytes';
 const NO_METADATA = Buffer.alloc(0);
 const NAMES = ['alice', 'bob', 'Zoë "the {quick}"', 'users:carol:wallet', "o'brien", 'back\\slash', '日本', 'a,b'];
 
-/** In a batch. Few, since most checks replay all. */
+/** Maximum number of operations per batch. It is small, since most checks replay the whole log. */
 const MOST_OPERATIONS = 25;
 
-/** A small generator of numbers (mulberry32), so that a seed repeats a run. */
+/** A small seeded random number generator (mulberry32), so that a run can be reproduced. */
 export function randomFrom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -24,18 +24,18 @@ export function randomFrom(seed: number): () => number {
   };
 }
 
-/** The n-th UUID of a seed: the same n again is the same id again. */
+/** Returns a deterministic UUID: the same `n` always gives the same id. */
 export function uuid(n: number): Buffer {
   return createHash('sha256').update(`id ${n}`).digest().subarray(0, 16);
 }
 
-/** Everything that a log can hold, in proportions in which each of it happens. */
+/** A random log that contains every kind of record, in proportions that make each kind likely to occur. */
 export class RandomHistory extends History {
   private readonly random: () => number;
   private readonly operations: Operations | undefined;
   private nextId = 1;
 
-  /** @param kinds of transfers: those of this file, or of the long history as well, which has all */
+  /** @param kinds `plain` generates only this file's transfers; `every` adds all kinds, using {@link Operations} */
   constructor(seed: number, kinds: 'every' | 'plain' = 'every') {
     super();
     this.random = randomFrom(seed);
@@ -82,7 +82,7 @@ export class RandomHistory extends History {
     else this.mixed();
   }
 
-  /** Several producers' chunks in one batch; now and then one that nobody can read to its end. */
+  /** Appends chunks from several producers in one batch, occasionally including a malformed chunk. */
   private mixed(): void {
     const rows = this.packed(3);
     const chunks = [
@@ -140,7 +140,7 @@ export class RandomHistory extends History {
     return handle === undefined ? { name } : { handle };
   }
 
-  /** Mostly a new one, sometimes one that was there before. */
+  /** Usually returns a new id number, and sometimes one that was used before. */
   private idNumber(): number {
     return this.random() < 0.1 ? 1 + this.below(this.nextId) : this.nextId++;
   }

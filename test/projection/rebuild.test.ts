@@ -101,13 +101,13 @@ describe.each(KINDS)('a projection into %s', (kind) => {
         expect.stringContaining(`The transfer at offset ${offset} has payer_${column[0]} `) as string,
         expect.stringContaining(`The transfer at offset ${offset} has payee_${column[1]} `) as string,
       ];
-      // What it moved: of both accounts. The row itself is the only one that is named, by its sums; by its time, where
-      // it has one, more.
+      // A wrong moved amount is reported for both accounts, and only for this row. If the transfer has an effective
+      // time, the dated totals are reported too.
       const moved = await damaged(`UPDATE ledger.transfers SET amount_moved = amount_moved * 2 ${at}`);
       expect(moved.slice(0, 2)).toEqual(told);
       expect(moved.slice(2).every((text) => text.startsWith('The dated totals of'))).toBe(true);
       await withDatabase((rows) => rows.query(`UPDATE ledger.transfers SET amount_moved = amount_moved / 2 ${at}`));
-      // A running total: of one account, and of its next row, or of the state where there is none.
+      // A wrong running total is reported for this row and for the account's next row, or the state if there is none.
       const total = await damaged(`UPDATE ledger.transfers SET payer_debits = payer_debits * 2 ${at}`);
       expect(total).toHaveLength(2);
       expect(total[0]).toEqual(told[0]);
@@ -117,7 +117,7 @@ describe.each(KINDS)('a projection into %s', (kind) => {
       const end = await damaged(`UPDATE ledger.transfers SET payee_credits = payee_credits * 2 ${last}`);
       expect(end[0]).toMatch(/^The transfer at offset \d+ has payee_credits/);
       expect(end).toHaveLength(2);
-      // A history of this length may have no transfer that says when it counts.
+      // A history of this length may have no transfer with an explicit effective time.
       const dated = () => withDatabase((rows) => rows.query('SELECT 1 FROM ledger.dated_totals LIMIT 1'));
       await withDatabase((rows) => rows.query(`UPDATE ledger.transfers SET payee_credits = payee_credits / 2 ${last}`));
       for (let more = 0; (await dated()).affected === 0 && more < 20; more++) {
@@ -200,7 +200,7 @@ describe.each(KINDS)('a projection into %s', (kind) => {
         await locks('10');
         await place.server?.restart();
         try {
-          // The second time, as many are dropped.
+          // The second rebuild has to drop as many table parts as the first one created.
           for (let time = 0; time < 2; time++) await rebuildIt(CLUSTER, 8);
           const parts = `SELECT count(*) FROM pg_inherits WHERE inhparent = 'ledger.transfers'::regclass`;
           const { rows } = await withDatabase((database) => database.query(parts));

@@ -6,7 +6,7 @@ import { until } from './until';
 
 export const CLUSTER = '0123456789abcdef0123456789abcdef';
 
-/** A projector in this process, and what it says. */
+/** Runs a projector in this process and records its status reports. */
 export class RunningProjector {
   status: ProjectionStatus | undefined;
   readonly said: string[] = [];
@@ -34,7 +34,7 @@ export class RunningProjector {
     return until(`it runs with the checkpoint at ${index}`, () => !!this.status && isThere(this.status), this.describe);
   }
 
-  /** It has said so, now or earlier. */
+  /** Resolves once a status report, past or future, contains `text`. */
   says(text: string): Promise<void> {
     return until(`it says "${text}"`, () => this.said.some((why) => why.includes(text)), this.describe);
   }

@@ -6,9 +6,7 @@ import { CLUSTER } from './running-projector';
 
 const MINUTES = 600_000;
 const IDENTITY = { clusterId: CLUSTER, group: 0, projector: 'ids' };
-/**
- * On a server as many as would take it hours, were each compared with each; the embedded one is only to understand it.
- */
+/** On a server, enough rows that a quadratic query would take hours. The embedded database only checks correctness. */
 const ROWS = { postgres: 200_000, embedded: 4_000 } as const;
 
 describe.each(KINDS)('refusals that spend their id (%s)', (kind) => {
@@ -28,9 +26,8 @@ describe.each(KINDS)('refusals that spend their id (%s)', (kind) => {
       await session?.close();
       const database = await place.open();
       const part = new TransferPart(0, 2 ** 21);
-      // Every second one is undecided. Of these every second one has the id of the row before it, which has spent it;
-      // and of the
-      // others every second one has the id of the one four rows before it.
+      // Every odd row is a refusal that may spend its id. Half of these reuse the id that the previous row has spent.
+      // The other half form pairs, four rows apart, that share an id.
       const id = `CASE n % 8 WHEN 1 THEN 'b' || n WHEN 5 THEN 'b' || (n - 4) ELSE 'a' || (n - n % 2) END`;
       const offsets = Array.from({ length: rows / 2 }, (_, i) => 2 * i + 1);
       await database.transaction(async (transaction) => {

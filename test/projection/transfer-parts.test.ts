@@ -27,7 +27,7 @@ describe.each(KINDS)('transfers in parts (%s)', (kind) => {
     history = new RandomHistory(SEED);
     history.patience = 1;
     history.grow(50);
-    // Chance makes some histories short, and several parts are to be full.
+    // Some random histories are short, and the test needs several full parts.
     while (history.state.nextOffset < 5 * PART) history.grow(1);
   });
 
@@ -35,7 +35,7 @@ describe.each(KINDS)('transfers in parts (%s)', (kind) => {
 
   afterAll(() => place.remove(), MINUTES);
 
-  /** The embedded database has one session. */
+  /** The embedded database supports only one session. */
   const beside = kind === 'embedded' ? undefined : () => place.open();
 
   async function withDatabase<T>(work: (database: Database) => Promise<T>): Promise<T> {
@@ -78,7 +78,7 @@ describe.each(KINDS)('transfers in parts (%s)', (kind) => {
       return rows;
     });
 
-  /** How many transactions wrote the rows of each part. */
+  /** Returns the number of transactions that wrote the rows of each part. */
   const writers = () =>
     withDatabase(async (database) => {
       const { rows } = await database.query(
@@ -102,14 +102,14 @@ describe.each(KINDS)('transfers in parts (%s)', (kind) => {
         end = Number(/TO \('(\d+)'\)$/.exec(bounds ?? '')?.[1]);
         expect(name).toBe(`ledger.transfers_${first}`);
         expect(bounds).toBe(`FOR VALUES FROM ('${first}') TO ('${end}')`);
-        // One that is filled has the whole of the batch that reaches its end.
+        // A bulk-loaded part may be larger, because it includes the whole batch that reaches its end.
         if (!isBehind) expect(end).toBe(first + PART);
         else expect(Math.floor(end / PART)).toBeGreaterThan(Math.floor(first / PART));
         expect(Number(indexes)).toBe(INDEXES);
       }
       if (isBehind) for (const count of await writers()) expect(count).toBe(1);
       else expect(Math.max(...(await writers()))).toBeGreaterThan(2);
-      // A few before there are transfers.
+      // The bound allows for a few commits before the first transfer.
       if (isBehind) expect(commits).toBeLessThan(2 * made.length);
       else expect(commits).toBeGreaterThan(2 * made.length);
       expect(await withDatabase((database) => expectRowsToEqualState(database, history))).toBe(history.lastIndex);
@@ -134,7 +134,7 @@ describe.each(KINDS)('transfers in parts (%s)', (kind) => {
     async () => {
       await project(true);
       const before = await parts();
-      // The last part may have room left, and is not filled in one transaction: the failure comes behind it.
+      // The last part may have free space, which is not bulk-loaded, so make the failure happen after that part.
       const room = history.state.nextOffset + PART;
       do history.grow(1);
       while (history.state.nextOffset < room + PART);

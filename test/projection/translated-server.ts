@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { message, Messages, typeOf } from './wire';
 
-/** The same server, as it speaks with `lc_messages = 'de_DE'`: few machines have that locale. */
+/** Proxies a server and imitates `lc_messages = 'de_DE'`, since few machines have that locale installed. */
 export async function inGerman(url: string): Promise<{ readonly url: string; close(): Promise<void> }> {
   const target = new URL(url);
   const { hostname, port } = target;
@@ -31,7 +31,7 @@ export async function inGerman(url: string): Promise<{ readonly url: string; clo
   };
 }
 
-/** The first field is the severity in the language of the user. */
+/** The first field of an error is the localized severity. */
 function translated(error: Buffer): Buffer {
   const [severity = '', ...fields] = error.toString('utf8', 5).split('\0');
   const words: Record<string, string> = { SERROR: 'SFEHLER', SPANIC: 'SPANIK' };

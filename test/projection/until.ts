@@ -1,8 +1,8 @@
-/** Milliseconds; far beyond what anything here takes on a busy machine. */
+/** Far longer than anything here takes, even on a busy machine. */
 const DEADLINE = 150_000;
 const POLL = 5;
 
-/** Resolves when `condition` holds; rejects with `what` and `describe()` when it does not within a minute. */
+/** Resolves when `condition` is true. Rejects with `what` and `describe()` if the timeout expires first. */
 export async function until(
   what: string,
   condition: () => boolean | Promise<boolean>,
@@ -10,7 +10,7 @@ export async function until(
 ): Promise<void> {
   const deadline = performance.now() + DEADLINE;
   while (!(await condition())) {
-    if (performance.now() > deadline) throw new Error(`It was waited in vain until ${what}. ${describe()}`);
+    if (performance.now() > deadline) throw new Error(`Timed out waiting until ${what}. ${describe()}`);
     await new Promise((resolve) => setTimeout(resolve, POLL));
   }
 }

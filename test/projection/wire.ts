@@ -1,13 +1,13 @@
-/** Messages of Postgres' protocol, for programs of the tests that stand between a client and a server. */
+/** Postgres protocol messages, for test proxies that sit between a client and a server. */
 
-/** Puts the messages of a connection together from the pieces that its socket gives. */
+/** Reassembles the messages of a connection from the chunks that its socket delivers. */
 export class Messages {
   private rest = Buffer.alloc(0);
 
-  /** @param typed whether each begins with its type; the first one of a client does not */
+  /** @param typed whether each message starts with a type byte, which a client's first message does not */
   constructor(private typed: boolean) {}
 
-  /** @returns those that are whole now, each with its head */
+  /** @returns the messages that are now complete, including their headers */
   add(piece: Buffer): Buffer[] {
     this.rest = Buffer.concat([this.rest, piece]);
     const whole: Buffer[] = [];
@@ -21,7 +21,7 @@ export class Messages {
     }
   }
 
-  /** From the next message on. */
+  /** Expects a type byte from the next message on. */
   beginWithTypes(): void {
     this.typed = true;
   }

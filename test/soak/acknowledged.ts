@@ -3,14 +3,14 @@ import type { Findings } from './findings';
 const ID_START = '50a40000-0000-4000-8000-';
 
 /**
- * Every transfer that was acknowledged, and every one that is in the log, by the number in its id: the two must be the same,
- * once each.
+ * Tracks the acknowledged transfers and the transfers in the log, by the number in their id. The two sets must be
+ * equal, with each transfer occurring once.
  */
 export class Acknowledged {
   private next = 0;
-  /** The offset that the caller was told, by number; -1: nothing yet; -2: refused. */
+  /** The offset returned to the caller, by transfer number: -1 if there is no response yet, -2 if it was refused. */
   private told: number[] = [];
-  /** The offset where it was done, by number; -1: nowhere yet. */
+  /** The offset at which the log has the successful transfer, by transfer number: -1 if it has not been seen yet. */
   private done: number[] = [];
 
   constructor(private readonly findings: Findings) {}
@@ -29,7 +29,7 @@ export class Acknowledged {
     this.told[numberOf(id)] = result === 'ok' ? offset : -2;
   }
 
-  /** A record of the log says that this transfer was done there. */
+  /** Records that the log has this transfer as successful at `offset`. */
   found(id: string, offset: number): void {
     if (!id.startsWith(ID_START)) return;
     const number = numberOf(id);
@@ -39,7 +39,7 @@ export class Acknowledged {
     this.done[number] = offset;
   }
 
-  /** To be called when all callers are answered and the whole log was read. */
+  /** Call this once all callers have their responses and the whole log has been read. */
   compare(): void {
     this.told.forEach((told, number) => {
       const done = this.done[number]!;

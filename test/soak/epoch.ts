@@ -1,7 +1,7 @@
 import { checkAccount, type AccountOperation } from '../simulator/linearizability';
 import type { Findings } from './findings';
 
-/** A transfer as its caller knows it when it has been answered. */
+/** A transfer and its response, as seen by the caller. */
 export interface AnsweredTransfer {
   readonly debit: string;
   readonly credit: string;
@@ -13,14 +13,14 @@ export interface AnsweredTransfer {
   readonly offset: number;
 }
 
-/** Cents of a decimal with two digits. */
+/** Converts a decimal with two fraction digits to cents. */
 export function cents(text: string): bigint {
   return BigInt(text.replace('.', ''));
 }
 
 /**
- * Some accounts, used for some seconds and then never again: so a run of hours is checked while it goes on, piece by piece,
- * each small enough for the search.
+ * A set of accounts that is used for a few seconds and then never again. This lets a run of several hours be checked as
+ * it goes, in pieces that are small enough for the linearizability search.
  */
 export class Epoch {
   readonly bank: string;
@@ -46,7 +46,7 @@ export class Epoch {
     return this.transfers.length + this.reads.length;
   }
 
-  /** Nothing begins here any more. */
+  /** Stops new operations from starting in this epoch. */
   close(): void {
     this.over = true;
   }
@@ -71,7 +71,7 @@ export class Epoch {
     this.reads.push({ account, balance, called, answered });
   }
 
-  /** @returns accounts whose history was too long to decide */
+  /** @returns the number of accounts whose history was too long to check */
   check(findings: Findings): number {
     let undecided = 0;
     for (const account of this.accounts) {
@@ -87,7 +87,7 @@ export class Epoch {
     return undecided;
   }
 
-  /** What the transfers that were done come to. */
+  /** Returns the balance that results from the successful transfers. */
   expectedBalance(account: string): bigint {
     return this.transfers.reduce((sum, one) => (one.result === 'ok' ? sum + changeOf(one, account) : sum), 0n);
   }
@@ -105,7 +105,7 @@ export class Epoch {
         const step = (balance: bigint): bigint | undefined => (breaks(balance) ? undefined : balance + change);
         operations.push({ ...base, readOnly: false, step });
       } else if (change < 0n) {
-        // A refusal for want of money is a statement about the payer's balance.
+        // A refusal for insufficient funds acts as a read of the payer's balance.
         operations.push({ ...base, readOnly: true, step: (balance) => (breaks(balance) ? balance : undefined) });
       }
     }

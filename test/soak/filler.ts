@@ -6,7 +6,10 @@ const VALUE_BYTES = 24 << 10;
 const PAUSE_MILLIS = 60;
 const PATIENCE = 60_000;
 
-/** Values that make the log long, so that segments roll, snapshots are taken and old segments go while everything else happens. */
+/**
+ * Produces values to grow the log, so that segments roll, snapshots are taken and old segments are deleted during the
+ * run.
+ */
 export class Filler {
   private stopped = false;
   private readonly producing: Promise<void>;
@@ -34,13 +37,13 @@ export class Filler {
     let last = -1;
     while (!this.stopped) {
       try {
-        // It may be there twice then, which is what was asked for.
+        // A retry may store the value twice, which `atLeastOnce` permits.
         const offset = await this.client.produce(value, { atLeastOnce: true });
         if (offset <= last) this.findings.add('log', `a value was given offset ${offset} after one was given ${last}`);
         last = offset;
         this.produced += 1;
       } catch (error) {
-        // A minute of faults can take a minute of answers; the callers find out whether that is in order.
+        // Requests may fail for as long as faults last. SoakCallers checks whether the outage was acceptable.
         if (!(error instanceof LedgerError)) throw error;
       }
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MILLIS));

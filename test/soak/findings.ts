@@ -1,4 +1,4 @@
-/** Something happened that must not. */
+/** A violation that the soak test has detected. */
 export interface Finding {
   readonly what: string;
   readonly details: string;
@@ -6,7 +6,7 @@ export interface Finding {
 
 const MOST = 50;
 
-/** What a run has found; a fault that repeats itself does not fill the memory. */
+/** Collects the findings of a run. Their number is capped, so that a recurring failure does not exhaust memory. */
 export class Findings {
   readonly all: Finding[] = [];
 

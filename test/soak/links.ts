@@ -1,12 +1,12 @@
 /** One direction of one link. */
 export class Link {
-  /** Milliseconds that everything takes longer. */
+  /** Latency added to all traffic. */
   delayMs = 0;
-  /** Infinity: as fast as it goes. */
+  /** The bandwidth limit; Infinity means unlimited. */
   bytesPerSecond = Infinity;
   private opened: (() => void)[] | undefined;
 
-  /** Nothing passes until it is opened again: as with a cable that was pulled, nobody is told. */
+  /** Blocks all traffic until the link is reopened. As with an unplugged cable, neither end is notified. */
   cut(): void {
     this.opened ??= [];
   }
@@ -15,7 +15,7 @@ export class Link {
     return this.opened !== undefined;
   }
 
-  /** Everything as it should be. */
+  /** Removes all faults from the link. */
   mend(): void {
     this.delayMs = 0;
     this.bytesPerSecond = Infinity;
@@ -24,7 +24,7 @@ export class Link {
     for (const resolve of waiting) resolve();
   }
 
-  /** Resolves when so many bytes have come to the other end. */
+  /** Resolves after the time that this many bytes take to reach the other end. */
   async carry(bytes: number): Promise<void> {
     await this.untilOpen();
     const millis = this.delayMs + (bytes * 1000) / this.bytesPerSecond;
@@ -39,14 +39,14 @@ export class Link {
   }
 }
 
-/** A connection that runs over two links, one each way. */
+/** A connection, which uses one link in each direction. */
 export interface Connection {
   readonly from: string;
   readonly to: string;
   destroy(): void;
 }
 
-/** All links between named ends, each direction on its own. */
+/** All links between named endpoints, with a separate link for each direction. */
 export class Links {
   readonly connections = new Set<Connection>();
   private readonly links = new Map<string, Link>();
@@ -61,7 +61,7 @@ export class Links {
     return link;
   }
 
-  /** Breaks every connection between the two: both ends are told. */
+  /** Resets every connection between two endpoints, so that both of them notice. */
   reset(one: string, other: string): void {
     for (const connection of this.connections) {
       const { from, to } = connection;

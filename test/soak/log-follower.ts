@@ -2,11 +2,11 @@ import { decodeLedgerRecord, LedgerClient } from '../../src/client';
 import type { Acknowledged } from './acknowledged';
 import type { Findings } from './findings';
 
-/** Milliseconds that the stream may stand still while faults happen. */
+/** Maximum time for which the stream may stall while faults are being injected. */
 const PATIENCE = 120_000;
 const LEDGER_RECORD = 1;
 
-/** Reads the whole log as it grows, through all faults: every record once, in order, none left out. */
+/** Reads the whole log as it grows, despite faults, and checks that every record arrives exactly once and in order. */
 export class LogFollower {
   private nextOffset = 0;
   private readonly ending = new AbortController();
@@ -33,7 +33,7 @@ export class LogFollower {
     return this.nextOffset;
   }
 
-  /** Resolves when everything up to the end of the log, as it is now, has been read. */
+  /** Resolves when the log has been read up to its current end. */
   async untilEnd(deadlineMs: number): Promise<void> {
     const { nextOffset } = await this.client.logRange();
     const deadline = performance.now() + deadlineMs;

@@ -32,7 +32,10 @@ function chosen(argv: readonly string[]): Choice {
   return { minutes, seed, nodes };
 }
 
-/** Runs what the arguments ask for and says what it found. @returns the exit status */
+/**
+ * Runs the soak test that the arguments describe and prints its findings.
+ * @returns the exit status
+ */
 export async function main(argv: readonly string[], print: (text: string) => void): Promise<number> {
   let choice: Choice;
   try {

@@ -8,15 +8,15 @@ const LEDGER = 'SOAK';
 const WALLETS = 7;
 const EPOCH_MILLIS = 4_000;
 const PAUSE_MILLIS = 25;
-/** Milliseconds that a call goes on trying; what is not answered then is asked again under the same id. */
+/** Timeout of one call. A call that times out is retried with the same id. */
 const CALL_MILLIS = 20_000;
-/** Milliseconds after which a cluster that is never whole for long enough is a finding. */
+/** If a call still has no response after retrying for this long, the outage is reported as a finding. */
 const MOST_MILLIS = 300_000;
 const MOST_AMOUNT = 400;
 
 const AGAIN: ReadonlySet<string> = new Set(['UNAVAILABLE', 'DEADLINE_EXCEEDED']);
 
-/** Programs that move money and look at it, one call after the other each, all over the real client. */
+/** Simulated applications that make transfers and read balances through the real client, each one call at a time. */
 export class SoakCallers {
   private epoch = new Epoch(0, WALLETS);
   private readonly unsettled = new Set<Epoch>();
@@ -27,7 +27,7 @@ export class SoakCallers {
   reads = 0;
   checkedOperations = 0;
   undecidedAccounts = 0;
-  /** Calls that had no answer in their time. */
+  /** Number of calls that timed out. */
   unanswered = 0;
 
   private constructor(
@@ -51,7 +51,7 @@ export class SoakCallers {
     return callers;
   }
 
-  /** Ends when everything under way is answered and every epoch is checked. */
+  /** Resolves when every call in flight has its response and every epoch has been checked. */
   async stop(): Promise<void> {
     this.stopped = true;
     await Promise.all(this.callers);
@@ -97,7 +97,7 @@ export class SoakCallers {
     }
   }
 
-  /** One state, in which this epoch is over. */
+  /** Reads all balances of a finished epoch from one state, and checks them against its transfers. */
   private async checkBalances(epoch: Epoch): Promise<void> {
     const { balances } = await this.untilAnswered(() => this.clients[0]!.balances(epoch.accounts));
     let sum = 0n;
@@ -154,7 +154,7 @@ export class SoakCallers {
     this.reads += 1;
   }
 
-  /** Asks again as long as there is no answer: what is asked has an id, or changes nothing, or is the same the second time. */
+  /** Retries until there is a response. This is safe because every call has an id, is read-only, or is idempotent. */
   private async untilAnswered<T>(call: () => Promise<T>): Promise<T> {
     const deadline = performance.now() + MOST_MILLIS;
     for (;;) {

@@ -12,19 +12,19 @@ import { UdpProxy } from './udp-proxy';
 
 const PORTS_PER_NODE = 5;
 const START_MILLIS = 120_000;
-/** Small, so that segments roll and snapshots are taken all the time; the log is kept long enough for its follower. */
+/** Small limits, so that segments roll and snapshots are taken constantly. Retention is long enough for LogFollower. */
 const FLAGS = [
   ...['--database-url', 'off', '--log-level', 'info'],
   ...['--segment-bytes', '1MiB', '--snapshot-bytes', '1MiB', '--retention-bytes', '16MiB'],
 ];
 
-/** What a node is doing as far as this process made it. */
+/** The state into which the soak test has put a node. */
 export type Condition = 'up' | 'starting' | 'down' | 'suspended';
 
-/** One process, and what stands between it and the others. */
+/** One node process, and the proxy between it and the other nodes. */
 export class SoakNode {
   condition: Condition = 'down';
-  /** Of all its processes, in MiB. */
+  /** Peak resident memory over all restarts of this node, in MiB. */
   mostMemory = 0;
 
   constructor(
@@ -35,13 +35,13 @@ export class SoakNode {
     private readonly findings: Findings,
   ) {}
 
-  /** Resolves when it serves. */
+  /** Resolves when the node is serving requests. */
   async start(): Promise<void> {
     this.condition = 'starting';
     await this.proxy.listen();
     this.process.start();
     await this.process.untilReady(START_MILLIS).catch((error: Error) => this.findings.add('start', error.message));
-    // It may have been stopped or killed meanwhile.
+    // The node may have been stopped or killed in the meantime.
     if (this.condition === 'starting') this.condition = 'up';
   }
 
@@ -72,7 +72,7 @@ export class SoakNode {
     this.process.resume();
   }
 
-  /** Reads its memory, and whether it still lives. */
+  /** Samples the node's memory use and checks that it is still alive. */
   look(): void {
     const { condition } = this;
     if (condition === 'down') return;
@@ -89,7 +89,9 @@ export class SoakNode {
   }
 }
 
-/** Real processes whose every connection and datagram to each other, and to their clients, passes through this one. */
+/**
+ * A cluster of real node processes. All their connections and datagrams, including those of clients, are proxied here.
+ */
 export class SoakCluster {
   private constructor(
     readonly nodes: readonly SoakNode[],
@@ -138,7 +140,9 @@ export class SoakCluster {
     return cluster;
   }
 
-  /** A node that serves may be a learner yet, and a cluster with fewer voters survives fewer faults than it seems to. */
+  /**
+   * Waits until all nodes are voters. A serving node may still be a learner, and fewer voters tolerate fewer faults.
+   */
   private async untilAllVote(): Promise<void> {
     const client = await LedgerClient.connect({ addresses: this.addresses, timeoutMs: START_MILLIS });
     try {
@@ -151,7 +155,7 @@ export class SoakCluster {
     }
   }
 
-  /** What clients are told. */
+  /** The addresses to give to clients. */
   get addresses(): string[] {
     return this.nodes.map((node) => node.address);
   }
@@ -176,7 +180,7 @@ function loopback(port: number): string {
   return `127.0.0.1:${port}`;
 }
 
-/** 0 where the process is gone, or the system does not say. */
+/** Returns 0 if the process has exited or the operating system does not report its memory. */
 function residentMebibytes(pid: number | undefined): number {
   try {
     const status = readFileSync(`/proc/${pid}/status`, 'utf8');

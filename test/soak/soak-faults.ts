@@ -4,16 +4,16 @@ import type { SeededRandom } from '../support/seeded-random';
 import type { SoakCluster, SoakNode } from './soak-cluster';
 import { CLIENT } from './tcp-proxy';
 
-/** Milliseconds between two faults, at most: each phase has its own, some are calm and some are wild. */
+/** Possible upper bounds on the pause between two faults. Each phase picks one, so that the fault rate varies. */
 const MOST_PAUSES = [800, 2_500, 6_000];
 const PHASE_MILLIS = 20_000;
-/** Beyond the longest election timeout, and beyond what a peer is silent before its connection is closed. */
+/** Longer than both the maximum election timeout and the timeout after which a silent peer is disconnected. */
 const MOST_SUSPENSION = 6_000;
 const MOST_DOWN = 3_000;
 const MOST_CUT = 5_000;
 const TRANSFER_MILLIS = 2_000;
 
-/** Breaks one thing after the other, each for a while, until it is told to heal everything. */
+/** Injects one temporary fault after another until `heal` is called. */
 export class SoakFaults {
   readonly counts = new FaultCounts();
   private active = true;
@@ -48,7 +48,7 @@ export class SoakFaults {
     this.running = this.run();
   }
 
-  /** Mends everything and starts everyone: from here on the cluster has no excuse. */
+  /** Repairs all faults and starts all nodes. From then on the cluster is expected to recover fully. */
   async heal(): Promise<void> {
     this.active = false;
     await this.running;
@@ -76,7 +76,7 @@ export class SoakFaults {
     }
   }
 
-  /** The leader more often than its share, since most goes wrong there. */
+  /** Picks a node to disrupt, favouring the leader, since most bugs show up there. */
   private victim(): SoakNode | undefined {
     const up = this.cluster.nodes.filter(({ condition }) => condition === 'up');
     const leader = this.client.servers().find(({ isLeader }) => isLeader)?.id;
@@ -87,7 +87,7 @@ export class SoakFaults {
     return up[this.random.below(up.length)];
   }
 
-  /** Most of the time a majority is there; a fault that takes it away is one of its own. */
+  /** Whether another node may be taken down. This usually preserves a majority, but sometimes removes it on purpose. */
   private mayLoseOne(): boolean {
     const { nodes } = this.cluster;
     const missing = nodes.filter(({ condition }) => condition !== 'up').length;
@@ -219,7 +219,7 @@ export class SoakFaults {
     const { nodes } = this.cluster;
     const { name } = nodes[this.random.below(nodes.length)]!;
     this.onFault(`leadership is to go to ${name}`);
-    // It may be refused, or come to nothing, while other things go wrong.
+    // The leadership transfer may be refused or fail while other faults are active.
     return this.client.transferLeadership(name, { timeoutMs: TRANSFER_MILLIS }).then(
       () => undefined,
       () => undefined,

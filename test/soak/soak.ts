@@ -12,7 +12,7 @@ import { SoakFaults } from './soak-faults';
 const CALLERS = 12;
 const LOOK_MILLIS = 250;
 const CALM_MILLIS = 180_000;
-/** A node that needs more for so small a ledger has a leak. */
+/** A node that needs more memory than this for such a small ledger has a leak. */
 const MOST_MEBIBYTES = 1_024;
 
 export interface SoakOptions {
@@ -20,7 +20,7 @@ export interface SoakOptions {
   readonly nodes: number;
   readonly seconds: number;
   readonly signal: AbortSignal;
-  /** Told of each fault. */
+  /** Called with a description of each injected fault. */
   readonly onFault: (text: string) => void;
 }
 
@@ -33,13 +33,13 @@ export interface SoakReport {
   readonly checkedOperations: number;
   readonly undecidedAccounts: number;
   readonly unanswered: number;
-  /** Of each node, the most that any of its processes held, in MiB. */
+  /** Peak memory use of each node over all its restarts, in MiB. */
   readonly memory: readonly number[];
 }
 
 /**
- * Real processes, real clients and real faults between them for a while; then everything heals, and the cluster has to agree.
- * Faults are drawn from the seed. What comes of them is not: processes and disks take the time they take.
+ * Runs real nodes and clients under injected faults for a while, then heals all faults and checks that the nodes agree.
+ * The seed determines the faults but not their effects, which depend on process and disk timing.
  */
 export async function soak(options: SoakOptions): Promise<SoakReport> {
   const findings = new Findings();
@@ -89,7 +89,7 @@ async function run(cluster: SoakCluster, findings: Findings, options: SoakOption
   };
 }
 
-/** Nobody writes any more: all nodes have to come to one state. */
+/** Checks that all nodes converge to the same state once writes have stopped. */
 async function expectAgreement(client: LedgerClient, nodes: number, findings: Findings): Promise<void> {
   const deadline = performance.now() + CALM_MILLIS;
   let seen: string[] = [];

@@ -5,16 +5,18 @@ import { FrameReader } from '../../src/raft/transport/frame-reader';
 import { decodeHello, MAX_HANDSHAKE_FRAME_BYTES } from '../../src/raft/transport/hello';
 import type { Link, Links } from './links';
 
-/** The name of everybody who is no node. */
+/** The endpoint name of every connection that does not come from a node. */
 export const CLIENT = 'client';
 
 /**
- * Stands before a node's RPC port. Peers say their name when they connect, which tells the link that a connection runs
- * over; nobody's bytes are changed.
+ * A proxy in front of a node's RPC port. Peers send their name when they connect, which determines the link that the
+ * connection uses. The proxy never modifies the data.
  */
 export class TcpProxy {
   private server: Server | undefined;
-  /** Also those whose other end has not said its name: one that is paused does not notice that it was reset. */
+  /**
+   * All sockets, including those whose peer has not sent its name yet, since a paused socket does not notice a reset.
+   */
   private readonly sockets = new Set<Socket>();
 
   constructor(
@@ -32,7 +34,7 @@ export class TcpProxy {
     await once(server, 'listening');
   }
 
-  /** As the machine of a process that has ended: breaks its connections and refuses new ones. */
+  /** Acts like a host whose process has exited: resets existing connections and refuses new ones. */
   refuse(): void {
     this.server?.close();
     this.server = undefined;
@@ -68,7 +70,7 @@ export class TcpProxy {
   }
 }
 
-/** One that is ending cannot be reset: the system refuses that, and then Node waits for its end for ever, at the end of the process. */
+/** Resets a socket, or destroys it if it is already closing: that reset would fail and make Node hang at exit. */
 function breakOff(socket: Socket): void {
   if (socket.writableEnded) socket.destroy();
   else socket.resetAndDestroy();
@@ -76,7 +78,7 @@ function breakOff(socket: Socket): void {
 
 interface Greeting {
   readonly name: string;
-  /** What was read to know it. */
+  /** The bytes that were read to determine the name. */
   readonly head: Buffer;
 }
 
@@ -104,7 +106,7 @@ function greetingOf(socket: Socket): Promise<Greeting> {
   });
 }
 
-/** Carries one direction over its link until the one side ends; over a link that is cut nobody hears even of that. */
+/** Forwards one direction over its link until the sender closes. While the link is cut, even the close is held back. */
 async function pump(from: Socket, to: Socket, link: Link, head: Buffer): Promise<void> {
   try {
     if (head.length > 0) {
@@ -117,14 +119,14 @@ async function pump(from: Socket, to: Socket, link: Link, head: Buffer): Promise
       if (!to.write(chunk)) await drainedOrClosed(to);
     }
   } catch {
-    // A connection that breaks is what this is for; the other end is told below.
+    // Broken connections are expected here. The other end is notified below.
   }
   await link.untilOpen();
   to.destroy();
   from.destroy();
 }
 
-/** Whatever comes first; the one that does not come leaves no listener behind. */
+/** Resolves on `drain` or `close`, whichever comes first, and removes the listener for the other event. */
 async function drainedOrClosed(socket: Socket): Promise<void> {
   const other = new AbortController();
   const { signal } = other;

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { SeededRandom } from '../support/seeded-random';
 import type { Links } from './links';
 
-/** Where a node gossips, and the port that the others are told. */
+/** A node's real gossip port, and the port that is advertised to the other nodes. */
 export interface GossipEnd {
   readonly name: string;
   readonly port: number;
@@ -11,11 +11,11 @@ export interface GossipEnd {
 }
 
 /**
- * The gossip of all nodes over their links. A datagram that node A sends to the told port of node B comes to B from the told
- * port of A, as if that were A's own.
+ * Proxies the gossip of all nodes over their links. A datagram that node A sends to the advertised port of node B
+ * reaches B from the advertised port of A, as if A had sent it from there.
  */
 export class UdpProxy {
-  /** Chance of a datagram to get lost. */
+  /** Probability that a datagram is dropped. */
   loss = 0;
   private readonly sockets = new Map<string, Socket>();
 
@@ -28,7 +28,7 @@ export class UdpProxy {
   async listen(): Promise<void> {
     for (const end of this.ends) {
       const socket = createSocket('udp4');
-      // A node that is down answers with ICMP, which is no fault here.
+      // A node that is down causes an ICMP error, which is expected here.
       socket.on('error', () => undefined);
       socket.on('message', (datagram, { port }) => void this.forward(port, end, datagram));
       socket.bind(end.toldPort, '127.0.0.1');

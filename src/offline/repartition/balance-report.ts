@@ -7,15 +7,15 @@ const PAGE = 1_000;
 export interface LedgerReport {
   readonly ledger: string;
   readonly accounts: number;
-  /** Sum of the balances above zero, which those below zero owe. */
+  /** Sum of the positive balances, which equals the amount that the accounts with negative balances owe. */
   readonly held: string;
-  /** What is on hold. */
+  /** Total amount on hold. */
   readonly pending: string;
 }
 
 /**
- * Compares every account with what it was before: limits, metadata, balances.
- * @throws StartupError if one differs
+ * Checks that repartitioning has left the limits, metadata and balances of every account unchanged.
+ * @throws StartupError if an account differs
  */
 export function compareAccounts(before: LedgerReader, now: LedgerReader): readonly LedgerReport[] {
   const sums = new Map(before.ledgers().map(({ code }) => [code, { accounts: 0, held: 0n, pending: 0n }]));
@@ -48,7 +48,7 @@ function* accountsOf(ledger: LedgerReader): Generator<AccountView> {
   }
 }
 
-/** All that must stay: not the handle, offsets, and how often the balance has changed. */
+/** Serializes the fields that repartitioning must preserve. The handle, offsets and balance version may change. */
 function described(account: AccountView, balance: BalanceView): string {
   const { name, ledger, minBalance, maxBalance, closed, userData, metadata, importedTime } = account;
   const { debitsPosted, creditsPosted, debitsPending, creditsPending } = balance;

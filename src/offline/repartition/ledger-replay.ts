@@ -10,18 +10,18 @@ import { partitionOfAccount } from '../../partitions/ledger-places';
 import { type NewPartition } from './new-partition';
 import { assertNotReserved, type DoneTransfer, TransferPlacing } from './transfer-placing';
 
-/** Together they stay far below the limit of an entry, also if each transfer becomes several records. */
+/** Flush threshold per partition. It is far below the entry size limit, even if a transfer becomes several records. */
 const MOST_BYTES = 512 << 10;
 
 /**
- * Goes through the log of a ledger with one partition, and writes what it did into the logs of new partitions: in the same order, with
- * the same times and ids. Commands that did nothing are left out.
+ * Replays the log of a single-partition ledger and writes equivalent records to the logs of the new partitions, in the
+ * same order and with the same times and ids. Commands that had no effect are omitted.
  */
 export class LedgerReplay {
   readonly transfers: TransferPlacing;
-  /** Where records of the default stream are now: for some old offsets the new ones. */
+  /** Maps old offsets of the default stream to new ones, at the start and end of each batch with produced records. */
   private readonly moved: { readonly from: number; readonly to: number }[] = [];
-  /** Transfers of a linked group that is not complete yet. */
+  /** Transfers collected so far for a transaction that is not yet complete. */
   private linked: DoneTransfer[] = [];
 
   constructor(
@@ -100,7 +100,8 @@ export class LedgerReplay {
       case 'delete_webhook':
       case 'report_webhook':
       case 'rotate_webhook_secret':
-        // They would send the records of the first partition alone.
+        // Webhooks are dropped if there are several partitions, because they would only deliver the first one's
+        // records.
         if (this.partitions.length === 1) add(this.first);
         break;
       default:
@@ -118,7 +119,7 @@ export class LedgerReplay {
     return this.partitions[partitionOfAccount(account, this.partitions.length)] as NewPartition;
   }
 
-  /** A consumer of the default stream may get some records again, but misses none. */
+  /** Translates consumer positions to the new offsets. A consumer may receive some records again, but misses none. */
   private positionsNow(command: CommitPositionsCommand): CommitPositionsCommand {
     if (command.stream !== '') return command;
     const positions = command.positions.map((position) => ({
@@ -143,10 +144,10 @@ function packedTransfer(bytes: Buffer): TransferCommand {
 
 function expectDone({ result }: OutcomeRow): void {
   if (result !== ResultCode.OK)
-    throw new Error(`A command that was done before is refused now, with result ${result}.`);
+    throw new Error(`A command that succeeded in the old ledger is refused in the new partitions, with result ${result}.`);
 }
 
-/** None if the payload is malformed: then the ledger has refused all of it. */
+/** Returns no chunks if the payload is malformed, because the ledger refused the whole payload in that case. */
 function chunksIn(payload: Buffer): readonly Chunk[] {
   try {
     return iterateChunks(payload);

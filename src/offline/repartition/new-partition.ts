@@ -17,17 +17,17 @@ interface NewRecord {
   readonly type: number;
   readonly subject: string;
   readonly bytes: Buffer;
-  /** Throws if this is not what the record should have done. */
+  /** Throws if the record's outcome is not the expected one. */
   readonly check: ((outcome: OutcomeRow) => void) | undefined;
 }
 
 const TERM = 1;
 
-/** One partition of the new ledger: its state, and its log, which is written as a leader would have. */
+/** One partition of the new ledger: its state machine and its log, which is written just as a leader would write it. */
 export class NewPartition {
   private end: LogBoundary = NOTHING_BEFORE;
   private records: NewRecord[] = [];
-  /** Of the records that are not in the log yet. */
+  /** Total size of the records that have not been written to the log yet. */
   waitingBytes = 0;
 
   private constructor(
@@ -36,12 +36,12 @@ export class NewPartition {
     private readonly log: SpooledLog,
   ) {}
 
-  /** @param folder for temporary files */
+  /** @param folder the directory for temporary files */
   static async open(number: number, files: FileSystem, folder: string): Promise<NewPartition> {
     const machine = scratchMachine(files, join(folder, 'none', 'snapshots'), number);
     const log = await SpooledLog.open(join(folder, String(number)));
     const partition = new NewPartition(number, machine, log);
-    // Transfers between partitions need it.
+    // Cross-partition transfers require this rules version.
     await partition.append(BatchKind.Version, 0, 1, [encodeRulesVersion(KEEPS_ACCESS)]);
     return partition;
   }
@@ -54,7 +54,10 @@ export class NewPartition {
     return this.end.nextOffset;
   }
 
-  /** @returns the offset that the record gets, unless it is written with `system` */
+  /**
+   * Buffers a record for the next entry.
+   * @returns the record's offset, which only applies if it is not written in a system batch
+   */
   add(type: number, bytes: Buffer, subject = '', check?: NewRecord['check']): number {
     const offset = this.end.nextOffset + this.records.length;
     this.records.push({ type, subject, bytes, check });
@@ -63,8 +66,8 @@ export class NewPartition {
   }
 
   /**
-   * Writes what was added as one entry.
-   * @param time of the entry in the old log
+   * Writes the buffered records as one entry.
+   * @param time the timestamp of the corresponding entry in the old log
    */
   async write(kind: number, time: number): Promise<void> {
     const { records } = this;
@@ -75,7 +78,7 @@ export class NewPartition {
     records.forEach(({ check }, i) => check?.(decodeOutcomeRow(outcomes, i * OUTCOME_ROW_BYTES)));
   }
 
-  /** The whole log, for a new directory. */
+  /** Returns the whole log as a backup source, from which the new data directory is created. */
   source(old: BackupHeader, partitions: number): Promise<BackupSource> {
     this.machine.assertInvariants();
     const { index: lastIndex, nextOffset } = this.end;
@@ -115,7 +118,7 @@ export class NewPartition {
   }
 }
 
-/** Neighbours of one type and subject are in the same chunk. */
+/** Encodes records as chunks. Consecutive records with the same type and subject share a chunk. */
 function chunksOf(records: readonly NewRecord[]): readonly Buffer[] {
   const chunks: Buffer[] = [];
   for (let at = 0; at < records.length;) {

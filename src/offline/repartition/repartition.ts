@@ -10,21 +10,21 @@ import { LedgerReplay } from './ledger-replay';
 import { NewPartition } from './new-partition';
 
 interface RepartitionOptions extends RestoreOptions {
-  /** Of the new cluster. */
+  /** Number of ledger partitions in the new cluster. */
   readonly partitions: number;
 }
 
 export interface Repartitioned extends Restored {
   readonly ledgers: readonly LedgerReport[];
-  /** Refused transfers whose repeat is refused for another reason than before. */
+  /** Number of refused transfers for which a retry now returns a different reason. */
   readonly changedRefusals: number;
 }
 
 const TEMPORARY = '.repartitioning';
 
 /**
- * Makes the data directory of a new cluster whose ledger has another number of partitions. The log is replayed into them, so that
- * everything that happened keeps its time and its place in the history.
+ * Creates the data directory of a new cluster whose ledger has a different number of partitions. The log is replayed
+ * into the new partitions, so that every record keeps its timestamp and its order in the history.
  * @throws StartupError, BackupError
  */
 export async function repartition(options: RepartitionOptions): Promise<Repartitioned> {
@@ -47,7 +47,7 @@ export async function repartition(options: RepartitionOptions): Promise<Repartit
 
 function assertReplayable({ header: { partitions, before } }: BackupSource): void {
   if (partitions > 1) {
-    const what = `the backup is of a ledger with ${partitions} partitions; only one with a single partition can be divided yet`;
+    const what = `the backup is of a ledger with ${partitions} partitions; so far, only a ledger with a single partition can be repartitioned`;
     throw new StartupError(what, 1);
   }
   if (before.index === 0) return;
@@ -78,7 +78,7 @@ async function replay(
   }
 }
 
-/** The new partitions, and then the streams of the backup as they are. */
+/** Returns a backup source that yields the new partitions, followed by the backup's streams unchanged. */
 async function chained(partitions: readonly NewPartition[], backup: BackupSource): Promise<BackupSource> {
   const sources: BackupSource[] = [];
   for (const partition of partitions) sources.push(await partition.source(backup.header, partitions.length));

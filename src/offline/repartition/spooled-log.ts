@@ -4,7 +4,7 @@ import type { BackedUpEntries, BackupHeader, BackupSource } from '../../raft/bac
 const HEADER_BYTES = 8;
 const PART_BYTES = 1 << 20;
 
-/** The log of a new partition on its way to a data directory: its header is known only when it is complete. */
+/** Spools a new partition's log to a temporary file, because its backup header is only known once it is complete. */
 export class SpooledLog {
   private waiting: Buffer[] = [];
   private waitingBytes = 0;
@@ -24,7 +24,7 @@ export class SpooledLog {
     if (this.waitingBytes >= PART_BYTES) await this.flush();
   }
 
-  /** Call it after the last entry. */
+  /** Returns the log as a backup source. Call this after the last entry has been appended. */
   async source(header: BackupHeader): Promise<BackupSource> {
     await this.flush();
     return { header, snapshot: nothing, entries: () => this.entries() };

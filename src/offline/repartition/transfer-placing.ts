@@ -1,4 +1,4 @@
-/** Says again in the new partitions what transfers did in the old one. */
+/** Writes records to the new partitions that reproduce the effect of the transfers in the old partition. */
 import { encodeCommand } from '../../ledger/commands/command-codec';
 import { type AccountRef, type ReferringCommand, type TransferCommand } from '../../ledger/commands/commands';
 import { formatId } from '../../ledger/commands/identifiers';
@@ -19,20 +19,20 @@ export interface DoneTransfer {
   readonly subject: string;
 }
 
-/** No partition has accounts with such handles. Two accounts that never existed stay two. */
+/** Handles from this value upwards exist in no partition. Distinct unknown accounts get distinct handles above it. */
 const NOBODY = 2 ** 47;
 
 export class TransferPlacing {
-  /** Refusals that a repeat hears in other words. */
+  /** Number of refused transfers for which a retry now returns a different reason. */
   changedRefusals = 0;
 
   constructor(
     private readonly partitions: readonly NewPartition[],
-    /** The state of the old ledger after these transfers. */
+    /** Returns the state of the old ledger after the transfers that are being placed. */
     private readonly old: () => LedgerReader,
   ) {}
 
-  /** @param transfers one transfer, or a linked group */
+  /** @param transfers a single transfer, or all transfers of one transaction */
   place(transfers: readonly DoneTransfer[]): void {
     const [first] = transfers as readonly [DoneTransfer, ...DoneTransfer[]];
     if (transfers.some(({ outcome }) => outcome.replayed)) return;
@@ -46,7 +46,8 @@ export class TransferPlacing {
       if (isRemembered) for (const transfer of transfers) this.placeInside(partition, transfer);
       return;
     }
-    // A group over several partitions is no longer one. Whoever repeats it hears that its transfers are known.
+    // A transaction that spans partitions is split into separate transfers. A client that retries the transaction is
+    // told that its transfers already exist.
     for (const { command, ...rest } of transfers) {
       const transfer = { ...rest, command: { ...command, group: undefined } };
       if (transfer.outcome.result === ResultCode.OK) this.placeDone(transfer);
@@ -91,18 +92,18 @@ export class TransferPlacing {
       if (now.result === ResultCode.TRANSFER_UNDER_WAY || now.result === outcome.result) return;
       if (outcome.result === ResultCode.OK || !burnsId(now.result))
         throw different(formatId(transfer.id), outcome, now);
-      // The payer's faults come first now.
+      // The payer's partition now checks first, so a problem with the payer takes precedence over the old reason.
       this.changedRefusals++;
     });
   }
 
-  /** The id stays used up: a repeat must never become a payment. */
+  /** Places a refused transfer so that its id stays spent: a retry must never turn into a payment. */
   private placeRefused(transfer: DoneTransfer, wasLinked: boolean): void {
     const { command, outcome, subject } = transfer;
     const [payer, payee] = this.partiesOf(transfer) as [NewPartition, NewPartition];
-    // An account that was given by its handle may have got a name since, and then be in any partition.
+    // If the payer was an unknown handle, that account may have been opened since, and could be in any partition.
     const hasPayer = this.nameOf(command.debit, outcome.debitHandle) !== undefined;
-    // The payer's partition does not know the payee either.
+    // An unknown payee is also unknown to the payer's partition, which therefore gives the same result.
     const isUnknown = outcome.result === ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     if (hasPayer && !wasLinked && (isUnknown || payer === payee)) return this.placeInside(payer, transfer);
     if (hasPayer && isUnknown) return this.placeOfGroup(payer, transfer);
@@ -115,7 +116,7 @@ export class TransferPlacing {
         subject,
         outcome,
       );
-      // If the payer's partition has refused it at once, there is nothing to decide any more.
+      // The decision has no effect if the payer's partition has already refused the transfer.
       const { result } = outcome;
       payer.add(RecordType.Ledger, encodeCommand({ kind: 'decide_crossing', start, result, finishes: true }));
       return;
@@ -129,7 +130,10 @@ export class TransferPlacing {
     }
   }
 
-  /** If the group had opened the payer's account, that has gone with the group. The payer is unknown then, and is refused first. */
+  /**
+   * Places a refused transfer that was part of a transaction. If the transaction opened the payer's account, that was
+   * rolled back with it, so the transfer is now refused for the unknown payer instead.
+   */
   private placeOfGroup(payer: NewPartition, transfer: DoneTransfer): void {
     const { command, outcome, subject } = transfer;
     payer.add(
@@ -149,7 +153,7 @@ export class TransferPlacing {
     partition.add(RecordType.Ledger, bytes, subject, (now) => expectSame(transfer, now));
   }
 
-  /** The new partitions of payer and payee. */
+  /** Returns the new partitions of the payer and the payee. */
   private partiesOf({ command, outcome }: DoneTransfer): readonly [NewPartition, NewPartition] {
     const of = (ref: AccountRef | undefined, handle: number): NewPartition | undefined => {
       const name = this.nameOf(ref, handle);
@@ -161,7 +165,10 @@ export class TransferPlacing {
     return [payer ?? either, payee ?? either];
   }
 
-  /** Handles change, so accounts are given by name. What the command leaves to another transfer stays so. */
+  /**
+   * Replaces account handles with names, because handles change. An account that the command omits, to inherit it from
+   * the transfer that it refers to, stays omitted.
+   */
   private named({ command, outcome }: DoneTransfer): Pick<AnyTransfer, 'debit' | 'credit'> {
     const named = (ref: AccountRef | undefined, handle: number): AccountRef | undefined => {
       if (ref === undefined || 'name' in ref) return ref;
@@ -174,7 +181,7 @@ export class TransferPlacing {
     };
   }
 
-  /** @param handle in the outcome, which has none if there was no such account then */
+  /** @param handle the handle from the outcome, which is 0 if the account did not exist at the time */
   private nameOf(ref: AccountRef | undefined, handle: number): string | undefined {
     if (ref && 'name' in ref) return ref.name;
     return handle === 0 ? undefined : this.old().accountByHandle(handle)?.name;
@@ -183,7 +190,7 @@ export class TransferPlacing {
 
 export function assertNotReserved(name: string): void {
   if (!isReservedName(name)) return;
-  const what = `the account "${name}" is in the way: names that begin with "in-transit:" are taken where there are several partitions`;
+  const what = `the account "${name}" cannot be moved: names that begin with "in-transit:" are reserved in a ledger with several partitions`;
   throw new StartupError(what, 1);
 }
 

@@ -1,4 +1,4 @@
-/** The expected rows of `ledger.account_changes`: the terms of an account before and after each change. */
+/** Computes the expected rows of `ledger.account_changes`: an account's settings before and after each change. */
 import { minorFromLimit } from '../../ledger/commands/amounts';
 import { type LimitSpec, type UpdateAccountCommand } from '../../ledger/commands/command-codec';
 import { type AccountView, type LedgerReader, type LedgerView } from '../../ledger/reader';
@@ -29,12 +29,12 @@ interface Terms {
   readonly closed: boolean;
 }
 
-/** The changes of one batch. */
+/** Tracks the account changes within one batch. */
 export class AccountChanges {
   private readonly terms = new Map<number, Terms>();
   private readonly hasAny: boolean;
 
-  /** @param before of the state before the batch */
+  /** @param before the ledger state before the batch */
   constructor(records: readonly LogRecord[], before: LedgerReader) {
     const changes = records.flatMap(({ command }) => (command?.kind === 'update_account' ? [command] : []));
     this.hasAny = changes.length > 0;
@@ -44,7 +44,7 @@ export class AccountChanges {
     }
   }
 
-  /** @param reader of the state after the batch */
+  /** @param reader the ledger state after the batch */
   rows(records: readonly DecidedRecord[], reader: LedgerReader, place: RecordPlace): ExpectedRow[] {
     if (!this.hasAny) return [];
     return records.flatMap((record) => {
@@ -70,7 +70,7 @@ export class AccountChanges {
     return { offset, values };
   }
 
-  /** Accounts that the batch itself opens are not in the state before it. */
+  /** Records the settings of accounts that this batch opens, since they are missing from the state before the batch. */
   private open({ command, outcome }: DecidedRecord, reader: LedgerReader): void {
     const ledger = reader.ledgerByNumber(outcome.ledgerNumber);
     if (!ledger) return;

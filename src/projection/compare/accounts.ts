@@ -5,12 +5,12 @@ import { bytesText, type Expected, minorOrNull, timeOrNull, timeText } from './t
 import { type Queries } from '../database';
 import { type Differences } from './differences';
 
-/** Accounts that are compared at a time. */
+/** Number of accounts that are compared per query. */
 const PAGE = 5_000;
 
 type Columns = readonly (readonly [string, Expected])[];
 
-/** The offset of the record that changed an account's balance last. -1: none; undefined: unknown. */
+/** Returns the offset of the last record that changed an account's balance: -1 if none did, undefined if unknown. */
 export type LastChangeOf = (handle: number) => number | undefined;
 
 export async function compareLedgers(queries: Queries, reader: LedgerReader, differences: Differences): Promise<void> {
@@ -47,7 +47,7 @@ export async function compareAccounts(
   await findStrays(queries, accounts, differences);
 }
 
-/** Rows of accounts that don't exist. */
+/** Reports rows that refer to accounts that don't exist. */
 async function findStrays(queries: Queries, accounts: number, differences: Differences): Promise<void> {
   for (const [table, column] of [
     ['accounts', 'handle'],
@@ -83,7 +83,7 @@ function compare(
   }
 }
 
-/** The code is the first of them. */
+/** Returns the expected columns of a ledger. The code must come first, because the caller uses it as the key. */
 function ledgerColumns(ledger: LedgerView | undefined): Columns {
   const scale = ledger?.scale ?? 0;
   return [

@@ -1,4 +1,4 @@
-/** Compares the checkpoint with the batch that it names. */
+/** Compares the checkpoint with the log batch that it refers to. */
 import { type LastBatch } from './log';
 import { bytesText, timeText } from './text';
 import { type Queries } from '../database';

@@ -1,9 +1,9 @@
-/** Compares `ledger.dated_totals` with the sums of the transfers that it is made of. */
+/** Compares `ledger.dated_totals` with sums recomputed from the transfers. */
 import { type LedgerReader } from '../../ledger/reader';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
 
-/** Accounts that are compared at a time. */
+/** Number of accounts that are compared per query. */
 const PAGE = 5_000;
 const BUCKETS = ['moment', 'hour', 'day'];
 

@@ -1,4 +1,4 @@
-/** Differences that are described; the rest is only counted. */
+/** Maximum number of differences that are described. Any further ones are only counted. */
 const MOST_TOLD = 100;
 
 /** The differences that a comparison has found, each as a sentence. */
@@ -6,7 +6,7 @@ export class Differences {
   private readonly told: string[] = [];
   private total = 0;
 
-  /** Including those that are not described. */
+  /** Total number of differences, including those that are not described. */
   get count(): number {
     return this.total;
   }
@@ -15,7 +15,7 @@ export class Differences {
     if (this.total++ < MOST_TOLD) this.told.push(difference);
   }
 
-  /** The last one may say how many more there are. */
+  /** Returns the descriptions, followed by a line that says how many were omitted, if any. */
   list(): string[] {
     const left = this.total - this.told.length;
     return left > 0 ? [...this.told, `There are ${left} more differences.`] : this.told;

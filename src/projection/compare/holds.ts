@@ -1,11 +1,11 @@
-/** Compares `ledger.holds` with the state. Which transfers made and ended a hold is compared with the log (log.ts). */
+/** Compares `ledger.holds` with the state. log.ts checks which transfers created and ended each hold. */
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type HoldView, type LedgerReader } from '../../ledger/reader';
 import { timeOrNull } from './text';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
 
-/** Holds that are compared at a time. */
+/** Number of holds that are compared per query. */
 const PAGE = 5_000;
 
 export async function compareHolds(queries: Queries, reader: LedgerReader, differences: Differences): Promise<void> {
@@ -49,13 +49,13 @@ function compareHold(
     return;
   }
   const [, account, amount = null, expiresAt = null, status = null, endedOffset = null] = row;
-  // A wrong account is reported with the transfer that made the hold.
+  // The account is not checked here: a wrong one is reported with the transfer that created the hold.
   const ledger = reader.accountByHandle(Number(account))?.ledger;
   const columns = [
     ['amount', amount, ledger === undefined ? amount : formatMinor(hold.amount, ledger.scale)],
     ['expires_at', expiresAt, timeOrNull(hold.expiresAt)],
     ['status', status, hold.status],
-    // Which one it is, is compared at the transfer that ended the hold.
+    // Any offset is accepted here. Its value is checked with the transfer that ended the hold.
     ['ended_offset', endedOffset, hold.status === 'pending' ? null : (endedOffset ?? 'one')],
   ] as const;
   for (const [column, found, expected] of columns) {

@@ -1,6 +1,6 @@
 /**
- * Compares every row that has an offset with the log, batch by batch during a replay: transfers, changes of accounts,
- * batches, callers and malformed records. It finds wrong columns, missing rows and rows that the log doesn't have.
+ * Compares every row that has an offset with the log, batch by batch during a replay: transfers, account changes,
+ * batches, callers and malformed records. It finds wrong columns, missing rows and rows that are not in the log.
  */
 import { type BatchHeader } from '../../log/batch';
 import { type LedgerReader } from '../../ledger/reader';
@@ -48,7 +48,7 @@ interface PendingBatch {
   readonly changes: AccountChanges;
 }
 
-/** The last batch, which the checkpoint should name. */
+/** The last replayed batch, which the checkpoint should refer to. */
 export interface LastBatch {
   readonly index: number;
   readonly lastOffset: number;
@@ -57,7 +57,7 @@ export interface LastBatch {
 }
 
 export class LogComparison {
-  /** By account, the offset of the record that changed its balance last. */
+  /** For each account handle, the offset of the last record that changed the account's balance. */
   private readonly lastChanges = new Map<number, number>();
   private last: LastBatch | undefined;
 
@@ -72,7 +72,7 @@ export class LogComparison {
     private readonly callers: TableComparison,
   ) {}
 
-  /** @param queries of a transaction, begun with COMPARING */
+  /** @param queries a transaction that was started with COMPARISON_SETUP_SQL */
   static async open(queries: Queries, group: number, from: number, differences: Differences): Promise<LogComparison> {
     const open = (table: ComparedTable): Promise<TableComparison> =>
       TableComparison.open(queries, table, group, from, differences);
@@ -83,13 +83,16 @@ export class LogComparison {
     );
   }
 
-  /** @param reader of the state before the batch */
+  /** @param reader the ledger state before the batch */
   before(batch: Buffer, header: BatchHeader, reader: LedgerReader): PendingBatch {
     const records = recordsOf(batch, header);
     return { header, records, changes: new AccountChanges(records, reader) };
   }
 
-  /** @param outcomes that the replay gave it; @param reader of the state after it */
+  /**
+   * @param outcomes the outcomes that the replay produced for the batch
+   * @param reader the ledger state after the batch
+   */
   async after({ changes, header, records }: PendingBatch, outcomes: Buffer, reader: LedgerReader): Promise<void> {
     const { baseOffset, count, hash, index, time } = header;
     const lastOffset = baseOffset + count - 1;
@@ -112,7 +115,10 @@ export class LogComparison {
     return this.last;
   }
 
-  /** -1: no record has changed its balance. Undefined: none since the replay began. */
+  /**
+   * Returns the offset of the last record that changed the account's balance, or -1 if none did. Returns undefined if
+   * the replay started from a snapshot and has seen no change since.
+   */
   lastChangeOf(handle: number): number | undefined {
     return this.lastChanges.get(handle) ?? (this.from === 0 ? -1 : undefined);
   }
@@ -129,7 +135,7 @@ export class LogComparison {
     return rows;
   }
 
-  /** Goes backwards, since the totals are worked out from the state after the batch. */
+  /** Iterates backwards, since the running totals are derived from the state after the batch. */
   private transferRows(events: readonly DecidedRecord[], place: RecordPlace, reader: LedgerReader): ExpectedRow[] {
     const totals = new BackwardTotals(reader);
     const rows: ExpectedRow[] = [];

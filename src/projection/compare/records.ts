@@ -1,4 +1,4 @@
-/** The records of a batch and their outcomes, as comparisons need them. */
+/** Decodes the records of a batch and their outcomes for the comparisons. */
 import { type BatchHeader, BatchKind, payloadOf } from '../../log/batch';
 import { type Chunk, ChunkFormatError, iterateChunks, LEDGER_ROW_BYTES, RecordType } from '../../log/chunk';
 import {
@@ -22,21 +22,21 @@ export type AnyTransfer = TransferCommand | ReferringCommand;
 
 export interface LogRecord {
   readonly bytes: Buffer;
-  /** Undefined if it cannot be decoded. */
+  /** Undefined if the record is not a ledger record or cannot be decoded. */
   readonly command: Command | undefined;
-  /** Who wrote it; empty if nobody was authenticated. */
+  /** The authenticated subject that wrote the record; empty if the write was not authenticated. */
   readonly subject: string;
 }
 
-/** A record of the ledger that is not a repeat. */
+/** A ledger record with its outcome. Retries of earlier records are excluded. */
 export interface DecidedRecord extends LogRecord {
   readonly offset: number;
   readonly outcome: OutcomeRow;
 }
 
 /**
- * Of a batch of records, by their place in it; undefined: not the ledger's. A payload that is malformed anywhere has
- * none.
+ * Returns the records of a batch in order. If any part of the payload is malformed, all records are empty placeholders
+ * without a command.
  */
 export function recordsOf(batch: Buffer, header: BatchHeader): readonly LogRecord[] {
   if (header.kind !== BatchKind.Records) return [];
@@ -48,7 +48,10 @@ export function recordsOf(batch: Buffer, header: BatchHeader): readonly LogRecor
   return records;
 }
 
-/** @param outcomes what a replay decided, 64 bytes for each record; a producer's record has zeros */
+/**
+ * Pairs ledger records with their outcomes, and skips retries.
+ * @param outcomes the outcomes from a replay, 64 bytes per record; all zeros for a producer's record
+ */
 export function decided(
   records: readonly LogRecord[],
   { baseOffset }: BatchHeader,
@@ -66,7 +69,7 @@ export function isMalformed({ outcome }: DecidedRecord): boolean {
   return outcome.result === ResultCode.MALFORMED_RECORD;
 }
 
-/** The transfer behind a row of `ledger.transfers`; `expiry` for a hold that expired. */
+/** Returns the transfer command behind a row of `ledger.transfers`, or `expiry` for an expired hold. */
 export function transferOf(record: DecidedRecord): AnyTransfer | 'expiry' | undefined {
   const { command, outcome } = record;
   if (isMalformed(record) || command === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Compares the rows with the state at their checkpoint: every ledger, account, balance and hold, the number of rows,
- * and the sums of the transfers. Single transfers are compared with the log (log.ts).
+ * Compares the projection with the ledger state at its checkpoint: every ledger, account, balance and hold, the row
+ * counts, and the transfer sums. log.ts compares individual transfers with the log.
  */
 import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode } from '../../ledger/commands/result-codes';
@@ -15,9 +15,9 @@ import { Differences } from './differences';
 export interface Comparison {
   readonly accounts: number;
   readonly transfers: number;
-  /** One sentence each; the last one may say how many more there are. */
+  /** One sentence per difference. The last sentence may instead say how many more were omitted. */
   readonly differences: readonly string[];
-  /** How many there are. */
+  /** Total number of differences. */
   readonly found: number;
 }
 
@@ -25,7 +25,7 @@ export function summaryOf(differences: Differences): Pick<Comparison, 'differenc
   return { differences: differences.list(), found: differences.count };
 }
 
-/** Tables with a column `partition`. */
+/** Tables that have a `partition` column. */
 const OF_PARTITIONS = [
   'transfers',
   'holds',
@@ -37,8 +37,8 @@ const OF_PARTITIONS = [
 ];
 
 /**
- * Compares without the log.
- * @param onTransfers called now and then with the number of transfers done and in total
+ * Compares the projection with the ledger state only, without reading the log.
+ * @param onTransfers called periodically with the number of transfers compared so far and the total number
  */
 export async function compareRows(
   database: Database,
@@ -59,7 +59,7 @@ export async function compareRows(
   return { accounts: reader.counts().accounts, transfers, ...summaryOf(differences) };
 }
 
-/** @param queries of a transaction, begun with COMPARING */
+/** @param queries a transaction that was started with COMPARISON_SETUP_SQL */
 export async function compareState(
   queries: Queries,
   group: number,
@@ -75,8 +75,8 @@ export async function compareState(
 }
 
 /**
- * How many rows `ledger.transfers` should have, apart from expired holds. Malformed records are in a table of their
- * own.
+ * Returns the number of rows that `ledger.transfers` should have, not counting expired holds. Malformed records are
+ * stored in a separate table.
  */
 export function transferRows(reader: LedgerReader): number {
   const { transfersByResult } = reader.counts();
@@ -101,13 +101,13 @@ async function compareCounts(queries: Queries, reader: LedgerReader, differences
   );
   for (const [what, count] of Object.entries(expected)) {
     const found = Number(rows[0]?.[what]);
-    // Ids that were forgotten (--dedup-age) stay in the rows.
+    // Ids that the ledger has forgotten (--dedup-age) remain in the projection, so it may have more of them.
     const isRight = what === 'spent ids' && reader.dedupAgeMs() > 0 ? found >= count : found === count;
     if (!isRight) differences.add(`The rows have ${found} ${what}, the state has ${count}.`);
   }
 }
 
-/** Finds rows of other partitions, which no log explains. */
+/** Reports rows of other partitions, which cannot have come from this log. */
 async function comparePartitions(queries: Queries, group: number, differences: Differences): Promise<void> {
   for (const table of OF_PARTITIONS) {
     const { rows } = await queries.table(

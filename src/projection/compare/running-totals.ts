@@ -1,16 +1,16 @@
 /**
- * Adds up all transfers in the order of the log and compares the sums with the running totals in each row, and at the
- * end with the state.
+ * Sums all transfers in log order, and compares the sums with the running totals in each row and finally with the
+ * ledger state.
  */
 import { formatMinor, MAX_SCALE } from '../../ledger/commands/amounts';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
 import { type Queries, type TextRow } from '../database';
 import { type Differences } from './differences';
 
-/** Rows that are fetched at a time. */
+/** Number of rows per fetch. */
 const PAGE = 10_000;
 
-/** The index that has the rows in this order begins with the partition, of which there is one. */
+/** The query filters on the only partition so that it can use the index on (partition, log_offset). */
 const rowsBefore = (offset: number): string => `
   SELECT log_offset, debit_account, credit_account, amount_moved, amount_held, amount_released,
          payer_debits, payer_credits, payer_debits_pending, payer_credits_pending,
@@ -23,13 +23,13 @@ type Totals = Record<(typeof TOTALS)[number], bigint>;
 const NOTHING: Totals = { debits: 0n, credits: 0n, debits_pending: 0n, credits_pending: 0n };
 
 interface RunningTotalsOptions {
-  /** Called with the number of rows done. */
+  /** Called with the number of rows compared so far. */
   readonly onRows: (done: number) => void;
-  /** Leaves out rows from this offset on, if the state is an earlier one. */
+  /** Skips rows at or after this offset. Used when the ledger state is older than the projection. */
   readonly before?: number;
 }
 
-/** @param queries of a transaction: it reads through a cursor */
+/** @param queries a transaction, which is needed because the rows are read through a cursor */
 export async function compareRunningTotals(
   queries: Queries,
   reader: LedgerReader,
@@ -53,8 +53,8 @@ export async function compareRunningTotals(
 }
 
 /**
- * After a difference it continues from the row's own totals, so that one wrong row isn't reported again by all later
- * ones.
+ * Checks one party's running totals in a row. After a mismatch it continues from the row's own totals, so that one
+ * wrong row does not cause all later rows to be reported.
  */
 function addUp(
   row: TextRow,
@@ -115,8 +115,8 @@ function sentence({ name, ledger }: AccountView, total: string, found: bigint, s
 }
 
 /**
- * In units of the finest scale that a ledger can have. Null is zero; a part of a unit, which is no sum of amounts, is
- * one more.
+ * Parses a decimal into units of the finest scale that a ledger can have. Null counts as zero. A remaining fraction of
+ * a unit, which no sum of valid amounts can have, adds one unit so that it shows up as a difference.
  */
 function unitsOf(text: string | null | undefined): bigint {
   if (text === null || text === undefined) return 0n;
@@ -132,7 +132,7 @@ function unitsOfMinor(minor: bigint, scale: number): bigint {
   return minor * 10n ** BigInt(MAX_SCALE - scale);
 }
 
-/** At the scale of the ledger, where it fits that. */
+/** Formats units at the ledger's scale if that is exact, and at the finest scale otherwise. */
 function textOf(units: bigint, scale: number): string {
   const unit = 10n ** BigInt(MAX_SCALE - scale);
   return units % unit === 0n ? formatMinor(units / unit, scale) : formatMinor(units, MAX_SCALE);

@@ -1,28 +1,28 @@
-/** Compares the rows of one table with the expected ones, both in the order of their offsets, a page at a time. */
+/** Compares the rows of one table with the expected rows, in offset order and one page at a time. */
 import { type Expected } from './text';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
 
-/** Rows that are fetched at a time. */
+/** Number of rows per fetch. */
 const PAGE = 2_000;
 
 export interface ComparedTable {
-  /** What a row is called in messages. */
+  /** The noun that messages use for a row of this table. */
   readonly what: string;
   /** The name of the cursor. */
   readonly name: string;
   /** The columns after the offset. */
   readonly columns: readonly string[];
-  /** `SELECT …`: the offset, then `columns`; without conditions and order. */
+  /** A SELECT statement that returns the offset followed by `columns`. It must have no WHERE or ORDER BY clause. */
   readonly select: string;
-  /** The partition and the offset in it. */
+  /** The SQL names of the partition column and the offset column. */
   readonly partition: string;
   readonly offset: string;
 }
 
 export interface ExpectedRow {
   readonly offset: number;
-  /** As {@link ComparedTable.columns}. */
+  /** The expected values, in the order of {@link ComparedTable.columns}. */
   readonly values: readonly Expected[];
 }
 
@@ -39,7 +39,10 @@ export class TableComparison {
     private readonly differences: Differences,
   ) {}
 
-  /** @param from the first offset that is compared; @param queries of the transaction that the cursor lives in */
+  /**
+   * @param queries the transaction in which the cursor is declared
+   * @param from the first offset that is compared
+   */
   static async open(
     queries: Queries,
     table: ComparedTable,
@@ -55,7 +58,7 @@ export class TableComparison {
     return new TableComparison(queries, table, differences);
   }
 
-  /** Compares the next rows, ascending by offset. */
+  /** Compares the table's next rows with `rows`, which must be sorted by offset. */
   async expect(rows: readonly ExpectedRow[]): Promise<void> {
     for (const row of rows) {
       let found = this.peek() ?? (await this.fetch());
@@ -71,7 +74,7 @@ export class TableComparison {
     }
   }
 
-  /** To be called after the last row. */
+  /** Reports any remaining rows as unexpected and closes the cursor. Call this after the last expected row. */
   async end(): Promise<void> {
     for (let found = await this.fetch(); found !== undefined; found = await this.fetch()) this.addStray(found);
     await this.queries.query(`CLOSE ${this.table.name}`);
@@ -107,7 +110,7 @@ export class TableComparison {
   }
 }
 
-/** Characters of a value that a sentence shows. */
+/** Maximum number of characters of a value that a message shows. */
 const SHOWN = 200;
 
 function quoted(value: string | null): string {

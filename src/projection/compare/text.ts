@@ -1,10 +1,10 @@
-/** Expected values of columns, as Postgres prints them: times in UTC with ISO dates, bytes in hexadecimal. */
+/** Formats expected column values as Postgres prints them: times in UTC with ISO dates, bytes in hexadecimal. */
 import { formatMinor } from '../../ledger/commands/amounts';
 
-/** Null: the column should be null. Undefined: it isn't compared. */
+/** An expected column value. Null means that the column must be NULL; undefined means that it is not compared. */
 export type Expected = string | null | undefined;
 
-/** Settings for a comparison. The transaction may be idle for long while the log is being replayed. */
+/** Output settings for a comparison. The idle timeout is off because replaying the log can take a long time. */
 export const PRINTED = `
   SET LOCAL TimeZone = 'UTC';
   SET LOCAL DateStyle = 'ISO';
@@ -12,15 +12,15 @@ export const PRINTED = `
   SET LOCAL idle_in_transaction_session_timeout = 0;
 `;
 
-/** Begins the transaction of a comparison, which sees one state of the database throughout. */
+/** The first statements of a comparison's transaction, which make it see one snapshot of the database throughout. */
 export const COMPARING = `SET TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY;${PRINTED}`;
 
 const MICROS_PER_MILLI = 1_000;
 const MICROS_PER_SECOND = 1_000_000;
-/** Of `2024-05-31T00:00:00`. */
+/** Length of an ISO timestamp up to the seconds, such as `2024-05-31T00:00:00`. */
 const UP_TO_SECONDS = 19;
 
-/** @param micros since the Unix epoch; beyond 2^53 it is `infinity` */
+/** @param micros microseconds since the Unix epoch; values beyond 2^53 are formatted as `infinity` */
 export function timeText(micros: number): string {
   if (!Number.isSafeInteger(micros)) return 'infinity';
   const iso = new Date(Math.floor(micros / MICROS_PER_MILLI)).toISOString();
@@ -37,17 +37,17 @@ export function bytesText(bytes: Uint8Array): string {
   return `\\x${Buffer.from(bytes).toString('hex')}`;
 }
 
-/** @param minor undefined: none */
+/** Formats an amount in minor units, or returns null if it is undefined. */
 export function minorOrNull(minor: bigint | undefined, scale: number): string | null {
   return minor === undefined ? null : formatMinor(minor, scale);
 }
 
-/** For columns that are null instead of zero. */
+/** Formats an amount for a column that stores NULL instead of zero. */
 export function amountOrNull(minor: bigint, scale: number): string | null {
   return minor === 0n ? null : formatMinor(minor, scale);
 }
 
-/** For handles and numbers, which begin with 1. */
+/** Formats a handle or another number that starts at 1, where 0 means none. */
 export function numberOrNull(number: number): string | null {
   return number === 0 ? null : String(number);
 }

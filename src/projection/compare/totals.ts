@@ -1,12 +1,12 @@
 /**
- * The totals of accounts after each record of a batch, worked out backwards from the state after the batch. So nothing
- * has to be kept from one batch to the next.
+ * Computes account totals after each record of a batch by working backwards from the state after the batch. That way
+ * nothing has to be kept from one batch to the next.
  */
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode } from '../../ledger/commands/result-codes';
 
-/** Minor units. */
+/** The totals of one account, in minor units. */
 export interface SideTotals {
   readonly scale: number;
   readonly debits: bigint;
@@ -18,10 +18,10 @@ export interface SideTotals {
 export class BackwardTotals {
   private readonly known = new Map<number, SideTotals>();
 
-  /** @param reader of the state after the batch */
+  /** @param reader the ledger state after the batch */
   constructor(private readonly reader: LedgerReader) {}
 
-  /** The totals after the current record. Undefined: there is no such account. */
+  /** Returns an account's totals after the current record, or undefined if there is no such account. */
   of(handle: number): SideTotals | undefined {
     const known = this.known.get(handle);
     if (known) return known;
@@ -34,7 +34,7 @@ export class BackwardTotals {
     return totals;
   }
 
-  /** Takes back a record, so that the one before it is the current one. */
+  /** Undoes the effect of the current record, which makes the previous record the current one. */
   undo({ amount, amountMoved, creditHandle, debitHandle, effect, hold, result }: OutcomeRow): void {
     if (result !== ResultCode.OK) return;
     const released = effect === 'none' || effect === 'held' ? 0n : (this.reader.hold(hold)?.amount ?? 0n);

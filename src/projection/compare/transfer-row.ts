@@ -1,7 +1,7 @@
 /**
- * The expected columns of a row of `ledger.transfers`, from the command in the log, its outcome in a replay, and the
- * state after it. It shares no code with the program that writes the rows (rows/transfer-rows.ts), so that faults there
- * are found.
+ * Computes the expected columns of a row of `ledger.transfers` from the command in the log, its replayed outcome, and
+ * the state after it. It deliberately shares no code with the row writer (rows/transfer-rows.ts), so that it can detect
+ * bugs there.
  */
 import { formatMinor, minorFromText } from '../../ledger/commands/amounts';
 import { type AccountRef, type AmountSpec } from '../../ledger/commands/command-codec';
@@ -31,7 +31,7 @@ const OF_TRANSFER = [
   ...['group_id', 'group_index', 'group_size', 'payer_debits', 'payer_credits', 'payer_debits_pending'],
   ...['payer_credits_pending', 'payee_debits', 'payee_credits', 'payee_debits_pending', 'payee_credits_pending'],
 ];
-/** Columns of the hold that it made or ended. */
+/** Columns of the hold that the transfer created or ended. */
 const OF_HOLD = ['log_offset', 'debit_account', 'credit_account', 'ended_offset'];
 
 export const TRANSFER_TABLE: ComparedTable = {
@@ -44,17 +44,17 @@ export const TRANSFER_TABLE: ComparedTable = {
   offset: 't.log_offset',
 };
 
-/** Longer amounts were never accepted, and are not kept. */
+/** Maximum length of an amount's text. Longer amounts are never accepted and are not stored. */
 const LONGEST_AMOUNT = 128;
 
-/** Where and when a record stands. */
+/** The group and timestamp of a record. */
 export interface RecordPlace {
   readonly group: number;
-  /** Of its batch, as Postgres prints it. */
+  /** The timestamp of the record's batch, as Postgres prints it. */
   readonly time: string;
 }
 
-/** @param totals of both accounts after the record; undefined: there is no such account */
+/** @param totals the payer's and payee's totals after the record; undefined for an account that does not exist */
 export function transferColumns(
   { offset, outcome }: DecidedRecord,
   transfer: AnyTransfer | 'expiry',
@@ -82,7 +82,7 @@ export function transferColumns(
   ];
 }
 
-/** id, kind, result, spends_id */
+/** Returns the columns id, kind, result and spends_id. */
 function identity(transfer: AnyTransfer | 'expiry', result: ResultCode, isSpent: () => boolean): Expected[] {
   if (transfer === 'expiry') return [null, 'expiry', 'ok', 'f'];
   const id = transfer.id.kind === 'uuid' ? formatUuid(transfer.id.bytes) : transfer.id.text;
@@ -94,7 +94,7 @@ function kindOf(transfer: AnyTransfer): string {
   return transfer.action === 'reverse' ? 'reversal' : transfer.action;
 }
 
-/** By the state, which knows the record that spent the id. */
+/** Returns whether this record spent the transfer id. For a refusal, the state knows which record spent it. */
 function spends(
   transfer: AnyTransfer | 'expiry',
   offset: number,
@@ -106,7 +106,7 @@ function spends(
   return burnsId(result) && reader.transferById(transfer.id)?.offset === offset;
 }
 
-/** code, user_data, balancing, unknown_debit, unknown_credit */
+/** Returns the columns code, user_data, balancing, unknown_debit and unknown_credit. */
 function described(transfer: AnyTransfer | 'expiry', { creditHandle, debitHandle }: OutcomeRow): Expected[] {
   if (transfer === 'expiry') return ['0', '0', 'f', null, null];
   const { code, credit, debit, kind, userData } = transfer;
@@ -119,7 +119,10 @@ function described(transfer: AnyTransfer | 'expiry', { creditHandle, debitHandle
   ];
 }
 
-/** Text at a scale; minor units where no ledger, and so no scale, is known; undefined where the column is empty. */
+/**
+ * Returns the requested amount as decimal text, or in minor units if the ledger and therefore the scale is unknown.
+ * Returns undefined if the column should be NULL.
+ */
 function askedAmount(
   asked: AmountSpec | undefined,
   ledger: LedgerView | undefined,
@@ -138,7 +141,7 @@ function askedAmount(
   return (whole.replace(/^0+(?=\d)/, '') || '0') + (decimals === '' ? '' : `.${decimals}`);
 }
 
-/** amount_held, amount_released, hold, expires_at */
+/** Returns the columns amount_held, amount_released, hold and expires_at. */
 function holding({ amount, effect, hold }: OutcomeRow, scale: number, reader: LedgerReader): Expected[] {
   if (effect === 'none') return [null, null, numberOrNull(hold), null];
   const made = reader.hold(hold);
@@ -148,7 +151,7 @@ function holding({ amount, effect, hold }: OutcomeRow, scale: number, reader: Le
 
 const NOTHING_MORE: readonly Expected[] = [null, null, null, null, null, null, null];
 
-/** metadata, effective_time, imported_time, refers_to, group_id, group_index, group_size */
+/** Returns the columns metadata, effective_time, imported_time, refers_to, group_id, group_index and group_size. */
 function saidBeside(transfer: AnyTransfer): Expected[] {
   const { effectiveTime, group, importedTime, metadata } = transfer;
   return [
@@ -159,7 +162,7 @@ function saidBeside(transfer: AnyTransfer): Expected[] {
   ];
 }
 
-/** debits, credits, debits_pending, credits_pending */
+/** Returns one party's columns debits, credits, debits_pending and credits_pending. */
 function totalsOf(side: SideTotals | undefined): Expected[] {
   if (side === undefined) return [null, null, null, null];
   const { credits, creditsPending, debits, debitsPending, scale } = side;
@@ -169,7 +172,7 @@ function totalsOf(side: SideTotals | undefined): Expected[] {
   ];
 }
 
-/** Of the row of the hold: log_offset, debit_account, credit_account, ended_offset. */
+/** Returns the columns log_offset, debit_account, credit_account and ended_offset of the hold's row. */
 function holdsRow({ effect, hold }: OutcomeRow, offset: string, debit: Expected, credit: Expected): Expected[] {
   if (hold === 0) return [null, null, null, null];
   if (effect === 'none') return [undefined, undefined, undefined, undefined];

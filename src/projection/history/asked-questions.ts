@@ -2,9 +2,9 @@ import { type AnswerTo, type AsOf, type HistoryQuestion } from '../../ledger/his
 import { type FromChild, type ToChild } from '../protocol';
 import { HistoryRefusal } from './history-desk';
 
-/** Questions that the node may have under way; one more is refused at once. */
+/** Maximum number of history queries in flight. Further queries are refused immediately. */
 const MOST_ASKED = 64;
-/** The projection's process gets this share of a question's time; the rest is for the way back. */
+/** Fraction of a query's timeout that the projection process gets. The rest allows for the response to arrive. */
 const SHARE_OF_PROCESS = 0.9;
 
 type Ask = Extract<ToChild, { type: 'ask' }>;
@@ -15,15 +15,15 @@ interface Waiting {
   readonly tell: (message: Told) => void;
 }
 
-/** The node's questions to its projection's process, each until it is answered or out of time. */
+/** Tracks the history queries that the node has sent to the projection process, until each is answered or times out. */
 export class AskedQuestions {
   private readonly waiting = new Map<number, Waiting>();
   private last = 0;
 
-  /** @param standing describes the state of the projection in a few words */
+  /** @param describeState returns a short description of the projection's state, for error messages */
   constructor(private readonly standing: () => string) {}
 
-  /** Rejects with {@link HistoryRefusal}. */
+  /** Sends a query and waits for its result. Rejects with {@link HistoryRefusal}. */
   ask<Q extends HistoryQuestion>(
     question: Q,
     needs: AsOf,
@@ -31,14 +31,14 @@ export class AskedQuestions {
     send: (message: ToChild) => void,
   ): Promise<AnswerTo<Q>> {
     if (this.waiting.size >= MOST_ASKED) {
-      return Promise.reject(new HistoryRefusal('BUSY', `${MOST_ASKED} questions about history are under way already.`));
+      return Promise.reject(new HistoryRefusal('BUSY', `${MOST_ASKED} history queries are already in flight; try again later.`));
     }
     const request = ++this.last;
     return new Promise((resolve, reject) => {
       const late = setTimeout(() => {
         this.waiting.delete(request);
         reject(
-          new HistoryRefusal('BEHIND', `The process of the projection did not answer in time: ${this.standing()}.`),
+          new HistoryRefusal('BEHIND', `The projection process did not answer in time: ${this.standing()}.`),
         );
       }, deadlineMs);
       const asked: Ask = { type: 'ask', request, question, needs, deadlineMs: deadlineMs * SHARE_OF_PROCESS };
@@ -53,17 +53,17 @@ export class AskedQuestions {
     });
   }
 
-  /** Drops the answer if the question has run out of time. */
+  /** Delivers a response. The response is dropped if its query has already timed out. */
   settle(message: Told): void {
     this.waiting.get(message.request)?.tell(message);
   }
 
-  /** Repeats all open questions to a new process, after the last one ended as planned. */
+  /** Resends all pending queries to the new process after a planned restart. */
   askAgain(send: (message: ToChild) => void): void {
     for (const { asked } of this.waiting.values()) send(asked);
   }
 
-  /** Refuses all open questions, since the process is gone. */
+  /** Refuses all pending queries because the process has exited. */
   refuseAll(why: string): void {
     for (const request of [...this.waiting.keys()]) {
       const message = `The projection is paused: ${why}.`;

@@ -1,4 +1,4 @@
-/** The balance of an account after a record, by the ledger's own time or by the time at which its transfers count. */
+/** Computes an account's balance at a point in its history, by posting time or by effective time. */
 import { type AsOf, type BalanceAnswer, type ListPlace, type Moment, type PastBalance } from '../../ledger/history';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
@@ -6,21 +6,27 @@ import { minorOf, whole } from './exact-text';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { momentOf, NO_TIME_AFTER, offsetAt, offsetBefore } from './sql-parts';
 
-/** An offset after every record. */
+/** An offset that is greater than that of any record. */
 export const AFTER_ALL = Number.MAX_SAFE_INTEGER;
 
 const ACCOUNT = `
   LEFT JOIN ledger.accounts a ON a.handle = $2::text::bigint
   LEFT JOIN ledger.ledgers l ON l.code = a.ledger`;
 const TOTALS = `b.debits_posted::text, b.credits_posted::text, b.debits_pending::text, b.credits_pending::text`;
-/** The lower limit at that offset: the one before the next change, or the current one if there was no change since. */
+/**
+ * Joins the first account change after the offset. Its `min_balance_before` is the lower limit that applied at the
+ * offset. If there is no later change, the current limit applied.
+ */
 const LIMIT = `
   LEFT JOIN LATERAL (
     SELECT true AS changed, h.min_balance_before FROM ledger.account_changes h
      WHERE h.account = a.handle AND h.log_offset > p.at_offset AND h.result = 'ok' AND p.at_offset >= 0
      ORDER BY h.log_offset LIMIT 1) k ON true`;
 
-/** $1 partition, $2 account, $3 time or null, $4 offset or null, $5 what is reflected, or null: all there is */
+/**
+ * The balance by posting order. Parameters: $1 partition, $2 account, $3 time or null, $4 offset or null, $5 the last
+ * visible offset, or null for everything that has been projected.
+ */
 const BY_POSTING: HistoryStatement = {
   name: 'history balance by posting',
   sql: `
@@ -37,7 +43,10 @@ SELECT c.raft_index::text, c.log_offset::text AS reflected, p.at_offset::text, a
  WHERE c.partition = $1::text::integer`,
 };
 
-/** Corrects the total of one side for transfers that the sums of days, hours and moments cannot tell apart. */
+/**
+ * Returns SQL that corrects one side's total for transfers that the per-day, per-hour and per-moment sums cannot
+ * separate.
+ */
 function correction(side: 'debit' | 'credit'): string {
   const mine = `t.${side}_account = a.handle AND t.result = 'ok'`;
   return `
@@ -57,19 +66,21 @@ function correction(side: 'debit' | 'credit'): string {
                         AND p.reflected < c.log_offset), 0) AS ${side}s) ${side}`;
 }
 
-/** The time of the last batch that ends at an offset or before it. */
+/** Returns SQL for the time of the last batch that ends at or before an offset. */
 function timeAt(offset: string): string {
   return `coalesce((SELECT r.time FROM ledger.batches r WHERE r.partition = c.partition AND r.last_offset <= ${offset}
                      ORDER BY r.last_offset DESC LIMIT 1), timestamptz '-infinity')`;
 }
 
 /**
- * The balance by effective time. It starts from the running total in the last row that was posted by that time.
- * Transfers with an effective time of their own are in that total by when they were posted, so it subtracts them by
- * posting time and adds them by effective time. Both sums come from `dated_totals` (days, hours, moments), however many
- * transfers there are. Only three groups are read row by row: those of the same moment up to the offset, those of the
- * same batch, and those that were recorded after the rows that the question may see. $1 partition, $2 account, $3 time,
- * $4 offset, $5 what is reflected, or null: all there is
+ * The balance by effective time. It starts from the running total in the last row that was posted by that time. That
+ * total includes transfers with an explicit effective time according to their posting time, so the query subtracts them
+ * by posting time and adds them back by effective time. Both sums come from `dated_totals` (days, hours, moments), so
+ * the cost does not depend on the number of transfers. Only three sets of transfers are read row by row: those at the
+ * same moment up to the offset, those in the same batch, and those recorded after the last visible offset.
+ *
+ * Parameters: $1 partition, $2 account, $3 time, $4 offset, $5 the last visible offset, or null for everything that has
+ * been projected.
  */
 const BY_EFFECT: HistoryStatement = {
   name: 'history balance by effect',
@@ -94,18 +105,18 @@ SELECT c.raft_index::text, c.log_offset::text AS reflected, p.reflected::text AS
  WHERE c.partition = $1::text::integer`,
 };
 
-/** A balance and its context. */
+/** A historical balance, together with the log position and scale that it refers to. */
 export interface FoundBalance {
   readonly asOf: AsOf;
   readonly offset: number;
   readonly isOpen: boolean;
   readonly scale: number;
   readonly balance: PastBalance;
-  /** Posted, in minor units. */
+  /** The posted balance, in minor units. */
   readonly posted: bigint;
 }
 
-/** @param reflected the last record that counts; undefined: all that the rows reflect */
+/** @param visibleOffset the last record to include; undefined includes everything that has been projected */
 export async function balanceByPosting(
   database: HistoryDatabase,
   group: number,
@@ -120,7 +131,7 @@ export async function balanceByPosting(
   return row && found(row, true);
 }
 
-/** After everything up to `place` in the order in which transfers count. */
+/** Returns the balance after all transfers up to `position`, in order of effective time. */
 export async function balanceByEffect(
   database: HistoryDatabase,
   group: number,
@@ -130,7 +141,7 @@ export async function balanceByEffect(
 ): Promise<FoundBalance | undefined> {
   const [time, offset] = [String(place.time), String(place.offset)];
   const upTo = reflected === undefined ? null : String(reflected);
-  // At the end of time both orders come to the same balance.
+  // Once all transfers are included, both orders give the same balance, so use the cheaper query.
   const isAll = place.time >= NO_TIME_AFTER && place.offset === AFTER_ALL;
   const [row] = isAll
     ? await database.rows(BY_POSTING, [String(group), String(account), null, offset, upTo])
@@ -138,7 +149,7 @@ export async function balanceByEffect(
   return row && found(row, false);
 }
 
-/** After everything that counts up to a time. */
+/** Returns the balance after all transfers whose effective time is at or before `time`. */
 function balanceByEffectAt(
   database: HistoryDatabase,
   group: number,

@@ -1,4 +1,4 @@
-/** How far the rows have come, and the offsets that the times of a question stand for. */
+/** Reads the projection's checkpoint, and converts the time range of a history query to offsets. */
 import { type AsOf, type ListPlace, type TimeBasis, type TransfersQuestion } from '../../ledger/history';
 import { whole } from './exact-text';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
@@ -9,7 +9,7 @@ export const REACHED: HistoryStatement = {
   sql: `SELECT raft_index::text, log_offset::text FROM ledger.checkpoint WHERE partition = $1::text::integer`,
 };
 
-/** Undefined: the database has no rows of this partition yet. */
+/** Returns the checkpoint, or undefined if nothing has been projected for this partition yet. */
 export async function reachedBy(database: HistoryDatabase, group: number): Promise<AsOf | undefined> {
   const [row] = await database.rows(REACHED, [String(group)]);
   return row && { index: whole(row['raft_index']), offset: whole(row['log_offset']) };
@@ -19,8 +19,8 @@ const START = momentOf('$2');
 const END = momentOf('$4');
 
 /**
- * $1 partition, $2 time to start at or null, $3 offset at that time behind which to start, $4 time to end before or
- * null
+ * Parameters: $1 partition, $2 start time or null, $3 the offset at the start time after which to start, $4 exclusive
+ * end time or null.
  */
 const BEARINGS: HistoryStatement = {
   name: 'history bearings',
@@ -35,14 +35,14 @@ SELECT raft_index::text, log_offset::text,
 
 export interface Bearings {
   readonly reflected: AsOf;
-  /** The last offset before the range, in the order of posting. */
+  /** The last offset before the range, in posting order. */
   readonly start: number;
   /**
-   * Where this page starts among the transfers without an effective time of their own: behind this offset or, with the newest first,
-   * before it.
+   * Where this page starts among the transfers without an explicit effective time: after this offset, or before it if
+   * the list is newest first.
    */
   readonly undated: number;
-  /** The last offset of the range, for the same transfers. Undefined: it has no end. */
+  /** The last offset of the range for transfers without an explicit effective time; undefined if the range is open. */
   readonly until: number | undefined;
 }
 
@@ -71,7 +71,7 @@ export async function bearingsOf(
   return { ...range, undated: by === 'posting' && after ? Math.max(start, after.place.offset) : start };
 }
 
-/** The last offset before a place in the order of the list, among transfers without an effective time of their own. */
+/** Returns the last offset before a list position, among the transfers without an explicit effective time. */
 async function lastBefore(
   database: HistoryDatabase,
   group: number,
@@ -80,6 +80,6 @@ async function lastBefore(
 ): Promise<number> {
   if (by === 'posting') return offset - 1;
   const [row] = await database.rows(BEARINGS, [String(group), String(time), String(offset - 1), null]);
-  if (!row) throw new Error('The rows of this partition disappeared between two pages.');
+  if (!row) throw new Error('The projected rows of this partition disappeared between two pages.');
   return whole(row['undated']);
 }

@@ -2,14 +2,14 @@ import { type Queries, type TextRow } from '../database';
 import { failureOf, type HistoryDatabase, HistoryNotReadyError, type HistoryStatement } from './history-database';
 
 /**
- * History from the embedded database, which the projector has open in this process. Statements run one at a time, so
- * that the projector never waits for more than one.
+ * Runs history queries on the embedded database that the projector has open in this process. Statements run one at a
+ * time, so the projector never waits for more than one.
  */
 export class EmbeddedHistory implements HistoryDatabase {
   readonly lanes = 1;
   private database: Queries | undefined;
 
-  /** To be called whenever the projector has opened its database. */
+  /** Must be called each time the projector opens its database. */
   use(database: Queries): void {
     this.database = database;
   }
@@ -28,7 +28,7 @@ export class EmbeddedHistory implements HistoryDatabase {
     }
   }
 
-  /** The projector closes what it opened. */
+  /** Only drops the reference: the projector owns the database and closes it. */
   async close(): Promise<void> {
     this.database = undefined;
   }

@@ -1,7 +1,7 @@
-/** Decimal text as Postgres prints it, and integers in minor units. */
+/** Converts numbers as Postgres prints them to minor units and integers without losing precision. */
 import { formatMinor } from '../../ledger/commands/amounts';
 
-/** @param scale at least as many digits as the text has after its point */
+/** @param scale must be at least the number of digits after the decimal point in `text` */
 export function minorOf(text: string | null | undefined, scale: number): bigint {
   if (text === null || text === undefined) return 0n;
   const [whole = '', fraction = ''] = text.split('.');
@@ -13,7 +13,7 @@ export function atScale(text: string | null | undefined, scale: number): string 
   return formatMinor(minorOf(text, scale), scale);
 }
 
-/** A whole number that a double holds exactly. */
+/** Parses an integer, and throws unless a double can represent it exactly. */
 export function whole(text: string | null | undefined): number {
   const value = Number(text);
   if (text === null || text === undefined || text === '' || !Number.isSafeInteger(value)) {

@@ -1,35 +1,36 @@
-/** Access to history: statements with a fixed text, so that a session can prepare each of them once. */
+/** A history statement. Its text is fixed, so that each session needs to prepare it only once. */
 import { type TextRow } from '../database';
 
 export interface HistoryStatement {
-  /** Unique: a session knows its prepared statements by it. */
+  /** Must be unique, because a session identifies its prepared statements by name. */
   readonly name: string;
   readonly sql: string;
 }
 
 export interface HistoryDatabase {
-  /** How many statements may run at once. */
+  /** Maximum number of statements that may run concurrently. */
   readonly lanes: number;
-  /** Rejects with {@link HistoryNotReadyError} if trying again soon may help, else with the database's own error. */
+  /** Rejects with {@link HistoryNotReadyError} if a retry may succeed soon, and otherwise with the database's error. */
   rows(statement: HistoryStatement, parameters: readonly (string | null)[]): Promise<readonly TextRow[]>;
   close(): Promise<void>;
 }
 
-/** The database or its schema isn't there yet; the projector is about to make it. */
+/** The database or its schema does not exist yet. The projector is about to create it. */
 export class HistoryNotReadyError extends Error {
   override readonly name = 'HistoryNotReadyError';
 }
 
 /**
- * undefined_table, undefined_function, invalid_schema_name, undefined_column: the projector hasn't made the schema yet.
+ * SQLSTATEs that mean that the projector has not created the schema yet: undefined_table, undefined_function,
+ * invalid_schema_name and undefined_column.
  */
 const NOT_THERE_YET = new Set(['42P01', '42883', '3F000', '42703']);
 
-/** Tells a schema that isn't ready from other errors. */
+/** Converts a missing-schema error to a {@link HistoryNotReadyError}, and returns other errors unchanged. */
 export function failureOf(error: unknown): Error {
   if (!(error instanceof Error)) return new Error(String(error));
   if ('code' in error && typeof error.code === 'string' && NOT_THERE_YET.has(error.code)) {
-    return new HistoryNotReadyError('the schema is not there yet, or not as this version needs it', { cause: error });
+    return new HistoryNotReadyError('the schema has not been created or migrated to this version yet', { cause: error });
   }
   return error;
 }

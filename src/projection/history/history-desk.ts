@@ -1,6 +1,6 @@
 /**
- * Answers questions about history in the projection's process: a bounded number at a time, and only from rows that are
- * recent enough.
+ * Answers history queries in the projection process. It limits their concurrency, and makes each query wait until the
+ * projection is recent enough.
  */
 import { type AnswerTo, type AsOf, type HistoryQuestion } from '../../ledger/history';
 import { type ProjectionStatus, STANDING_BY } from '../source';
@@ -10,8 +10,8 @@ import { type HistoryDatabase, HistoryNotReadyError } from './history-database';
 import { transfersThen } from './transfer-page';
 
 /**
- * `BEHIND`: the rows didn't catch up in time. `PAUSED`: nothing is being written. `FAILED`: the database refused the
- * question.
+ * `BEHIND`: the projection did not catch up in time. `PAUSED`: the projection is not being written. `FAILED`: the
+ * database rejected the query. `BUSY`: too many queries are running or waiting.
  */
 export type HistoryRefusalReason = 'BEHIND' | 'PAUSED' | 'FAILED' | 'BUSY';
 
@@ -27,15 +27,13 @@ export class HistoryRefusal extends Error {
   }
 }
 
-/** Questions that wait for their turn. */
+/** Maximum number of queries that may wait for a free slot. */
 const MOST_WAITING = 256;
-/** Milliseconds between checks whether the rows have caught up, if the projector doesn't report it. */
+/** Interval between checks whether the projection has caught up, in case the projector does not report it. */
 const POLL = 25;
-/**
- * Milliseconds to wait for a paused projection: its next attempt may succeed.
- */
+/** How long to wait for a paused projection before refusing queries, since its next retry may succeed. */
 const PAUSE_PATIENCE = 1_000;
-/** After this share of its time a list ends where it is, so that the caller gets what was found. */
+/** After this fraction of its timeout, a list query stops and returns what it has found so far. */
 const SHARE_FOR_LISTS = 0.6;
 
 export class HistoryDesk {
@@ -46,14 +44,14 @@ export class HistoryDesk {
   private readonly queue: (() => void)[] = [];
   private readonly watchers = new Set<() => void>();
 
-  /** @param monotonic milliseconds since any fixed moment */
+  /** @param monotonic a monotonic clock, in milliseconds */
   constructor(
     private readonly database: HistoryDatabase,
     private readonly group: number,
     private readonly monotonic: () => number,
   ) {}
 
-  /** To be called with every report of the projector. */
+  /** Must be called with every status report from the projector. */
   onStatus({ state, why, checkpointIndex, checkpointOffset }: ProjectionStatus): void {
     this.why = why;
     if (state === 'running') this.known = { index: checkpointIndex, offset: checkpointOffset };
@@ -63,8 +61,8 @@ export class HistoryDesk {
   }
 
   /**
-   * @param needs what the rows must reflect before they answer
-   * @param deadlineMs milliseconds from now on
+   * @param required the log position that the projection must reach before the query runs
+   * @param timeoutMs the time allowed for waiting and querying
    * @throws HistoryRefusal
    */
   async ask<Q extends HistoryQuestion>(question: Q, needs: AsOf, deadlineMs: number): Promise<AnswerTo<Q>> {
@@ -110,13 +108,13 @@ export class HistoryDesk {
     }
   }
 
-  /** Asks the database, since another node may be writing the rows. */
+  /** Reads the checkpoint from the database, since another node may be the one that writes the projection. */
   private async readCheckpoint(): Promise<void> {
     try {
       const reached = await reachedBy(this.database, this.group);
       if (reached) this.known = reached;
     } catch (error) {
-      // If the schema isn't there yet, wait for it as for rows.
+      // A missing schema is treated like a lagging projection: keep waiting.
       if (!(error instanceof HistoryNotReadyError)) throw failed(error);
     }
   }
@@ -126,7 +124,7 @@ export class HistoryDesk {
   }
 
   private standing(needs: AsOf): string {
-    return `Its rows are at Raft index ${this.known.index}, the answer needs ${needs.index}.`;
+    return `It is at Raft index ${this.known.index}, but the query needs ${needs.index}.`;
   }
 
   private async turn(deadline: number): Promise<void> {
@@ -135,7 +133,7 @@ export class HistoryDesk {
       return;
     }
     if (this.queue.length >= MOST_WAITING) {
-      throw new HistoryRefusal('BUSY', `${MOST_WAITING} questions about history are waiting already.`);
+      throw new HistoryRefusal('BUSY', `${MOST_WAITING} history queries are already waiting; try again later.`);
     }
     await new Promise<void>((resolve, reject) => {
       const mine = (): void => {
@@ -145,7 +143,7 @@ export class HistoryDesk {
       const late = setTimeout(
         () => {
           this.queue.splice(this.queue.indexOf(mine), 1);
-          reject(new HistoryRefusal('BUSY', 'Other questions about history took all the time that this one had.'));
+          reject(new HistoryRefusal('BUSY', 'This history query timed out while waiting for other queries to finish; try again later.'));
         },
         Math.max(0, deadline - this.monotonic()),
       );
@@ -153,7 +151,7 @@ export class HistoryDesk {
     });
   }
 
-  /** Passes the turn to whoever waits longest. */
+  /** Hands the slot to the query that has waited longest, or frees it. */
   private next(): void {
     const waiting = this.queue.shift();
     if (waiting) waiting();

@@ -3,18 +3,16 @@ import { PostgresPool } from '../postgres-pool';
 import { inSchema } from '../schema/named-schema';
 import { failureOf, type HistoryDatabase, type HistoryStatement } from './history-database';
 
-/** Connections beside the projector's own. */
+/** Number of connections for history queries, in addition to the projector's own. */
 const CONNECTIONS = 4;
 const CONNECT_DEADLINE = 2_000;
-/**
- * Milliseconds. Each statement reads a bounded number of rows by an index, so on a healthy server none takes as long.
- */
+/** Each statement reads a bounded number of rows through an index, so a healthy server never reaches this timeout. */
 const STATEMENT_DEADLINE = 5_000;
 
 /**
- * Planning looks at every part of the transfers, so each statement is planned once a session; running a plan opens only
- * the parts that its values can be in. Scans are off because the planner prefers them on young tables, which have no
- * statistics yet.
+ * Planning has to consider every part of the transfers table, so each statement is planned only once per session.
+ * Executing the plan opens only the parts that can contain its values. Sequential and bitmap scans are disabled because
+ * the planner prefers them on new tables, which have no statistics yet.
  */
 const SETTINGS = {
   plan_cache_mode: 'force_generic_plan',
@@ -25,14 +23,14 @@ const SETTINGS = {
 };
 
 /**
- * History from a Postgres server, over connections of its own, so that long answers delay neither the projector nor
- * short answers.
+ * Runs history queries on a Postgres server. It has its own connection pool, so that slow queries delay neither the
+ * projector nor fast queries.
  */
 export class ServerHistory implements HistoryDatabase {
   readonly lanes = CONNECTIONS;
   private readonly pool: PostgresPool;
 
-  /** @param schema that has the rows */
+  /** @param schema the schema that contains this partition's tables */
   constructor(
     url: string,
     private readonly schema = 'ledger',
@@ -41,7 +39,7 @@ export class ServerHistory implements HistoryDatabase {
       name: 'ledger-node history',
       settings: SETTINGS,
       connectDeadline: CONNECT_DEADLINE,
-      // The server ends a statement by itself, unless it says nothing at all.
+      // The server enforces the statement timeout itself. This one covers a server that stops responding.
       answerDeadline: 2 * STATEMENT_DEADLINE,
     });
   }

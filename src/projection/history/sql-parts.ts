@@ -1,9 +1,12 @@
-/** Pieces of SQL that several statements are made of. All of it is this program's own text. */
+/** SQL fragments shared by several statements. Their arguments are always SQL from this program, never user input. */
 
-/** Beyond this a time is `infinity` (transfer-rows.ts); it is the first one that is no exact number of microseconds. */
+/**
+ * The first number of microseconds that a double cannot be trusted to hold exactly. Times from this value on are stored
+ * as `infinity` (see transfer-rows.ts).
+ */
 export const NO_TIME_AFTER = 2 ** 53;
 
-/** A parameter or column of microseconds since the Unix epoch as a timestamptz. */
+/** Returns SQL that converts a parameter or column from microseconds since the Unix epoch to a timestamptz. */
 export function momentOf(micros: string): string {
   return (
     `(CASE WHEN ${micros}::text::bigint >= ${NO_TIME_AFTER} THEN timestamptz 'infinity' ` +
@@ -11,7 +14,7 @@ export function momentOf(micros: string): string {
   );
 }
 
-/** A timestamptz as microseconds since the Unix epoch, in text. */
+/** Returns SQL that converts a timestamptz to microseconds since the Unix epoch, as text. */
 export function microsOf(moment: string): string {
   return (
     `(CASE WHEN ${moment} = 'infinity' THEN '${NO_TIME_AFTER}' ` +
@@ -19,7 +22,10 @@ export function microsOf(moment: string): string {
   );
 }
 
-/** The last record up to a moment, and the last one before it; -1: none. */
+/**
+ * Returns SQL for the offset of the last record at or before a time, or -1 if there is none. {@link offsetBefore}
+ * excludes the time itself.
+ */
 export function offsetAt(moment: string, group: string): string {
   return `ledger.offset_at(${moment}, ${group})`;
 }

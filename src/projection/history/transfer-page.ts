@@ -1,4 +1,4 @@
-/** A page of transfers: merges walks along one or several indexes into one order, and stops when the page is full. */
+/** Builds a page of transfers by merging one or more index scans in list order until the page is full. */
 import { type ListPlace, type PastTransfer, type TransfersAnswer, type TransfersQuestion } from '../../ledger/history';
 import { type TextRow } from '../database';
 import { AFTER_ALL, balanceByEffect, balanceByPosting, type FoundBalance } from './balance-then';
@@ -8,18 +8,18 @@ import { NO_TIME_AFTER } from './sql-parts';
 import { effectOn, entryOf, transferOf } from './transfer-row';
 import { placeOf, type Walk, windowOf } from './transfer-windows';
 
-/** Rows that a walk reads in one statement: few at first, more if most of them don't pass the filters. */
+/** Number of rows that a scan reads per statement. It starts small and grows if most rows fail the filters. */
 const FIRST_LOOK = 64;
 const LONGEST_LOOK = 4_096;
-/** Approximate bytes of a page, so that transfers with long metadata make shorter pages. */
+/** Approximate size limit of a page, so that pages of transfers with long metadata have fewer rows. */
 const PAGE_BYTES = 1024 * 1024;
 const ROW_BYTES = 400;
 
-/** One walk along an index, with the rows that it has found and how far it has looked. */
+/** The state of one index scan: the matching rows that it has buffered, and how far it has read. */
 class Source {
   private rows: TextRow[] = [];
   private look: number;
-  /** The walk has read everything up to here. Undefined: it has reached its end. */
+  /** The position up to which the scan has read, or undefined once it has reached its end. */
   private seen: ListPlace | undefined;
 
   constructor(
@@ -52,10 +52,10 @@ class Source {
     this.rows.shift();
   }
 
-  /** Whether it has made progress on this page. */
+  /** True once the scan has read at least one window for this page. */
   hasLooked = false;
 
-  /** How far the walk has read; undefined: to its end. */
+  /** The position up to which the scan has read, or undefined once it has reached its end. */
   get horizon(): ListPlace | undefined {
     return this.seen;
   }
@@ -73,7 +73,7 @@ class Source {
   }
 }
 
-/** @param isLate checked between statements; when it is true, the page ends where it is */
+/** @param isLate checked between statements; once it returns true, the page is returned as it is */
 export async function transfersThen(
   database: HistoryDatabase,
   group: number,
@@ -118,7 +118,7 @@ class Page {
   last: ListPlace | undefined;
   private bytes = 0;
 
-  /** @param running the posted balance where the page starts, if it has to add up itself */
+  /** @param runningBalance the posted balance at the start of the page, if the page has to compute balances itself */
   constructor(
     private readonly question: TransfersQuestion,
     private running: bigint | undefined,
@@ -151,7 +151,7 @@ function walksOf({ account, by, ids, newestFirst = false, side }: TransfersQuest
   return along.flatMap((name) => orders.map((dated) => ({ along: name, dated, newestFirst })));
 }
 
-/** The walk that has to read on before the next row is certain, since its own next row might come first. */
+/** Returns the scan that must read further before the next row is known, because its next row might sort first. */
 function firstToLook(sources: readonly Source[], question: TransfersQuestion): Source | undefined {
   const head = nextHead(sources, question)?.head;
   const upTo = head && placeOf(head, question.by);
@@ -174,7 +174,7 @@ function nextHead(sources: readonly Source[], question: TransfersQuestion): Sour
   );
 }
 
-/** The first in the order of the list. */
+/** Returns the position that comes first in list order. */
 function nearest(places: readonly ListPlace[], question: TransfersQuestion): ListPlace | undefined {
   return places.reduce<ListPlace | undefined>(
     (first, place) => (!first || isBefore(place, first, question) ? place : first),
@@ -190,11 +190,13 @@ function isBefore(a: ListPlace, b: ListPlace, { newestFirst = false }: Transfers
 interface Ends {
   readonly opening: FoundBalance;
   readonly closing: FoundBalance;
-  /** The posted balance where the page starts, if the page has to add up itself. */
+  /** The posted balance at the start of the page, if the page has to compute balances itself. */
   readonly running: bigint | undefined;
 }
 
-/** The balances before and after a range, unless the filters leave out something that moves money. */
+/**
+ * Returns the opening and closing balances of the range, unless the filters could exclude transfers that move money.
+ */
 async function endsOf(
   database: HistoryDatabase,
   group: number,
@@ -215,7 +217,7 @@ async function endsOf(
   const last = question.toTime === undefined ? AFTER_ALL : -1;
   const closing = await at({ time: Math.max(fromTime, toTime), offset: last });
   const first = newestFirst ? closing : opening;
-  // With the newest first, the last transfer of the page above is still to be left out.
+  // In a newest-first list, the starting balance must exclude the last transfer of the previous page.
   const left = after && (await at({ ...after.place, offset: after.place.offset - (newestFirst ? 1 : 0) }));
   const running = (after ? left : first)?.posted;
   return opening && closing && running !== undefined ? { opening, closing, running } : undefined;

@@ -1,4 +1,4 @@
-/** One transfer of the history: the columns to select, and the transfer made from them. */
+/** Defines the columns that a history query selects for a transfer, and converts the resulting row to a transfer. */
 import { type PastHold, type PastTransfer, type StatementEntry } from '../../ledger/history';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
@@ -9,14 +9,14 @@ import { microsOf } from './sql-parts';
 
 const MICROS_PER_MILLI = 1000;
 
-/** A transfer from another partition of the ledger is of the same kind there. */
+/** Strips the `arrival_` prefix, so that an incoming cross-partition transfer has the same kind as at its source. */
 function kindOf(row: string): string {
   return `replace(${row}.kind, 'arrival_', '')`;
 }
 
 export const KIND = kindOf('t');
 
-/** Of `t`, with {@link JOINS}; anything after offset $6 is treated as if it had not happened. */
+/** The columns selected from `t` and {@link JOINS}. Anything after offset $6 is treated as if it had not happened. */
 export const COLUMNS = `
        t.log_offset::text AS log_offset, ${microsOf('t.time')} AS time, ${microsOf('t.effective_time')} AS effective_time,
        ${microsOf('t.imported_time')} AS imported_time, ${microsOf('t.expires_at')} AS expires_at, t.id, ${KIND} AS kind, t.result,
@@ -87,12 +87,12 @@ function holdOf(row: TextRow, scale: number): PastHold {
   };
 }
 
-/** What a transfer did to one of its accounts, in minor units of the account's ledger. */
+/** The effect of a transfer on one of its accounts, in minor units of the account's ledger. */
 export interface Effect {
   readonly side: 'debit' | 'credit';
   readonly change: bigint;
   readonly pendingChange: bigint;
-  /** The posted balance that the row itself says, after it in the order of the log. */
+  /** The posted balance stored in the row, which is the balance after the transfer in log order. */
   readonly posted: bigint;
   readonly scale: number;
 }
@@ -100,7 +100,7 @@ export interface Effect {
 export function effectOn(row: TextRow, account: number): Effect {
   const isPayer = row['debit_handle'] === String(account);
   const side = isPayer ? 'payer' : 'payee';
-  // Of the account's own ledger, since a refused transfer between two ledgers belongs to neither.
+  // Use the scale of the account's own ledger, since a refused transfer between two ledgers belongs to neither.
   const scale = whole(row[`${side}_scale`]);
   const minor = (column: string): bigint => (row['result'] === 'ok' ? minorOf(row[column], scale) : 0n);
   const moved = minor('amount_moved');
@@ -113,7 +113,7 @@ export function effectOn(row: TextRow, account: number): Effect {
   };
 }
 
-/** @param posted the balance after it; undefined: it is not known in the order of the list */
+/** @param posted the balance after the transfer; undefined if it is not known for this list order */
 export function entryOf({ side, change, pendingChange, scale }: Effect, posted: bigint | undefined): StatementEntry {
   return {
     side,

@@ -1,6 +1,6 @@
 /**
- * Reads transfers a window at a time. Each statement reads a bounded number of rows in the order of an index, returns
- * those that pass the filters, and says how far it has read. So no question occupies the database for long, whatever
+ * Reads transfers one window at a time. Each statement scans a bounded number of rows in index order, returns those
+ * that pass the filters, and reports how far it has read. This way no query occupies the database for long, whatever
  * its filters are.
  */
 import { type ListPlace, type TransfersQuestion } from '../../ledger/history';
@@ -11,7 +11,8 @@ import { microsOf, momentOf } from './sql-parts';
 import { COLUMNS, JOINS, KIND } from './transfer-row';
 
 /**
- * The index to walk along. `dated`: only transfers with an effective time of their own, in that order; else by offset.
+ * Selects the index to scan. If `dated` is true, the scan covers only transfers with an explicit effective time, in
+ * that order. Otherwise it is in offset order.
  */
 export interface Walk {
   readonly along: 'all' | 'debit' | 'credit' | 'ids';
@@ -27,8 +28,8 @@ const ACCESS: Record<Walk['along'], string> = {
 };
 
 /**
- * $4 and before: what is walked along and from where; $5 up to where; these in both orders. A transfer from another partition of the
- * ledger is in lists of its payee only.
+ * The query's filters, which use parameters $9 to $17. Parameters $1 to $8 select the index range and the window size.
+ * An incoming cross-partition transfer appears only in lists for its payee.
  */
 const FILTERS = `
        t.kind <> 'crossing' AND ($9::text IS NOT NULL OR NOT starts_with(t.kind, 'arrival_')) AND
@@ -42,12 +43,12 @@ const FILTERS = `
    AND ($16::text IS NULL OR ${amount()} <= $16::text::numeric)
    AND ($17::text = 'all' OR t.effective_time IS NULL)`;
 
-/** The amount asked for; for a balancing transfer, what it came to. */
+/** Returns SQL for the requested amount or, for a successful balancing transfer, the actual amount. */
 function amount(): string {
   return `(CASE WHEN t.balancing AND t.result = 'ok' THEN t.amount_moved + coalesce(t.amount_held, 0) ELSE t.amount END)`;
 }
 
-/** Rows behind the place in $3 and $4, up to $5. */
+/** Returns the condition for rows after the position ($3, $4), up to $5. */
 function ascendingRange(dated: boolean): string {
   return dated
     ? `t.effective_time IS NOT NULL AND (t.effective_time, t.log_offset) > (${momentOf('$3')}, $4::text::bigint)
@@ -58,7 +59,7 @@ function ascendingRange(dated: boolean): string {
        AND t.log_offset <= least($5::text::bigint, $6::text::bigint)`;
 }
 
-/** Rows before the place in $3 and $4, down to $5. */
+/** Returns the condition for rows before the position ($3, $4), down to $5. */
 function descendingRange(dated: boolean): string {
   return dated
     ? `t.effective_time IS NOT NULL AND (t.effective_time, t.log_offset) < (${momentOf('$3')}, $4::text::bigint)
@@ -103,21 +104,22 @@ function keyOf({ along, dated, newestFirst }: Walk): string {
   return `${along} ${dated} ${newestFirst}`;
 }
 
-/** Bounds of a walk: behind `after`, up to `until`. */
+/** The bounds of a scan, which starts after `after` and ends at `until`. */
 export interface Bounds {
   readonly after: ListPlace;
   /**
-   * Oldest first: the last offset; of a dated walk, the time that is not reached any more, or none. Newest first: the last offset
-   * before the range; of a dated walk, its first time, or none.
+   * The end of the scan, or undefined if it is unbounded.
+   * - Oldest first: the last offset of the range, or for a dated scan its exclusive end time.
+   * - Newest first: the last offset before the range, or for a dated scan its inclusive start time.
    */
   readonly until: number | undefined;
-  /** The last offset that counts. */
+  /** The last offset that is visible to the query. */
   readonly reflected: number;
 }
 
 export interface Window {
   readonly rows: readonly TextRow[];
-  /** How far it looked; undefined: to the end. */
+  /** The position up to which the window was scanned, or undefined if the scan reached its end. */
   readonly seen: ListPlace | undefined;
 }
 
@@ -130,7 +132,7 @@ export async function windowOf(
   size: { readonly look: number; readonly give: number },
 ): Promise<Window> {
   const statement = STATEMENTS.get(keyOf(walk));
-  if (!statement) throw new Error(`There is no statement that walks along ${walk.along}.`);
+  if (!statement) throw new Error(`There is no statement that scans the index ${walk.along}.`);
   const { account, side, ledger, kinds, results, codes, minAmount, maxAmount, by } = question;
   const json = (values: readonly unknown[] | undefined): string | null =>
     values === undefined ? null : JSON.stringify(values);
@@ -143,14 +145,14 @@ export async function windowOf(
     ...[minAmount ?? null, maxAmount ?? null, by === 'posting' || walk.dated ? 'all' : 'undated'],
   ]);
   const first = found[0];
-  if (!first) throw new Error('A window of transfers was answered without a row.');
+  if (!first) throw new Error('The query for a window of transfers returned no row; expected at least one.');
   const rows = found.filter((row) => (row['log_offset'] ?? null) !== null);
   if (whole(first['seen']) < size.look) return { rows, seen: cutShort(rows, size.give, by, undefined) };
   const seen = { time: by === 'posting' ? 0 : whole(first['seen_time']), offset: whole(first['seen_offset']) };
   return { rows, seen: cutShort(rows, size.give, by, seen) };
 }
 
-/** If the limit cut off some rows that pass, the window ends with the last one returned. */
+/** If the result limit may have cut off matching rows, the window ends at the last row that was returned. */
 function cutShort(
   rows: readonly TextRow[],
   give: number,
@@ -161,7 +163,7 @@ function cutShort(
   return rows.length < give || !last ? seen : placeOf(last, by);
 }
 
-/** Of a row in the order of a list. */
+/** Returns the position of a row in list order. */
 export function placeOf(row: TextRow, by: TransfersQuestion['by']): ListPlace {
   const time = by === 'posting' ? 0 : whole(row['effective_time'] ?? row['time']);
   return { time, offset: whole(row['log_offset']) };

@@ -16,14 +16,14 @@ import { type KnownLedger, type KnownLedgers } from './known-ledgers';
 import { type Place } from './place';
 import { type NewRows } from './table-rows';
 
-/** What an account is opened with besides its terms. */
+/** The fields of a new account other than its limits and closed flag. */
 interface AccountExtras {
   readonly userData: bigint;
   readonly metadata: Buffer;
   readonly importedTime?: number | undefined;
 }
 
-/** Rows of ledgers, of accounts, and of changes of accounts. Decides nothing: the outcome has done that. */
+/** Writes rows for ledgers, accounts and account changes. It only records what the outcomes have already decided. */
 export class AccountRows {
   constructor(
     private readonly rows: NewRows,
@@ -32,7 +32,7 @@ export class AccountRows {
     private readonly changed: ChangedAccounts,
   ) {}
 
-  /** A ledger that the record created. */
+  /** Adds the row for a ledger that the record created. */
   createdLedger(command: CreateLedgerCommand, number: number, { offset, time }: Place): void {
     const { ledgers } = this.rows;
     const { code, scale, defaultMinBalance, defaultMaxBalance } = command;
@@ -51,8 +51,9 @@ export class AccountRows {
   }
 
   /**
-   * A ledger that a batch of the system asks for. No outcome is kept for it, so this is the state machine's rule once
-   * more: it is created unless it exists, and what is no ledger creates none. Numbers follow the order of creation.
+   * Handles a ledger creation in a system batch. System batches have no stored outcomes, so this repeats the state
+   * machine's rule: the ledger is created if the command is valid and its code is not in use. Ledgers are numbered in
+   * order of creation.
    */
   systemLedger(command: CreateLedgerCommand, place: Place): void {
     const { code, scale, rounding, defaultMinBalance: min = 0n, defaultMaxBalance: max = 0n } = command;
@@ -67,7 +68,7 @@ export class AccountRows {
     if (valid && !this.ledgers.find(code)) this.createdLedger(command, this.ledgers.count + 1, place);
   }
 
-  /** An account that the record opened. */
+  /** Adds the row for an account that the record opened explicitly. */
   opened(command: OpenAccountCommand, outcome: OutcomeRow, place: Place): void {
     const ledger = this.ledgers.get(outcome.ledgerNumber);
     const min = limitOf(command.min, 'min', ledger);
@@ -75,19 +76,19 @@ export class AccountRows {
     this.add(outcome.creditHandle, command.name, ledger, { min, max, closed: false }, command, place);
   }
 
-  /** An account that a transfer opened, with the ledger's default limits. */
+  /** Adds the row for an account that a transfer opened automatically, with the ledger's default limits. */
   openedByTransfer(name: string, handle: number, ledger: KnownLedger, place: Place): void {
     const terms = { min: ledger.defaultMinBalance, max: ledger.defaultMaxBalance, closed: false };
     this.add(handle, name, ledger, terms, { userData: 0n, metadata: Buffer.alloc(0) }, place);
   }
 
-  /** An account through which money passes between partitions. It has no limits, and is closed to everybody else. */
+  /** Adds an in-transit account, which carries money between partitions. It has no limits and is closed to clients. */
   openedInTransit(name: string, handle: number, ledger: KnownLedger, place: Place): void {
     const terms = { min: undefined, max: undefined, closed: true };
     this.add(handle, name, ledger, terms, { userData: 0n, metadata: Buffer.alloc(0) }, place);
   }
 
-  /** A change that was done or refused: what the account was before it and is after it. */
+  /** Adds the row for a successful or refused account update, with the account's settings before and after it. */
   change(command: UpdateAccountCommand, outcome: OutcomeRow, place: Place): void {
     const account = outcome.creditHandle === 0 ? undefined : this.accounts.get(outcome.creditHandle);
     const before = account?.terms;
@@ -161,7 +162,7 @@ function limitOf(spec: LimitSpec, side: 'min' | 'max', ledger: KnownLedger): big
   if (spec.kind === 'default') return side === 'min' ? ledger.defaultMinBalance : ledger.defaultMaxBalance;
   const limit = minorFromLimit(spec.text, side, ledger.scale);
   if (typeof limit !== 'bigint')
-    throw new Error(`An account was given "${spec.text}" as its ${side}, which is no limit.`);
+    throw new Error(`An account was given "${spec.text}" as its ${side} balance, which is not a valid limit.`);
   return limit;
 }
 

@@ -1,24 +1,27 @@
 import { type KnownAccount } from './known-account';
 
 const FIRST_SLOTS = 1024;
-/** Knuth, The Art of Computer Programming, vol. 3, 6.4: 2^32 times the golden section, to spread neighbours. */
+/**
+ * 2^32 divided by the golden ratio, which scatters consecutive keys (Knuth, The Art of Computer Programming, vol. 3,
+ * 6.4).
+ */
 const SPREAD = 0x9e3779b1;
 
 /**
- * Accounts by handle: a hash table with open addressing, at most half full. Each row needs four lookups, for which a
- * `Map` would take longer than it takes to format the whole row. The handles are in an array of their own, so a lookup
- * doesn't touch the account objects.
+ * A hash table of accounts by handle, with open addressing and a load factor of at most one half. Each row needs four
+ * lookups, which with a `Map` would take longer than formatting the whole row. The handles are stored in a separate
+ * array, so a lookup doesn't touch the account objects.
  */
 export class AccountSlots {
-  /** Handles; 0: the slot is free. */
+  /** The handle in each slot, or 0 if the slot is free. */
   private handles = new Float64Array(FIRST_SLOTS);
   private accounts: (KnownAccount | undefined)[] = Array.from({ length: FIRST_SLOTS });
-  /** 1: it was looked up. */
+  /** For each slot, 1 if its account has been looked up. */
   private marks = new Uint8Array(FIRST_SLOTS);
   private taken = 0;
   private marked = 0;
 
-  /** How many were looked up since the last {@link keepAsked}. */
+  /** Number of accounts that have been looked up since the last {@link retainAccessed}. */
   get asked(): number {
     return this.marked;
   }
@@ -32,7 +35,7 @@ export class AccountSlots {
     return this.ask(handle) >= 0;
   }
 
-  /** Adds an account that isn't there yet. It counts as looked up. */
+  /** Adds an account that is not in the table yet, and marks it as looked up. */
   add(account: KnownAccount): void {
     if (this.taken * 2 >= this.handles.length) this.grow();
     this.put(account, 1);
@@ -40,7 +43,7 @@ export class AccountSlots {
     this.marked++;
   }
 
-  /** A new table with those that were looked up, and with the marks cleared. */
+  /** Returns a new table that contains only the accounts that have been looked up, with their marks cleared. */
   keepAsked(): AccountSlots {
     const kept = new AccountSlots();
     this.accounts.forEach((account, slot) => {
@@ -51,7 +54,10 @@ export class AccountSlots {
     return kept;
   }
 
-  /** @returns its slot; -1: it is not there */
+  /**
+   * Finds a handle and marks it as looked up.
+   * @returns its slot, or -1 if it is not in the table
+   */
   private ask(handle: number): number {
     const { handles, marks } = this;
     const mask = handles.length - 1;
@@ -89,7 +95,7 @@ export class AccountSlots {
   }
 }
 
-/** Handles are counted up, so their lower 32 bits tell them apart. */
+/** Handles are sequential, so their lower 32 bits are enough to distinguish them. */
 function slotOf(handle: number, mask: number): number {
   return (Math.imul(handle, SPREAD) >>> 8) & mask;
 }

@@ -5,7 +5,7 @@ import { type Quantity } from './exact-sum';
 export interface ChangedBalance {
   readonly handle: number;
   readonly scale: number;
-  /** The version in the database. */
+  /** The version that is currently stored in the database. */
   readonly versionBefore: number;
   readonly version: number;
   readonly debits: Quantity;
@@ -15,7 +15,7 @@ export interface ChangedBalance {
   readonly lastOffset: number;
 }
 
-/** The balances that a transaction changes. Each is updated once, however many folds have changed it. */
+/** The balances that a database transaction changes. Each row is updated once, however many change sets touch it. */
 export class BalanceUpdates {
   private readonly changed = new Map<number, ChangedBalance>();
 
@@ -23,7 +23,7 @@ export class BalanceUpdates {
     return this.changed.size;
   }
 
-  /** Adds the balances of the next fold. */
+  /** Merges in the balances of the next change set. */
   add(balances: readonly ChangedBalance[]): void {
     for (const balance of balances) {
       const earlier = this.changed.get(balance.handle);
@@ -36,8 +36,8 @@ export class BalanceUpdates {
   }
 
   /**
-   * Postgres' array literals, in the order of the handles: handle, version before, debits, credits, debits pending,
-   * credits pending, version, offset of the last change.
+   * Returns one Postgres array literal per column, sorted by handle. The columns are handle, previous version, debits,
+   * credits, pending debits, pending credits, version, and offset of the last change.
    */
   arrays(): string[] {
     const sorted = [...this.changed.values()].sort((a, b) => a.handle - b.handle);

@@ -3,7 +3,7 @@ import { type ChangedBalance } from './balance-updates';
 import { type KnownAccount } from './known-account';
 import { type CopyRows } from './copy-rows';
 
-/** The accounts that one fold changes. Each row is updated once, however many records there are. */
+/** The accounts that one change set modifies. Each row is updated once, however many records touch it. */
 export class ChangedAccounts {
   private readonly accounts: KnownAccount[] = [];
   private readonly changedTerms: KnownAccount[] = [];
@@ -14,7 +14,7 @@ export class ChangedAccounts {
     return this.changedTerms.length;
   }
 
-  /** To be called before the account is changed. */
+  /** Must be called before the account is changed. */
   touch(account: KnownAccount): void {
     if (account.changedIn === this) return;
     account.changedIn = this;
@@ -22,7 +22,7 @@ export class ChangedAccounts {
     this.accounts.push(account);
   }
 
-  /** An account that has no row yet. */
+  /** Registers a new account, which has no row yet. */
   open(account: KnownAccount): void {
     this.touch(account);
     account.openedIn = this;
@@ -35,8 +35,8 @@ export class ChangedAccounts {
   }
 
   /**
-   * Keeps the accounts as they are now, since the next fold may go on changing them.
-   * @param balances takes the rows of the accounts that were opened
+   * Captures the current values of the accounts, since the next change set may modify them further.
+   * @param balances receives the balance rows of the newly opened accounts
    */
   end(balances: CopyRows): void {
     this.copyOpened(balances);
@@ -44,12 +44,12 @@ export class ChangedAccounts {
     this.terms = this.termsNow();
   }
 
-  /** After {@link end}: the balances of accounts that had a row before. */
+  /** The new balances of accounts that already had a row. Only valid after {@link end}. */
   get balances(): readonly ChangedBalance[] {
     return this.changed;
   }
 
-  /** After {@link end}, as array literals: handle, minimum, maximum, closed. */
+  /** Array literals of handle, minimum, maximum and closed for the updated accounts. Only valid after {@link end}. */
   termArrays(): readonly string[] {
     return this.terms;
   }

@@ -2,32 +2,35 @@ import { type CopyRows } from './copy-rows';
 import { keyOf, type KnownCrossing, storedCommand } from './known-crossings';
 import { type Place } from './place';
 
-/** The payer's side is `trying` until it is decided, the payee's is `held`. A payee's side that is `refused` has ended at once. */
+/**
+ * The status of one side of a cross-partition transfer. Until the transfer is decided, the payer's side is `trying` and
+ * the payee's side is `held`. A payee's side that is `refused` ends immediately.
+ */
 export type CrossingStatus = 'trying' | 'held' | 'refused' | 'posted' | 'cancelled';
 
-/** How a side stands after a record. */
+/** The state of one side after a record. */
 interface Standing {
   readonly status: CrossingStatus;
   readonly result: string;
   readonly place: Place;
 }
 
-/** A side that this transaction begins. */
+/** One side of a cross-partition transfer that starts in this change set. */
 export interface NewCrossing extends KnownCrossing {
   /** The payee's partition. */
   readonly to: number;
-  /** Canonical. */
+  /** The transfer id, in canonical form. */
   readonly id: string;
   readonly ledger: string;
   readonly scale: number;
 }
 
-/** The sides of transfers between partitions that one fold begins or ends. */
+/** The sides of cross-partition transfers that start or end in one change set. */
 export class ChangedCrossings {
   private readonly begun = new Map<string, { readonly crossing: NewCrossing; readonly at: Standing }>();
   private readonly ends = new Map<string, { readonly crossing: KnownCrossing; readonly end: Standing }>();
 
-  /** How many rows that are already there have to be updated. */
+  /** Number of existing rows that have to be updated. */
   get updates(): number {
     return this.endsOfRows().length;
   }
@@ -40,7 +43,7 @@ export class ChangedCrossings {
     this.ends.set(keyOf(crossing.side, crossing.from, crossing.start), { crossing, end });
   }
 
-  /** Writes the rows of new ones as they are at the end of the fold. */
+  /** Writes the rows of the sides that started in this change set, in their final state. */
   copyBegun(rows: CopyRows): void {
     for (const [key, { crossing, at }] of this.begun) {
       const end = this.ends.get(key)?.end ?? (at.status === 'refused' ? at : undefined);
@@ -70,7 +73,10 @@ export class ChangedCrossings {
     }
   }
 
-  /** The updates as array literals: side, payer's partition, start, status, result, time in microseconds, offset. */
+  /**
+   * Returns the updates as array literals: side, payer's partition, start offset, status, result, time in microseconds,
+   * and end offset.
+   */
   endArrays(): string[] {
     const columns: (string | number)[][] = [[], [], [], [], [], [], []];
     for (const { crossing, end } of this.endsOfRows()) {
@@ -86,7 +92,9 @@ export class ChangedCrossings {
   }
 }
 
-/** Transfers between partitions always name their accounts. */
+/**
+ * Returns an account's name. Cross-partition transfers always refer to accounts by name, so the handle is a fallback.
+ */
 function nameOf({ transfer }: { readonly transfer: KnownCrossing['transfer'] }, side: 'debit' | 'credit'): string {
   const account = transfer[side];
   return 'name' in account ? account.name : `#${account.handle}`;

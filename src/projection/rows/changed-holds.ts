@@ -5,29 +5,29 @@ import { minorUnits } from './known-ledgers';
 
 export type HoldEnd = 'posted' | 'voided' | 'expired';
 
-/** A hold that this transaction makes. */
+/** A hold that is created in this change set. */
 interface NewHold {
   readonly number: number;
-  /** Of the pending transfer. */
+  /** Offset of the pending transfer that created the hold. */
   readonly offset: number;
   readonly debit: number;
   readonly credit: number;
   readonly amount: Quantity;
   readonly scale: number;
-  /** Microseconds since the Unix epoch; undefined: never. */
+  /** Expiry time in microseconds since the Unix epoch, or undefined if the hold never expires. */
   readonly expiresAt: number | undefined;
 }
 
-/** The holds that one fold makes or ends. */
+/** The holds that are created or ended in one change set. */
 export class ChangedHolds {
   private readonly made = new Map<number, NewHold>();
   private readonly ends = new Map<number, { readonly status: HoldEnd; readonly offset: number }>();
-  /** Amounts of holds that the database already has. */
+  /** Amounts of holds that were loaded from the database. */
   private readonly amounts = new Map<number, Quantity>();
 
   constructor(private readonly group: number) {}
 
-  /** How many rows that are already there have to be updated. */
+  /** Number of existing rows that have to be updated. */
   get updates(): number {
     let count = 0;
     for (const number of this.ends.keys()) if (!this.made.has(number)) count++;
@@ -35,7 +35,7 @@ export class ChangedHolds {
   }
 
   make(hold: NewHold): void {
-    if (this.made.has(hold.number)) throw new Error(`Hold ${hold.number} is made by the log for the second time.`);
+    if (this.made.has(hold.number)) throw new Error(`Hold ${hold.number} is created by the log for the second time.`);
     this.made.set(hold.number, hold);
   }
 
@@ -44,15 +44,15 @@ export class ChangedHolds {
     this.ends.set(number, { status, offset });
   }
 
-  /** @throws Error where neither the database nor an earlier record has it */
+  /** @throws Error if the hold was neither created in this change set nor loaded from the database */
   amountOf(number: number): Quantity {
     const amount = this.made.get(number)?.amount ?? this.amounts.get(number);
     if (amount === undefined)
-      throw new Error(`An outcome names hold ${number}, which no earlier record of the log made.`);
+      throw new Error(`An outcome names hold ${number}, which no earlier record of the log created.`);
     return amount;
   }
 
-  /** Reads the amounts of those that the database has. */
+  /** Loads the amounts of the given holds from the database, where they exist. */
   async load(database: Queries, numbers: readonly number[]): Promise<void> {
     if (numbers.length === 0) return;
     const { rows } = await database.query(
@@ -62,7 +62,7 @@ export class ChangedHolds {
     for (const row of rows) this.amounts.set(Number(row['number']), narrowed(minorUnits(row['amount']) ?? 0n));
   }
 
-  /** Writes the rows of new holds as they are at the end of the fold. */
+  /** Writes the rows of the holds that were created in this change set, in their final state. */
   copyMade(rows: CopyRows): void {
     for (const hold of this.made.values()) {
       const end = this.ends.get(hold.number);
@@ -81,7 +81,7 @@ export class ChangedHolds {
     }
   }
 
-  /** The updates as array literals: number, status, offset. */
+  /** Returns the updates as array literals: number, status and end offset. */
   endArrays(): string[] {
     const columns: (string | number)[][] = [[], [], []];
     for (const [number, { status, offset }] of this.ends) {

@@ -1,31 +1,31 @@
 import { NUMERIC_MAX_BYTES, writeNumeric } from './numeric-wire';
 
-/** Bytes of a piece. Rows are written into pieces so that no buffer is ever copied to make it grow. */
+/** Size of one buffer. Rows are written to a list of buffers, so that no buffer ever has to be copied to grow. */
 const PIECE_BYTES = 256 * 1024;
-/** PostgreSQL's documentation, COPY, "Binary Format": signature, flags, length of the header's extension. */
+/** Signature, flags and header extension length (PostgreSQL manual, COPY, "Binary Format"). */
 const HEADER = Buffer.from('PGCOPY\n\xff\r\n\0\0\0\0\0\0\0\0\0', 'latin1');
 const TRAILER = Buffer.from([0xff, 0xff]);
-/** Postgres counts from 2000-01-01 in microseconds, Unix from 1970-01-01. */
+/** The Postgres epoch (2000-01-01) in microseconds since the Unix epoch. */
 export const POSTGRES_EPOCH = 946_684_800_000_000;
-/** Of a timestamp (src/include/datatype/timestamp.h, DT_NOEND). */
+/** The timestamp value `infinity` (src/include/datatype/timestamp.h, DT_NOEND). */
 const INFINITY = 2n ** 63n - 1n;
 const TWO_TO_32 = 2 ** 32;
 const NOTHING = Buffer.alloc(0);
 
 /**
- * Rows in the binary format of COPY. Call {@link row}, then one method for each column in the order of the columns; the
- * method's type must be the column's, for Postgres takes the bytes as they are.
+ * Encodes rows in the binary format of COPY. Call {@link row}, then one method per column, in column order. Each method
+ * must match the column's type, because Postgres does not convert the bytes.
  */
 export class CopyRows {
   private readonly pieces: Buffer[] = [HEADER];
-  /** The first one is made for the first row: most tables get none. */
+  /** The current buffer. It is allocated with the first row, because most tables get no rows in a given change set. */
   protected piece: Buffer = NOTHING;
   protected at = 0;
   private missing = 0;
-  /** Rows begun. */
+  /** Number of rows that have been started. */
   count = 0;
 
-  /** @param fieldsOfRow how many columns each row has */
+  /** @param columnCount the number of columns in each row */
   constructor(protected readonly fieldsOfRow: number) {}
 
   row(): void {
@@ -41,11 +41,11 @@ export class CopyRows {
     this.nulls(1);
   }
 
-  /** Null in each of the next `count` columns. */
+  /** Writes NULL to each of the next `count` columns. */
   nulls(count: number): void {
     this.reserve(4 * count);
     this.missing -= count;
-    // All bits of the length set: minus one.
+    // NULL is encoded as a length of -1, which has all bits set.
     this.piece.fill(0xff, this.at, this.at + 4 * count);
     this.at += 4 * count;
   }
@@ -64,7 +64,7 @@ export class CopyRows {
   int8(value: number): void {
     if (!Number.isSafeInteger(value)) throw new Error(`A bigint column takes safe integers; ${value} is not one.`);
     this.field(8);
-    // Both are taken modulo 2^32, which is what two's complement is.
+    // Both halves are written modulo 2^32, which yields the two's complement representation.
     this.word(Math.floor(value / TWO_TO_32));
     this.word(value);
   }
@@ -74,13 +74,16 @@ export class CopyRows {
     this.int8(micros - POSTGRES_EPOCH);
   }
 
-  /** After every time. */
+  /** Writes the timestamp `infinity`. */
   infinity(): void {
     this.field(8);
     this.at = this.piece.writeBigInt64BE(INFINITY, this.at);
   }
 
-  /** @param minor in units of 10^-scale; @param scale digits after the point that Postgres shows, 0 or more */
+  /**
+   * @param minor the value in units of 10^-scale
+   * @param scale the number of digits after the decimal point that Postgres shows, 0 or more
+   */
   numeric(minor: bigint | number, scale: number): void {
     this.reserve(4 + NUMERIC_MAX_BYTES);
     this.missing--;
@@ -90,20 +93,20 @@ export class CopyRows {
     this.at = end;
   }
 
-  /** UTF-8 without U+0000: Postgres refuses anything else. */
+  /** Writes text as UTF-8. The value must not contain U+0000, which Postgres rejects. */
   text(value: string): void {
     const length = Buffer.byteLength(value);
     this.field(length);
     this.at += this.piece.write(value, this.at, length, 'utf8');
   }
 
-  /** ASCII only, which is what results, codes of ledgers and UUIDs are. */
+  /** A faster alternative to {@link text} for ASCII-only values, such as result names, ledger codes and UUIDs. */
   ascii(value: string): void {
     const { length } = value;
     this.field(length);
     const { piece } = this;
     let { at } = this;
-    // So short that a call out of JavaScript would take longer.
+    // The values are so short that a loop is faster than a native call.
     for (let i = 0; i < length; i++) piece[at++] = value.charCodeAt(i);
     this.at = at;
   }
@@ -114,12 +117,12 @@ export class CopyRows {
     this.at += value.length;
   }
 
-  /** Bytes in {@link finish} so far. */
+  /** Number of bytes written so far. */
   get byteLength(): number {
     return this.pieces.reduce((sum, piece) => sum + piece.length, this.at);
   }
 
-  /** The whole copy; nothing can be added after it. */
+  /** Returns the complete COPY data. No rows can be added afterwards. */
   finish(): readonly Buffer[] {
     if (this.missing !== 0) this.refuseIncomplete();
     this.pieces.push(this.piece.subarray(0, this.at), TRAILER);
@@ -128,14 +131,17 @@ export class CopyRows {
     return this.pieces;
   }
 
-  /** @param length of what follows, in bytes */
+  /**
+   * Starts a field by writing its length.
+   * @param length the length of the value, in bytes
+   */
   private field(length: number): void {
     this.reserve(4 + length);
     this.missing--;
     this.word(length);
   }
 
-  /** 32 bits, big-endian; written byte by byte, which costs a third of what Buffer's methods do. */
+  /** Writes 32 bits, big-endian. Writing byte by byte takes a third of the time of Buffer's methods. */
   private word(value: number): void {
     const { at, piece } = this;
     piece[at] = value >>> 24;

@@ -26,14 +26,14 @@ interface CrossingRowsParts {
 type CommandOf<Kind extends CrossingCommand['kind']> = Extract<CrossingCommand, { readonly kind: Kind }>;
 
 /**
- * Rows of transfers between partitions, whose steps src/partitions/crossing.ts describes. The record that decides about a transfer is
- * its row in the payer's partition, and the one that settles it is its row in the payee's. The others have rows of the kind
- * `crossing`, because they change what is pending.
+ * Writes the rows for cross-partition transfers (src/partitions describes the protocol). In the payer's partition, the
+ * transfer's row comes from the record that decides it. In the payee's partition, it comes from the record that settles
+ * it. The other steps get rows of kind `crossing`, because they change pending amounts.
  */
 export class CrossingRows {
   constructor(private readonly parts: CrossingRowsParts) {}
 
-  /** @param subject who wrote the record */
+  /** @param subject the authenticated subject that wrote the record */
   add(command: CrossingCommand, outcome: OutcomeRow, place: Place, subject: string): void {
     switch (command.kind) {
       case 'start_crossing':
@@ -51,10 +51,12 @@ export class CrossingRows {
     }
   }
 
-  /** The payer's faults refuse the transfer at once, like any other. */
+  /**
+   * Handles the first step. A problem on the payer's side refuses the transfer immediately, as for a local transfer.
+   */
   private start(command: CommandOf<'start_crossing'>, outcome: OutcomeRow, place: Place, writer: string): void {
     const { from, spread, to, transfer } = command;
-    // A proposal changes nothing here. The payer's partition has the transfer.
+    // A record that only proposes part of a multi-payer transaction has no row here, only in that payer's partition.
     if (spread && !spread.proposal) return;
     const { changed, known, ledgers, transferRows } = this.parts;
     const subject = spread?.proposal?.subject ?? writer;
@@ -65,7 +67,7 @@ export class CrossingRows {
     }
     transferRows.transfer(transfer, outcome, place, { kind: 'crossing', remote: 'credit' });
     const { code, scale } = ledgers.get(outcome.ledgerNumber);
-    // What ends a hold has none of its own.
+    // A transfer that ends a hold has no amount in this outcome, so use the requested amount.
     const amount = outcome.amount > 0n ? outcome.amount : askedFor(transfer, scale);
     const crossing = { side: 'payer', from, start: place.offset, transfer, amount, subject } as const;
     const more = { to, id: formatId(transfer.id), ledger: code, scale };
@@ -80,7 +82,7 @@ export class CrossingRows {
     const result = resultName(outcome.result);
     const crossing = { side: 'payee', from, start, transfer, amount, subject } as const;
     const begun = { ...crossing, to, id: formatId(transfer.id), ledger, scale };
-    // It was cancelled before it arrived.
+    // The transfer was cancelled before this step arrived.
     if (outcome.result === ResultCode.PENDING_TRANSFER_ALREADY_VOIDED) return;
     if (outcome.result === ResultCode.PENDING_TRANSFER_NOT_FOUND) return;
     if (outcome.result !== ResultCode.OK) return changed.begin(begun, { status: 'refused', result, place });
@@ -94,7 +96,7 @@ export class CrossingRows {
   }
 
   private decide({ start }: CommandOf<'decide_crossing'>, outcome: OutcomeRow, place: Place, writer: string): void {
-    // Another leader has finished it already, or it is a proposal.
+    // There is no row if another leader has already finished the transfer, or if this decides a proposal.
     if (outcome.debitHandle === 0) return;
     const { changed, known, transferRows } = this.parts;
     const crossing = known.end('payer', place.group, start);
@@ -109,7 +111,7 @@ export class CrossingRows {
   }
 
   private settle(command: CommandOf<'settle_crossing'>, outcome: OutcomeRow, place: Place, writer: string): void {
-    // It was cancelled before anything was held.
+    // The transfer was cancelled before any amount was reserved.
     if (outcome.effect === 'none' && outcome.hold === 0) return;
     const { changed, known, transferRows } = this.parts;
     const crossing = known.end('payee', command.from, command.start);
@@ -120,7 +122,7 @@ export class CrossingRows {
     changed.end(crossing, { status, result: resultName(outcome.result), place });
   }
 
-  /** A hold has ended here as it has in the payer's partition. */
+  /** Handles the step that ends a hold in the payee's partition after it has ended in the payer's partition. */
   private resolve(command: CommandOf<'resolve_crossing'>, outcome: OutcomeRow, place: Place, writer: string): void {
     const { from, start, subject, transfer } = command;
     const { changed, ledgers, transferRows } = this.parts;
@@ -135,7 +137,10 @@ export class CrossingRows {
     changed.end(crossing, standing);
   }
 
-  /** No outcome says that an account in transit was opened: the first one that names it is that of the same record. */
+  /**
+   * Adds an in-transit account on first use. No outcome flags that it was opened, but the record that opens it is
+   * always the first whose outcome refers to it.
+   */
   private openInTransit(handle: number, own: number, other: number, ledgerNumber: number, place: Place): void {
     const { accountRows, accounts, ledgers } = this.parts;
     if (handle === 0 || accounts.find(handle) !== undefined) return;
@@ -143,7 +148,9 @@ export class CrossingRows {
     accountRows.openedInTransit(nameInTransit(own, other, ledger.code), handle, ledger, place);
   }
 
-  /** The record was written by a node, for whoever asked for the transfer. */
+  /**
+   * Attributes the record to the subject that requested the transfer, since a node wrote it on that subject's behalf.
+   */
   private addCaller({ subject }: Pick<KnownCrossing, 'subject'>, { group, offset }: Place, writer: string): void {
     if (subject === '' || writer !== '') return;
     const { callers } = this.parts.rows;
@@ -155,12 +162,12 @@ export class CrossingRows {
   }
 }
 
-/** What a pending transfer keeps on hold. Its record does not say how much, because it changes nothing. */
+/** Returns the amount that a pending transfer keeps on hold. The outcome omits it, because this step moves nothing. */
 function stays({ amount }: KnownCrossing, { effect, hold, result }: OutcomeRow): Pick<CrossingStep, 'stays'> {
   return result === ResultCode.OK && effect === 'none' && hold !== 0 ? { stays: amount } : {};
 }
 
-/** Minor units; 0 if the transfer leaves the amount to the one that it refers to. */
+/** Returns the requested amount in minor units, or 0 if it is inherited from the transfer that this one refers to. */
 function askedFor({ amount }: CrossingTransfer, scale: number): bigint {
   if (amount === undefined) return 0n;
   const read = 'minor' in amount ? amount : minorFromText(amount.text, scale, 'half_up');

@@ -2,7 +2,7 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { plus, type Quantity } from './exact-sum';
 import { type KnownAccount } from './known-account';
 
-/** The widths of the levels in microseconds: a moment, an hour, a day. */
+/** Bucket width of each level in microseconds: an exact moment, an hour and a day. */
 const BUCKETS = [0, 3_600_000_000, 86_400_000_000] as const;
 
 interface Total {
@@ -10,16 +10,16 @@ interface Total {
   readonly byEffective: boolean;
   /** Index in {@link BUCKETS}. */
   readonly level: number;
-  /** Begin of the bucket, in microseconds since the Unix epoch. */
+  /** Start of the bucket, in microseconds since the Unix epoch. */
   readonly at: number;
   debits: Quantity;
   credits: Quantity;
 }
 
 /**
- * What transfers with an effective time of their own have moved on each account, summed by moment, hour and day (UTC):
- * once by effective time and once by posting time. The balance by effective time is the balance at that posting time,
- * plus the first sum, minus the second.
+ * Sums the amounts that transfers with an explicit effective time have moved on each account, per moment, hour and day
+ * (UTC), once by effective time and once by posting time. The balance by effective time equals the balance at that
+ * posting time, plus the first sum, minus the second.
  */
 export class DatedTotals {
   private readonly totals = new Map<string, Total>();
@@ -28,13 +28,17 @@ export class DatedTotals {
     return this.totals.size;
   }
 
-  /** @param effective when it counts, @param posted when it was done: microseconds since the Unix epoch */
+  /**
+   * Adds a transfer to the totals. Both times are in microseconds since the Unix epoch.
+   * @param effective the transfer's effective time
+   * @param posted the transfer's posting time
+   */
   move(payer: KnownAccount, payee: KnownAccount, amount: Quantity, effective: number, posted: number): void {
     for (const [time, byEffective] of [
       [effective, true],
       [posted, false],
     ] as const) {
-      // `infinity`, which no question reaches.
+      // Such a time is stored as `infinity`, which no query can reach.
       if (!Number.isSafeInteger(time)) continue;
       for (const [level, width] of BUCKETS.entries()) {
         const at = width === 0 ? time : Math.floor(time / width) * width;
@@ -46,7 +50,9 @@ export class DatedTotals {
     }
   }
 
-  /** Postgres' array literals: account, by effective time, level, begin in microseconds, debits, credits. */
+  /**
+   * Returns Postgres array literals: account, by-effective flag, level, bucket start in microseconds, debits, credits.
+   */
   arrays(): string[] {
     const columns: (string | number)[][] = [[], [], [], [], [], []];
     for (const { account, at, byEffective, credits, debits, level } of this.totals.values()) {

@@ -1,4 +1,7 @@
-/** Minor units, exact: a number where it is a safe integer, as nearly all are, since bigints cost ten times as much. */
+/**
+ * An exact amount in minor units. It is a number if it is a safe integer, as nearly all amounts are, because bigint
+ * arithmetic is ten times slower.
+ */
 export type Quantity = number | bigint;
 
 export function plus(a: Quantity, b: Quantity): Quantity {

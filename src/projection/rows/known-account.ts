@@ -2,22 +2,22 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { minus, plus, type Quantity } from './exact-sum';
 import { type KnownLedger } from './known-ledgers';
 
-/** What may change of an account besides its balance. */
+/** The properties of an account, other than its balance, that can change. */
 export interface AccountTerms {
-  /** Minor units; undefined: no limit. */
+  /** The balance limits in minor units; undefined means no limit. */
   readonly min: bigint | undefined;
   readonly max: bigint | undefined;
   readonly closed: boolean;
 }
 
-/** What one record moves, puts on hold and lets go of, in minor units. */
+/** The amounts that one record moves, puts on hold and releases, in minor units. */
 export interface Effect {
   readonly moved: Quantity;
   readonly held: Quantity;
   readonly released: Quantity;
 }
 
-/** An account as the rows so far leave it; the next row adds to this. */
+/** The state of an account after the records projected so far. The next row's running totals are computed from it. */
 export class KnownAccount {
   debits: Quantity = 0;
   credits: Quantity = 0;
@@ -25,11 +25,11 @@ export class KnownAccount {
   creditsPending: Quantity = 0;
   version = 0;
   lastOffset = -1;
-  /** The version in the database while a transaction changes the account. */
+  /** The version stored in the database while a change set is modifying the account. */
   versionBefore = 0;
-  /** The transaction that changed it last. */
+  /** The change set that last modified the account. */
   changedIn: object | undefined;
-  /** The transaction that opened it; until that is committed the database has no row of it. */
+  /** The change set that opened the account. The database has no row for it until that change set is committed. */
   openedIn: object | undefined;
   termsChangedIn: object | undefined;
 
@@ -39,7 +39,7 @@ export class KnownAccount {
     public terms: AccountTerms,
   ) {}
 
-  /** The usual case: nothing on hold is touched. */
+  /** Debits the account in the common case, where no hold is involved. */
   pay(amount: Quantity, offset: number): void {
     this.debits = plus(this.debits, amount);
     this.count(offset);
@@ -60,7 +60,7 @@ export class KnownAccount {
     this.creditsPending = minus(plus(this.creditsPending, held), released);
   }
 
-  /** As Postgres prints it, at the ledger's scale. */
+  /** Formats a quantity as Postgres prints it, at the ledger's scale. */
   text(quantity: Quantity): string {
     return formatMinor(BigInt(quantity), this.ledger.scale);
   }

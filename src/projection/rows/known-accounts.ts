@@ -4,12 +4,10 @@ import { narrowed, type Quantity } from './exact-sum';
 import { KnownAccount } from './known-account';
 import { type KnownLedgers, minorUnits } from './known-ledgers';
 
-/** Accounts that are kept from one transaction to the next: about 300 bytes each. */
+/** Number of accounts that are cached between transactions. Each takes about 300 bytes. */
 const KEPT = 200_000;
 
-/**
- * The accounts that were used lately. When there are many, those that were not used since the last time are forgotten.
- */
+/** A cache of recently used accounts. When it is full, the accounts not used since the last eviction are evicted. */
 export class KnownAccounts {
   private slots = new AccountSlots();
 
@@ -23,10 +21,7 @@ export class KnownAccounts {
     return this.slots.has(handle);
   }
 
-  /**
-   * @throws Error where neither the database nor an earlier record has opened it: outcomes name accounts only after
-   * that
-   */
+  /** @throws Error if the account was neither loaded from the database nor opened by an earlier record */
   get(handle: number): KnownAccount {
     const account = this.find(handle);
     if (account === undefined) {
@@ -43,18 +38,18 @@ export class KnownAccounts {
     this.slots.add(account);
   }
 
-  /** Whether it is time to forget some. */
+  /** Whether it is time to evict unused accounts. */
   get areMany(): boolean {
     return this.slots.asked >= this.kept / 2;
   }
 
-  /** Call this only when the database has their balances. Keeps those that were used since the last time. */
+  /** Evicts the accounts not used since the last eviction. Call this only once the database has their balances. */
   forgetUnused(): void {
     if (!this.areMany) return;
     this.slots = this.slots.keepAsked();
   }
 
-  /** Reads the accounts that are not known yet, as far as the database has them. */
+  /** Loads the given accounts from the database, skipping those that are cached or have no row. */
   async load(database: Queries, handles: Iterable<number>, ledgers: KnownLedgers): Promise<void> {
     const missing: number[] = [];
     for (const handle of handles) if (this.find(handle) === undefined) missing.push(handle);
@@ -89,7 +84,7 @@ function accountOf(row: TextRow, ledgers: KnownLedgers): KnownAccount {
   return account;
 }
 
-/** Sums keep the decimals of what was added, which are the ledger's. */
+/** Parses a total. Postgres keeps the decimal places of the summed values, so the text is at the ledger's scale. */
 function quantity(text: string | null | undefined): Quantity {
   return narrowed(minorUnits(text) ?? 0n);
 }

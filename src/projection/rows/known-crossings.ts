@@ -2,23 +2,25 @@ import { type CrossingTransfer, decodeTransferCommand, encodeTransfer } from '..
 import { type Queries } from '../database';
 import { minorUnits } from './known-ledgers';
 
-/** The payer's partition and the payee's each have a side of a transfer between them. */
+/** A cross-partition transfer has one side in the payer's partition and one in the payee's. */
 export type CrossingSide = 'payer' | 'payee';
 
-/** A transfer between partitions that has begun in this one and has not ended here. */
+/** A cross-partition transfer whose side in this partition has started but not yet ended. */
 export interface KnownCrossing {
   readonly side: CrossingSide;
-  /** The payer's partition, and the offset of the record there that began the transfer. */
+  /** The payer's partition and, in `start`, the offset of the record that started the transfer there. */
   readonly from: number;
   readonly start: number;
   readonly transfer: CrossingTransfer;
-  /** What is held or moved, in minor units. */
+  /** The amount that is held or moved, in minor units. */
   readonly amount: bigint;
-  /** Who asked for it; empty if nobody was authenticated. */
+  /** The authenticated subject that requested the transfer; empty if the request was not authenticated. */
   readonly subject: string;
 }
 
-/** All of them. The nodes limit how many can be under way. */
+/**
+ * Caches all cross-partition transfers that are in flight. Its size is bounded, because the nodes limit their number.
+ */
 export class KnownCrossings {
   private readonly open = new Map<string, KnownCrossing>();
 
@@ -26,13 +28,16 @@ export class KnownCrossings {
     this.open.set(keyOf(crossing.side, crossing.from, crossing.start), crossing);
   }
 
-  /** @throws Error where neither the database nor an earlier record has begun it */
+  /**
+   * Removes and returns a transfer.
+   * @throws Error if the transfer is not in flight
+   */
   end(side: CrossingSide, from: number, start: number): KnownCrossing {
     const key = keyOf(side, from, start);
     const crossing = this.open.get(key);
     if (!crossing) {
       throw new Error(
-        `The log ends transfer ${start} of partition ${from} on the ${side}'s side, where nothing has begun it.`,
+        `The log ends transfer ${start} of partition ${from} on the ${side}'s side, but no earlier record started it.`,
       );
     }
     this.open.delete(key);
@@ -70,7 +75,7 @@ export async function loadCrossings(database: Queries): Promise<KnownCrossings> 
   return crossings;
 }
 
-/** What {@link loadCrossings} reads back. */
+/** Encodes the `command` column, which {@link loadCrossTransfers} reads back. */
 export function storedCommand({ transfer }: KnownCrossing): Buffer {
   return encodeTransfer(transfer);
 }

@@ -1,6 +1,6 @@
 import { type Database } from '../database';
 
-/** What the rows of transfers and accounts need of a ledger. Limits in minor units; undefined: none. */
+/** The ledger properties needed to write transfer and account rows. Limits are in minor units; undefined means none. */
 export interface KnownLedger {
   readonly number: number;
   readonly code: string;
@@ -10,7 +10,7 @@ export interface KnownLedger {
   readonly defaultMaxBalance: bigint | undefined;
 }
 
-/** All ledgers: there are few, and they never change. */
+/** Caches all ledgers, since there are few of them and they never change. */
 export class KnownLedgers {
   private readonly byNumber = new Map<number, KnownLedger>();
   private readonly byCode = new Map<string, KnownLedger>();
@@ -31,7 +31,7 @@ export class KnownLedgers {
     return this.byCode.get(code);
   }
 
-  /** @throws Error when no earlier record created it: outcomes name ledgers only after that */
+  /** @throws Error if no earlier record created the ledger; outcomes only refer to ledgers that exist */
   get(number: number): KnownLedger {
     const ledger = this.byNumber.get(number);
     if (!ledger) throw new Error(`An outcome names ledger ${number}, which no earlier record of the log created.`);
@@ -58,7 +58,9 @@ export async function loadLedgers(database: Database): Promise<KnownLedgers> {
   return ledgers;
 }
 
-/** They were written with as many decimals as the ledger has, and Postgres keeps those. */
+/**
+ * Parses an amount by dropping its decimal point. Amounts are written at the ledger's scale, which Postgres preserves.
+ */
 export function minorUnits(text: string | null | undefined): bigint | undefined {
   return text === null || text === undefined ? undefined : BigInt(text.replace('.', ''));
 }

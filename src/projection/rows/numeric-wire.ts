@@ -1,7 +1,7 @@
 /**
- * Postgres' binary form of `numeric` (src/backend/utils/adt/numeric.c, numeric_send): four 16-bit numbers, namely how
- * many digits to base 10,000, the weight of the first of them, the sign, and how many decimals are shown; then the
- * digits.
+ * Encodes Postgres' binary format for `numeric` (src/backend/utils/adt/numeric.c, numeric_send). The header has four
+ * 16-bit fields: the number of base-10,000 digits, the weight of the first digit, the sign, and the display scale. The
+ * digits follow. This file calls a base-10,000 digit a group.
  */
 
 const BASE = 10_000;
@@ -11,7 +11,7 @@ const DIGITS_PER_GROUP = 4;
 const POSITIVE = 0x0000;
 const NEGATIVE = 0x4000;
 const HEAD_BYTES = 8;
-/** 2^127 has 39 digits; with up to 3 for alignment and more decimals than digits this is ample. */
+/** 2^127 has 39 decimal digits, so 64 groups leave ample space for up to 3 alignment digits and a large scale. */
 const MAX_GROUPS = 64;
 const MAX_SCALE = 200;
 
@@ -19,15 +19,17 @@ export const NUMERIC_MAX_BYTES = HEAD_BYTES + 2 * MAX_GROUPS;
 
 const POWERS = [1, 10, 100, 1000] as const;
 const BIG_POWERS = [1n, 10n, 100n, 1000n] as const;
-/** Below it, a value times 1,000 is still exact in a double. */
+/** Up to this limit, a value multiplied by 1,000 is still exact in a double. */
 const EXACT_IN_DOUBLE = Math.floor(Number.MAX_SAFE_INTEGER / 1000);
 
-/** The groups of the number being written, least significant first; one for the process, as nothing here waits. */
+/**
+ * Scratch space for the number being written, least significant group first. Sharing it is safe: nothing here is async.
+ */
 const groups = new Uint16Array(MAX_GROUPS);
 
 /**
- * @param minor the value in units of 10^-scale; a number where it is a safe integer
- * @param scale digits after the point, 0–200
+ * @param minor the value in units of 10^-scale; it may be a number if it is a safe integer
+ * @param scale the number of digits after the decimal point, 0–200
  * @returns the position after the last byte written, at most `at + NUMERIC_MAX_BYTES`
  */
 export function writeNumeric(out: Buffer, at: number, minor: bigint | number, scale: number): number {
@@ -35,11 +37,11 @@ export function writeNumeric(out: Buffer, at: number, minor: bigint | number, sc
     throw new Error(`A number of the projection has 0 to ${MAX_SCALE} decimals, not ${scale}.`);
   }
   if (typeof minor === 'number' && !Number.isSafeInteger(minor)) {
-    throw new Error(`${minor} is not a safe integer; a number as large as that is to be passed as a bigint.`);
+    throw new Error(`${minor} is not a safe integer; pass a number this large as a bigint.`);
   }
   const negative = minor < 0;
   const magnitude = negative ? -minor : minor;
-  // The point falls between two groups, so the decimals are filled up to a multiple of four.
+  // The decimal point must fall between two groups, so the fraction is padded to a multiple of four digits.
   const fractionGroups = (scale + DIGITS_PER_GROUP - 1) >>> 2;
   const shift = fractionGroups * DIGITS_PER_GROUP - scale;
   if (!negative && magnitude <= EXACT_IN_DOUBLE) {
@@ -55,8 +57,8 @@ export function writeNumeric(out: Buffer, at: number, minor: bigint | number, sc
 }
 
 /**
- * The usual number: at most four groups, which stay in registers.
- * @param value an integer below 10^16, whose last `fractionGroups` groups are behind the point
+ * Fast path for the common case of at most four groups, which fit in local variables.
+ * @param value an integer below 10^16, whose last `fractionGroups` groups are after the decimal point
  */
 function writeDouble(out: Buffer, at: number, value: number, fractionGroups: number, scale: number): number {
   let upper = 0;
@@ -87,7 +89,7 @@ function writeHead(out: Buffer, at: number, digits: number, weight: number, sign
   put16(out, at + 6, scale);
 }
 
-/** Big-endian; byte by byte, which costs a third of what Buffer's methods do. */
+/** Writes 16 bits, big-endian. Writing byte by byte takes a third of the time of Buffer's methods. */
 function put16(out: Uint8Array, at: number, value: number): number {
   out[at] = value >>> 8;
   out[at + 1] = value;

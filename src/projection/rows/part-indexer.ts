@@ -2,8 +2,8 @@ import { type Database, DatabaseLostError } from '../database';
 import { makeMissingIndexes, partsWithoutIndexes } from './transfer-parts';
 
 /**
- * Makes the large indexes of full parts on a connection of its own, while the next part is being filled: that keeps two
- * cores busy.
+ * Builds the large indexes of full table parts on a separate connection while the next part is being loaded, which
+ * keeps two cores busy.
  */
 export class PartIndexer {
   private working: Promise<void> = Promise.resolve();
@@ -14,8 +14,8 @@ export class PartIndexer {
   constructor(private readonly open: () => Promise<Database>) {}
 
   /**
-   * Begins with parts that an earlier session has left without indexes. If the server allows no second connection, it
-   * makes those first and returns undefined: then the session has to make indexes itself.
+   * Creates an indexer and queues the parts that an earlier session left without indexes. If no second connection is
+   * available, it indexes those parts right away and returns undefined, and the session must build indexes itself.
    */
   static async over(
     database: Database,
@@ -29,23 +29,28 @@ export class PartIndexer {
     return indexer;
   }
 
-  /** @param part its name */
+  /**
+   * Queues a table part for indexing.
+   * @param part the name of the part
+   */
   add(part: string): void {
     this.working = this.working.then(() => this.make(part));
   }
 
-  /** Throws if an index could not be made. After that no more are made. */
+  /** Throws if building an index has failed. No further indexes are built after a failure. */
   check(): void {
     if (this.failure) throw this.failure;
   }
 
-  /** Resolves when all indexes are made; rejects if {@link check} would throw. */
+  /** Resolves when all queued indexes are built. Rejects if {@link throwIfFailed} would throw. */
   async settled(): Promise<void> {
     await this.working;
     this.check();
   }
 
-  /** Doesn't wait for an index that is being made. If it isn't finished, the next session makes it. */
+  /**
+   * Closes the connection without waiting for the index in progress. The next session builds it if it is incomplete.
+   */
   async close(): Promise<void> {
     this.isClosed = true;
     await this.database?.close();

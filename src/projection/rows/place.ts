@@ -1,9 +1,9 @@
-/** Where a record stands. */
+/** The partition, offset and timestamp of a record. */
 export interface Place {
-  /** Its partition. */
+  /** The record's partition. */
   readonly group: number;
-  /** -1: it has none. */
+  /** The record's offset, or -1 for a system record, which has none. */
   readonly offset: number;
-  /** Of its batch, in microseconds since the Unix epoch. */
+  /** The timestamp of the record's batch, in microseconds since the Unix epoch. */
   readonly time: number;
 }

@@ -10,13 +10,16 @@ export interface TableRows {
 
 /** New rows of `ledger.transfers`. */
 export interface TransferTableRows extends TableRows {
-  /** Whether they belong after the boundary of {@link NewRows}, where no part exists yet. */
+  /** True if the rows are at or past the boundary of {@link NewRows}, where no table part exists yet. */
   readonly isBeyond: boolean;
 }
 
 export const TRANSFERS = 'ledger.transfers';
 
-/** The columns of a usual transfer; the others keep their defaults. User data, if any, goes between these two lists. */
+/**
+ * The columns written for a typical transfer; all others keep their defaults. If there is user data, its column goes
+ * between this list and the next.
+ */
 const USUAL = [
   ...['partition', 'log_offset', 'time', 'id', 'debit_account', 'credit_account', 'ledger', 'amount', 'amount_moved'],
   'code',
@@ -149,12 +152,14 @@ const COLUMNS = {
 
 type TableName = keyof typeof COLUMNS;
 
-/** New transfers on one side of the boundary. */
+/** The new transfer rows on one side of the boundary. */
 class NewTransfers {
   readonly any = rowsOf('transfers');
-  /** Plain transfers that were done between accounts with nothing on hold. */
+  /** Successful plain transfers between accounts that have nothing on hold. */
   readonly usual = new UsualRows(false);
-  /** The same with user data. Postgres is slow to check `numeric(20, 0)`, so zeros are left to the default. */
+  /**
+   * Like `usual`, but with user data. Postgres checks `numeric(20, 0)` slowly, so zeros use the column default instead.
+   */
   readonly usualWithUserData = new UsualRows(true);
 
   get count(): number {
@@ -168,7 +173,7 @@ class NewTransfers {
   }
 }
 
-/** The new rows of a fold. They are copied in this order, so that foreign keys find their rows. */
+/** The new rows of a change set. The tables are copied in this order, so that foreign keys are satisfied. */
 export class NewRows {
   readonly ledgers = rowsOf('ledgers');
   readonly accounts = rowsOf('accounts');
@@ -182,10 +187,13 @@ export class NewRows {
   readonly malformed = rowsOf('malformed_records');
   readonly crossings = rowsOf('crossings');
 
-  /** @param boundary the first offset that no part of `ledger.transfers` exists for; later transfers are kept apart */
+  /**
+   * @param boundary the first offset without a part of `ledger.transfers`; transfers from there on are collected
+   * separately
+   */
   constructor(readonly boundary: number) {}
 
-  /** The rows for a transfer at this offset. */
+  /** Returns the row buffers for a transfer at this offset. */
   transfersAt(offset: number): NewTransfers {
     return offset < this.boundary ? this.transfers : this.transfersBeyond;
   }

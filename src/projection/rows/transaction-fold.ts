@@ -31,7 +31,7 @@ const NOTHING = Buffer.alloc(0);
 /** The checkpoint after a transaction, and the time of its last batch in microseconds. */
 export type TransactionEnd = Checkpoint & { readonly batchTime: number };
 
-/** What the next rows build on. */
+/** The cached state from which new rows are computed. */
 export interface KnownRows {
   readonly ledgers: KnownLedgers;
   readonly accounts: KnownAccounts;
@@ -39,31 +39,31 @@ export interface KnownRows {
 }
 
 /**
- * Turns consecutive batches into rows, balances and a checkpoint, to be written in one transaction. It updates the
- * known accounts as it goes, so if the transaction fails, they have to be thrown away.
+ * Accumulates consecutive batches into new rows, balance updates and a checkpoint, which are written in one database
+ * transaction. It updates the cached accounts as it goes, so the cache must be discarded if the transaction fails.
  */
 export class TransactionFold {
   readonly accounts = new ChangedAccounts();
   readonly holds: ChangedHolds;
   readonly crossings = new ChangedCrossings();
   readonly dated = new DatedTotals();
-  /** Records that took an offset. */
+  /** Number of records added, not counting system records, which have no offset. */
   records = 0;
-  /** Of the batches, as they are in the log. */
+  /** Total size of the added batches, as stored in the log. */
   bytes = 0;
   private readonly rows: NewRows;
   private readonly accountRows: AccountRows;
   private readonly transferRows: TransferRows;
   private readonly crossingRows: CrossingRows;
   private at: TransactionEnd;
-  /** Of its first record. */
+  /** Offset of the first record in this change set. */
   readonly firstOffset: number;
 
   constructor(
     from: Checkpoint,
     private readonly group: number,
     private readonly known: KnownRows,
-    /** Offset from which on transfers are kept apart; see {@link NewRows}. */
+    /** Transfers at or past this offset are collected separately; see {@link NewRows}. */
     boundary = Infinity,
   ) {
     const { ledgers, accounts } = known;
@@ -95,19 +95,21 @@ export class TransactionFold {
     return this.at.offset;
   }
 
-  /** Rows of `ledger.transfers`. */
+  /** Number of new rows for `ledger.transfers`. */
   get transfers(): number {
     return this.rows.transfers.count + this.rows.transfersBeyond.count;
   }
 
-  /** Offsets of refused transfers that spend their id unless an earlier row has done so; only the database can tell. */
+  /**
+   * Offsets of refused transfers that spend their id unless an earlier row already did, which only the database knows.
+   */
   get undecided(): readonly number[] {
     return this.transferRows.undecided;
   }
 
   /**
-   * Reads the accounts and holds that the next batches name and that are not known yet. Call it before adding them.
-   * @param settled resolves with the database once earlier folds can be read from it
+   * Loads the uncached accounts and holds that the batches refer to. Call this before adding the batches.
+   * @param whenReadable resolves with the database once earlier change sets can be read from it
    */
   async prepare(settled: () => Promise<Queries>, batches: readonly FetchedBatch[]): Promise<void> {
     const { accounts, ledgers } = this.known;
@@ -120,8 +122,8 @@ export class TransactionFold {
   }
 
   /**
-   * @param outcomes 64 bytes a record for a batch of records
-   * @throws Error when the batch is damaged, or is not the one that follows
+   * @param outcomes 64 bytes per record for a batch of records, and empty otherwise
+   * @throws Error if the batch is damaged or is not the next one in the log
    */
   add(batch: Buffer, outcomes: Buffer): void {
     const header = verifyBatch(batch);
@@ -140,7 +142,7 @@ export class TransactionFold {
     };
   }
 
-  /** After this nothing can be added. */
+  /** Completes the change set and returns its checkpoint. Nothing can be added afterwards. */
   end(): TransactionEnd {
     this.accounts.end(this.rows.balances);
     this.holds.copyMade(this.rows.holds);
@@ -184,7 +186,7 @@ export class TransactionFold {
     }
   }
 
-  /** Records that the state machine could not find in a malformed payload have outcomes but no bytes. */
+  /** Adds the records of a batch. If the payload is malformed, its records have outcomes but no bytes. */
   private addRecords(header: BatchHeader, payload: Buffer, outcomes: Buffer): void {
     let ordinal = 0;
     const chunks = chunksOf(payload);
@@ -204,7 +206,7 @@ export class TransactionFold {
     for (; ordinal < header.count; ordinal++) this.addRecord(header, ordinal, outcomes, NOTHING);
   }
 
-  /** One row for consecutive chunks of one subject. */
+  /** Adds one `callers` row for each run of consecutive chunks with the same subject. */
   private addCallers({ baseOffset, count }: BatchHeader, chunks: readonly Chunk[]): void {
     const { callers } = this.rows;
     const end = baseOffset + count;
@@ -222,14 +224,17 @@ export class TransactionFold {
     }
   }
 
-  /** @returns false if it isn't a packed row of the usual kind; then nothing was added */
+  /**
+   * Tries the fast path for packed transfers.
+   * @returns false, without adding anything, if the record does not qualify
+   */
   private addPacked(header: BatchHeader, ordinal: number, chunk: Chunk, i: number, outcomes: Buffer): boolean {
     if (chunk.width !== PACKED_ROW_BYTES) return false;
     const place = { group: this.group, offset: header.baseOffset + ordinal, time: header.time };
     return this.transferRows.packedDone(chunk.body, i * PACKED_ROW_BYTES, outcomes, ordinal * OUTCOME_ROW_BYTES, place);
   }
 
-  /** @param chunk undefined if the record could not be found */
+  /** @param chunk undefined if the record is missing from a malformed payload */
   private addRecord(header: BatchHeader, ordinal: number, outcomes: Buffer, bytes: Buffer, chunk?: Chunk): void {
     const at = ordinal * OUTCOME_ROW_BYTES;
     const place = { group: this.group, offset: header.baseOffset + ordinal, time: header.time };
@@ -318,7 +323,7 @@ export class TransactionFold {
   }
 }
 
-/** System records that change no money. */
+/** System commands that produce no rows. */
 const WITHOUT_ROWS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
   'set_dedup_age',
   'create_access_key',
@@ -335,7 +340,7 @@ const WITHOUT_ROWS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
   'delete_consumer',
 ]);
 
-/** Like the state machine: a payload that is malformed anywhere has no chunks at all. */
+/** As in the state machine, a payload that is malformed anywhere yields no chunks at all. */
 function chunksOf(payload: Buffer): readonly Chunk[] {
   try {
     return iterateChunks(payload);
@@ -364,21 +369,21 @@ function packedCommand(bytes: Buffer): TransferCommand {
 const TWO_TO_32 = 2 ** 32;
 const HOLD_UPPER = 2 ** 24;
 
-/** What has to be known before outcomes can be turned into rows. */
+/** The accounts and holds that must be loaded before outcomes can be turned into rows. */
 interface OutcomeNeeds {
   readonly handles: ReadonlySet<number>;
-  /** Holds that are posted in part. Their outcomes don't say how much was on hold. */
+  /** Holds that are partially posted. Their outcomes don't include the amount that was on hold. */
   readonly holds: readonly number[];
 }
 
-/** @param isKnown whether an account need not be read */
+/** @param isCached returns true for an account that does not need to be loaded */
 function needsOf(outcomes: readonly Buffer[], isKnown: (handle: number) => boolean): OutcomeNeeds {
   const handles = new Set<number>();
   const holds: number[] = [];
   for (const rows of outcomes) {
     for (let at = 0; at < rows.length; at += OUTCOME_ROW_BYTES) {
       const flags = rows.readUInt16LE(at + 2);
-      // A repeat is no row, and a gap has no accounts.
+      // A retry produces no row, and a record without an outcome has no accounts.
       if ((flags & OutcomeFlag.ROW_IS_SET) === 0 || (flags & OutcomeFlag.REPLAYED) !== 0) continue;
       const debit = rows.readUInt32LE(at + 12) * TWO_TO_32 + rows.readUInt32LE(at + 8);
       const credit = rows.readUInt32LE(at + 20) * TWO_TO_32 + rows.readUInt32LE(at + 16);

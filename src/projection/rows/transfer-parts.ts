@@ -1,13 +1,14 @@
 /**
- * `ledger.transfers` is partitioned by offset, and each part has indexes of its own. So the cost of a row doesn't grow
- * with the history, and many rows at once can be indexed afterwards by sorting, at a fifth of the cost.
+ * `ledger.transfers` is a Postgres partitioned table, split by offset. Its pieces are called parts here, to distinguish
+ * them from ledger partitions. Each part has its own indexes, so the cost of inserting a row doesn't grow with the
+ * history, and a bulk load can be indexed afterwards by sorting, at a fifth of the cost.
  */
 import { type Database, PATIENCE_WITH_ROWS, type Queries, type Transaction } from '../database';
 
 /** Offsets per part. Smaller parts make queries slower, larger ones make writes slower. */
 const PART_OFFSETS = 2 ** 21;
 
-/** Partial indexes that few rows are in, so they cost little while a part is being filled. */
+/** Partial indexes that cover few rows, and therefore cost little to maintain while a part is being loaded. */
 const SMALL_INDEXES = `
 CREATE INDEX %_debit_effective ON ledger.% (debit_account, effective_time, log_offset) WHERE effective_time IS NOT NULL;
 CREATE INDEX %_credit_effective ON ledger.% (credit_account, effective_time, log_offset) WHERE effective_time IS NOT NULL;
@@ -16,8 +17,8 @@ CREATE INDEX %_refers_to ON ledger.% (refers_to, log_offset) WHERE refers_to IS 
 CREATE INDEX %_group ON ledger.% (group_id, log_offset) WHERE group_id IS NOT NULL;
 `;
 /**
- * The indexes that each row is in, by the suffix of their names. Those by account also find the balance at any offset:
- * it is in the account's last row up to there.
+ * The indexes that cover every row, keyed by name suffix. The account indexes also serve balance lookups: the balance
+ * at an offset is stored in the account's last row up to that offset.
  */
 const LARGE_INDEXES = {
   id: '(id)',
@@ -27,19 +28,16 @@ const LARGE_INDEXES = {
 } as const;
 const LARGE = Object.entries(LARGE_INDEXES);
 
-/**
- * Sorting two million rows is a fifth faster if each run fits into the processor's cache than with the default of 64
- * MB.
- */
+/** Sorting two million rows is a fifth faster with runs that fit in the CPU cache than with the default of 64 MB. */
 const SORTING = `SET LOCAL maintenance_work_mem = '8MB'; SET LOCAL max_parallel_maintenance_workers = 0;`;
-/** Held while the large indexes of a part are made: "ledger", "indexes" in ASCII, shortened. */
+/** The advisory lock that is held while a part's large indexes are built. Its two keys are arbitrary constants. */
 const INDEX_LOCK = `pg_advisory_xact_lock(1818517351, 1768842355)`;
 
 /** The part with the offsets from `first` up to, but not including, `end`. */
 export class TransferPart {
   readonly name: string;
 
-  /** @param end as planned; a part that is filled at once ends with the batch that reaches it */
+  /** @param end the planned end; a bulk-loaded part extends to the end of the batch that reaches it */
   constructor(
     readonly first: number,
     readonly end: number,
@@ -47,7 +45,7 @@ export class TransferPart {
     this.name = partName(first);
   }
 
-  /** Creates the table without the large indexes. It isn't attached yet, so nobody who reads has to wait. */
+  /** Creates the table without the large indexes. It isn't attached yet, so readers are not blocked. */
   async create(transaction: Transaction, persistence: Database['persistence']): Promise<void> {
     const unlogged = persistence === 'UNLOGGED' ? 'UNLOGGED ' : '';
     await transaction.script(`
@@ -55,7 +53,7 @@ export class TransferPart {
       ${SMALL_INDEXES.replaceAll('%', this.name)}`);
   }
 
-  /** @param end the offset after its last one */
+  /** @param end the offset after the last one in the part */
   async attach(transaction: Transaction, end: number): Promise<void> {
     const { name, first } = this;
     await transaction.script(
@@ -63,7 +61,7 @@ export class TransferPart {
     );
   }
 
-  /** Makes the primary key and the large indexes, in the transaction that created the table. */
+  /** Creates the primary key and the large indexes, in the transaction that created the table. */
   async makeIndexes(transaction: Transaction): Promise<void> {
     const { name } = this;
     const key = `ALTER TABLE ledger.${name} ADD CONSTRAINT ${name}_pkey PRIMARY KEY (partition, log_offset)`;
@@ -74,8 +72,8 @@ export class TransferPart {
 }
 
 /**
- * Makes the large indexes and the primary key that a part lacks, each in a transaction of its own, so that readers
- * don't wait. Nobody writes to the part any more. Two sessions can do this at the same time.
+ * Creates the missing large indexes and primary key of a part that is no longer written to. Each gets its own
+ * transaction, so that readers are not blocked. Two sessions may safely do this at the same time.
  */
 export async function makeMissingIndexes(database: Database, part: string): Promise<void> {
   const key = `CREATE UNIQUE INDEX IF NOT EXISTS ${part}_pkey ON ledger.${part} (partition, log_offset);`;
@@ -88,8 +86,8 @@ export async function makeMissingIndexes(database: Database, part: string): Prom
 }
 
 /**
- * Making an index the primary key is quick, but needs the part for itself. If someone is reading it, later readers
- * would queue up behind this, so it gives up soon, and the next session tries again.
+ * Returns SQL that promotes the unique index to the primary key. This is quick but needs an exclusive lock. While it
+ * waits for a reader, later readers queue behind it, so it gives up early and the next session retries.
  */
 function declareKey(part: string): string {
   return `
@@ -104,7 +102,7 @@ function declareKey(part: string): string {
     END $declare$;`;
 }
 
-/** Parts whose indexes or key were not ready when a projector ended. */
+/** Returns the parts whose indexes or primary key were incomplete when a projector stopped. */
 export async function partsWithoutIndexes(queries: Queries): Promise<string[]> {
   const names = LARGE.map(([suffix]) => `c.relname || '_${suffix}'`).join(', ');
   const { rows } = await queries.query(
@@ -119,7 +117,10 @@ export async function partsWithoutIndexes(queries: Queries): Promise<string[]> {
 }
 
 export class TransferParts {
-  /** @param behind the first offset that no part exists for; @param size offsets per part */
+  /**
+   * @param endOffset the first offset for which no part exists
+   * @param size the number of offsets per part
+   */
   constructor(
     private behind: number,
     readonly size: number,
@@ -133,7 +134,7 @@ export class TransferParts {
     return new TransferParts(Number(rows[0]?.['end']), size);
   }
 
-  /** The first offset that no part exists for. */
+  /** The first offset for which no part exists. */
   get end(): number {
     return this.behind;
   }
@@ -143,12 +144,12 @@ export class TransferParts {
     return lastOffset >= this.behind;
   }
 
-  /** The new parts that rows at these offsets need; the caller has to create them. */
+  /** Yields the new parts that rows in this offset range need. The caller must create their tables. */
   *open(firstOffset: number, lastOffset: number): Generator<TransferPart> {
     while (this.lack(lastOffset)) yield this.next(firstOffset);
   }
 
-  /** The next new part, for rows from an offset on. */
+  /** Allocates the next part, for rows starting at `firstOffset`. */
   next(firstOffset: number): TransferPart {
     const begin = Math.floor(Math.max(this.behind, firstOffset) / this.size) * this.size;
     const first = Math.max(this.behind, begin);
@@ -156,7 +157,7 @@ export class TransferParts {
     return new TransferPart(first, this.behind);
   }
 
-  /** The newest part got more rows than planned and goes up to here. */
+  /** Extends the newest part up to `end`, after it has received more rows than planned. */
   stretch(end: number): void {
     this.behind = Math.max(this.behind, end);
   }

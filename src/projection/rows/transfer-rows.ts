@@ -24,24 +24,32 @@ import { type UsualTransfer } from './usual-rows';
 
 const OK = resultName(ResultCode.OK);
 const TWO_TO_32 = 2 ** 32;
-/** Below it, the upper word of an amount makes a safe integer. */
+/** An amount is a safe integer if its upper 32 bits are below this value. */
 const SAFE_HIGH = 2 ** 21;
 const MICROS_PER_MILLI = 1000;
 const UUID_BYTES = 16;
 
 type AnyTransfer = TransferCommand | ReferringCommand;
 
-/** The record of a transfer between partitions. */
+/** Describes the role of a record in a cross-partition transfer. */
 export interface CrossingStep {
-  /** `own`: the transfer, as its payer's partition has it. `arrival`: the same in its payee's. `crossing`: a step on the way. */
+  /**
+   * `own`: the transfer's row in the payer's partition. `arrival`: its row in the payee's partition. `crossing`: an
+   * intermediate step.
+   */
   readonly kind: 'own' | 'arrival' | 'crossing';
-  /** The side that is in another partition. Its account here is one in transit, and `unknown_…` has the name of the real one. */
+  /**
+   * The side that is in another partition. Here it is represented by an in-transit account, and the `unknown_…` column
+   * holds the real account's name.
+   */
   readonly remote: 'debit' | 'credit';
-  /** Of a pending transfer that was accepted: what has been on hold since an earlier record, in minor units. */
+  /**
+   * For an accepted pending transfer, the amount in minor units that an earlier step put on hold and that stays there.
+   */
   readonly stays?: bigint;
 }
 
-/** Where the rows go, and what is known so far. */
+/** The row buffers and caches that {@link TransferRows} works with. */
 interface TransferRowsParts {
   readonly rows: NewRows;
   readonly ledgers: KnownLedgers;
@@ -52,14 +60,14 @@ interface TransferRowsParts {
   readonly accountRows: AccountRows;
 }
 
-/** Turns one transfer, or the expiry of a hold, into rows. Decides nothing about money: the outcome has done that. */
+/** Turns a transfer or the expiry of a hold into rows. It only records what the outcome has already decided. */
 export class TransferRows {
-  /** Offsets of refused members of groups. They spend their ids unless an earlier row has done so. */
+  /** Offsets of refused transfers in transactions. Each spends its id unless an earlier row already did. */
   readonly undecided: number[] = [];
 
   constructor(private readonly parts: TransferRowsParts) {}
 
-  /** A transfer that was done or refused. Repeats have no rows. */
+  /** Adds the row for a successful or refused transfer. Retries produce no rows and must not be passed here. */
   transfer(command: AnyTransfer, outcome: OutcomeRow, place: Place, step?: CrossingStep): void {
     const transfers = this.parts.rows.transfersAt(place.offset).any;
     const ledger = this.openAccounts(command, outcome, place);
@@ -92,7 +100,7 @@ export class TransferRows {
     const balancing = command.kind === 'transfer' && (command.flags & TransferFlag.BALANCING) !== 0;
     const { debit, credit } = command;
     const { hold } = outcome;
-    // Between partitions, what was held for a moment is no concern of those who see the transfer.
+    // The temporary hold that a cross-partition transfer uses internally is hidden from the transfer's visible row.
     const isBrief = step !== undefined && step.kind !== 'crossing' && hold === 0;
     const shown = isBrief ? { ...effect, held: 0, released: 0 } : this.effectOf(holds);
     writeRest(transfers, command, {
@@ -101,7 +109,7 @@ export class TransferRows {
     });
   }
 
-  /** A hold that expired. */
+  /** Adds the row for an expired hold. */
   expiry(outcome: OutcomeRow, place: Place, kind: 'expiry' | 'arrival_expiry' = 'expiry'): void {
     const { rows, ledgers } = this.parts;
     const transfers = rows.transfersAt(place.offset).any;
@@ -131,11 +139,11 @@ export class TransferRows {
   }
 
   /**
-   * A fast path for the usual case: a plain packed transfer that was done, of an amount that a double holds exactly. It
-   * writes the same row as {@link transfer}.
-   * @param source with the packed row at `from`
-   * @param outcomes with the record's row at `at`
-   * @returns false if it isn't that case; then nothing was written
+   * Fast path for the common case: a successful plain packed transfer whose amount is a safe integer. It writes the
+   * same row as {@link transfer}.
+   * @param source the buffer that contains the packed row at `from`
+   * @param outcomes the buffer that contains the record's outcome at `at`
+   * @returns false, without writing anything, if the transfer does not qualify
    */
   packedDone(source: Buffer, from: number, outcomes: Buffer, at: number, place: Place): boolean {
     const amountHigh = word(outcomes, at + 36);
@@ -191,7 +199,10 @@ export class TransferRows {
     else transfers.null();
   }
 
-  /** @returns the ledger, where one is known */
+  /**
+   * Adds the accounts that the transfer opened automatically.
+   * @returns the transfer's ledger, if it is known
+   */
   private openAccounts(command: AnyTransfer, outcome: OutcomeRow, place: Place): KnownLedger | undefined {
     if (outcome.ledgerNumber === 0) return undefined;
     const ledger = this.parts.ledgers.get(outcome.ledgerNumber);
@@ -234,7 +245,7 @@ export class TransferRows {
     { offset, time }: Place,
     effectiveTime?: number,
   ): void {
-    if (!payer || !payee) throw new Error(`The record at offset ${offset} was done without two accounts.`);
+    if (!payer || !payee) throw new Error(`The record at offset ${offset} succeeded, but its outcome lacks one of the two accounts.`);
     const { changed } = this.parts;
     changed.touch(payer);
     changed.touch(payee);
@@ -244,11 +255,11 @@ export class TransferRows {
     this.parts.dated.move(payer, payee, effect.moved, effectiveTime, time);
   }
 
-  /** @param end the status of a hold that is released without being posted */
+  /** @param end the status to give a hold that is released without being posted */
   private changeHold(outcome: OutcomeRow, end: HoldEnd, offset: number, expiresAt?: number): void {
     const { holds } = this.parts;
     const { amount, creditHandle: credit, debitHandle: debit, effect, hold: number, scale } = outcome;
-    // What is held for a transfer between partitions has no number.
+    // The temporary hold of a cross-partition transfer has no number, and therefore no row.
     if (effect === 'none' || number === 0) return;
     if (effect === 'held') holds.make({ number, offset, debit, credit, amount: narrowed(amount), scale, expiresAt });
     else holds.end(number, effect === 'released' ? end : 'posted', offset);
@@ -258,7 +269,7 @@ export class TransferRows {
     if (outcome.result === ResultCode.OK) return true;
     if (!burnsId(outcome.result)) return false;
     if (command.group === undefined) return true;
-    // The group may have failed because an earlier refusal had already spent this id.
+    // The transaction may have failed because an earlier refusal had already spent this id.
     this.undecided.push(offset);
     return false;
   }
@@ -271,13 +282,13 @@ function begin(rows: CopyRows, { group, offset, time }: Place): void {
   rows.timestamptz(time);
 }
 
-/** 32 bits, little-endian: read byte by byte, since Buffer's method checks its arguments each time. */
+/** Reads 32 bits, little-endian. It reads byte by byte, since Buffer's method checks its arguments on every call. */
 function word(bytes: Uint8Array, at: number): number {
   const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8) | ((bytes[at + 2] as number) << 16);
   return (low | ((bytes[at + 3] as number) << 24)) >>> 0;
 }
 
-/** A number where it is 0, as nearly always. */
+/** Returns the number 0 in the common case without user data, to avoid allocating a bigint. */
 function userDataOf(source: Buffer, from: number): number | bigint {
   if ((word(source, from + 48) | word(source, from + 52)) === 0) return 0;
   return source.readBigUInt64LE(from + 48);
@@ -287,7 +298,7 @@ function hasNoHolds({ debitsPending, creditsPending }: KnownAccount): boolean {
   return debitsPending === 0 && creditsPending === 0;
 }
 
-/** Views leave out steps, and show what arrived only in the statement of its account. */
+/** Returns the `kind` column. Views hide `crossing` rows, and show `arrival_…` rows only in the payee's statement. */
 function kindOfStep({ kind }: CrossingStep, command: AnyTransfer): string {
   if (kind === 'crossing') return kind;
   return kind === 'own' ? kindOf(command) : `arrival_${kindOf(command)}`;
@@ -303,18 +314,17 @@ function expiryOf(command: AnyTransfer, { time }: Place): number | undefined {
   return time + command.timeoutMs * MICROS_PER_MILLI;
 }
 
-/**
- * What was asked for: in units of 10^-scale, or, where no ledger and no scale is known, in minor units of whatever it
- * is.
- */
+/** The requested amount, in units of 10^-scale, or in unscaled minor units if the ledger is unknown. */
 type AskedAmount = { readonly value: bigint; readonly scale: number } | { readonly unscaled: bigint } | undefined;
 
-/** Nothing that was ever accepted is longer; a record that was refused for such an amount must not stop the rows. */
+/**
+ * Longer amounts are never accepted. They are not stored, so that such a refused record cannot stall the projection.
+ */
 const LONGEST_AMOUNT = 128;
 
 /**
- * The amount that a transfer asked for, at the ledger's scale where that is known. Undefined: the text is beyond all
- * that was ever accepted, or a refused transfer left it to the one that it refers to.
+ * Returns the amount that a transfer requested, at the ledger's scale if that is known. Returns undefined if the text
+ * is too long, or if a refused transfer inherits its amount from the transfer that it refers to.
  */
 function askedAmount(asked: AmountSpec | undefined, ledger: KnownLedger | undefined, outcome: OutcomeRow): AskedAmount {
   if (asked === undefined) {
@@ -335,14 +345,14 @@ function askedAmount(asked: AmountSpec | undefined, ledger: KnownLedger | undefi
 }
 
 /**
- * Whether the rules came as far as the amount: an account that is not there is found first, and the amount then kept as
- * given.
+ * Whether the rules got as far as parsing the amount. A missing account is detected before that, in which case the
+ * amount is stored as it was given.
  */
 function isReadAtScale(result: ResultCode): boolean {
   return result !== ResultCode.DEBIT_ACCOUNT_NOT_FOUND && result !== ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
 }
 
-/** What a row has beyond the columns that nearly every row has. */
+/** The values for the columns that most rows leave empty. */
 interface TransferRest {
   readonly balancing: boolean;
   readonly debit: AccountRef | undefined;
@@ -352,17 +362,17 @@ interface TransferRest {
   readonly ledger: KnownLedger | undefined;
   readonly asked: AskedAmount;
   readonly effect: Effect;
-  /** Number of the hold; 0: none. */
+  /** The hold's number, or 0 if there is no hold. */
   readonly hold: number;
   /** Microseconds since the Unix epoch. */
   readonly expiresAt: number | undefined;
   readonly remote: CrossingStep['remote'] | undefined;
 }
 
-/** What of {@link TransferRest} a plain packed transfer has: nothing. */
+/** Number of optional columns after `balancing`. They are all NULL for a plain packed transfer. */
 const COLUMNS_OF_REST = 14;
 
-/** The totals of an account after the record; all null where there is no such account. */
+/** Writes an account's totals after the record, or NULLs if the account does not exist. */
 function writeTotals(rows: CopyRows, account: KnownAccount | undefined): void {
   if (account === undefined) {
     rows.nulls(4);
@@ -372,7 +382,7 @@ function writeTotals(rows: CopyRows, account: KnownAccount | undefined): void {
   const { scale } = account.ledger;
   rows.numeric(debits, scale);
   rows.numeric(credits, scale);
-  // Nearly always zero, and a null costs no room in the row.
+  // Pending totals are nearly always zero, and a NULL takes no space in the row.
   if (debitsPending === 0) rows.nulls(1);
   else rows.numeric(debitsPending, scale);
   if (creditsPending === 0) rows.nulls(1);
@@ -415,13 +425,16 @@ function writeRest(rows: CopyRows, command: TransferCommand | ReferringCommand, 
   }
 }
 
-/** What the command called an account that there is not; nothing where it left the account to another transfer. */
+/**
+ * Writes the name or handle that the command gave for an unknown account. Writes NULL if the account exists or the
+ * command omitted it.
+ */
 function unknownName(rows: CopyRows, account: KnownAccount | undefined, named: AccountRef | undefined): void {
   if (account !== undefined || named === undefined) rows.null();
   else rows.text('name' in named ? named.name : `#${named.handle}`);
 }
 
-/** A time that is no exact number of microseconds is so far away (the year 2255 and later) that no books know it. */
+/** A time beyond the safe integer range (the year 2255 or later) is unrealistic, and is stored as `infinity`. */
 function timeOrNull(rows: CopyRows, micros: number | undefined): void {
   if (micros === undefined) rows.null();
   else if (Number.isSafeInteger(micros)) rows.timestamptz(micros);

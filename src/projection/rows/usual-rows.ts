@@ -9,24 +9,24 @@ const UUID_CHARACTERS = 36;
 const HYPHEN = 0x2d;
 const HEXADECIMAL = Buffer.from('0123456789abcdef', 'latin1');
 const FIELDS = 14;
-/** Of everything but numbers and the code of the ledger. */
+/** Upper bound on the size of a row, not counting its numeric fields and ledger code. */
 const FIXED_BYTES = 160;
 const NUMBERS = 7;
 
-/** A plain packed transfer that was done. Amounts are in minor units. */
+/** A successful plain packed transfer. Amounts are in minor units. */
 export interface UsualTransfer {
-  /** Bytes of the packed row, and where it begins in them: with the 16 bytes of the id. */
+  /** The buffer that contains the packed row at position `at`. The row starts with the 16-byte id. */
   readonly source: Uint8Array;
   readonly at: number;
   readonly amount: number;
   readonly code: number;
-  /** 0 where the rows have no column for it. */
+  /** Must be 0 if the rows have no user data column. */
   readonly userData: number | bigint;
 }
 
 /**
- * Rows of plain transfers between accounts with nothing on hold, which are nearly all rows of most ledgers. Each is
- * written in one go, which takes a third of the time that it would take field by field.
+ * Encodes plain transfers between accounts with nothing on hold, which make up nearly all rows of most ledgers. Each
+ * row is written in one call, which takes a third of the time of writing it field by field.
  */
 export class UsualRows extends CopyRows {
   /** @param hasUserData whether the rows have a column for user data after `code` */
@@ -34,7 +34,7 @@ export class UsualRows extends CopyRows {
     super(hasUserData ? FIELDS + 1 : FIELDS);
   }
 
-  /** @param payer as it is after the transfer, like `payee` */
+  /** `payer` and `payee` must already include this transfer in their totals. */
   add(
     { source, at: from, amount, code, userData }: UsualTransfer,
     place: Place,
@@ -57,7 +57,7 @@ export class UsualRows extends CopyRows {
     at = putAscii(piece, at, ledger.code);
     const amountAt = at;
     at = putNumber(piece, at, amount, scale);
-    // What was asked for was moved, so `amount_moved` has the same bytes.
+    // The full requested amount was moved, so `amount_moved` repeats the same bytes.
     const amountEnd = at;
     for (let i = amountAt; i < amountEnd; i++) piece[at++] = piece[i] as number;
     at = putLong(piece, at, code);
@@ -70,7 +70,7 @@ export class UsualRows extends CopyRows {
   }
 }
 
-/** A field of eight bytes, with its length. */
+/** Writes an 8-byte integer field, preceded by its length. */
 function putLong(piece: Uint8Array, at: number, value: number): number {
   const low = value >>> 0;
   return put32(piece, put32(piece, put32(piece, at, 8), (value - low) / TWO_TO_32), low);
@@ -100,7 +100,7 @@ function putUuid(piece: Uint8Array, at: number, source: Uint8Array, from: number
   return end;
 }
 
-/** Big-endian; byte by byte, which costs a third of what Buffer's methods do. */
+/** Writes 32 bits, big-endian. Writing byte by byte takes a third of the time of Buffer's methods. */
 function put32(piece: Uint8Array, at: number, value: number): number {
   piece[at] = value >>> 24;
   piece[at + 1] = value >>> 16;

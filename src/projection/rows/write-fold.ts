@@ -1,4 +1,4 @@
-/** Writes what a fold has gathered: new rows by COPY, changes of rows that are there by one statement a table. */
+/** Writes a change set to the database: new rows with COPY, and updates with one statement per table. */
 import { type Transaction } from '../database';
 import { type BalanceUpdates } from './balance-updates';
 import { type ChangedAccounts } from './changed-accounts';
@@ -9,8 +9,8 @@ import { type TransactionFold } from './transaction-fold';
 import { type TransferPart } from './transfer-parts';
 
 /**
- * Writes everything but balances, which are updated once for several folds.
- * @param filled the part that this transaction is filling, if any; it isn't attached yet
+ * Writes everything except balances, which are updated once for several change sets.
+ * @param loadingPart the table part that this transaction is bulk-loading, if any; it isn't attached yet
  */
 export async function writeFold(
   transaction: Transaction,
@@ -21,7 +21,7 @@ export async function writeFold(
   for (const copied of fold.copies()) {
     const { table, columns, rows } = copied;
     if (rows.count === 0) continue;
-    // Transfers before the boundary belong to the last part that already existed.
+    // Transfers before the boundary belong to the last existing part.
     const isFilled =
       filled !== undefined && 'isBeyond' in copied && (copied.isBeyond || fold.firstOffset >= filled.first);
     const target = isFilled ? `ledger.${filled.name}` : table;
@@ -39,14 +39,14 @@ export async function writeFold(
   if (dated.size > 0) assertCount('ledger.dated_totals', await addDatedTotals(transaction, dated), dated.size);
 }
 
-/** A row that is missing or doubled means damage, so nothing more is written. */
+/** Throws on an unexpected row count, which indicates corruption, so that nothing more is written. */
 export function assertCount(table: string, written: number, expected: number): void {
   if (written !== expected) {
     throw new Error(`${table} took ${written} rows where ${expected} were expected; the transaction is rolled back.`);
   }
 }
 
-/** Compares the version, so that a row that somebody else has changed is never overwritten. */
+/** Checks each row's version, so that a row that another writer has changed is never overwritten. */
 export async function updateBalances(transaction: Transaction, balances: BalanceUpdates): Promise<number> {
   const { affected } = await transaction.query(
     `UPDATE ledger.balances b
@@ -73,7 +73,7 @@ async function updateTerms(transaction: Transaction, accounts: ChangedAccounts):
   return affected;
 }
 
-/** Updates pending holds only, for the same reason. */
+/** Updates only holds that are still pending, so that another writer's change is never overwritten. */
 async function endHolds(transaction: Transaction, holds: ChangedHolds, group: number): Promise<number> {
   const { affected } = await transaction.query(
     `UPDATE ledger.holds h
@@ -85,7 +85,10 @@ async function endHolds(transaction: Transaction, holds: ChangedHolds, group: nu
   return affected;
 }
 
-/** Updates those that are under way only, for the same reason. */
+/**
+ * Updates only cross-partition transfers that are still in flight, so that another writer's change is never
+ * overwritten.
+ */
 async function endCrossings(transaction: Transaction, crossings: ChangedCrossings): Promise<number> {
   const { affected } = await transaction.query(
     `UPDATE ledger.crossings c
@@ -99,7 +102,7 @@ async function endCrossings(transaction: Transaction, crossings: ChangedCrossing
   return affected;
 }
 
-/** Adds to the totals that are there. */
+/** Adds to the existing totals, and inserts missing ones. */
 async function addDatedTotals(transaction: Transaction, dated: DatedTotals): Promise<number> {
   const { affected } = await transaction.query(
     `INSERT INTO ledger.dated_totals AS t (account, by_effective, level, at, debits, credits)
@@ -114,8 +117,8 @@ async function addDatedTotals(transaction: Transaction, dated: DatedTotals): Pro
 }
 
 /**
- * Marks, of these refusals, the first one of each id, unless an earlier row has spent the id. The offsets are joined,
- * since Postgres would parse an array in a condition again for each row.
+ * Sets `spends_id` on the first of these refused transfers for each id, unless an earlier row has spent the id. The
+ * offsets are joined rather than tested in a condition, where Postgres would parse the array again for each row.
  */
 export async function spendIds(transaction: Transaction, offsets: readonly number[], group: number): Promise<void> {
   await transaction.query(

@@ -1,12 +1,14 @@
 import { ACCOUNT_STATEMENT, TRANSFER_HISTORY } from './every-kind-views';
 
-/** Who wrote the record of `row`. The offsets of one subject in a batch are one row, however many they are. */
+/**
+ * Returns SQL for the subject that wrote the record of `row`. Each `callers` row covers a range of offsets in a batch.
+ */
 export function subjectOf(row: string): string {
   return `(SELECT CASE WHEN w.first_offset <= ${row}.log_offset THEN w.subject END FROM ledger.callers w
          WHERE w.partition = ${row}.partition AND w.last_offset >= ${row}.log_offset ORDER BY w.last_offset LIMIT 1)`;
 }
 
-/** Replaces a view by one with the subject as its last column. */
+/** Returns SQL that replaces a view with one that has the subject as an additional last column. */
 function withSubject(view: string, row: string, lastColumn: string): string {
   return view
     .replace('CREATE VIEW', 'CREATE OR REPLACE VIEW')
@@ -16,7 +18,7 @@ function withSubject(view: string, row: string, lastColumn: string): string {
 export const HISTORY_WITH_SUBJECT = withSubject(TRANSFER_HISTORY, 't', 't.group_size');
 export const STATEMENT_WITH_SUBJECT = withSubject(ACCOUNT_STATEMENT, 'e', 'e.user_data');
 
-/** Step 10 of the schema: who wrote which records. */
+/** Schema migration 10: the subject that wrote each record. */
 export const CALLERS = `
 CREATE TABLE ledger.callers (
   partition integer NOT NULL,

@@ -1,12 +1,12 @@
 /**
- * Step 11 of the schema: transfers between partitions, which the views show as one transfer each; and waiting for a token that names
- * several partitions.
+ * Schema migration 11: cross-partition transfers, each of which the views show as one transfer, and waiting for a
+ * consistency token that covers several partitions.
  */
 import { HISTORY_WITH_SUBJECT, STATEMENT_WITH_SUBJECT } from './callers';
 
 /**
- * What `row` calls an account that is not in its partition, and null for one that is. The expiry of a hold names nobody, so it has the
- * name from the transfer that made the hold.
+ * Returns SQL for the name of an account of `row` that is in another partition, or null for a local account. A hold's
+ * expiry has no account names, so they are taken from the transfer that created the hold.
  */
 export function nameElsewhere(row: string, side: 'debit' | 'credit'): string {
   return `(CASE WHEN right(${row}.kind, 6) <> 'expiry' THEN ${row}.unknown_${side} ELSE (
@@ -14,7 +14,7 @@ export function nameElsewhere(row: string, side: 'debit' | 'credit'): string {
            WHERE g.partition = ${row}.partition AND g.number = ${row}.hold) END)`;
 }
 
-/** A transfer is in the history of its payer's partition only. */
+/** A cross-partition transfer appears only in the history of its payer's partition. */
 const HISTORY = `${HISTORY_WITH_SUBJECT.trimEnd().replace(/;$/, '')}
  WHERE t.kind <> 'crossing' AND NOT starts_with(t.kind, 'arrival_');`
   .replace('coalesce(d.name, t.unknown_debit)', `coalesce(${nameElsewhere('t', 'debit')}, d.name)`)
@@ -34,7 +34,10 @@ const STATEMENT = STATEMENT_WITH_SUBJECT.replace('       e.kind,', `       repla
   .replace('FROM ledger.transfers) e', 'FROM ledger.transfers t) e')
   .replace(`WHERE e.result = 'ok'`, `WHERE e.result = 'ok' AND e.kind <> 'crossing'`);
 
-/** Refuses a partition that the ledger does not have. Each one but the first is known by its schema, see united-schema.ts. */
+/**
+ * Returns SQL that rejects a partition that the ledger does not have. Every partition but the first is recognized by
+ * its schema; see union-schema.ts.
+ */
 function demandPartition(partition: string): string {
   return `IF ${partition} IS NULL OR ${partition} < 0 OR ${partition} > 0 AND to_regnamespace(format('ledger_%s', ${partition})) IS NULL THEN
     RAISE EXCEPTION 'the ledger has no partition %', ${partition} USING ERRCODE = 'invalid_parameter_value';

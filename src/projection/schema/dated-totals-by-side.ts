@@ -1,7 +1,7 @@
 /**
- * Step 8 of the schema: what dated transfers moved, of debits and of credits apart, so that a balance by effective time
- * has its totals; and a function for the balance at an offset that is planned once a session, not for every part at
- * each call.
+ * Schema migration 8: splits the dated totals into debits and credits, so that a balance by effective time can report
+ * both. It also replaces the function for the balance at an offset with one that is planned once per session, instead
+ * of for every table part on each call.
  */
 export const DATED_TOTALS_BY_SIDE = `
 ALTER TABLE ledger.dated_totals ADD COLUMN debits numeric, ADD COLUMN credits numeric;

@@ -1,4 +1,4 @@
-/** Step 5 of the schema: balances as of an effective time. */
+/** Schema migration 5: balances as of an effective time. */
 export const EFFECTIVE_BALANCES = `
 CREATE TABLE ledger.dated_totals (
   account bigint NOT NULL,

@@ -1,7 +1,6 @@
 /**
- * Step 3 of the schema: transfers of every kind, holds, changes of accounts, and what the balance of an account was at
- * any record. Rows of the steps before were all plain transfers; they are carried over, and their running totals added
- * up.
+ * Schema migration 3: all kinds of transfers, holds, account changes, and running totals that give an account's balance
+ * at any record. Existing rows are all plain transfers; they are copied over and their running totals are computed.
  */
 export const EVERY_KIND_TABLES = `
 DROP VIEW ledger.account_statement, ledger.transfer_history, ledger.account_balances;

@@ -1,4 +1,4 @@
-/** These two are made again where the table that they are of is another one. */
+/** This view and the next are exported so that later migrations can recreate them. */
 export const TRANSFER_HISTORY = `\
 CREATE VIEW ledger.transfer_history AS
 SELECT t.partition,
@@ -69,10 +69,7 @@ SELECT a.name AS account,
  WHERE e.result = 'ok';
 `;
 
-/**
- * Step 4 of the schema: what people and reports read. Names instead of handles, and what can be derived from the
- * tables.
- */
+/** Schema migration 4: views for people and reports, with names instead of handles and with derived values. */
 export const EVERY_KIND_VIEWS = `
 CREATE VIEW ledger.account_balances AS
 SELECT a.name AS account,

@@ -1,13 +1,13 @@
 import { type Database, PATIENCE_WITH_ROWS, type Transaction } from '../database';
 import { BASE, schemaSteps } from './schema';
 
-/** For a transaction that changes tables or views. Projectors of other groups hold other locks. */
+/** Serializes transactions that change tables or views. The projector lock is not enough, since it is per group. */
 export const SCHEMA_LOCK = `SELECT pg_advisory_xact_lock(hashtextextended('ledger-node schema', 0))`;
 
 /**
- * Brings the schema to this version, each step in a transaction together with the note that it was taken. Only the
- * holder of a projector's lock may call it.
- * @throws Error when the schema is newer than this program, or is somebody else's
+ * Migrates the schema to the current version. The migrations and their entries in `ledger.migrations` are committed in
+ * one transaction. The caller must hold the projector lock.
+ * @throws Error if the schema is newer than this program, or belongs to another application
  */
 export async function migrate(database: Database): Promise<void> {
   await database.transaction(async (transaction) => {
@@ -20,7 +20,7 @@ export async function migrate(database: Database): Promise<void> {
     if (taken > steps.length) {
       throw new Error(
         `The schema "ledger" of the database is at version ${taken}, this program knows ${steps.length}: ` +
-          'a newer program has been here. Upgrade this node, or give it another database.',
+          'a newer version of the program has migrated it. Upgrade this node, or give it another database.',
       );
     }
     for (const [i, step] of steps.entries()) {
@@ -39,7 +39,10 @@ async function stepsTaken(transaction: Transaction): Promise<number> {
   return Number(rows[0]?.['version']);
 }
 
-/** SQL_ASCII keeps the bytes of UTF-8 as they come. A database that has rows goes on until a name does not fit. */
+/**
+ * Rejects an encoding that cannot store every name. SQL_ASCII is fine, because it stores UTF-8 bytes unchanged. Only a
+ * new database is checked: an existing one keeps working until a name does not fit.
+ */
 async function refuseEncoding(transaction: Transaction): Promise<void> {
   const encoding = (await transaction.query('SHOW server_encoding')).rows[0]?.['server_encoding'];
   if (encoding === 'UTF8' || encoding === 'SQL_ASCII') return;
@@ -49,7 +52,7 @@ async function refuseEncoding(transaction: Transaction): Promise<void> {
   );
 }
 
-/** Somebody else's tables in a schema of this name are not to be written among. */
+/** Refuses to write to a `ledger` schema that contains another application's tables. */
 async function refuseForeignSchema(transaction: Transaction): Promise<void> {
   const { rows } = await transaction.query(
     `SELECT string_agg(tablename, ', ') AS tables FROM pg_catalog.pg_tables

@@ -1,13 +1,13 @@
 import { type Database, type Queries, type TableResult, type Transaction } from '../database';
 
-/** Bodies of functions and procedures. They are kept as text, so they must name the schema that their tables will be in. */
+/** Matches function and procedure bodies. Postgres stores them as text, so they must use the schema's final name. */
 const BODIES = /(\$(?:procedure|function)\$[\s\S]*?\$(?:procedure|function)\$)/;
-/** The schema where it is named: before a dot, where it is created, and where it is looked for in the catalogue. */
+/** Matches each use of the schema name: before a dot, in CREATE SCHEMA, and as a string in catalog lookups. */
 const NAMED = /\bledger(?=\.)|(?<=SCHEMA IF NOT EXISTS )ledger\b|'ledger'/g;
 
-/** The same statements on a schema that is not called `ledger`. */
+/** Wraps a database and rewrites every statement to use another schema name instead of `ledger`. */
 export class NamedSchema implements Database {
-  /** @param later the name that the schema will have when its functions are called */
+  /** @param finalName the name that the schema will have when its functions are called */
   constructor(
     private readonly inner: Database,
     private readonly name: string,
@@ -46,7 +46,7 @@ export class NamedSchema implements Database {
     );
   }
 
-  /** Nothing is read before it is whole. */
+  /** Does nothing. This class only wraps Postgres servers, which run their own maintenance. */
   async maintain(): Promise<void> {}
 
   close(): Promise<void> {
@@ -58,7 +58,10 @@ export class NamedSchema implements Database {
   }
 }
 
-/** @param sql that names the schema `ledger` */
+/**
+ * Rewrites SQL for another schema.
+ * @param sql a statement that uses the schema name `ledger`
+ */
 export function inSchema(sql: string, name: string, later = name): string {
   if (name === 'ledger') return sql;
   return sql

@@ -1,6 +1,6 @@
 /**
- * The tables of the projection, as numbered steps: a database that has the first n of them gets the rest when a
- * projector opens it. A step that was released is never changed; what is to be different is a further step.
+ * The projection's schema, as numbered migrations. When a projector opens a database, it applies those that are
+ * missing. A released migration is never changed: every change needs a new one.
  */
 import { type Database } from '../database';
 import { CALLERS } from './callers';
@@ -17,7 +17,7 @@ interface SchemaStep {
   readonly sql: string;
 }
 
-/** The schema and the list of its steps; may be run any number of times. */
+/** Creates the schema and its migrations table. It is idempotent. */
 export const BASE = `
 CREATE SCHEMA IF NOT EXISTS ledger;
 CREATE TABLE IF NOT EXISTS ledger.migrations (
@@ -128,17 +128,19 @@ CREATE TABLE ledger.malformed_records (
 COMMENT ON TABLE ledger.malformed_records IS 'Records of the ledger that nobody could decode; they changed nothing.';
 `;
 
-/** Only of transfers that say when they count, like the two indexes by account: others cost nothing. */
+/**
+ * Like the two per-account indexes, this covers only transfers with an explicit effective time, so others cost nothing.
+ */
 const EFFECTIVE_INDEX = `
 CREATE INDEX transfers_effective ON ledger.transfers (effective_time, log_offset) WHERE effective_time IS NOT NULL;
 `;
 
-/** What nearly every row has need not be sent for each; see table-rows.ts. */
+/** A default for the most common value, so that it need not be sent for each row; see table-rows.ts. */
 const USER_DATA_DEFAULT = `
 ALTER TABLE ledger.transfers ALTER COLUMN user_data SET DEFAULT 0;
 `;
 
-/** A table in parts has no rows of its own, and no persistence. */
+/** Matches every CREATE TABLE except that of the partitioned table, which stores no rows and cannot be UNLOGGED. */
 const TABLE_WITH_ROWS = /CREATE TABLE(?! ledger\.transfers \(LIKE)/g;
 
 export function schemaSteps(persistence: Database['persistence']): readonly SchemaStep[] {
@@ -159,5 +161,5 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
   return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(TABLE_WITH_ROWS, 'CREATE UNLOGGED TABLE') }));
 }
 
-/** The number of the last step. */
+/** The number of the last migration. */
 export const SCHEMA_VERSION = schemaSteps('LOGGED').length;

@@ -1,6 +1,7 @@
 /**
- * Step 7 of the schema: transfers in parts. What is there becomes the first part as it is, with its indexes, so that no
- * row is written again; a view of somebody else's on the table would go on to see that part alone, so it is refused.
+ * Schema migration 7: partitions `ledger.transfers` by offset. The existing table and its indexes become the first
+ * part, so no row is rewritten. The migration fails if a user's view depends on the table, because that view would then
+ * see only the first part.
  */
 import { ACCOUNT_STATEMENT, TRANSFER_HISTORY } from './every-kind-views';
 

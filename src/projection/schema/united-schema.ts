@@ -1,21 +1,21 @@
 /**
- * The rows of a ledger over several partitions. Each partition has the tables of a whole ledger in a schema of its own, `ledger_0`,
- * `ledger_1`, …, so that nobody who writes one has to wait for another. Schema `ledger` has views and functions over all of them, with
- * the names that they have for a ledger with one partition.
+ * The projection of a ledger with several partitions. Each partition has a full set of tables in its own schema
+ * (`ledger_0`, `ledger_1`, …), so that their projectors never block each other. The `ledger` schema has views and
+ * functions over all partitions, under the same names as for a single-partition ledger.
  */
 import { type Database, type Transaction } from '../database';
 import { SCHEMA_LOCK } from './migrate';
 import { SCHEMA_VERSION } from './schema';
 
-/** Between the handles of two partitions, see src/partitions/ledger-places.ts. */
+/** Size of the handle range of each partition. The views add a multiple of it to make handles globally unique. */
 const PARTITION_HANDLES = 2 ** 32;
 
-/** @param partitions of the ledger */
+/** @param partitions the number of ledger partitions */
 export function schemaOf(partition: number, partitions: number): string {
   return partitions === 1 ? 'ledger' : `ledger_${partition}`;
 }
 
-/** Columns with handles, which are unique only in their partition, by table or view. */
+/** The tables and views to combine, each with its columns that contain handles, which are only unique per partition. */
 const UNITED: Readonly<Record<string, readonly string[]>> = {
   accounts: ['handle'],
   balances: ['account'],
@@ -32,14 +32,15 @@ const UNITED: Readonly<Record<string, readonly string[]>> = {
   transfer_history: [],
   account_statement: [],
 };
-/** Those of a person's money, where accounts in transit are in the way. */
+/** Views that get an `in_transit` column, so that users can filter out the internal in-transit accounts. */
 const WITH_TRANSIT = new Set(['account_balances', 'account_statement']);
-/** What reads only tables that schema `ledger` has as views can stay as it is. */
+/** Functions that can be copied unchanged, because they only read tables that the `ledger` schema has as views. */
 const SAME_FUNCTIONS = ['offset_at', 'wait_for_offset'];
 
 /**
- * Makes the views over all partitions, once the tables of all of them are there. Each projector calls this after it has made its own.
- * @param database with the names as they are
+ * Creates the views over all partitions, once every partition has been migrated. Each projector calls this after
+ * migrating its own schema.
+ * @param database a connection that does not rewrite schema names
  */
 export async function uniteSchemas(database: Database, partitions: number): Promise<void> {
   await database.transaction(async (transaction) => {
@@ -55,7 +56,7 @@ export async function uniteSchemas(database: Database, partitions: number): Prom
       CREATE VIEW ledger.migrations AS SELECT * FROM ledger_0.migrations;
       COMMENT ON VIEW ledger.migrations IS 'Of each of the ${partitions} partitions.';
       CREATE VIEW ledger.ledgers AS SELECT * FROM ledger_0.ledgers;`);
-    // The view of sagas finds holds by the transfers that made them.
+    // The `sagas` view looks up holds by the offset of the transfer that created them.
     for (const schema of all) {
       await transaction.script(`CREATE INDEX IF NOT EXISTS holds_made ON ${schema}.holds (log_offset)`);
     }
@@ -69,7 +70,10 @@ export async function uniteSchemas(database: Database, partitions: number): Prom
   });
 }
 
-/** Views keep their tables from being changed, so those of an older version are dropped before that, and made again afterwards. */
+/**
+ * Drops the views of an older version before a migration, because they would prevent changes to their tables. {@link
+ * createUnionViews} recreates them afterwards.
+ */
 export async function separateSchemas(database: Database): Promise<void> {
   await database.transaction(async (transaction) => {
     await transaction.query(SCHEMA_LOCK);
@@ -92,7 +96,7 @@ function markOf(version: number): string {
   return `All partitions of the ledger, version ${version}`;
 }
 
-/** Undefined if there is no such schema, or it is not this program's. */
+/** Returns a schema's version, or undefined if the schema does not exist or was not created by this program. */
 async function versionOf(transaction: Transaction, schema: string): Promise<number | undefined> {
   if (schema === 'ledger') {
     const { rows } = await transaction.query(
@@ -177,7 +181,10 @@ async function sameFunctions(transaction: Transaction): Promise<string> {
   return rows.map(({ definition }) => `${(definition ?? '').replaceAll('ledger_0.', 'ledger.')};`).join('\n');
 }
 
-/** A condition without columns is checked before the function is called, so only one partition is asked. */
+/**
+ * Returns SQL for the balance functions over all partitions. Postgres evaluates a condition without columns before it
+ * calls the function, so `balance_at_offset` queries only one partition.
+ */
 function functionsOver(schemas: readonly string[]): string {
   const totals = `TABLE (debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric,
                posted numeric, as_of_offset bigint)`;

@@ -1,4 +1,4 @@
-/** What people and reports read: names instead of handles, and what can be derived from the tables. */
+/** Schema migration 2: views for people and reports, with names instead of handles and with derived values. */
 export const VIEWS = `
 CREATE VIEW ledger.account_balances AS
 SELECT a.name AS account,

@@ -18,19 +18,19 @@ const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/history/balance-by-effect.test.ts`;
 const MINUTES = 600_000;
 const BATCHES = 60;
-/** Places that each account is asked about. */
+/** Number of list positions at which each account's balance is checked. */
 const ASKED = testSize(50, 150);
-/** From it on a question is about all there is; a record that says it is malformed. */
+/** A query for this time or later covers everything. A record with such a time is malformed. */
 const NO_TIME_AFTER = 2 ** 53;
-/** The last time that a transfer can say. */
+/** The latest effective time that a transfer can have. */
 const LAST_TIME = NO_TIME_AFTER - 1;
 const HOUR = 3_600_000_000;
-/** Of the first batch of a history. */
+/** Timestamp of the first batch in a history. */
 const START = 1_700_000_000_000_000;
 
 /**
- * Many transfers that count at one moment: of a day or an hour, as imported books have them, and at the last of all
- * times.
+ * A history in which many transfers share an effective time: the start of a day or hour, as in imported books, or the
+ * latest possible time.
  */
 class CrowdedHistory extends DatedHistory {
   private readonly draw: () => number;
@@ -91,7 +91,7 @@ describe.each(KINDS)(`a balance by effective time in %s (${REPEAT})`, (kind) => 
     await place.remove();
   }, MINUTES);
 
-  /** Ends of batches: all that a projection has ever reflected. */
+  /** Returns the last offset of each batch. A projection's checkpoint is always at one of these. */
   const ends = (): number[] =>
     history.batches.map(({ batch }) => readHeader(batch)).map(({ baseOffset, count }) => baseOffset + count - 1);
 

@@ -4,12 +4,13 @@ import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
 import { randomFrom, RandomHistory, uuid } from '../random-history';
 import { encodePackedRows } from '../../support/record-bytes';
 
-/** Of the first batch of a history, and between two of them, in microseconds. */
+/** Timestamp of the first batch, and the interval between batches, in microseconds. */
 const START = 1_700_000_000_000_000;
 const STEP = 1_000_003;
 
 /**
- * A random history in which many transfers say when they count: before they were recorded, after, and at the same time.
+ * A random history in which many transfers have an explicit effective time: before, after or equal to their posting
+ * time.
  */
 export class DatedHistory extends RandomHistory {
   private readonly chance: () => number;
@@ -28,7 +29,7 @@ export class DatedHistory extends RandomHistory {
     }
   }
 
-  /** Adds a hold and its expiry, which chance can take many batches to produce. */
+  /** Adds a hold and its expiry, which the random generator might take many batches to produce. */
   expireOneHold(): void {
     this.appendCommands({ ...this.dated(), effectiveTime: undefined, flags: TransferFlag.PENDING, timeoutMs: 1 });
     this.appendCommands({ kind: 'expire_hold' });

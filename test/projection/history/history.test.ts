@@ -21,7 +21,7 @@ const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/history/his
 const MINUTES = 240_000;
 const PATIENCE = 60_000;
 const BATCHES = testSize(25, 100);
-/** Points in time that every account is asked about. */
+/** Number of points in time at which every account is checked. */
 const ASKED = testSize(3, 12);
 
 describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
@@ -37,12 +37,12 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
     return desk.ask(question, { index, offset: -1 }, PATIENCE);
   }
 
-  // A page takes many times as long in the embedded database, so it gets fewer and larger pages, except at night.
+  // A page is much slower in the embedded database, so it uses fewer and larger pages, except in the nightly run.
   const pageFactor = kind === 'embedded' ? testSize(3, 1) : 1;
   const list = ({ limit, ...question }: Partial<TransfersQuestion>): Promise<TransfersAnswer> =>
     ask({ kind: 'transfers', by: 'posting', limit: limit === undefined ? 1000 : limit * pageFactor, ...question });
 
-  /** All pages, each asked for with the place where the one before ended. */
+  /** Fetches all pages, each starting at the position where the previous one ended. */
   async function pages(question: Partial<TransfersQuestion>, onPage?: () => void): Promise<PastTransfer[]> {
     const all: PastTransfer[] = [];
     let page = await list(question);
@@ -151,7 +151,9 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
       moved: formatMinor(entry.moved, entry.moved === 0n ? (movedScale.get(entry.offset) ?? 0) : scaleOf(entry)),
     }));
 
-  /** Of what moved nothing the scale does not show in the model: a refusal may not have come to a ledger. */
+  /**
+   * The scale of each transfer's moved amount. The model cannot derive it for a refusal that never reached a ledger.
+   */
   const movedScale = new Map<number, number>();
 
   test.each(['posting', 'effective'] as const)(
@@ -227,7 +229,7 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
         [{ kinds: ['post', 'expiry', 'reversal'] }, (t) => ['post', 'expiry', 'reversal'].includes(t.kind)],
         [{ results: ['insufficient_funds'] }, ({ result }) => result === 'insufficient_funds'],
         [{ codes: [1, 2 ** 32 - 1] }, ({ code }) => code === 1 || code === 2 ** 32 - 1],
-        // Of other refusals it may not be known at which scale they were.
+        // Other refusals are excluded, because the scale of their amounts may be unknown.
         [
           { minAmount: '12.5', maxAmount: '40', results: ['ok', 'insufficient_funds'] },
           (t) => amount(t) >= 12.5 && amount(t) <= 40 && ['ok', 'insufficient_funds'].includes(t.result),

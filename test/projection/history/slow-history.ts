@@ -1,4 +1,4 @@
-/** The past, worked out the slow and obvious way: all outcomes are gone through for every question. */
+/** A slow but obviously correct reference model of history, which scans all outcomes for every query. */
 import { formatMinor } from '../../../src/ledger/commands/amounts';
 import { decodeCommand } from '../../../src/ledger/commands/command-codec';
 import { type PastBalance } from '../../../src/ledger/history';
@@ -12,12 +12,12 @@ import { recordAt } from '../../support/record-bytes';
 export interface SlowEntry {
   readonly offset: number;
   readonly time: number;
-  /** When it counts. */
+  /** The effective time. */
   readonly counts: number;
   readonly debit: number;
   readonly credit: number;
   readonly moved: bigint;
-  /** Of what is pending on both sides. */
+  /** The change in the pending amount, which applies to both accounts. */
   readonly pending: bigint;
   readonly result: string;
 }
@@ -40,7 +40,7 @@ export class SlowPast {
     this.entries = events.map((event) => this.entryOf(event, dates.get(event.offset)));
   }
 
-  /** Of an account, in one of the two orders. */
+  /** Returns an account's entries in posting or effective order. */
   of(handle: number, by: 'posting' | 'effective'): SlowEntry[] {
     return inOrder(
       this.entries.filter(({ debit, credit }) => debit === handle || credit === handle),
@@ -63,7 +63,10 @@ export class SlowPast {
     return { ...sums, posted: sums.credits - sums.debits };
   }
 
-  /** As of posting, with the lower limit that a replay up to there has; undefined where the account was not open. */
+  /**
+   * Returns the balance by posting order, using the lower limit in the state `then`; undefined if the account was not
+   * open yet.
+   */
   balanceAtOffset(account: AccountView, offset: number, then: LedgerReader): PastBalance | undefined {
     const view = then.accountByHandle(account.handle);
     if (!view) return undefined;
@@ -78,7 +81,7 @@ export class SlowPast {
     };
   }
 
-  /** The state after the last whole batch up to an offset, and that offset. */
+  /** Returns the state after the batch at `index`, and the last offset of that batch. */
   replayTo(index: number): { readonly offset: number; readonly reader: LedgerReader } {
     const state = this.history.stateAt(index);
     return { offset: state.nextOffset - 1, reader: state.reader };
