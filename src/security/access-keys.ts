@@ -1,7 +1,7 @@
 import { type Caller } from './caller';
 
-/** Keys that the cluster has given out, with the names they were made for. */
+/** The access keys that the cluster has issued, with the names they were issued to. */
 export interface AccessKeys {
-  /** Undefined for a key that there never was, or that has been revoked. */
+  /** Returns the key's owner, or undefined if the key is unknown or has been revoked. */
   find(key: string): Caller | undefined;
 }

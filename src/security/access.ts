@@ -1,27 +1,36 @@
-/** What the caller of one call may do. The handler of the call asks it about the objects that the request names. */
+/**
+ * The permissions of the caller of one call. The call's handler uses them to authorize the objects that the request
+ * names.
+ */
 import { upkeepTimers } from '../platform/upkeep-timers';
 import { type Caller, NOBODY } from './caller';
 import { RefusedError } from './refused';
 import { type Action, EVERYTHING } from './rights/objects';
 import { ALL_GRANTS, type Grants, type JudgedAccount } from './rights/rights';
 
-/** How often the permissions of a stream are checked while it sends nothing. */
+/** Interval at which the permissions of an idle stream are checked again. */
 const IDLE_CHECK_MS = 500;
-/** A stream that names more objects than this is checked for the others only when it names them again. */
+/**
+ * Maximum number of checks that are kept for revalidation. A stream's further objects are checked only when it names
+ * them again.
+ */
 const MAX_CONDITIONS = 1_000;
 
 export interface AccessOptions {
-  /** The caller's permissions under the current policy. */
+  /** Returns the caller's permissions under the current policy. */
   readonly grants: () => Grants;
   /** Returns a value whose identity changes with the policy. */
   readonly policy: () => unknown;
-  /** Throws a RefusedError if the call itself would now be refused. Permissions and credentials can end while a stream is open. */
+  /**
+   * Throws a RefusedError if the call itself would now be refused. Permissions can be revoked, and credentials can
+   * expire, while a stream is open.
+   */
   readonly renew: () => void;
   /** See PolicySource.confirm. */
   readonly confirm: (timeoutMs: number) => Promise<void> | undefined;
   /** Whether the permission depends on the objects that the request names. */
   readonly hasObjects: boolean;
-  /** Whether the call changes nothing. */
+  /** Whether the call is read-only. */
   readonly isRead: boolean;
   /** Called for every refusal. */
   readonly onRefused: (refusal: RefusedError) => void;
@@ -31,7 +40,7 @@ export class Access {
   private judged = false;
   /** The policy under which the handler first asked for permissions. */
   private judgedBy: unknown;
-  /** Checks that have passed and must pass again under a new policy, by what they are about. */
+  /** Checks that have passed and must pass again under a new policy, keyed by the action and object that they cover. */
   private conditions: Map<string, () => void> | undefined;
   private conditionsMetBy: unknown;
 
@@ -51,7 +60,7 @@ export class Access {
     throw new RefusedError('UNAVAILABLE', 'POLICY_CHANGED', 'The policy changed during the call. Ask again.');
   }
 
-  /** For a request that names no object. */
+  /** Marks the call as authorized. Handlers call this directly if the request names no object. */
   judgeNothing(): void {
     if (this.judged) return;
     this.judged = true;
@@ -68,13 +77,16 @@ export class Access {
     try {
       return this.options.grants().allows('admin', EVERYTHING);
     } catch (error) {
-      // A policy that cannot be used makes no caller an admin. The call's own check reports it.
+      // If the policy is unusable, no caller is an admin. The call's own check reports the error.
       if (error instanceof RefusedError) return false;
       throw error;
     }
   }
 
-  /** Checks the credentials, and everything that was required so far, under the current policy. Throws a RefusedError. */
+  /**
+   * Checks the credentials, and all permissions required so far, against the current policy. Throws a RefusedError if
+   * one fails.
+   */
   renew(): void {
     this.options.renew();
     const policy = this.conditions && this.options.policy();
@@ -94,7 +106,10 @@ export class Access {
     return undefined;
   }
 
-  /** For a stream that may have nothing to send. `lost` is aborted with the refusal once the caller loses its permissions. */
+  /**
+   * Periodically revalidates a stream that may be idle. `lost` is aborted with the refusal once the caller loses its
+   * permissions.
+   */
   watch(): { readonly lost: AbortSignal; readonly release: () => void } {
     const lost = new AbortController();
     const release = upkeepTimers.every(IDLE_CHECK_MS, () => {
@@ -112,7 +127,9 @@ export class Access {
     return this.grants.allowsAccount('read', account);
   }
 
-  /** Throws a RefusedError without the permission, and so does `renew` once it is lost. */
+  /**
+   * Throws a RefusedError if the caller lacks the permission. `revalidate` also throws once the permission is revoked.
+   */
   demand(action: Action, object = EVERYTHING): void {
     this.require(`${action} ${object}`, () => {
       if (!this.grants.allows(action, object)) throw this.refusal(action, object);
@@ -120,8 +137,8 @@ export class Access {
   }
 
   /**
-   * Runs a check now, and again in `renew` after each change of the policy.
-   * @param key says what the check is about, so that each is kept once
+   * Runs a check now, and again in `revalidate` after each policy change.
+   * @param key identifies the check, so that it is stored only once
    */
   require(key: string, check: () => void): void {
     check();
@@ -129,7 +146,10 @@ export class Access {
     if (this.conditions.size < MAX_CONDITIONS) this.conditions.set(key, check);
   }
 
-  /** @param advice one or two sentences */
+  /**
+   * Creates and reports the error for a missing permission.
+   * @param advice one or two sentences to append to the message
+   */
   refusal(action: Action, object: string, advice?: string): RefusedError {
     const refusal = notPermitted(this.caller, action, object, advice);
     this.options.onRefused(refusal);
@@ -146,7 +166,7 @@ export function notPermitted({ subject }: Caller, action: Action, object: string
   );
 }
 
-/** The access of a call that needs no permissions. */
+/** Returns an Access that allows everything, for a call that needs no permissions. */
 export function fullAccess(caller: Caller = NOBODY): Access {
   return new Access(caller, {
     grants: () => ALL_GRANTS,

@@ -1,4 +1,4 @@
-/** Asked with every call before anything else happens: who is it, and may they make this call at all? */
+/** Runs first for every call: authenticates the caller and checks that it may make this kind of call at all. */
 import { type Clock, type EventLog } from '../platform/environment';
 import { LogAllowance } from '../platform/log-allowance';
 import { Access, fullAccess, notPermitted } from './access';
@@ -15,15 +15,15 @@ import { ALL_GRANTS, type Grants } from './rights/rights';
 export interface AdmissionOptions {
   readonly authentication: Authentication;
   readonly policy: PolicySource;
-  /** The file that the policy is from, if it is not the cluster's. */
+  /** The file that the policy comes from, if this node does not use the cluster's policy. */
   readonly policyFile?: string | undefined;
-  /** Whether callers can show who they are without an access key. */
+  /** Whether callers can authenticate without an access key, by a client certificate or an issuer's token. */
   readonly knowsCallers: boolean;
   readonly clock: Pick<Clock, 'monotonicMillis'>;
   readonly log: Pick<EventLog, 'warn'>;
 }
 
-/** For a node without any of it: whoever reaches it may do everything. */
+/** Returns the admission for a node without access control, where every caller may do everything. */
 export function openAdmission(options: Pick<AdmissionOptions, 'clock' | 'log'>): Admission {
   return new Admission({
     ...options,
@@ -42,23 +42,24 @@ export class Admission {
   }
 
   /**
-   * Checks a policy that is to be set for the cluster: an admin has to be able to change it again. Throws a PolicyError.
+   * Validates a new cluster policy. Throws a PolicyError if it is invalid, or if no admin would be able to change it
+   * again.
    *
    * @param hasKey whether the cluster has an access key with this name
    */
   checkPolicy(text: string, hasKey: (name: string) => boolean): void {
     const { knowsCallers, policyFile } = this.options;
     if (policyFile !== undefined) {
-      throw new PolicyError(`This node goes by its file ${policyFile} (--acl-policy-file); change that.`);
+      throw new PolicyError(`This node uses the policy in ${policyFile} (--acl-policy-file); edit that file instead.`);
     }
     if (text === '') return;
     const admins = Policy.parse(text).admins();
     if (admins.length === 0) {
-      throw new PolicyError('Nobody could change it again: it gives no one "admin" on *, as "p, NAME, *, admin" does.');
+      throw new PolicyError('This policy would lock out all admins: it gives no one "admin" on *, as "p, NAME, *, admin" does.');
     }
     if (knowsCallers || admins.some(hasKey)) return;
     throw new PolicyError(
-      `Nobody could change it again: it gives "admin" to ${admins.join(', ')}, and none of them has an access key. ` +
+      `This policy would lock out all admins: it gives "admin" to ${admins.join(', ')}, and none of them has an access key. ` +
         `Make one first: ledger token create ${admins[0]}.`,
     );
   }
@@ -76,8 +77,9 @@ export class Admission {
   }
 
   /**
-   * @param call as CALL_RIGHTS names it
-   * @returns what the caller may do. Throws or rejects with a RefusedError.
+   * Authenticates and authorizes a call.
+   * @param call the call's key in CALL_PERMISSIONS
+   * @returns the caller's permissions. Throws or rejects with a RefusedError.
    */
   admit(call: string, credentials: Credentials): Access | Promise<Access> {
     const right = Object.hasOwn(CALL_RIGHTS, call) ? CALL_RIGHTS[call] : undefined;
@@ -85,7 +87,7 @@ export class Admission {
       throw new RefusedError(
         'PERMISSION_DENIED',
         'NOT_PERMITTED',
-        `Nobody is permitted to call ${call}: it has no right.`,
+        `Nobody is permitted to call ${call}: no permission is defined for it.`,
       );
     }
     const refuse = (error: unknown): never => {
@@ -102,7 +104,7 @@ export class Admission {
     }
   }
 
-  /** Until this node knows the cluster's policy and access keys, it cannot tell who may do what, and refuses. */
+  /** Waits until this node knows the cluster's policy and access keys, since it cannot authorize a call before that. */
   private admitWhenSettled(call: string, right: CallRight, credentials: Credentials): Access | Promise<Access> {
     const { authentication, policy, policyFile } = this.options;
     const authenticate = (): Access | Promise<Access> => {
@@ -111,7 +113,8 @@ export class Admission {
         ? authenticated.then((result) => this.enter(call, right, result))
         : this.enter(call, right, authenticated);
     };
-    // No policy can forbid these calls, so an operator with a certificate can see why a node does not catch up.
+    // These calls don't depend on the cluster's policy, so they skip the wait. An operator with a certificate can then
+    // still find out why a node does not catch up.
     const needsNoPolicy = right.needs === 'credentials' || policyFile !== undefined;
     const isCertified = credentials.authorization === undefined && credentials.connection.by === 'certificate';
     const settled = needsNoPolicy && isCertified ? undefined : policy.settle();
@@ -120,7 +123,7 @@ export class Admission {
 
   private enter(call: string, right: CallRight, { caller, renew }: Authenticated): Access {
     const { policy } = this.options;
-    // The rescue key also works while the policy cannot be used.
+    // The rescue key works even while the policy is unusable.
     const isRescue = caller === RESCUE_CALLER;
     const grants = (): Grants => (isRescue ? RESCUE_GRANTS : (policy.rights()?.ofCaller(caller) ?? ALL_GRANTS));
     const check = (): void => (right.needs === 'credentials' ? undefined : checkCall(right, caller, grants()));
@@ -150,7 +153,7 @@ export class Admission {
   }
 }
 
-/** Whether the call changes nothing. */
+/** Whether the call is read-only. */
 function isRead(right: CallRight): boolean {
   return !('actions' in right) || right.actions.every((action) => action === 'read' || action === 'consume');
 }
@@ -161,7 +164,7 @@ function checkCall(right: CallRight, caller: Caller, grants: Grants): void {
       if (!grants.allows(action, EVERYTHING)) throw notPermitted(caller, action, EVERYTHING);
     }
   }
-  // Which objects the request names is checked by whoever serves the call.
+  // The call's handler checks the specific objects. Here the caller only needs one of the actions on some object.
   const [first, ...others] = right.needs === 'objects' ? right.actions : [];
   if (first === undefined || grants.allowsAny(first) || others.some((action) => grants.allowsAny(action))) return;
   throw notPermitted(caller, first, EVERYTHING);

@@ -1,11 +1,14 @@
 import { BlockList, isIP } from 'node:net';
 
-/** Where this node may send requests that a caller has asked for, as the operator has said. */
+/** The operator's rules for where this node may send requests on behalf of a caller. */
 export interface TargetRules {
-  /** Host names in lower case, whatever their address. `*.example.com` stands for all below it that have a public address. */
+  /**
+   * Lower-case host names that are allowed regardless of their address. `*.example.com` matches every subdomain that
+   * has a public address.
+   */
   readonly names: readonly string[];
   readonly networks: readonly { readonly address: string; readonly prefix: number }[];
-  /** Every host with a public address. */
+  /** Whether every host with a public address is allowed. */
   readonly isPublicAllowed: boolean;
 }
 
@@ -41,7 +44,10 @@ for (const [address, prefix] of TUNNELS) tunnels.addSubnet(address, prefix, 'ipv
 const global = new BlockList();
 global.addSubnet('2000::', 3, 'ipv6');
 
-/** A guard against requests to places that the operator did not mean, such as services inside the network. */
+/**
+ * Guards against server-side request forgery: requests to targets that the operator did not allow, such as internal
+ * services.
+ */
 export class AllowedTargets {
   private readonly networks = new BlockList();
 
@@ -49,7 +55,7 @@ export class AllowedTargets {
     for (const { address, prefix } of rules.networks) this.networks.addSubnet(address, prefix, familyOf(address));
   }
 
-  /** Whether requests to this host may be possible. What counts in the end is `allows`, with its address. */
+  /** A preliminary check by host name alone. The final decision is made by `allows`, once the address is resolved. */
   mayAllow(host: string): boolean {
     const { names, networks, isPublicAllowed } = this.rules;
     if (isIP(host) !== 0) return this.allows(host, host);
@@ -57,8 +63,8 @@ export class AllowedTargets {
   }
 
   /**
-   * @param host name in lower case, or an address without brackets
-   * @param address that the request would go to
+   * @param host a lower-case host name, or an address without brackets
+   * @param address the resolved address that the request would go to
    */
   allows(host: string, address: string): boolean {
     const { names, isPublicAllowed } = this.rules;

@@ -1,4 +1,4 @@
-/** Finds out who is asking from what a call carries. */
+/** Identifies the caller from the credentials of a call. */
 import { type AccessKeys } from './access-keys';
 import { type Caller, NOBODY } from './caller';
 import { type ConnectionCaller } from './connection-caller';
@@ -6,46 +6,49 @@ import { type IssuerTokens } from './issuer-tokens';
 import { RefusedError } from './refused';
 
 export interface Credentials {
-  /** Whom the connection's certificate names. */
+  /** The caller according to the connection's client certificate. */
   readonly connection: ConnectionCaller;
-  /** The header `Authorization`, if there is one. */
+  /** The `Authorization` header, if there is one. */
   readonly authorization: string | undefined;
 }
 
 export interface Authenticated {
   readonly caller: Caller;
-  /** Throws a RefusedError once the credentials count no longer. */
+  /** Throws a RefusedError once the credentials are no longer valid. */
   readonly renew: () => unknown;
 }
 
 export interface AuthenticationOptions {
   readonly tokens?: IssuerTokens | undefined;
   readonly keys?: AccessKeys | undefined;
-  /** Whether this server takes TLS only. */
+  /** Whether this server accepts only TLS connections. */
   readonly tls: boolean;
-  /** Whether a call needs credentials. If not, those that mean nothing here are ignored. */
+  /** Whether a call needs credentials. If not, unknown access keys are ignored. */
   readonly isRequired: () => boolean;
 }
 
 const BEARER = /^Bearer +([\w.~+/-]+=*) *$/i;
-/** Three parts of base64url. */
+/** A JWT consists of three base64url parts. */
 const JWT = /^[\w-]+\.[\w-]+\.[\w-]*$/;
 
 export class Authentication {
   constructor(private readonly options: AuthenticationOptions) {}
 
-  /** Throws for a connection over which nothing is answered. */
+  /** Throws a RefusedError for an unencrypted connection to a server that requires TLS. */
   checkConnection({ encrypted }: ConnectionCaller): void {
     if (encrypted || !this.options.tls) return;
     const message =
-      'This server takes TLS only. Give the client its authority: ledger --ca FILE, or https and curl --cacert FILE.';
+      'This server requires TLS. Give the client the CA certificate: ledger --ca FILE, or https and curl --cacert FILE.';
     throw new RefusedError('UNAUTHENTICATED', 'TLS_REQUIRED', message);
   }
 
-  /** A bearer token counts before the certificate: a proxy with a certificate passes on whose call it is. */
+  /**
+   * A bearer token takes precedence over the certificate, so that a proxy with its own certificate can forward the
+   * caller's identity.
+   */
   authenticate({ authorization, connection }: Credentials): Authenticated | Promise<Authenticated> {
     const token = authorization === undefined ? undefined : BEARER.exec(authorization)?.[1];
-    // Other schemes are meant for a proxy in between.
+    // Authorization schemes other than Bearer are ignored, because they are meant for an intermediate proxy.
     if (token === undefined) {
       const { by, subject } = connection;
       const renew = (): void => this.demandCredentials(connection);

@@ -3,11 +3,11 @@ import { webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
 
-/** Every client accepts these; some refuse Ed25519 certificates of servers. */
+/** Every client accepts P-256 keys, whereas some refuse Ed25519 server certificates. */
 const KEYS = { name: 'ECDSA', namedCurve: 'P-256' };
 const SIGNATURE = { name: 'ECDSA', hash: 'SHA-256' };
 const DAY_MS = 86_400_000;
-/** Clocks of other machines may be behind this one. */
+/** Certificates are backdated, because the clocks of other machines may be behind this one. */
 const BACKDATED_MS = 3_600_000;
 const SERIAL_BYTES = 16;
 
@@ -19,16 +19,16 @@ export interface KeyPair {
 
 export interface CertificateRequest {
   readonly commonName: string;
-  /** What its holder may do in a TLS connection. */
+  /** The extended key usages: the roles that the holder may take in a TLS connection. */
   readonly uses: readonly ('serverAuth' | 'clientAuth')[];
   /** Host names and IP addresses. */
   readonly hosts?: readonly string[];
   readonly days: number;
-  /** Milliseconds since the Unix epoch; default: now. */
+  /** Start of the validity period, in milliseconds since the Unix epoch. Defaults to now. */
   readonly from?: number;
 }
 
-/** A certificate authority. It signs with a key of its own, and nothing else. */
+/** A certificate authority that signs certificates with its own key. */
 export class Authority {
   private constructor(
     readonly pair: KeyPair,
@@ -56,7 +56,7 @@ export class Authority {
     return new Authority({ cert: pem(certificate), key: await privatePem(keys) }, certificate, keys.privateKey);
   }
 
-  /** Throws if the two are damaged. */
+  /** Throws if the certificate or the key is malformed. */
   static async load(pair: KeyPair): Promise<Authority> {
     const der = x509.PemConverter.decodeFirst(pair.key);
     const key = await webcrypto.subtle.importKey('pkcs8', der, KEYS, true, ['sign']);
@@ -71,7 +71,7 @@ export class Authority {
       {
         serialNumber: newSerial(),
         subject: nameOf(commonName),
-        // Byte for byte: Go does not find an authority whose name is encoded in another way.
+        // Copy the name byte for byte, because Go does not find an issuer whose name is encoded differently.
         issuer: this.certificate.subjectName,
         ...validity(days, from),
         signingAlgorithm: SIGNATURE,
@@ -106,7 +106,7 @@ function newKeys(): Promise<webcrypto.CryptoKeyPair> {
 
 function newSerial(): string {
   const bytes = webcrypto.getRandomValues(new Uint8Array(SERIAL_BYTES));
-  // Positive and of full length in DER.
+  // Make the serial number positive and of full length in DER.
   bytes[0] = (bytes[0]! & 0x3f) | 0x40;
   return Buffer.from(bytes).toString('hex');
 }

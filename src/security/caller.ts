@@ -1,11 +1,11 @@
-/** Who is asking, as the door that took the call has authenticated it. */
+/** The identity of a caller, as authenticated by the server that received the call. */
 export interface Caller {
   /** The common name or URI of a certificate, the name of an access key, or the subject of a JWT; empty without credentials. */
   readonly subject: string;
   readonly by: 'certificate' | 'key' | 'jwt' | 'none';
-  /** What the roles claim of a JWT lists. */
+  /** The roles listed in the roles claim of a JWT. */
   readonly roles?: readonly string[];
 }
 
-/** Somebody without credentials. */
+/** A caller without credentials. */
 export const NOBODY: Caller = { subject: '', by: 'none' };

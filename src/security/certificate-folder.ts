@@ -6,12 +6,12 @@ import { Authority, type KeyPair } from './authority';
 
 const AUTHORITY_DAYS = 3_650;
 const GOSSIP_KEY_BYTES = 32;
-/** Every node can be asked on its own machine. */
+/** Every server certificate includes these names, so that a node can be reached from its own machine. */
 const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
 
 export interface NodeFiles {
   readonly folder: string;
-  /** By the name of the flag that takes them, without dashes. */
+  /** File paths, keyed by the name of the flag that takes them, without the leading dashes. */
   readonly flags: Readonly<Record<string, string>>;
 }
 
@@ -23,8 +23,9 @@ export interface ClientFiles {
 }
 
 /**
- * A folder with the authorities of one cluster and what they have signed. Clients and nodes have an authority each, so that a key of
- * a client is worth nothing among nodes. What a machine needs lies in a folder of its own, which can be copied there.
+ * A folder with the certificate authorities of one cluster and the certificates that they have issued. Clients and
+ * nodes have separate authorities, so that a client's key cannot authenticate a node. The files that one machine needs
+ * are in a subfolder that can be copied to that machine.
  */
 export class CertificateFolder {
   private constructor(
@@ -43,8 +44,8 @@ export class CertificateFolder {
   }
 
   /**
-   * Makes the certificates of a node, or replaces them. `hosts` are the names and addresses by which clients reach it, besides
-   * loopback; empty: those that its last certificate had.
+   * Creates or replaces the certificates of a node. `hosts` are the names and addresses, besides loopback, by which
+   * clients reach it. If the list is empty, the hosts of its previous certificate are kept.
    */
   async addNode(name: string, hosts: readonly string[], days: number): Promise<NodeFiles> {
     const folder = join(this.path, 'nodes', name);
@@ -73,7 +74,7 @@ export class CertificateFolder {
     };
   }
 
-  /** Makes the certificate of a client, or replaces it. */
+  /** Creates or replaces the certificate of a client. */
   async addClient(name: string, days: number): Promise<ClientFiles> {
     const folder = join(this.path, 'clients', name);
     await mkdir(folder, { recursive: true, mode: 0o700 });
@@ -97,13 +98,13 @@ async function authority(path: string, name: string): Promise<Authority> {
   return made;
 }
 
-/** The key first: whoever sees the new certificate finds its key. */
+/** Writes the key first, so that a process that sees the new certificate also finds its key. */
 async function savePair(path: string, { cert, key }: KeyPair): Promise<void> {
   await save(`${path}.key`, key);
   await save(`${path}.crt`, cert);
 }
 
-/** Nobody else may read it, and nobody ever sees half of it. */
+/** Writes a file atomically, readable only by its owner. */
 async function save(path: string, content: string): Promise<void> {
   await writeFile(`${path}.new`, content, { mode: 0o600 });
   await rename(`${path}.new`, path);

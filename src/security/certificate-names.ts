@@ -1,11 +1,13 @@
 import type { PeerCertificate } from 'node:tls';
 
-/** A name of a key or a common name, such as `shop:till`, must not pass for a URI. */
+/**
+ * The pattern is strict so that an access key name or a common name, such as `shop:till`, is not mistaken for a URI.
+ */
 const URI = /^(?:[a-z][a-z0-9+.-]*:\/\/|urn:)[!-~]+$/i;
 
-/** Undefined if the subject has no common name, or several. */
+/** Returns undefined unless the subject has exactly one common name. */
 export function commonNameOf(certificate: PeerCertificate): string | undefined {
-  // With several common names, Node.js returns a list; without a subject, nothing.
+  // Node.js returns an array if there are several common names, and omits `subject` if the certificate has none.
   const name: unknown = (certificate as Partial<PeerCertificate>).subject?.CN;
   return typeof name === 'string' && name !== '' ? name : undefined;
 }
@@ -21,8 +23,9 @@ export function uriOf({ subjectaltname = '' }: PeerCertificate): string | undefi
 }
 
 /**
- * Whether the certificate names this node, by its common name or by a URI that ends in `/NODE`. An authority for URIs usually
- * signs for many services, so the rest of the URI must be the same as in the certificate of the node that asks.
+ * Whether the certificate identifies the given node, by its common name or by a URI that ends in `/NODE`. An authority
+ * that issues URIs usually signs for many services, so the rest of the URI must be the same as in this node's own
+ * certificate.
  */
 export function namesNode(certificate: PeerCertificate, nodeName: string, own: PeerCertificate): boolean {
   if (commonNameOf(certificate) === nodeName) return true;

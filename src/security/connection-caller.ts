@@ -5,18 +5,18 @@ import { NOBODY, type Caller } from './caller';
 import { commonNameOf, uriOf } from './certificate-names';
 import { describeTlsError } from './tls-errors';
 
-/** What a connection says about whoever opened it. */
+/** The caller's identity as far as the connection itself establishes it. */
 export interface ConnectionCaller extends Caller {
   readonly encrypted: boolean;
-  /** Why the certificate that was shown does not count; undefined for a valid one and for none. */
+  /** Why the client's certificate was not accepted. Undefined if it is valid or the client presented none. */
   readonly fault?: string;
 }
 
-/** The caller that the certificate of a connection names. Call it once the TLS handshake is done. */
+/** Returns the caller that a connection's client certificate identifies. Call it after the TLS handshake. */
 export function callerOfCertificate(socket: Duplex): ConnectionCaller {
   if (!(socket instanceof TLSSocket)) return { ...NOBODY, encrypted: false };
   const certificate = socket.getPeerCertificate();
-  // Node.js returns an empty object if there is none.
+  // Node.js returns an empty object if the client presented no certificate.
   if (Object.keys(certificate).length === 0) return { ...NOBODY, encrypted: true };
   if (!socket.authorized) {
     const fault = describeTlsError(socket.authorizationError);

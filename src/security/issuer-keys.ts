@@ -1,4 +1,6 @@
-/** The public keys of an OpenID Connect issuer: from a file, from a URL, or from where its discovery document points. */
+/**
+ * The public keys of an OpenID Connect issuer, read from a file, from a URL, or from the URL in its discovery document.
+ */
 import { readFile, stat } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import { createLocalJWKSet, type JSONWebKeySet } from 'jose';
@@ -8,13 +10,16 @@ import { isUrl } from './issuer-options';
 
 export type KeySet = ReturnType<typeof createLocalJWKSet>;
 
-/** The same object stands for the same keys. The methods reject if the keys cannot be read. */
+/**
+ * A source of issuer keys. It returns the same KeySet object as long as the keys are unchanged. The methods reject if
+ * the keys cannot be read.
+ */
 export interface IssuerKeys {
-  /** The keys that were read last. */
+  /** The most recently read keys. */
   readonly cached: KeySet | undefined;
-  /** The keys to check a token with. */
+  /** Returns the keys with which to verify a token. */
   current(): Promise<KeySet>;
-  /** Asks the source again, for a token that none of the current keys has signed. */
+  /** Reads the keys from the source again. Used when none of the current keys verifies a token. */
   reload(): Promise<KeySet>;
 }
 
@@ -22,10 +27,10 @@ const FETCH_TIMEOUT_MS = 5_000;
 const MAX_DOCUMENT_BYTES = 1 << 20;
 /** After this time the keys are fetched again, since the issuer may have withdrawn one. */
 const MAX_KEYS_AGE_MS = 300_000;
-/** Any caller can cause a fetch with a forged token, so fetches keep this distance. */
+/** Any caller can trigger a fetch with a forged token, so fetches are at least this far apart. */
 const MIN_FETCH_INTERVAL_MS = 1_000;
 
-/** Read again when the file has changed. */
+/** Keys from a file, which is read again when it has changed. */
 export class FileKeys implements IssuerKeys {
   cached: KeySet | undefined;
   private changedAt = NaN;
@@ -47,14 +52,14 @@ export class FileKeys implements IssuerKeys {
 
 export interface RemoteKeysOptions {
   readonly issuer: string;
-  /** Undefined: the discovery document of the issuer names it. */
+  /** The URL of the key set. If undefined, it is taken from the issuer's discovery document. */
   readonly url: string | undefined;
   readonly log: Pick<EventLog, 'info' | 'warn'> | undefined;
   /** A monotonic clock, in milliseconds. */
   readonly now: () => number;
 }
 
-/** Keeps the last keys for as long as the issuer is out of reach. */
+/** Keys fetched over HTTP. The last keys stay in use for as long as the issuer is unreachable. */
 export class RemoteKeys implements IssuerKeys {
   cached: KeySet | undefined;
   private text = '';
@@ -118,7 +123,7 @@ export class RemoteKeys implements IssuerKeys {
   }
 }
 
-/** OpenID Connect Discovery 1.0, section 4. */
+/** Finds the URL of the key set, as specified in OpenID Connect Discovery 1.0, section 4. */
 async function discoverKeysUrl(issuer: string): Promise<string> {
   const url = `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`;
   const { issuer: named, jwks_uri: keys } = (JSON.parse(await fetchText(url)) ?? {}) as Record<string, unknown>;
@@ -140,7 +145,7 @@ async function fetchText(url: string): Promise<string> {
     });
     return await bodyOf(response);
   } catch (error) {
-    // `fetch` says only "fetch failed", and has the reason as its cause.
+    // The message of a `fetch` error is only "fetch failed". The actual reason is in its `cause`.
     throw new Error(`${origin}${pathname}: ${errorText((error as Error).cause ?? error)}`, { cause: error });
   }
 }

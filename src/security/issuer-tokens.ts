@@ -1,4 +1,4 @@
-/** Tokens of an OpenID Connect issuer: JWTs that are checked with its published keys. */
+/** Verifies access tokens of an OpenID Connect issuer: JWTs that are checked against its published keys. */
 import { createHash } from 'node:crypto';
 import { errors, type JWTPayload, jwtVerify, type JWTVerifyOptions } from 'jose';
 import { type EventLog } from '../platform/environment';
@@ -24,11 +24,14 @@ interface KnownToken {
   readonly until: number;
 }
 
-/** Signatures by private keys only: whoever can check a token must not be able to make one. */
+/** Only asymmetric algorithms are allowed, so that the key that verifies a token cannot be used to forge one. */
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA'];
-/** Clocks of the issuer and of this node may differ by so many seconds. */
+/** Allowed difference between the clocks of the issuer and this node. */
 const CLOCK_TOLERANCE = 10;
-/** Checking a signature takes 0.2 ms. It is done again after a while, since the issuer may have withdrawn its key. */
+/**
+ * How long a verified token is cached. Verifying a signature takes 0.2 ms, and is repeated periodically because the
+ * issuer may have withdrawn its key.
+ */
 const REMEMBERED_MS = 60_000;
 const MAX_REMEMBERED = 4096;
 const MAX_ROLES = 1_000;
@@ -51,20 +54,23 @@ export class IssuerTokens {
     this.requirements = { issuer, audience, algorithms: ALGORITHMS, clockTolerance: CLOCK_TOLERANCE, requiredClaims };
   }
 
-  /** Rejects if the keys are in a file that cannot be used. Other keys are fetched in the background. */
+  /**
+   * Checks the keys at startup. Rejects if they come from a file that is unusable. Remote keys are fetched in the
+   * background.
+   */
   async check(): Promise<void> {
     if (this.keys instanceof FileKeys) await this.keys.current();
-    // A failure is logged, and the first token causes another attempt.
+    // A failure is logged, and the first token triggers another attempt.
     else void this.keys.current().catch(() => undefined);
   }
 
-  /** What was found of the same token before, if it still counts. */
+  /** Returns the cached result of verifying this token, if that result is still valid. */
   remembered(token: string): TokenHolder | undefined {
     const known = this.known.get(digestOf(token));
     return known && known.until > Date.now() && known.keys === this.keys.cached ? known.holder : undefined;
   }
 
-  /** Rejects with a RefusedError. */
+  /** Verifies a token and caches the result. Rejects with a RefusedError. */
   async verify(token: string): Promise<TokenHolder> {
     const { payload, keys } = await this.verifyWithNewestKeys(token).catch((error: unknown) => {
       throw refusalOf(error);
@@ -88,7 +94,7 @@ export class IssuerTokens {
     try {
       return await this.verifyWith(keys, token);
     } catch (error) {
-      // A new key may have a new id, the id of the old key, or none.
+      // Reload the keys after either error, because a rotated key may have a new id, the id of the old key, or no id.
       const isUnknownKey = error instanceof errors.JWKSNoMatchingKey;
       if (!isUnknownKey && !(error instanceof errors.JWSSignatureVerificationFailed)) throw error;
       const newest = await this.keys.reload().catch((outage: unknown) => {
@@ -119,7 +125,8 @@ export class IssuerTokens {
 
 function rolesIn(payload: JWTPayload, claim: string): readonly string[] {
   const value = claimAt(payload, claim) ?? [];
-  // Only scopes are separated by spaces (RFC 8693, section 4.2). The name of a group may contain some.
+  // Only scopes are separated by spaces (RFC 8693, section 4.2). In other claims, a single role name may contain
+  // spaces.
   const roles = typeof value !== 'string' ? value : claim === 'scope' || claim === 'scp' ? value.split(' ') : [value];
   if (!Array.isArray(roles) || !roles.every((role): role is string => typeof role === 'string')) {
     throw invalidToken(`its claim "${claim}" is neither a string nor a list of strings`);
@@ -128,7 +135,10 @@ function rolesIn(payload: JWTPayload, claim: string): readonly string[] {
   return roles;
 }
 
-/** Dots lead into objects, as in `realm_access.roles`, but may also be part of a name, as in `https://example.com/roles`. */
+/**
+ * Looks up a claim. A dot can select a nested field, as in `realm_access.roles`, or be part of a name, as in
+ * `https://example.com/roles`.
+ */
 function claimAt(claims: unknown, path: string): unknown {
   if (typeof claims !== 'object' || claims === null) return undefined;
   const entries: [string, unknown][] = Object.entries(claims);
@@ -150,7 +160,7 @@ function refusalOf(error: unknown): RefusedError {
     return invalidToken(`its claim "${error.claim}" is not what this node expects`, error);
   }
   if (error instanceof errors.JWKSNoMatchingKey)
-    return invalidToken('the issuer has no key that it is signed with', error);
+    return invalidToken('it is not signed with any key of the issuer', error);
   const isOfToken =
     error instanceof errors.JWTInvalid ||
     error instanceof errors.JWSInvalid ||

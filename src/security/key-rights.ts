@@ -1,8 +1,9 @@
 import { statSync } from 'node:fs';
 
 /**
- * The mode of a private key that others can read, such as `0644`; undefined if it is safe. This is the rule of ssh: it only counts
- * for a user's own file, since keys that a system hands out have rights of its own. Throws if there is no such file.
+ * Returns the mode of a private key file that other users can access, such as `0644`, or undefined if the file is safe.
+ * As in ssh, the rule applies only to files that the current user owns, since keys that a system provides have their
+ * own permissions. Throws if the file does not exist.
  */
 export function openKeyMode(file: string): string | undefined {
   const { mode, uid } = statSync(file);

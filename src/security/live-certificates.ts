@@ -15,17 +15,20 @@ export interface LiveCertificatesOptions {
   readonly now: () => number;
 }
 
-/** When the certificates of a file end, by the one that ends first. */
+/** The earliest expiry time of the certificates in a file. */
 export interface CertificateEnd {
   readonly file: string;
   /** Milliseconds since the Unix epoch. */
   readonly endsAt: number;
 }
 
-/** The certificates of one use, as their files have them. Files that cannot be used change nothing. */
+/**
+ * The server or peer certificates, reloaded when their files change. If the new files are unusable, the old
+ * certificates stay in use.
+ */
 export class LiveCertificates {
   private readonly followers: ((material: TlsMaterial) => void)[] = [];
-  /** A fault that was seen once may be a file that is being written. */
+  /** An error seen only once. It is not logged yet, because the file may still be in the middle of being written. */
   private suspected = '';
   private told = '';
   private warnedOn = -1;
@@ -55,16 +58,16 @@ export class LiveCertificates {
     return this.current;
   }
 
-  /** Called with every later material. */
+  /** Registers a listener that is called whenever the certificates are replaced. */
   follow(follower: (material: TlsMaterial) => void): void {
     this.followers.push(follower);
   }
 
-  /** Looks at the files, and takes what has changed. Never rejects. */
+  /** Reads the files again and applies any changes. Never rejects. */
   async refresh(): Promise<void> {
     const { events, files, now, use } = this.options;
     this.warnOfEnds();
-    // An intermediate authority stays trusted until the TLS options are made again.
+    // An expired intermediate authority stays trusted until the TLS options are rebuilt, so force a rebuild.
     if (now() >= this.nextAuthorityExpiry) this.use({ ...this.current });
     let material: TlsMaterial;
     try {
@@ -78,7 +81,7 @@ export class LiveCertificates {
     this.settle();
     this.use(material);
     const ends = new X509Certificate(this.current.cert).validTo;
-    events.info({ file: files.cert, ends }, `took new ${use} certificates; connections that are open go on`);
+    events.info({ file: files.cert, ends }, `loaded new ${use} certificates; open connections are not affected`);
     this.warnedOn = -1;
     this.warnOfEnds();
   }
@@ -117,10 +120,10 @@ export class LiveCertificates {
       return;
     }
     this.told = message;
-    this.options.events.warn({}, `new certificates are not taken, the old ones stay in use: ${message}`);
+    this.options.events.warn({}, `could not load the new certificates, so the old ones stay in use: ${message}`);
   }
 
-  /** Once a day. */
+  /** Warns about certificates that have expired or will expire soon, at most once a day. */
   private warnOfEnds(): void {
     const now = this.options.now();
     const today = Math.floor(now / DAY_MS);
@@ -132,7 +135,7 @@ export class LiveCertificates {
       const when = endsAt <= now ? 'has expired' : `expires in ${days} days`;
       this.options.events.warn(
         { file, ends: new Date(endsAt).toISOString() },
-        `a certificate ${when}: replace the file; the node takes it without a restart`,
+        `a certificate ${when}: replace the file; the node loads it without a restart`,
       );
     }
   }

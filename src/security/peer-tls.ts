@@ -5,8 +5,9 @@ import { describeTlsError, isCertificateError } from './tls-errors';
 import { tlsOptionsOf, whyNotPeer, type TlsMaterial } from './tls-material';
 
 /**
- * The dialer's side of TLS between nodes. Resolves after the handshake, when the other end has shown a certificate of the peers'
- * authority. Whether it names the right node is for `admitPeer`, once the peer has said its name.
+ * The dialing side of TLS between nodes. Resolves after the handshake, once the other end has presented a certificate
+ * from the peer authority. `admitPeer` checks later, when the peer has sent its name, whether the certificate belongs
+ * to that node.
  */
 export function securePeer(socket: Duplex, material: TlsMaterial): Promise<Duplex> {
   return new Promise((resolve, reject) => {
@@ -14,7 +15,8 @@ export function securePeer(socket: Duplex, material: TlsMaterial): Promise<Duple
       ...tlsOptionsOf(material),
       socket,
       minVersion: 'TLSv1.3',
-      // The certificate names a node, and the address is only where gossip saw it last.
+      // Skip the host name check: the certificate identifies a node, and the address is only where gossip last saw that
+      // node.
       checkServerIdentity: () => undefined,
     });
     secured.once('secureConnect', () => resolve(secured));
@@ -28,7 +30,7 @@ function explain(error: Error): string {
   return `no TLS with the peer: ${error.message}. It may run without --peer-tls-cert-file`;
 }
 
-/** Whether the connection comes from the node that the peer says it is. */
+/** Admits a peer if its certificate proves that it is the node it claims to be. */
 export function admitPeer(nodeName: string, connection: Duplex): Admission {
   const refused = (reason: string): Admission => ({ ok: false, reason });
   if (!(connection instanceof TLSSocket)) {
@@ -37,7 +39,7 @@ export function admitPeer(nodeName: string, connection: Duplex): Admission {
     );
   }
   const certificate = connection.getPeerCertificate();
-  if (Object.keys(certificate).length === 0) return refused(`"${nodeName}" has shown no certificate`);
+  if (Object.keys(certificate).length === 0) return refused(`"${nodeName}" presented no certificate`);
   const why = connection.authorized
     ? whyNotPeer(certificate, nodeName, connection.getCertificate() as PeerCertificate)
     : describeTlsError(connection.authorizationError);

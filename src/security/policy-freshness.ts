@@ -4,7 +4,7 @@
 export interface AccessState {
   /** Returns a value whose identity changes when a snapshot replaces the applied state. */
   identity(): object;
-  /** Whether the state has caught up already without being asked to, as it does after the start. */
+  /** Whether the state has already caught up on its own, as it does after startup. */
   hasCaughtUp(): boolean;
   /** Whether the applied state has a policy or an access key, or callers can authenticate without either. */
   isSecured(): boolean;
@@ -16,7 +16,7 @@ export interface AccessState {
 
 /** How long a call waits for a node that has just started or joined. */
 const CATCH_UP_TIMEOUT_MS = 4_000;
-/** A follower of a cluster without any access control asks its leader this often while it takes writes. */
+/** In a cluster without access control, a follower that accepts writes checks with its leader at most this often. */
 const UNSECURED_LEASE_MS = 1_000;
 
 export class PolicyFreshness {
@@ -28,13 +28,13 @@ export class PolicyFreshness {
   /** The confirmation that the newest write is waiting for. */
   private last: Promise<void> | undefined;
 
-  /** @param now milliseconds on a clock that only goes forward */
+  /** @param now a monotonic clock, in milliseconds */
   constructor(
     private readonly state: AccessState,
     private readonly now: () => number,
   ) {}
 
-  /** See PolicySource.settle. */
+  /** See PolicySource.ensureCaughtUp. */
   settle(): Promise<void> | undefined {
     const identity = this.state.identity();
     if (this.caughtUp.has(identity)) return undefined;

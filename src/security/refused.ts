@@ -1,16 +1,17 @@
 /**
- * UNAUTHENTICATED: nobody knows who is asking. PERMISSION_DENIED: that one may not. UNAVAILABLE: credentials cannot be checked
- * now.
+ * - UNAUTHENTICATED: the caller's identity is unknown.
+ * - PERMISSION_DENIED: the caller lacks a permission.
+ * - UNAVAILABLE: the credentials or permissions cannot be checked right now.
  */
 export type RefusalCode = 'UNAUTHENTICATED' | 'PERMISSION_DENIED' | 'UNAVAILABLE';
 
-/** A call that is refused for who is asking. */
+/** A call was refused by authentication or authorization. */
 export class RefusedError extends Error {
   override readonly name = 'RefusedError';
 
   constructor(
     readonly code: RefusalCode,
-    /** UPPER_SNAKE and stable. */
+    /** A stable identifier in UPPER_SNAKE_CASE. */
     readonly reason: string,
     message: string,
     options?: ErrorOptions,

@@ -20,7 +20,7 @@ export const RESCUE_GRANTS: Grants = {
   remembered: () => false,
 };
 
-/** The characters that a bearer token may have. */
+/** A valid rescue key consists of the characters that are allowed in a bearer token. */
 const KEY = /^[\w.~+/-]{32,256}=*$/;
 const BAD_USAGE = 2;
 

@@ -12,25 +12,29 @@ const DEFAULT_HANDSHAKE_MS = 10_000;
 const DEFAULT_MAX_HANDSHAKES = 512;
 
 export interface TlsAcceptorOptions {
-  /** New connections get the newest ones. */
+  /** New connections always use the latest certificates. */
   readonly certificates: LiveCertificates;
-  /** Protocols of the application (ALPN), the preferred one first. */
+  /** Application protocols (ALPN), in order of preference. */
   readonly protocols?: string[];
-  /** Takes the connection. It is a `TLSSocket`, or the plain socket if the other end does not begin with TLS. */
+  /** Receives the connection: a `TLSSocket`, or the plain socket if the client does not start with a TLS handshake. */
   readonly onConnection: (socket: Socket) => void;
-  /** Time limit for a handshake, milliseconds. */
+  /** Handshake timeout in milliseconds. */
   readonly handshakeMs?: number;
-  /** Handshakes at a time. Beyond, the oldest is given up. */
+  /** Maximum number of concurrent handshakes. At the limit, the oldest is aborted. */
   readonly maxHandshakes?: number;
 }
 
 /**
- * The server's side of TLS on connections that others have accepted. A certificate that is not valid does not end the handshake,
- * and neither does a client without TLS: the door refuses both in its own protocol, so that the caller reads the reason.
+ * The server side of TLS, for connections that were accepted elsewhere. Neither an invalid certificate nor a client
+ * without TLS closes the connection here. The API server refuses both in its own protocol, so that the caller can read
+ * the reason.
  */
 export class TlsAcceptor {
   private readonly server: Server;
-  /** Sockets in the handshake by remote address, oldest first, each with what stops its timer. */
+  /**
+   * Sockets in the handshake, keyed by remote address, oldest first. `settle` cancels the timeout and removes the
+   * entry.
+   */
   private readonly pending = new Map<string, { readonly socket: Socket; readonly settle: () => void }>();
   private readonly complaints: LogAllowance;
 
@@ -58,7 +62,7 @@ export class TlsAcceptor {
     });
   }
 
-  /** Takes over a connection from which nothing has been read, or from which what was read has been put back. */
+  /** Takes over a connection. Any bytes that were already read from it must have been put back with `unshift`. */
   accept(socket: Socket): void {
     const remote = remoteOf(socket);
     if (this.pending.size >= (this.options.maxHandshakes ?? DEFAULT_MAX_HANDSHAKES)) this.dropOldest();
@@ -68,13 +72,13 @@ export class TlsAcceptor {
       if (this.pending.get(remote)?.socket === socket) this.pending.delete(remote);
     };
     this.pending.set(remote, { socket, settle });
-    // Until the connection has an owner, an error only means that it will get none.
+    // Ignore errors until the connection has an owner. A failed socket is simply never handed over.
     socket.on('error', () => undefined);
     socket.once('close', settle);
     this.begin(socket, settle, false);
   }
 
-  /** Gives up the handshakes that are under way. */
+  /** Aborts the handshakes that are in progress. */
   close(): void {
     for (const { socket } of this.pending.values()) socket.destroy();
   }
@@ -82,7 +86,7 @@ export class TlsAcceptor {
   private begin(socket: Socket, settle: () => void, readable: boolean): void {
     const first = socket.read() as Buffer | null;
     if (first === null || first.length === 0) {
-      // Readable without a byte: the other side has closed.
+      // A `readable` event without data means that the other side has closed the connection.
       if (readable) socket.destroy();
       else socket.once('readable', () => this.begin(socket, settle, true));
       return;
@@ -99,7 +103,7 @@ export class TlsAcceptor {
   private dropOldest(): void {
     const [oldest] = this.pending.values();
     if (oldest === undefined) return;
-    this.complaints.warn({}, `${this.pending.size} TLS handshakes are under way: gave up the oldest`);
+    this.complaints.warn({}, `${this.pending.size} TLS handshakes are in progress: gave up the oldest`);
     oldest.settle();
     oldest.socket.destroy();
   }

@@ -1,6 +1,6 @@
 const UNKNOWN_ISSUER = 'another authority signed it, or its intermediate certificate was not sent';
 
-/** What OpenSSL's codes mean for an operator. */
+/** Explanations of OpenSSL's error codes for operators. */
 const MEANINGS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'it has expired',
   CERT_NOT_YET_VALID: 'it is not valid yet',
@@ -14,7 +14,7 @@ const MEANINGS: Readonly<Record<string, string>> = {
   INVALID_PURPOSE: 'it was made for another use (extended key usage)',
 };
 
-/** A clause such as "it has expired". `error` is a code or an error with one. */
+/** Returns a clause such as "it has expired". `error` is an error code, or an Error that has one. */
 export function describeTlsError(error: unknown): string {
   const code = error instanceof Error ? ((error as NodeJS.ErrnoException).code ?? error.message) : String(error);
   return MEANINGS[code] ?? (error instanceof Error ? error.message : code);

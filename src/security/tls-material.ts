@@ -5,7 +5,10 @@ import { StartupError } from '../platform/startup-error';
 import { commonNameOf, namesNode, uriOf } from './certificate-names';
 import { certificatesIn, CLIENT_AUTH, isIssuedBy, SERVER_AUTH, withTrustAnchors } from './trust-anchors';
 
-/** What a triple of files is for. It is also the beginning of the flags: `--server-tls-cert-file`. */
+/**
+ * The purpose of a set of certificate, key and CA files. It is also the prefix of their flags, as in
+ * `--server-tls-cert-file`.
+ */
 export type TlsUse = 'server' | 'peer';
 
 export interface TlsFiles {
@@ -22,7 +25,7 @@ export interface TlsMaterial {
 }
 
 const MAX_FILE_BYTES = 1 << 20;
-/** Every connection to a peer needs them. */
+/** Caches the TLS options, because every connection to a peer needs them. */
 const TLS_OPTIONS = new WeakMap<TlsMaterial, TlsMaterial>();
 
 /** Certificates or a key that cannot be used. The message names the file and says what to do. */
@@ -32,7 +35,7 @@ export class TlsFileError extends StartupError {
   }
 }
 
-/** Reads the files of one use. Rejects with TlsFileError if one of them cannot be read. */
+/** Reads the server or peer files. Rejects with TlsFileError if one of them cannot be read. */
 export async function readTlsFiles(use: TlsUse, files: TlsFiles): Promise<TlsMaterial> {
   const read = async (part: keyof TlsFiles, file: string): Promise<Buffer> => {
     try {
@@ -67,7 +70,7 @@ export interface TlsExpectations {
   readonly now: number;
 }
 
-/** Throws TlsFileError if the material could not serve: damaged, expired, not fitting together, or of another node. */
+/** Throws TlsFileError if the material is unusable: malformed, expired, mismatched, or issued to another node. */
 export function checkTlsMaterial(material: TlsMaterial, expected: TlsExpectations): void {
   const { files, nodeName, now, use } = expected;
   const fail = (part: keyof TlsFiles, message: string): never => {
@@ -84,7 +87,7 @@ export function checkTlsMaterial(material: TlsMaterial, expected: TlsExpectation
   try {
     createSecureContext(material);
   } catch (error) {
-    fail('cert', `OpenSSL does not take it: ${(error as Error).message}`);
+    fail('cert', `OpenSSL rejects it: ${(error as Error).message}`);
   }
   if (material.ca === undefined) return;
   const authorities = parsed(material.ca, (why) => fail('ca', why));
@@ -99,7 +102,7 @@ export function checkTlsMaterial(material: TlsMaterial, expected: TlsExpectation
   const problem = whyNotPeer(own, nodeName, own);
   if (problem !== undefined) fail('cert', `${problem}. ${renew}`);
   if (!isSignedBy(leaf, chain.slice(1), authorities)) {
-    const advice = 'If an intermediate authority has, append its certificate to this file';
+    const advice = 'If an intermediate authority signed it, append its certificate to this file';
     fail('cert', `no authority in ${files.ca} has signed it, so the other nodes would refuse it. ${advice}`);
   }
   const isCurrent = (one: X509Certificate): boolean => Date.parse(one.validTo) > now;
@@ -126,14 +129,14 @@ function checkKey(leaf: X509Certificate, pem: Buffer, fail: (why: string) => nev
     return fail('there is no private key in PEM format in it; keys with a passphrase are not supported');
   }
   if (!leaf.checkPrivateKey(key))
-    fail('this key does not belong to the certificate. Give the two that were made together');
+    fail('this key does not belong to the certificate. Use the key and certificate that were generated together');
 }
 
 /**
- * Why a certificate does not make its holder the node of this name; undefined if it does. It must name the node, and allow the
- * holder to act as server and as client. A certificate for clients has only the second usage, so it is never accepted from a peer,
- * even if one authority signs both.
- * @param own the certificate of the node that asks
+ * Returns why a certificate does not authenticate its holder as the named node, or undefined if it does. The
+ * certificate must name the node and allow both server and client authentication. A client certificate allows only the
+ * latter, so it is never accepted from a peer, even if one authority signs both kinds.
+ * @param own this node's own certificate
  */
 export function whyNotPeer(certificate: PeerCertificate, nodeName: string, own: PeerCertificate): string | undefined {
   if (!namesNode(certificate, nodeName, own)) {
@@ -142,7 +145,7 @@ export function whyNotPeer(certificate: PeerCertificate, nodeName: string, own: 
     const rule = uri === undefined ? '' : ' (the URIs of nodes differ only in their last segment, which is the name)';
     return `it names "${name ?? uri ?? ''}", not the node "${nodeName}"${rule}`;
   }
-  // Node.js leaves this out if the certificate has none.
+  // Node.js omits this field if the certificate has no extended key usage.
   const usages = certificate.ext_key_usage;
   if (usages?.includes(SERVER_AUTH) === true && usages.includes(CLIENT_AUTH)) return undefined;
   return 'it is not for peers: its extended key usage must have both serverAuth and clientAuth';

@@ -25,8 +25,8 @@ export function isIssuedBy(child: X509Certificate, issuer: X509Certificate): boo
 }
 
 /**
- * A file of authorities for the TLS option `ca`, in which an intermediate authority is trusted without its root. Other
- * authorities below that root are not. Throws if a certificate is damaged.
+ * Converts a CA file for the TLS option `ca`, so that an intermediate authority is trusted without its root. Other
+ * authorities under that root are not trusted. Throws if a certificate is malformed.
  */
 export function withTrustAnchors(pem: Buffer): Buffer {
   const all = certificatesIn(pem);
@@ -52,7 +52,7 @@ function asTrustedCertificate(certificate: X509Certificate): string | undefined 
   return ['-----BEGIN TRUSTED CERTIFICATE-----', ...lines, '-----END TRUSTED CERTIFICATE-----'].join('\n');
 }
 
-/** For less than 128 bytes. */
+/** Encodes a DER sequence with a one-byte length, so the content must be shorter than 128 bytes. */
 function shortSequence(content: Buffer): Buffer {
   return Buffer.concat([Buffer.of(DER_SEQUENCE, content.length), content]);
 }

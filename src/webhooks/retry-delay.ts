@@ -1,16 +1,16 @@
-/** When a webhook's request is tried again. All times are in milliseconds. */
+/** Computes the delay before a webhook request is retried. All times are in milliseconds. */
 
 const MIN_BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 300_000;
-/** A mistake of the receiver must not stop a webhook for days. */
+/** `Retry-After` is capped, so that a receiver's mistake cannot stall a webhook for days. */
 const MAX_RETRY_AFTER_MS = 3_600_000;
 /** The part of a delay that is random, so that webhooks that failed together are not retried together. */
 const JITTER = 0.25;
 
 /**
  * Exponential backoff with jitter.
- * @param failures of this record so far, at least 1
- * @param random in [0, 1)
+ * @param failures number of failed attempts for this record so far, at least 1
+ * @param random a random number in [0, 1)
  */
 export function backoffMs(failures: number, random: number): number {
   return Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** (failures - 1)) * (1 - JITTER * random);
@@ -26,7 +26,10 @@ export function retryAfterMs(header: string | undefined, now: number): number {
   return delay > 0 ? Math.min(delay, MAX_RETRY_AFTER_MS) : 0;
 }
 
-/** All three forms begin with the day of the week and are in GMT, although that of `asctime` does not say so. */
+/**
+ * Parses an HTTP date. All three formats begin with the day of the week and are in GMT, although the `asctime` format
+ * omits the zone.
+ */
 function httpDate(text: string): number {
   if (!/^[A-Z][a-z]{2}/.test(text)) return Number.NaN;
   return Date.parse(/\d\d:\d\d \d{4}$/.test(text) ? `${text} GMT` : text);

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 
-/** The headers of Standard Webhooks (https://www.standardwebhooks.com), with a signature `v1` for each secret. */
+/** Returns the headers of Standard Webhooks (https://www.standardwebhooks.com), with one `v1` signature per secret. */
 export function signedHeaders(
   secrets: readonly Buffer[],
   { id, seconds, body }: { readonly id: string; readonly seconds: number; readonly body: string },

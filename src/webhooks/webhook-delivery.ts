@@ -14,41 +14,46 @@ import { type Post, type PostAnswer } from './webhook-post';
 /** Standard Webhooks recommends 15 to 30 seconds. */
 const ANSWER_TIMEOUT_MS = 15_000;
 const BUDGET: Budget = { workMs: 5_000, patienceMs: 6_000 };
-/** A single failure is not worth a record in the log. */
+/**
+ * Number of consecutive failures before the webhook is reported as failing. A single failure is not worth a log record.
+ */
 const FAILURES_TO_REPORT = 3;
 /** A longer `Retry-After` is reported at once, so that operators see why nothing is sent. */
 const RETRY_AFTER_TO_REPORT_MS = 5_000;
-/** The receiver says that it wants nothing any more. */
+/** HTTP 410 Gone: the receiver does not want any more deliveries. */
 const GONE = 410;
 
 export interface DeliveryOptions {
   readonly port: Pick<NodePort, 'joinConsumer' | 'group' | 'partitions' | 'info'>;
   readonly post: (post: Post) => Promise<PostAnswer>;
-  /** Each partition needs one of its own. */
+  /** Creates a record filter. Each partition needs its own instance. */
   readonly filter: () => RecordFilter | undefined;
-  /** Milliseconds that a receiver may fail until its webhook is paused. */
+  /** How long a receiver may keep failing before its webhook is paused, in milliseconds. */
   readonly giveUpMillis: number;
-  /** The time of the log, in microseconds since the Unix epoch. */
+  /** Returns the log time, in microseconds since the Unix epoch. */
   readonly now: () => number;
-  /** The webhook as all nodes know it now; undefined if it was deleted. */
+  /** Returns the webhook's current replicated state, or undefined if it was deleted. */
   readonly current: () => Webhook | undefined;
-  /** Tells all nodes. */
+  /** Writes the webhook's state to the log, so that all nodes see it. */
   readonly report: (state: WebhookState, reason: string) => Promise<void>;
   readonly onPost: (isDone: boolean) => void;
 }
 
 interface Feed {
   readonly stop: AbortController;
-  /** Never rejects. */
+  /** Resolves when the feed has ended. Never rejects. */
   readonly ended: Promise<void>;
 }
 
-/** Posts the records of one webhook, each until it is accepted: those of a partition in their order, the partitions side by side. */
+/**
+ * Delivers the records of one webhook, retrying each until it is accepted. The records of a partition are delivered in
+ * order, and partitions are delivered concurrently.
+ */
 export class WebhookDelivery {
-  /** Ends all feeds. */
+  /** Aborting this stops all feeds. */
   private readonly over = new AbortController();
   private failure: Error | undefined;
-  /** Partitions whose next record was refused. */
+  /** Partitions whose current record has failed to be delivered. */
   private readonly troubled = new Set<number>();
   /** The end of the receiver's `Retry-After`, on the monotonic clock. It applies to all partitions. */
   private notBefore = 0;
@@ -58,7 +63,10 @@ export class WebhookDelivery {
     private readonly options: DeliveryOptions,
   ) {}
 
-  /** Resolves when the webhook is paused. Rejects when `signal` is aborted, and with whatever the node throws. Call it once. */
+  /**
+   * Resolves when the webhook is paused. Rejects when `signal` is aborted, or with any error that the node throws. Call
+   * it only once.
+   */
   async run(signal: AbortSignal): Promise<void> {
     const member = await this.options.port.joinConsumer!(consumerOfWebhook(this.webhook.name), '', BUDGET.workMs);
     const end = (): void => this.over.abort();
@@ -79,7 +87,7 @@ export class WebhookDelivery {
     }
   }
 
-  /** Sends what the member is assigned, until everything is over. */
+  /** Runs one feed for each partition that is assigned to the member, until the delivery is stopped. */
   private async follow(member: ConsumerMembership, feeds: Map<AssignedPartition, Feed>): Promise<never> {
     let assigned: readonly AssignedPartition[] | undefined;
     for (;;) {
@@ -108,7 +116,7 @@ export class WebhookDelivery {
     return { stop, ended };
   }
 
-  /** Resolves when the webhook is paused. */
+  /** Delivers the records of one partition. Resolves when the webhook is paused. */
   private async send(
     member: ConsumerMembership,
     { partition, nextOffset }: AssignedPartition,
@@ -137,7 +145,7 @@ export class WebhookDelivery {
         return 'done';
       }
       this.troubled.add(partition);
-      if (trouble === 'gone') return this.pause('The receiver answered 410: it wants no more.');
+      if (trouble === 'gone') return this.pause('The receiver answered 410: it does not want further deliveries.');
       const isReported = failures >= FAILURES_TO_REPORT || this.retryAfterLeftMs() > RETRY_AFTER_TO_REPORT_MS;
       if (isReported && (await this.failed(trouble)) === 'paused') return 'paused';
       await pause(this.retryAfterLeftMs() + backoffMs(failures, Math.random()), undefined, { signal });
@@ -148,10 +156,11 @@ export class WebhookDelivery {
     return Math.max(0, this.notBefore - performance.now());
   }
 
-  /** @returns what is wrong; undefined if the receiver has accepted the record */
+  /** @returns a description of the failure, or undefined if the receiver has accepted the record */
   private async attempt({ id, body }: WebhookEvent, signal: AbortSignal): Promise<string | undefined> {
     const { port, post } = this.options;
-    // Receivers compare this with their own clocks. The time of the log can be ahead of those for hours.
+    // Use the wall clock, because receivers compare this timestamp with their own clocks. Log time can be ahead for
+    // hours.
     const seconds = Math.floor(Date.now() / 1000);
     const headers = {
       'user-agent': `ledger-node/${port.info.version}`,
@@ -177,7 +186,7 @@ export class WebhookDelivery {
   /** The current secret, and the earlier ones that have not expired. A rotation applies to the next attempt. */
   private secrets(): readonly Buffer[] {
     const current = this.options.current();
-    // Another webhook may have this name now.
+    // The webhook may have been deleted and another one created with the same name.
     if (current?.createdAt === this.webhook.createdAt) this.webhook = current;
     const { secret, oldSecrets } = this.webhook;
     const now = this.options.now();
@@ -187,7 +196,7 @@ export class WebhookDelivery {
   private async failed(trouble: string): Promise<'failing' | 'paused'> {
     const { current, giveUpMillis, now, report } = this.options;
     const known = current();
-    // An operator has paused it during this attempt. A report would undo that.
+    // An operator paused the webhook during this attempt. Reporting it as failing would undo the pause.
     if (known?.state === WebhookState.PAUSED) return 'paused';
     const isFailing = known?.state === WebhookState.FAILING;
     if (isFailing && now() - known.since > giveUpMillis * 1000) {

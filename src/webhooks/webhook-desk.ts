@@ -15,7 +15,7 @@ import { WebhookDelivery } from './webhook-delivery';
 import { WebhookPoster } from './webhook-post';
 
 const STEP_MILLIS = 250;
-/** Between two starts of a delivery that has failed. */
+/** Delay before a delivery that failed with an error is restarted. */
 const RESTART_MILLIS = 1_000;
 const GIVE_UP_MILLIS = 3 * 24 * 3_600_000;
 const BUDGET = { workMs: 5_000, patienceMs: 6_000 };
@@ -26,9 +26,9 @@ export interface WebhookDeskOptions {
   readonly isLeader: () => boolean;
   readonly targets: TargetRules;
   readonly events: EventLog;
-  /** The clock of the log, in microseconds since the Unix epoch. */
+  /** Returns the log time, in microseconds since the Unix epoch. */
   readonly now: () => number;
-  /** Milliseconds that a receiver may fail until its webhook is paused; by default three days. */
+  /** How long a receiver may keep failing before its webhook is paused, in milliseconds. The default is three days. */
   readonly giveUpMillis?: number;
 }
 
@@ -38,18 +38,18 @@ interface Sending {
   readonly ended: Promise<void>;
 }
 
-/** Requests since this node started. */
+/** Numbers of successful and failed requests since this node started. */
 export interface PostCounts {
   done: number;
   failed: number;
 }
 
-/** Sends what webhooks are due, as long as this node leads group 0. */
+/** Runs a delivery for every webhook that is not paused, as long as this node leads group 0. */
 export class WebhookDesk {
   private readonly poster: WebhookPoster;
   private readonly sending = new Map<string, Sending>();
   private stopStepping: (() => void) | undefined;
-  /** By the name of the webhook. */
+  /** Request counts, keyed by webhook name. */
   readonly posts = new Map<string, PostCounts>();
 
   constructor(private readonly options: WebhookDeskOptions) {
@@ -60,7 +60,7 @@ export class WebhookDesk {
     this.stopStepping = upkeepTimers.every(STEP_MILLIS, () => this.step());
   }
 
-  /** Resolves when nothing is sent any more. */
+  /** Resolves when all deliveries have stopped. */
   async stop(): Promise<void> {
     this.stopStepping?.();
     const all = [...this.sending.values()];
@@ -89,7 +89,7 @@ export class WebhookDesk {
     return { createdAt: webhook.createdAt, stop, ended };
   }
 
-  /** Never rejects: the next step tries again. */
+  /** Never rejects. After an error, the next `reconcile` starts the delivery again. */
   private async deliver(webhook: Webhook, signal: AbortSignal): Promise<void> {
     const { port, events, now, giveUpMillis = GIVE_UP_MILLIS } = this.options;
     const { name } = webhook;
@@ -125,7 +125,7 @@ export class WebhookDesk {
   }
 }
 
-/** A filter that was checked when the webhook was created. */
+/** Decodes the webhook's filter, which was validated when the webhook was created. */
 function filterOf({ filter }: Webhook): RecordFilter | undefined {
   if (filter.length === 0) return undefined;
   const type = publishedPackage()['log.v1.RecordFilter'] as unknown as MessageTypeDefinition<object, FilterMessage>;

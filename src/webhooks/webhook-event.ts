@@ -1,4 +1,4 @@
-/** What a webhook posts for a record of the log. */
+/** Builds the event that a webhook posts for a log record. */
 import { recordJson } from '../api/http/record-json';
 import { type LogRecordView, type NodePort } from '../group/node-port';
 import { decodeLogRecord, type LogRecord } from '../ledger/commands/record-value';
@@ -8,14 +8,17 @@ const READ_TIMEOUT_MS = 5_000;
 
 type Port = Pick<NodePort, 'group' | 'partitions'>;
 
-/** The same for every attempt. */
+/** An event is identical in every delivery attempt. */
 export interface WebhookEvent {
   readonly id: string;
-  /** JSON. */
+  /** The request body, in JSON. */
   readonly body: string;
 }
 
-/** Resolves to undefined for a replayed request: it changed nothing, and a receiver could take it for a second payment. */
+/**
+ * Resolves to undefined for a replayed request, because it changed nothing and a receiver could mistake it for a second
+ * payment.
+ */
 export async function eventOf(port: Port, partition: number, record: LogRecordView): Promise<WebhookEvent | undefined> {
   const content = record.type === RecordType.Ledger ? decodeLogRecord(record.value) : undefined;
   if (content?.outcome?.replayed) return undefined;
@@ -30,8 +33,8 @@ export async function eventOf(port: Port, partition: number, record: LogRecordVi
 }
 
 /**
- * Two steps of a cross-partition transfer move money, but refer to the transfer only by the offset of its first record.
- * Resolves to that record, unless the log has dropped it.
+ * The decide and settle steps of a cross-partition transfer move money, but refer to the transfer only by the offset of
+ * its first record. Resolves to that record, or to undefined if retention has dropped it.
  */
 async function startOf(
   port: Port,

@@ -4,7 +4,7 @@ import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
 import { type AllowedTargets } from '../security/allowed-targets';
 
-/** An answer is read up to this size, so that its connection can be used again. */
+/** A response body is read up to this size, so that its connection can be reused. */
 const MOST_ANSWER_BYTES = 64 << 10;
 const IDLE_MILLIS = 30_000;
 
@@ -13,13 +13,13 @@ export interface Post {
   readonly body: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
-  /** Ends the request. */
+  /** Aborts the request. */
   readonly signal: AbortSignal;
 }
 
 export interface PostAnswer {
   readonly status: number;
-  /** The header `Retry-After`. */
+  /** The `Retry-After` header. */
   readonly retryAfter: string | undefined;
 }
 
@@ -32,7 +32,8 @@ export class WebhookPoster {
   private readonly resolve: LookupFunction;
 
   constructor(private readonly targets: AllowedTargets) {
-    // The address that was checked is the one that is connected to, whatever the name means a moment later.
+    // Check the address inside the lookup, so that the connection goes to exactly the checked address even if DNS
+    // changes.
     this.resolve = (host, options, callback) =>
       lookup(host, { ...options, all: true }, (error, addresses) => {
         const allowed = error ? [] : addresses.filter(({ address }) => targets.allows(host.toLowerCase(), address));
@@ -43,10 +44,10 @@ export class WebhookPoster {
       });
   }
 
-  /** Rejects if there is no answer in time. */
+  /** Rejects if there is no response within the timeout. */
   post({ url, body, headers, timeoutMs, signal }: Post): Promise<PostAnswer> {
     const host = hostOf(url);
-    // An address is not looked up.
+    // An IP address bypasses the lookup function, so it has to be checked here.
     if (isIP(host) !== 0 && !this.targets.allows(host, host)) return Promise.reject(notAllowed(host));
     const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
     const options: ClientRequestArgs = {
@@ -62,7 +63,7 @@ export class WebhookPoster {
           bytes += part.length;
           if (bytes > MOST_ANSWER_BYTES) response.destroy();
         });
-        // The status alone counts, even if the rest is cut off.
+        // Only the status matters, even if the body is cut off.
         response.on('error', () => undefined);
         response.on('close', () =>
           end(() => resolve({ status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'] })),
@@ -88,7 +89,7 @@ export class WebhookPoster {
   }
 }
 
-/** Without the brackets of an IPv6 address. */
+/** Returns the host name, without the brackets of an IPv6 address. */
 export function hostOf({ hostname }: URL): string {
   return hostname.replace(/^\[|\]$/g, '');
 }

@@ -1,6 +1,9 @@
 import { AllowedTargets, NO_TARGETS } from '../../src/security/allowed-targets';
 
-/** Of documentation (RFC 5737, RFC 3849): nobody has them, and they stand for public addresses here. */
+/**
+ * Addresses reserved for documentation (RFC 5737, RFC 3849). They are unassigned, and stand in for public addresses
+ * here.
+ */
 const PUBLIC = '203.0.113.5';
 const PUBLIC_6 = '2001:db8::1';
 const INSIDE = ['127.0.0.1', '10.1.2.3', '192.168.0.1', '172.31.0.1', '0.0.0.0', '::1', 'fd00::1', 'fe80::1'];
@@ -24,7 +27,7 @@ test('a name allows its host alone, and a star all below it that are public', ()
 test('public means what is reached over the internet', () => {
   const targets = new AllowedTargets({ ...NO_TARGETS, isPublicAllowed: true });
   for (const address of [PUBLIC, PUBLIC_6]) expect([address, targets.allows('a', address)]).toEqual([address, true]);
-  // The last three contain an IPv4 address that is not.
+  // The last three embed an IPv4 address that is not public.
   for (const address of [...INSIDE, '::ffff:127.0.0.1', '2002:7f00:1::', '64:ff9b::7f00:1']) {
     expect([address, targets.allows('a', address)]).toEqual([address, false]);
     expect(targets.mayAllow(address)).toBe(false);

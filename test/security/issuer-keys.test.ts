@@ -42,7 +42,7 @@ afterEach(() => {
   server.close();
 });
 
-/** A new key, and a token of Alice that it has signed. */
+/** Returns a new key, and a token for Alice that is signed with it. */
 async function newKey(kid?: string): Promise<{ readonly jwk: JWK; readonly token: string }> {
   const { privateKey, publicKey } = await generateKeyPair('ES256');
   const id = kid === undefined ? {} : { kid };

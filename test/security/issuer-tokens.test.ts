@@ -37,7 +37,9 @@ test.each([
   await expect(refused).rejects.toThrow(`The token is not accepted: ${why}`);
 });
 
-/** Whoever knows the public keys could make it, if such signatures were taken. */
+/**
+ * Returns a token with a symmetric signature. If those were accepted, anyone who knows the public keys could forge one.
+ */
 function secretToken(): Promise<string> {
   return new SignJWT({ iss: ISSUER, aud: AUDIENCE, sub: 'alice' })
     .setProtectedHeader({ alg: 'HS256' })
@@ -49,7 +51,7 @@ test('new keys in the file count at once, and the old ones no more', async () =>
   const old = await issuer.token('alice');
   await tokens.verify(old);
   await issuer.changeKey();
-  // File systems may have coarse times.
+  // Set the modification time explicitly, because file systems may have coarse timestamps.
   utimesSync(issuer.keys, new Date(), new Date(Date.now() + 5_000));
   await expect(tokens.verify(await issuer.token('bob'))).resolves.toMatchObject({ caller: { subject: 'bob' } });
   expect(tokens.remembered(old)).toBeUndefined();

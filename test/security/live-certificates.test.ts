@@ -27,7 +27,7 @@ describe('certificates whose files change', () => {
     authority = await Authority.create('test', 1_000);
     lines = [];
     issuedAt = Date.now();
-    // A certificate has its times in whole seconds.
+    // Certificate times have a resolution of whole seconds.
     now = issuedAt + 1_000;
     save(await issue(40));
     const log = (_fields, message) => lines.push(message);
@@ -56,7 +56,7 @@ describe('certificates whose files change', () => {
   test('a bad one keeps the old one, and is told once', async () => {
     const before = certificates.material;
     writeFileSync(files.key, (await issue(50)).key);
-    // The first time it may be a pair that is being written.
+    // The first failure is not reported, because the certificate and key may be in the middle of being written.
     await certificates.refresh();
     expect(lines).toEqual([]);
     for (let i = 0; i < 3; i += 1) await certificates.refresh();

@@ -1,4 +1,4 @@
-/** Certificates as Vault, cert-manager and SPIFFE issue them, in real handshakes. */
+/** Tests certificates in the form that Vault, cert-manager and SPIFFE issue, in real handshakes. */
 import { webcrypto } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -68,7 +68,10 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** Opens the files as a node does at its start. Without a node's name, they are those for clients. */
+/**
+ * Opens the files as a node does at startup. Without a node name, they are opened as the server certificates for
+ * clients.
+ */
 async function open(chain: readonly Issued[], ca: readonly Issued[], nodeName = ''): Promise<LiveCertificates> {
   const own = mkdtempSync(join(folder, 'node-'));
   const files = { cert: join(own, 'cert'), key: join(own, 'key'), ca: join(own, 'ca') };
@@ -107,7 +110,7 @@ async function handshake<T>(
   }
 }
 
-/** The caller that a server with these authorities sees. */
+/** Returns the caller that a server with these authorities identifies. */
 async function callerOf(chain: readonly Issued[], ca: readonly Issued[] = [issuing]): Promise<object> {
   const server = await open([await issue({ name: 'server' }, issuing), issuing], ca);
   return handshake(server, await open(chain, [issuing]), callerOfCertificate);

@@ -1,4 +1,6 @@
-/** When a node asks its leader before it authorizes a call. The tests in tenants/ show the effect on real nodes. */
+/**
+ * Tests when a node asks its leader before it authorizes a call. The tests in tenants/ show the effect on real nodes.
+ */
 import { PolicyFreshness } from '../../src/security/policy-freshness';
 
 function node(initial: { term?: number; isSecured?: boolean } = {}) {
@@ -14,7 +16,7 @@ function node(initial: { term?: number; isSecured?: boolean } = {}) {
     },
     () => state.now,
   );
-  /** Resolves to whether the call had to ask the leader, which answers. */
+  /** Lets the leader respond, and resolves to whether the call had to ask it. */
   const asks = async (waiting: Promise<void> | undefined): Promise<boolean> => {
     asked.shift()?.resolve();
     await waiting;

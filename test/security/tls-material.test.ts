@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Authority } from '../../src/security/authority';
-// After the authority, which loads what this package needs.
+// This import must come after the authority module, which loads this package's prerequisites.
 import { X509Certificate } from '@peculiar/x509';
 import { checkTlsMaterial, readTlsFiles } from '../../src/security/tls-material';
 

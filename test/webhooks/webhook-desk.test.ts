@@ -10,7 +10,7 @@ import { WebhookDesk } from '../../src/webhooks/webhook-desk';
 import { SingleNodePort } from '../support/single-node-port';
 
 const LOOPBACK: TargetRules = { names: [], networks: [{ address: '127.0.0.1', prefix: 32 }], isPublicAllowed: false };
-/** The rights of these calls are checked before. */
+/** These calls are assumed to be authorized already. */
 const CONTEXT = {
   caller: { subject: 'root', by: 'none' },
   budget: { workMs: 5_000, patienceMs: 6_000 },
@@ -24,9 +24,9 @@ interface Arrived {
 let port: SingleNodePort;
 let desk: WebhookDesk;
 let isLeader: boolean;
-/** How often the desk has looked what is due. */
+/** Number of times that the dispatcher has checked which webhooks to run. */
 let looks = 0;
-/** What the receiver answers. */
+/** Returns the status with which the receiver responds. */
 let answer: (value: unknown) => number;
 let answerHeaders: Record<string, string>;
 let arrived: Arrived[];
@@ -67,7 +67,7 @@ function start(giveUpMillis?: number): WebhookDesk {
   return one;
 }
 
-/** Near the time of the node's log, which is years from the wall clock. */
+/** Returns a time close to the node's log time, which is years away from the wall clock. */
 const now = (): number => 1_700_000_000_000_000 + performance.now() * 1000;
 const ignore = (): void => undefined;
 const fail = (details: object): void => {
@@ -131,7 +131,7 @@ test('what is refused comes again with the same id, before anything else', async
 test('a paused webhook goes on where it was', async () => {
   await create();
   await produce('a');
-  // What is under way at a pause comes again after it.
+  // A request that is in flight when the webhook is paused is sent again after it resumes.
   await until('a record to be taken', () => desk.posts.get('shop')?.done === 1);
   await pauseWebhook(port, 'shop', CONTEXT);
   await until('it to be done', async () => (await listWebhooks(port, CONTEXT))[0]?.lag === 0);

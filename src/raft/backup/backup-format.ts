@@ -28,7 +28,7 @@ import { type Configuration, ConfigurationFormatError, decodeConfiguration } fro
 
 export const BACKUP_PREFACE_BYTES = 8;
 export const FRAME_HEADER_BYTES = 16;
-/** Large enough for the largest batch. Keeps a damaged length from causing a huge allocation. */
+/** Maximum frame length. It fits the largest batch, and keeps a corrupt length field from causing a huge allocation. */
 export const MAX_FRAME_BYTES = 16 * 1024 * 1024;
 export const END_BYTES = 16 + HASH_BYTES;
 
@@ -49,10 +49,10 @@ export interface BackupHeader {
   readonly createdAt: number;
   /** The entry before the first one in the backup; index 0 if the log begins with entry 1. */
   readonly before: LogBoundary;
-  /** The last entry, and the offset after its records. */
+  /** Index of the last entry. `nextOffset` is the offset after that entry's records. */
   readonly lastIndex: number;
   readonly nextOffset: number;
-  /** Entries up to here are known to be committed. */
+  /** Entries up to this index are known to be committed. */
   readonly commitIndex: number;
   /** The configuration at the last entry. */
   readonly configuration: Configuration;
@@ -64,7 +64,7 @@ interface BackedUpSnapshot {
   readonly term: number;
   /** Length of the snapshot file. */
   readonly bytes: number;
-  /** In the order in which they follow the snapshot file. */
+  /** The snapshot's attachments, in the order in which they follow the snapshot file. */
   readonly attachments?: readonly Attachment[] | undefined;
 }
 
@@ -74,7 +74,7 @@ export function snapshotBytes({ snapshot }: Pick<BackupHeader, 'snapshot'>): num
   return (snapshot.attachments ?? []).reduce((sum, { bytes }) => sum + bytes, snapshot.bytes);
 }
 
-/** The backup is damaged or not a backup. */
+/** Thrown if the input is a corrupt backup or not a backup at all. */
 export class BackupError extends Error {
   override readonly name = 'BackupError';
 
@@ -100,7 +100,7 @@ export function isPreface(bytes: Buffer): boolean {
   return bytes.length >= BACKUP_PREFACE_BYTES && bytes.readUInt32LE(0) === MAGIC;
 }
 
-/** Throws BackupError. */
+/** Throws BackupError unless the bytes are the preface of a backup in a supported format. */
 export function checkPreface(preface: Buffer): void {
   if (!isPreface(preface)) {
     throw new BackupError(0, 'it does not begin with the header of a backup');
@@ -187,8 +187,8 @@ const headerShape = z.object({
 });
 
 /**
- * Throws BackupError.
- * @param position of the frame in the backup
+ * Parses the data of a HEADER frame. Throws BackupError if it is invalid.
+ * @param position byte position of the frame in the backup
  */
 export function decodeBackupHeader(data: Buffer, position: number): BackupHeader {
   try {

@@ -22,15 +22,15 @@ import type { BackedUpEntries, BackupSource } from './backup-source';
 interface Frame {
   readonly type: number;
   readonly data: Buffer;
-  /** Where the frame begins. */
+  /** Byte position of the start of the frame. */
   readonly position: number;
 }
 
 const OUTCOME_ROW_BYTES = 64;
 
 /**
- * Reads a backup and verifies each frame, each batch, the hash chain of the batches, and the end. After an error,
- * discard what was read before. All errors are BackupErrors.
+ * Reads a backup and verifies every frame, every batch, the hash chain of the batches, and the END frame. After an
+ * error, the caller must discard everything read so far. All errors are BackupErrors.
  */
 export class BackupReader implements BackupSource {
   private readonly hash = createHash('sha256');
@@ -39,7 +39,7 @@ export class BackupReader implements BackupSource {
 
   private constructor(
     private readonly bytes: ByteQueue,
-    /** Where this group's backup begins. */
+    /** Byte position at which this group's backup starts. */
     private readonly start: number,
     readonly header: BackupHeader,
     opening: readonly Buffer[],
@@ -120,7 +120,7 @@ export class BackupReader implements BackupSource {
     }
   }
 
-  /** The rows for the records up to `this.end`. */
+  /** Reads the outcome rows of the records from `firstOffset` up to `this.end`. */
   private async outcomes(firstOffset: number): Promise<Buffer> {
     const expected = (this.end.nextOffset - firstOffset) * OUTCOME_ROW_BYTES;
     if (expected === 0) return Buffer.alloc(0);
@@ -167,7 +167,7 @@ async function nextFrame(bytes: ByteQueue): Promise<{ head: Buffer; data: Buffer
   return { head, data, position };
 }
 
-/** Reads any number of bytes from a stream of pieces of any size. */
+/** Reads exact byte counts from a stream that delivers chunks of arbitrary size. */
 class ByteQueue {
   private readonly pieces: AsyncIterator<Buffer>;
   private rest: Buffer = Buffer.alloc(0);
@@ -178,7 +178,7 @@ class ByteQueue {
     this.pieces = pieces[Symbol.asyncIterator]();
   }
 
-  /** @returns a copy; shorter than `length` only at the end */
+  /** Consumes the next bytes and returns a copy. The result is shorter than `length` only at the end of the stream. */
   async take(length: number): Promise<Buffer> {
     const taken = Buffer.allocUnsafe(length);
     let filled = 0;
@@ -191,7 +191,9 @@ class ByteQueue {
     return taken.subarray(0, filled);
   }
 
-  /** The next bytes, which stay where they are; fewer than `length` only at the end. */
+  /**
+   * Returns the next bytes without consuming them. The result is shorter than `length` only at the end of the stream.
+   */
   async peek(length: number): Promise<Buffer> {
     while (this.rest.length < length) {
       const next = await this.pieces.next();
@@ -205,7 +207,7 @@ class ByteQueue {
     return !(await this.fill());
   }
 
-  /** @returns false at the end */
+  /** Reads from the stream until at least one byte is buffered. Returns false at the end of the stream. */
   private async fill(): Promise<boolean> {
     while (this.rest.length === 0) {
       const next = await this.pieces.next();

@@ -2,9 +2,9 @@ import type { BackupHeader } from './backup-format';
 
 /** Consecutive log entries. */
 export interface BackedUpEntries {
-  /** Whole batches; at least one. */
+  /** One or more complete batches. */
   readonly batches: readonly Buffer[];
-  /** A 64-byte outcome row for each of their records; zeros if it is unknown. */
+  /** One 64-byte outcome row per record in the batches. A row is all zeros if the outcome is unknown. */
   readonly outcomes: Buffer;
 }
 
@@ -12,12 +12,12 @@ export interface BackedUpEntries {
 export interface BackupSource {
   readonly header: BackupHeader;
   /**
-   * The snapshot file followed by its attachments; empty if there is no snapshot. Read it completely before the
-   * entries.
+   * Yields the snapshot file followed by its attachments, or nothing if there is no snapshot. The caller must consume
+   * it completely before calling `entries`.
    */
   snapshot(): AsyncIterable<Buffer>;
   /** The entries after `header.before`, up to `header.lastIndex`. */
   entries(): AsyncIterable<BackedUpEntries>;
-  /** The backup of the next group, if there is one. Read this one completely before. */
+  /** Returns the backup of the next group, if there is one. The caller must consume the current backup first. */
   next?(): Promise<BackupSource | undefined>;
 }

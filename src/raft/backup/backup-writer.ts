@@ -10,7 +10,7 @@ import {
 } from './backup-format';
 import type { BackupSource } from './backup-source';
 
-/** Returns a backup in pieces of at most a few MiB. Holds only one of them in memory at a time. */
+/** Streams a backup in chunks of at most a few MiB. Only one chunk is in memory at a time. */
 export async function* writeBackup(first: BackupSource): AsyncGenerator<Buffer, void, undefined> {
   for (let source: BackupSource | undefined = first; source; source = await source.next?.()) yield* writeGroup(source);
 }

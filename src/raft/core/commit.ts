@@ -16,13 +16,14 @@ export function advanceCommit(r: RaftState): void {
 }
 
 /**
- * Whether this leader's no-op is committed: only then does its commit index cover everything committed earlier (6.4).
+ * Whether this leader's no-op entry is committed. Only then does its commit index cover everything that earlier leaders
+ * committed (6.4).
  */
 export function hasCommittedInTerm(r: RaftState): boolean {
   return r.isLeader && r.log.commit >= r.termStart;
 }
 
-/** Lifts `mayHaveLost` once the log on disk is at least as up to date as the one that may have been lost. */
+/** Clears `mayHaveLost` once the durable log is at least as up to date as the log that may have been lost. */
 export function settleLoss(r: RaftState): void {
   if (r.lost === undefined || r.installing !== undefined) return;
   const { durable } = r.log;

@@ -18,8 +18,9 @@ type InvalidChange = Extract<
 >;
 
 /**
- * Applies a change. It adds or removes at most one voter, so that every majority of the old configuration overlaps with
- * every majority of the new one (4.1). setVoters returns a joint configuration instead.
+ * Returns the configuration that results from a change. A change adds or removes at most one voter, so that every
+ * majority of the old configuration overlaps with every majority of the new one (4.1). The exception is setVoters,
+ * which returns a joint configuration.
  */
 export function changedConfiguration(from: Configuration, change: ConfigurationChange): Configuration | InvalidChange {
   invariant(!isJoint(from), () => 'A joint configuration cannot be changed.');
@@ -33,13 +34,13 @@ export function changedConfiguration(from: Configuration, change: ConfigurationC
   return canonical;
 }
 
-/** The new configuration after a joint one. Voters that are no longer listed become learners. */
+/** Returns the configuration that follows a joint one. Voters that are no longer listed become learners. */
 export function leaveJoint(from: Configuration): Configuration {
   invariant(isJoint(from), () => 'Only a joint configuration can be left.');
   return withLearners({ ...from, votersOutgoing: [] });
 }
 
-/** The servers that this change makes voters, which must have caught up before. */
+/** Returns the servers that this change turns into voters. They must have caught up first. */
 export function promotedBy(from: Configuration, change: ConfigurationChange): NodeId[] {
   if (change.type === 'promote') return [change.id];
   if (change.type === 'setVoters') return change.voters.filter((id) => !isVoter(from, id));
@@ -72,7 +73,7 @@ function apply(from: Configuration, change: ConfigurationChange): Configuration 
 
 function withLearner(from: Configuration, server: Server): Configuration {
   const { voters, votersOutgoing, learners, servers } = from;
-  // Adding a server that was removed for good readmits it.
+  // Adding a permanently removed server readmits it.
   const removed = from.removed?.filter(({ id }) => id !== server.id);
   return {
     voters,
@@ -120,7 +121,7 @@ function joint(from: Configuration, voters: readonly NodeId[]): Configuration | 
   return withLearners({ ...from, voters: wanted, votersOutgoing: from.voters });
 }
 
-/** Makes every server a learner that is a voter in neither half. */
+/** Recomputes the learners: every server that is not a voter in either half of the configuration. */
 function withLearners(from: Configuration): Configuration {
   return { ...from, learners: from.servers.map(({ id }) => id).filter((id) => !isVoter(from, id)) };
 }

@@ -1,13 +1,13 @@
 import type { Configuration, NodeId, RemovedServer, Server } from './types';
 
-/** Limited because the leader sends every entry to each member. */
+/** The number of members is limited because the leader sends every entry to each of them. */
 export const MAX_MEMBERS = 64;
 
-/** How many servers that were removed for good are remembered. */
+/** Maximum number of permanently removed servers that a configuration remembers. */
 export const MAX_REMOVED = 64;
 
 const NODE_ID = /^[0-9a-f]{16}$/;
-/** Longest name or address, so that a damaged payload cannot fill the memory. */
+/** Maximum length of a name or address, so that a corrupt payload cannot exhaust memory. */
 const MAX_TEXT = 1024;
 
 export const EMPTY_CONFIGURATION: Configuration = Object.freeze({
@@ -17,7 +17,7 @@ export const EMPTY_CONFIGURATION: Configuration = Object.freeze({
   servers: [],
 });
 
-/** The bytes are not a valid configuration; the message says why. */
+/** Thrown if bytes do not encode a valid configuration. The message gives the reason. */
 export class ConfigurationFormatError extends Error {
   override readonly name = 'ConfigurationFormatError';
 }
@@ -26,7 +26,7 @@ export function isNodeId(value: unknown): value is NodeId {
   return typeof value === 'string' && NODE_ID.test(value);
 }
 
-/** In a joint configuration, whether it is a voter in either half. */
+/** In a joint configuration, a voter in either half counts as a voter. */
 export function isVoter(configuration: Configuration, id: NodeId): boolean {
   return configuration.voters.includes(id) || configuration.votersOutgoing.includes(id);
 }
@@ -58,7 +58,7 @@ export function encodeConfiguration(configuration: Configuration): Buffer {
   );
 }
 
-/** Throws ConfigurationFormatError. */
+/** Parses and validates an encoded configuration. Throws ConfigurationFormatError if it is invalid. */
 export function decodeConfiguration(bytes: Buffer): Configuration {
   let parsed: unknown;
   try {
@@ -93,12 +93,14 @@ export function canonicalConfiguration(configuration: Configuration): Configurat
   };
 }
 
-/** An empty list is left out, so that the encoding is the same as before there were removed servers. */
+/**
+ * Omits an empty list, so that a configuration without removed servers has the same encoding in every program version.
+ */
 export function withRemoved(removed: readonly RemovedServer[] | undefined): Pick<Configuration, 'removed'> {
   return removed === undefined || removed.length === 0 ? {} : { removed };
 }
 
-/** Why the configuration is invalid, as a sentence; undefined if it is valid. */
+/** Returns a sentence that explains why the configuration is invalid, or undefined if it is valid. */
 export function configurationFault(configuration: Configuration): string | undefined {
   const { voters, votersOutgoing, learners, servers } = configuration;
   for (const [list, name] of [

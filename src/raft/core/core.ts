@@ -28,10 +28,11 @@ import type {
 } from './types';
 
 /**
- * One node's Raft consensus, with no clock, disk, socket or randomness of its own. The replica passes in messages and
- * ticks, takes a Ready after each call or batch of calls, carries it out and reports back. Not reentrant.
+ * The Raft consensus logic of one node, with no clock, disk, socket or randomness of its own. The replica passes in
+ * messages and ticks, fetches a Ready after each call or batch of calls, executes it and reports the results. The class
+ * is not reentrant.
  *
- * If a method throws RaftInvariantError, the state can no longer be trusted: end the process.
+ * If a method throws RaftInvariantError, the state can no longer be trusted and the process must exit.
  */
 export class RaftCore {
   private readonly r: RaftState;
@@ -42,34 +43,39 @@ export class RaftCore {
     this.reported = { hardState: options.hardState, role: this.r.role, leader: this.r.leader };
     settleLoss(this.r);
     const { voters, votersOutgoing } = this.r.configuration;
-    // The only voter need not wait for an election timeout: no other node could lead.
+    // A sole voter need not wait for an election timeout, because no other node could become leader.
     if (voters.length === 1 && votersOutgoing.length === 0 && isVoter(this.r.configuration, this.r.id))
       campaign(this.r);
   }
 
-  /** One unit of time has passed. Heartbeats and election timeouts are counted in ticks (see CoreOptions). */
+  /** Advances logical time by one tick. Heartbeats and election timeouts are counted in ticks (see CoreOptions). */
   tick(): void {
     if (this.r.resting) return;
     if (this.r.isLeader) tickLeader(this.r);
     else tickElection(this.r);
   }
 
-  /** Whether ticks mean nothing until something else happens, so that they can be left out. */
+  /** Whether the node is quiescent. Ticks have no effect until it wakes up, so the caller may stop sending them. */
   get isResting(): boolean {
     return this.r.resting;
   }
 
-  /** CoreOptions.rest.isLinked has another answer for this peer. */
+  /** Reports that the result of CoreOptions.quiescence.isLinked has changed for this peer. */
   linkChanged(peer: NodeId): void {
     linkChanged(this.r, peer);
   }
 
-  /** Ends a rest. Somebody waits for this node, and will hear nothing if its leader is gone. */
+  /**
+   * Ends quiescence. Call this when a request waits on this node, because a quiescent node would not notice a failed
+   * leader.
+   */
   wake(): void {
     wakeFollower(this.r);
   }
 
-  /** Handles a message from a peer. Throws RaftMessageError, and changes nothing, if no correct peer would send it. */
+  /**
+   * Handles a message from a peer. If the message violates the protocol, throws RaftMessageError and changes nothing.
+   */
   step(m: Message): void {
     step(this.r, m);
   }
@@ -83,22 +89,25 @@ export class RaftCore {
   }
 
   /**
-   * Appends a membership change. Each node uses the new configuration as soon as it has the entry, this one at once.
+   * Appends a membership change. Each node uses the new configuration as soon as the entry is in its log, so the leader
+   * uses it immediately.
    */
   proposeConfiguration(change: ConfigurationChange): Proposed | ConfigurationRefusal {
     return proposeConfiguration(this.r, change);
   }
 
   /**
-   * Requests the index that must be applied before a linearizable read. The answer comes in Ready.readStates or
-   * Ready.readRefusals with the same `context`. On a follower it may be lost, so retry after a while.
+   * Requests the index that must be applied before a linearizable read. The answer arrives in Ready.readStates or
+   * Ready.readRefusals with the same `context`. On a follower the request or its answer can be lost, so the caller must
+   * retry after a timeout.
    */
   readIndex(context: number): void {
     requestRead(this.r, context);
   }
 
   /**
-   * Returns undefined if the transfer has started. It ends with a new leader, or after the minimum election timeout.
+   * Starts a leadership transfer. Returns undefined if it has started, otherwise the reason for the refusal. The
+   * transfer ends when a new leader is elected, or after the minimum election timeout.
    */
   transferLeadership(to: NodeId): TransferRefusal | undefined {
     return transferLeadership(this.r, to);
@@ -109,7 +118,7 @@ export class RaftCore {
     campaign(this.r);
   }
 
-  /** Returns the work since the last call, or undefined if there is none. See Ready. */
+  /** Returns the work that has accumulated since the last call, or undefined if there is none. See Ready. */
   ready(): Ready | undefined {
     const { r } = this;
     if (r.installing === undefined) r.log.checkHandedOver();
@@ -123,7 +132,7 @@ export class RaftCore {
     return takeReady(r, this.reported);
   }
 
-  /** Everything that the Ready with this `ack` and all earlier ones wrote is durable. */
+  /** Reports that the writes of the Ready with this `ack`, and of all earlier Readys, are durable. */
   appended(ack: StorageAck): void {
     const { r } = this;
     if (ack.hardState !== undefined) r.stored = ack.hardState;
@@ -136,7 +145,10 @@ export class RaftCore {
     settleLoss(r);
   }
 
-  /** The commit index, if this node leads and a follower that has its log doesn't know it yet; otherwise 0. */
+  /**
+   * Returns the commit index if this node is the leader and has not yet sent that index to every follower in the
+   * `replicate` state. Otherwise returns 0.
+   */
   unannouncedCommit(): number {
     const { progress, log, isLeader } = this.r;
     if (!isLeader) return 0;
@@ -145,7 +157,10 @@ export class RaftCore {
     return 0;
   }
 
-  /** Tells followers with the next Ready that everything up to `index` is committed; see CoreOptions.waitsToAnnounce. */
+  /**
+   * Makes the next Ready tell the followers that everything up to `index` is committed. See
+   * CoreOptions.waitsToAnnounce.
+   */
   announceCommit(index: number): void {
     this.r.announced = Math.max(this.r.announced, Math.min(index, this.r.log.commit));
   }
@@ -154,33 +169,37 @@ export class RaftCore {
     appliedTo(this.r, index);
   }
 
-  /** Ready.installSnapshot is done: state and log are replaced, and that is durable. */
+  /** Reports that Ready.installSnapshot is complete: the state and the log have been durably replaced. */
   snapshotInstalled(meta: SnapshotMeta): void {
     snapshotInstalled(this.r, meta);
   }
 
-  /** Reports whether a snapshot from Ready.snapshotsToSend was sent, and its index. Ignored if none was requested. */
+  /**
+   * Reports whether a snapshot requested in Ready.snapshotsToSend was sent, and its index. The report is ignored if no
+   * snapshot was requested.
+   */
   snapshotStatus(to: NodeId, ok: boolean, index?: number): void {
     snapshotSent(this.r, to, ok, index);
   }
 
-  /** The connection to the peer broke, or messages to it were dropped. */
+  /** Reports that the connection to the peer broke, or that messages to the peer were dropped. */
   unreachable(peer: NodeId): void {
     peerUnreachable(this.r, peer);
   }
 
   /**
-   * The peer's process has ended: its connections are closed and its port refuses new ones. Repeat the call while that
-   * is so. If the peer was the leader, this node campaigns without waiting for the election timeout. A false report
-   * costs at most an election.
+   * Reports that the peer's process has exited: its connections are closed and its port refuses new ones. Repeat the
+   * call for as long as that is the case. If the peer was the leader, this node campaigns without waiting for the
+   * election timeout. A false report causes at most one unnecessary election.
    */
   peerGone(peer: NodeId): void {
     peerGone(this.r, peer);
   }
 
   /**
-   * Delivers entries for Ready.reads: consecutive ones from the requested index, at most maxMessageBytes unless it is a
-   * single entry. They are sent with the next Ready. Returns false if the peer no longer needs them.
+   * Delivers the entries requested in Ready.reads. They must be consecutive, start at the requested index, and total at
+   * most maxMessageBytes unless there is only one. They are sent with the next Ready. Returns false if the peer no
+   * longer needs them.
    */
   appendFor(peer: NodeId, entries: readonly Entry[]): boolean {
     return appendLoaded(this.r, peer, entries);

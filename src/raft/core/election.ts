@@ -7,11 +7,14 @@ import { wake } from './resting';
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles';
 import { NO_NODE, type NodeId } from './types';
 
-/** While the leader's process is gone, campaigns are retried within this many heartbeats: enough that they rarely collide. */
+/**
+ * While the leader's process is down, a campaign is retried at a random time within this many heartbeat intervals. That
+ * is long enough for campaigns to collide rarely.
+ */
 const CAMPAIGN_HEARTBEATS = 2;
-/** A candidate gives the others this many times as long for their votes as its own has taken. */
+/** A candidate allows the other voters this multiple of the time that it needed to persist its own vote. */
 const SLOWER_DISKS = 2;
-/** But no more than this many election timeouts, since a disk that hung may be fast again. */
+/** Upper bound on that extra time, in minimum election timeouts, since a disk that stalled may have recovered. */
 const MOST_TIMEOUTS = 8;
 
 /** Learners never campaign, nor does a node that may have lost entries or is installing a snapshot. */
@@ -37,8 +40,9 @@ export function campaign(r: RaftState): void {
 
 /**
  * Starts a real election (3.4). Vote requests are sent, and this node's own vote is counted, only after term and vote
- * are durable. Otherwise it could vote a second time in this term after a crash.
- * @param transfer the leader requested this election, so votes are not denied because a leader was heard (3.10)
+ * are durable. Otherwise the node could vote a second time in this term after a crash.
+ * @param transfer true if the leader requested this election; voters then grant votes even if they have recently heard
+ * from a leader (3.10)
  */
 function campaignNow(r: RaftState, transfer: boolean): void {
   becomeCandidate(r);
@@ -49,7 +53,7 @@ function campaignNow(r: RaftState, transfer: boolean): void {
   }
 }
 
-/** This node's vote for itself in `term` is durable. */
+/** Called when this node's vote for itself in `term` has become durable. */
 export function ownVoteDurable(r: RaftState, term: number, vote: NodeId): void {
   if (r.role !== 'candidate' || term !== r.term || vote !== r.id) return;
   r.electionTimeout += patience(r);
@@ -60,11 +64,11 @@ export function handleVoteRequest(r: RaftState, m: PreVote | Vote): void {
   const preVote = m.type === 'preVote';
   const free = r.vote === m.from || (r.vote === NO_NODE && r.leader === NO_NODE) || (preVote && m.term > r.term);
   const candidate = { index: m.lastIndex, term: m.lastTerm };
-  // Vote even if this node is no voter in its own configuration: the candidate may have a newer one, and it counts the
-  // votes.
+  // Vote even if this node is not a voter in its own configuration. The candidate, which counts the votes, may have a
+  // newer configuration.
   const granted = free && r.log.isUpToDate(candidate) && (r.lost === undefined || isAtLeast(candidate, r.lost));
   if (preVote) {
-    // A grant names the term of the request. A denial names this node's own, which may be newer.
+    // A granted pre-vote carries the term of the request. A denial carries this node's own term, which may be newer.
     const term = granted ? m.term : r.term;
     r.outbox.messages.push({ type: 'preVoteResp', from: r.id, to: m.from, term, reject: !granted });
     return;
@@ -91,12 +95,13 @@ export function handleTimeoutNow(r: RaftState, m: TimeoutNow): void {
 }
 
 /**
- * A peer's process has ended. If it was the leader, there is no leadership left for the election timeout (3.4) and the
- * denial of votes (4.2.3) to protect. So this node forgets the leader and campaigns when it is its turn. The
- * rules for pre-votes, terms and votes still hold, so a false report can cost an election but no guarantee; the
- * leader's next message reinstates it.
+ * Handles the report that a peer's process has exited. If the peer was the leader, the election timeout (3.4) and the
+ * denial of votes (4.2.3) no longer have a leader to protect. This node therefore forgets the leader and campaigns
+ * after a short delay (see campaignDelayTicks). The rules for pre-votes, terms and votes still apply, so a false report
+ * can cause an unnecessary election but cannot violate safety. The leader's next message reinstates it.
  *
- * The report is repeated while it is true, so that a campaign that came too early for the other nodes is retried soon.
+ * The caller repeats the report while the peer is down, so that a campaign that came too early for the other nodes is
+ * retried soon.
  */
 export function peerGone(r: RaftState, peer: NodeId): void {
   if (peer === NO_NODE || r.isLeader) return;
@@ -109,15 +114,15 @@ export function peerGone(r: RaftState, peer: NodeId): void {
   }
   if (r.leader !== NO_NODE || r.goneLeader !== peer) return;
   const { heartbeatTicks } = r.options;
-  // A campaign in progress gets time for the responses to arrive.
+  // Give a campaign that is in progress enough time for the responses to arrive.
   const least = r.role === 'follower' ? 1 : heartbeatTicks + patience(r);
   const wait = r.electionElapsed + least + r.draw(CAMPAIGN_HEARTBEATS * heartbeatTicks);
   r.electionTimeout = Math.min(r.electionTimeout, wait);
 }
 
 /**
- * All followers learn at about the same time that their leader is gone. So they can take turns in the order of the
- * configuration, half a heartbeat apart, and the first one doesn't have to wait for fear of a collision.
+ * All followers learn at about the same time that their leader is down. They campaign in configuration order, half a
+ * heartbeat interval apart, so the first one can start immediately without risking a split vote.
  */
 function ticksUntilTurn(r: RaftState, gone: NodeId): number {
   const candidates = memberIds(r.configuration).filter((id) => id !== gone && isVoter(r.configuration, id));
@@ -135,7 +140,7 @@ function recordVote(r: RaftState, id: NodeId, granted: boolean): void {
   }
 }
 
-/** Ticks that the others' disks may take for a vote, as far as this node's disk shows. */
+/** Extra ticks to allow for the other voters to persist their votes, estimated from the latency of this node's disk. */
 function patience(r: RaftState): number {
   return Math.min(SLOWER_DISKS * r.votingTicks, MOST_TIMEOUTS * r.minElectionTicks);
 }

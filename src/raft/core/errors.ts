@@ -1,9 +1,9 @@
-/** Something happened that Raft rules out: a bug, or a disk that lost synced data. The process has to end. */
+/** A Raft invariant was violated, because of a bug or a disk that lost synced data. The process must exit. */
 export class RaftInvariantError extends Error {
   override readonly name = 'RaftInvariantError';
 }
 
-/** A message that no correct peer sends. It changed nothing and can be dropped. */
+/** A peer's message violates the protocol. The message has changed no state and can be dropped. */
 export class RaftMessageError extends Error {
   override readonly name = 'RaftMessageError';
 }

@@ -11,7 +11,7 @@ export function handleAppend(r: RaftState, m: Append): void {
   if (r.installing !== undefined) return;
   const { log } = r;
   if (m.prevIndex < log.commit) {
-    // A late message. The leader has everything that is committed here, so acknowledge all of that.
+    // This message is stale. The leader has every entry that is committed here, so acknowledge up to the commit index.
     accept(r, m.from, log.commit);
     return;
   }
@@ -22,14 +22,14 @@ export function handleAppend(r: RaftState, m: Append): void {
   const fresh = firstConflict(r, m.entries);
   if (fresh !== undefined) replaceLog(r, m.entries.slice(fresh));
   const lastMatched = m.prevIndex + m.entries.length;
-  // After the entries of this message, the log may still hold some that the leader does not have.
+  // Commit only up to the end of this message: beyond it, the log may still hold entries that the leader does not have.
   log.commitTo(Math.min(m.commit, lastMatched));
   accept(r, m.from, lastMatched);
 }
 
 export function handleHeartbeat(r: RaftState, m: Heartbeat): void {
   if (r.lost !== undefined && m.commit > r.log.lastIndex) {
-    // The leader still counts on entries that this node has lost.
+    // The leader assumes that this node still has entries that it has lost.
     reject(r, m.from, m.commit, m.term);
   } else if (r.installing === undefined) {
     r.log.commitTo(m.commit);
@@ -45,7 +45,8 @@ export function handleHeartbeat(r: RaftState, m: Heartbeat): void {
 }
 
 /**
- * The leader's snapshot has arrived. It is not installed if the state is as new, or if the log contains its last entry.
+ * Handles a fully received snapshot from the leader. The snapshot is not installed if its last entry is already
+ * committed here or is present in the log.
  */
 export function handleSnapshot(r: RaftState, m: InstallSnapshot): void {
   if (r.installing !== undefined) return;
@@ -62,7 +63,7 @@ export function handleSnapshot(r: RaftState, m: InstallSnapshot): void {
   }
 }
 
-/** The replica has replaced state and log with the snapshot, and that is durable. */
+/** Called when the replica has durably replaced its state and log with the snapshot. */
 export function snapshotInstalled(r: RaftState, meta: SnapshotMeta): void {
   invariant(
     r.installing !== undefined && r.installing.index === meta.index && r.installing.term === meta.term,
@@ -78,9 +79,9 @@ export function snapshotInstalled(r: RaftState, meta: SnapshotMeta): void {
 }
 
 /**
- * The position in `entries` of the first one that the log does not have; undefined if it has them all. The log is
- * replaced only from there on, since a late or duplicate append must not remove entries that were acknowledged after
- * it.
+ * Returns the position in `entries` of the first entry that is not in the log, or undefined if the log has them all.
+ * The log is replaced only from that entry on, because a delayed or duplicate append must not remove entries that were
+ * acknowledged later.
  */
 function firstConflict(r: RaftState, entries: readonly Entry[]): number | undefined {
   for (let at = 0; at < entries.length; at++) {
@@ -120,9 +121,9 @@ function accept(r: RaftState, to: NodeId, index: number): void {
 }
 
 /**
- * Includes a hint: the highest index at which the logs can match. Above it, this log's terms are higher than the
- * leader's `prevTerm`. One response can thus skip many entries, as with etcd's findConflictByTerm, and the leader does
- * the same with its log.
+ * Rejects an append. The response includes a hint: the highest index at which the logs can match. Above that index,
+ * this log's terms are higher than the leader's `prevTerm`. The leader does the same search in its own log, so one
+ * response can skip many entries, as with etcd's findConflictByTerm.
  */
 function reject(r: RaftState, to: NodeId, prevIndex: number, prevTerm: number): void {
   const hintIndex = r.log.lastIndexUpToTerm(prevIndex, prevTerm);

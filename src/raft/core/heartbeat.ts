@@ -2,8 +2,8 @@ import type { RaftState } from './raft-state';
 import { mayRest } from './resting';
 
 /**
- * Sends every peer the commit index and the newest round of reads that waits for confirmation. That round is repeated
- * in each heartbeat, since any of them may be lost.
+ * Sends every peer the commit index and the newest read round that awaits confirmation. The round is repeated in every
+ * heartbeat, because any heartbeat may be lost.
  */
 export function broadcastHeartbeat(r: RaftState): void {
   r.heartbeatElapsed = 0;

@@ -1,4 +1,4 @@
-/** The consensus core: pure, with an interface like etcd's. See docs/internals/raft.md. */
+/** The consensus core. It does no I/O, and its interface resembles etcd's. See docs/internals/raft.md. */
 export * from './types';
 export * from './messages';
 export * from './options';

@@ -8,7 +8,7 @@ interface Inflight {
 /** The unacknowledged appends to one peer, limited in number and bytes. */
 export class Inflights {
   private window: Inflight[] = [];
-  /** How many at the front of `window` are acknowledged. They are removed in batches. */
+  /** Number of acknowledged appends at the front of `window`. They are removed in batches. */
   private freed = 0;
   private pendingBytes = 0;
 
@@ -25,7 +25,7 @@ export class Inflights {
     return this.pendingBytes;
   }
 
-  /** One message may exceed the byte limit. Otherwise a large entry could never be sent. */
+  /** The last message added may exceed the byte limit, because otherwise a large entry could never be sent. */
   get full(): boolean {
     return this.messages >= this.maxMessages || this.pendingBytes >= this.maxBytes;
   }

@@ -21,7 +21,7 @@ export function appendOwn(
   );
   const entry: Entry = configuration === undefined ? sealed : { ...sealed, config: configuration };
   r.log.append(entry);
-  // A configuration does not count towards the limit: it may be what restores a majority.
+  // A configuration entry does not count towards the uncommitted limit, because it may be needed to restore a majority.
   r.uncommitted.add(configuration === undefined ? bytesOf(payload) : 0);
   if (configuration !== undefined) {
     r.membership.append(index, configuration);

@@ -8,11 +8,15 @@ interface ConfigurationEntry {
 }
 
 /**
- * The current configuration: the latest in the log, committed or not (4.1). Also keeps the last applied one and all
- * after it, since a truncation can bring them back and snapshots need them.
+ * Tracks the current configuration, which is the latest one in the log, committed or not (4.1). Also keeps the last
+ * applied configuration and all later ones, because a truncation can make one of them current again and snapshots need
+ * them.
  */
 export class Membership {
-  /** Ascending, never empty; the first is at or below the applied index. */
+  /**
+   * Configurations in ascending index order. The list is never empty, and its first item is at or below the applied
+   * index.
+   */
   private history: ConfigurationEntry[];
 
   constructor(base: ConfigurationEntry, above: readonly ConfigurationEntry[]) {
@@ -69,9 +73,9 @@ export class Membership {
   }
 
   /**
-   * Whether the node is a voter in the last committed configuration or in any later one. The latest alone is not
-   * enough: if a leader that removes itself fails, it may be the only one that can be elected and commit the removal
-   * (4.2.2).
+   * Whether the node is a voter in the last committed configuration or in any later one. Checking only the latest is
+   * not enough: if a leader fails while removing itself, it may be the only node that can be elected and commit the
+   * removal (4.2.2).
    */
   isVoterSince(commit: number, id: NodeId): boolean {
     const committed = this.history.findLastIndex((known) => known.index <= commit);

@@ -4,8 +4,8 @@ import type { RaftState } from './raft-state';
 import { EntryKind } from './types';
 
 /**
- * Rejects messages that no correct peer sends, before they change anything. They come over the network, so they must
- * not end the process, as a RaftInvariantError does.
+ * Throws RaftMessageError for a message that violates the protocol, before the message changes any state. Messages come
+ * from the network, so they must not be able to cause a RaftInvariantError, which would terminate the process.
  */
 export function checkMessage(r: RaftState, m: Message): void {
   refuseUnless(m.to === r.id, m, () => `it is for ${m.to}, not for ${r.id}`);

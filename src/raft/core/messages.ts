@@ -1,8 +1,8 @@
 import type { Entry, NodeId, ReadRefusalReason, SnapshotMeta } from './types';
 
 /**
- * Common to all messages between peers. `term` is the sender's current term, except that a preVote and its grant carry
- * the term in which the candidate would campaign. Any message may be lost, duplicated, delayed or reordered.
+ * Fields common to all messages between peers. `term` is the sender's current term, except that a preVote and its grant
+ * carry the term in which the candidate would campaign. Any message may be lost, duplicated, delayed or reordered.
  */
 interface Envelope {
   readonly from: NodeId;
@@ -34,7 +34,10 @@ export interface Vote extends Envelope {
   readonly type: 'vote';
   readonly lastIndex: number;
   readonly lastTerm: number;
-  /** The leader requested this election, so votes are not denied because a leader was heard (3.10). */
+  /**
+   * True if the leader requested this election. Voters then grant votes even if they have recently heard from a leader
+   * (3.10).
+   */
   readonly transfer: boolean;
 }
 
@@ -48,7 +51,7 @@ export interface Append extends Envelope {
   readonly type: 'append';
   readonly prevIndex: number;
   readonly prevTerm: number;
-  /** Consecutive, from prevIndex + 1 on. May be empty. */
+  /** Consecutive entries starting at prevIndex + 1. May be empty. */
   readonly entries: readonly Entry[];
   readonly commit: number;
 }
@@ -57,15 +60,19 @@ export interface AppendResp extends Envelope, Clocked {
   readonly type: 'appendResp';
   readonly reject: boolean;
   /**
-   * If accepted, the follower has the leader's log on disk up to here. If rejected, the prevIndex that did not match.
+   * If the append was accepted, the follower has the leader's log on disk up to this index. If it was rejected, this is
+   * the prevIndex that did not match.
    */
   readonly index: number;
-  /** If rejected, the highest index at which the logs can match, and the follower's term there (0 if unknown). */
+  /**
+   * For a rejection, the highest index at which the logs can match. `hintTerm` is the follower's term there (0 if
+   * unknown).
+   */
   readonly hintIndex: number;
   readonly hintTerm: number;
   /**
-   * If rejected, whether the follower has lost entries that it had acknowledged, so that the leader must not count
-   * them.
+   * For a rejection, true if the follower has lost entries that it had acknowledged. The leader must then stop counting
+   * those entries as replicated on it.
    */
   readonly lost: boolean;
 }
@@ -74,16 +81,16 @@ export interface Heartbeat extends Envelope, Clocked {
   readonly type: 'heartbeat';
   /** The commit index, but not above the index up to which the receiver's log is known to match. */
   readonly commit: number;
-  /** The newest round of reads that waits for confirmation; 0 if there is none. */
+  /** The newest read round that awaits confirmation, or 0 if there is none. */
   readonly context: number;
-  /** The leader asks the follower to rest; see resting.ts. Older programs see a normal heartbeat. */
+  /** The leader asks the follower to become quiescent; see quiescence.ts. Older versions see a normal heartbeat. */
   readonly rest?: boolean;
 }
 
 export interface HeartbeatResp extends Envelope, Clocked {
   readonly type: 'heartbeatResp';
   readonly context: number;
-  /** The follower rests from now on. */
+  /** The follower has agreed and is now quiescent. */
   readonly rest?: boolean;
 }
 
@@ -101,15 +108,15 @@ export interface ReadIndex extends Envelope {
 export interface ReadIndexResp extends Envelope {
   readonly type: 'readIndexResp';
   readonly context: number;
-  /** Unused if refused. */
+  /** The read index. Unused if the read was refused. */
   readonly index: number;
   /** Empty unless the read was refused. */
   readonly refusal: ReadRefusalReason | '';
 }
 
 /**
- * The leader's snapshot has arrived. The receiving replica itself passes this to its core after it has verified the
- * whole file. The core returns Ready.installSnapshot if the snapshot is needed.
+ * Announces that the leader's snapshot has arrived. The receiving replica passes this message to its own core after it
+ * has verified the whole file. The core returns Ready.installSnapshot if the snapshot is needed.
  */
 export interface InstallSnapshot extends Envelope {
   readonly type: 'snapshot';

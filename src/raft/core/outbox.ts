@@ -26,7 +26,7 @@ export class Outbox {
     );
   }
 
-  /** For messages that reveal a term, vote or entries that are not durable yet. */
+  /** Queues a message that depends on a term, vote or entries that are not durable yet. It is sent after the sync. */
   sendAfterSync(message: Message): void {
     const last = this.messagesAfterSync.at(-1);
     if (last !== undefined && supersedes(message, last)) this.messagesAfterSync.pop();
@@ -34,7 +34,7 @@ export class Outbox {
   }
 }
 
-/** If a Ready has two accepting responses to a peer, only the higher one is needed. */
+/** If a Ready has two successful append responses for the same peer, only the one with the higher index is needed. */
 function supersedes(message: Message, earlier: Message): boolean {
   return (
     message.type === 'appendResp' &&

@@ -43,11 +43,11 @@ function handleAccept(r: RaftState, index: number, peer: Progress): void {
   const advanced = peer.accepted(index);
   switch (peer.state) {
     case 'probe':
-      // This is the response to the probe. An older response would not show where the logs match now.
+      // Only the response to the current probe counts. An older response would not show where the logs match now.
       if (index + 1 >= peer.next) peer.becomeReplicate();
       break;
     case 'snapshot':
-      // The leader's log reaches back far enough now, so the snapshot is no longer needed.
+      // The peer can now catch up from the leader's log, so it no longer needs the snapshot.
       if (peer.match + 1 >= r.log.firstIndex) peer.becomeReplicate();
       break;
     case 'replicate':

@@ -12,23 +12,32 @@ export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 export class Progress {
   match = 0;
   state: ProgressState = 'probe';
-  /** Whether the peer was heard since the last quorum check. True for a new peer, which had no chance yet. */
+  /**
+   * Whether the peer has responded since the last quorum check. Starts as true, because a new peer has had no chance
+   * to.
+   */
   heardThisPeriod = true;
-  /** The same for the previous period, since shortly after a check no peer was heard yet. */
+  /**
+   * Whether the peer responded in the previous period. This is needed because just after a check no peer has responded
+   * yet.
+   */
   private heardLastPeriod = true;
-  /** In probe: an append is in flight. A heartbeat response resets this, so that a lost append is repeated. */
+  /**
+   * In the probe state, true while an append is in flight. A heartbeat response resets it, so that a lost append is
+   * resent.
+   */
   probeSent = false;
-  /** Send an append even without new entries, to find out whether an earlier one was lost. */
+  /** Forces an append even without new entries, to find out whether an earlier append was lost. */
   mustSend = false;
   /** The replica is loading entries for this peer from disk. */
   loading = false;
   /** The highest commit index that was sent in an append. */
   sentCommit = 0;
-  /** The newest round of reads that this peer has confirmed. */
+  /** The newest read round that this peer has confirmed. */
   readRound = 0;
-  /** The peer rests until it hears something. */
+  /** The peer is quiescent until it receives another message. */
   rests = false;
-  /** In snapshot: the minimum index of the snapshot. */
+  /** In the snapshot state, the minimum index of the snapshot. */
   snapshotIndex = 0;
   /** Ticks since entries or a snapshot were requested from the replica. */
   waitedTicks = 0;
@@ -52,7 +61,7 @@ export class Progress {
     this.heardThisPeriod = false;
   }
 
-  /** There is no connection to the peer. */
+  /** Marks the peer as inactive, because there is no connection to it. */
   becomeSilent(): void {
     this.heardThisPeriod = false;
     this.heardLastPeriod = false;
@@ -87,7 +96,7 @@ export class Progress {
     }
   }
 
-  /** The peer has the leader's log up to `index`. Returns false if that was already known. */
+  /** Records that the peer has the leader's log up to `index`. Returns false if that was already known. */
   accepted(index: number): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -96,8 +105,9 @@ export class Progress {
   }
 
   /**
-   * The peer does not have the entry at `rejected`; the logs may match at `hint`. Returns false for an outdated
-   * response: in replicate, one for entries accepted since; in probe, one for another append than the current.
+   * Records that the peer does not have the entry at `rejected`, and that the logs may match at `hint`. Returns false
+   * for a stale response. In the replicate state, a response is stale if its entries have been accepted since. In the
+   * probe state, it is stale unless it answers the current append.
    */
   rejected(rejected: number, hint: number): boolean {
     if (this.state === 'snapshot') return false;

@@ -71,7 +71,8 @@ function proposalRefusal(r: RaftState): 'not_leader' | 'transferring' | 'leaving
 }
 
 /**
- * Whether the peer responds and lags by no more than the appends that may be in flight, so that it won't delay commits.
+ * Whether the peer is responsive and lags by no more than the in-flight limit, so that it would not delay commits as a
+ * voter.
  */
 function isCaughtUp(r: RaftState, id: NodeId): boolean {
   const peer = r.progress.get(id);

@@ -3,9 +3,9 @@ import type { Configuration, NodeId } from './types';
 export type VoteResult = 'won' | 'lost' | 'pending';
 
 /**
- * Whether an election is decided. A joint configuration (4.3) needs a majority in both halves. An empty half counts as
- * won; no node campaigns in an empty configuration.
- * @param voteOf true if granted, false if denied, undefined if there is no response yet
+ * Returns the result of an election. A joint configuration (4.3) needs a majority in both halves. An empty half counts
+ * as won, which is safe because no node campaigns in an empty configuration.
+ * @param voteOf returns true if the vote was granted, false if it was denied, and undefined if there is no response yet
  */
 export function voteResult(configuration: Configuration, voteOf: (id: NodeId) => boolean | undefined): VoteResult {
   const incoming = majorityVote(configuration.voters, voteOf);

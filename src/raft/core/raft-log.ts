@@ -10,20 +10,20 @@ interface LogChanges {
 
 /**
  * The replica's log followed by the pending entries, which were created or received since the last Ready (etcd's
- * `raftLog` and `unstable`). It tracks how far the log is applied <= handedOver <= commit, and durable. handedOver
- * never passes durable, so that after a crash neither state nor snapshot is ahead of this node's own log.
+ * `raftLog` and `unstable`). Tracks the indexes applied <= handedOver <= commit, and the durable index. handedOver
+ * never exceeds durable, so that after a crash neither the state nor a snapshot is ahead of this node's own log.
  */
 export class RaftLog {
   commit: number;
   applied: number;
-  /** Entries up to here were passed to the replica in Ready.committed. */
+  /** Entries up to this index were passed to the replica in Ready.committed. */
   handedOver: number;
-  /** Entries up to here are on this node's disk. */
+  /** Entries up to this index are on this node's disk. */
   durable: number;
   /** Entries for the next Ready. */
   private pending: Entry[] = [];
   private truncateFrom: number | undefined;
-  /** The last index of the replica's log after it has carried out the last Ready. */
+  /** The last index that the replica's log must have after the replica has executed the last Ready. */
   private handedLast: number | undefined;
 
   constructor(
@@ -60,7 +60,7 @@ export class RaftLog {
     return this.pending.length > 0;
   }
 
-  /** undefined before the last entry of the snapshot and after the end of the log. */
+  /** Returns undefined for an index before the last entry of the snapshot or after the end of the log. */
   termAt(index: number): number | undefined {
     const first = this.pending[0];
     if (first === undefined || index < first.index) return this.view.termAt(index);
@@ -95,7 +95,7 @@ export class RaftLog {
     this.pending.push(entry);
   }
 
-  /** On a follower: replaces the log from the index of the first entry on. */
+  /** Replaces a follower's log from the index of the first given entry on. */
   replaceFrom(entries: readonly Entry[]): void {
     const from = entries[0]?.index ?? Number.NaN;
     invariant(
@@ -109,7 +109,7 @@ export class RaftLog {
     this.durable = Math.min(this.durable, from - 1);
   }
 
-  /** Removes and returns the pending changes. From then on the replica's log has to show them. */
+  /** Removes and returns the pending changes. From then on, the replica's log must reflect them. */
   takeChanges(): LogChanges {
     if (this.pending.length > 0) this.handedLast = this.lastIndex;
     const changes = { truncateFrom: this.truncateFrom, entries: this.pending };
@@ -129,8 +129,8 @@ export class RaftLog {
   }
 
   /**
-   * At most `maxCount` entries and `maxBytes`, but at least one entry; undefined if they are not in memory. Pending
-   * entries are never returned together with entries of the replica's log.
+   * Returns at most `maxCount` entries and `maxBytes` bytes, but at least one entry, or undefined if the entries are
+   * not in memory. Pending entries are never returned together with entries from the replica's log.
    */
   entries(from: number, maxBytes: number, maxCount: number): readonly Entry[] | undefined {
     const first = this.pending[0];
@@ -165,15 +165,15 @@ export class RaftLog {
   }
 
   /**
-   * Entries up to this one were written. Ignored if the entry was replaced since. The caller has checked that the term
-   * has not changed since the write: within a term an entry is replaced at most once, by the leader's, so it cannot
-   * have been replaced and come back (the ABA problem).
+   * Records that entries up to this one are durable, unless the entry has been replaced since. The caller has checked
+   * that the term has not changed since the write. Within one term an entry is replaced at most once, by the leader's
+   * entry, so it cannot have been replaced and then restored (the ABA problem).
    */
   durableTo(index: number, term: number): void {
     if (index > this.durable && this.has(index, term)) this.durable = index;
   }
 
-  /** The replica's log was emptied and continues after a snapshot. */
+  /** Called after the replica's log was emptied so that it continues after a snapshot. */
   resetTo(snapshot: LogPosition): void {
     invariant(
       this.pending.length === 0 && this.view.lastIndex === snapshot.index && this.has(snapshot.index, snapshot.term),
@@ -186,9 +186,9 @@ export class RaftLog {
   }
 
   /**
-   * The last index up to `index` with a term of at most `term`: the highest at which this log can match one that has
-   * `term` at `index`. Terms never decrease along a log, so a binary search finds it. Not below the last entry of the
-   * snapshot.
+   * Returns the last index up to `index` whose term is at most `term`. That is the highest index at which this log can
+   * match a log that has `term` at `index`. Terms never decrease along a log, so a binary search works. The search does
+   * not go below the last entry of the snapshot.
    */
   lastIndexUpToTerm(index: number, term: number): number {
     let low = this.firstIndex - 1;

@@ -32,24 +32,24 @@ export class RaftState {
   /** currentTerm and votedFor in figure 3.1. */
   term: number;
   vote: NodeId;
-  /** What is on this node's disk of them. */
+  /** The term and vote that are durable on this node's disk. */
   stored: HardState;
   role: Role = 'follower';
   leader: NodeId = NO_NODE;
-  /** The last leader, if its process has ended and there is no new leader yet. */
+  /** The previous leader, if its process has exited and there is no new leader yet. */
   goneLeader: NodeId = NO_NODE;
 
-  /** Ticks since the election timer was reset. On a leader, since it last checked that a quorum is active. */
+  /** Ticks since the election timer was reset. On a leader, ticks since the last check that a quorum is active. */
   electionElapsed = 0;
   electionTimeout = 0;
-  /** Ticks that this node's disk has taken for the newest vote. Those of the others may be as busy. */
+  /** Ticks that this node's disk took to persist the latest vote. The other nodes' disks may be just as slow. */
   votingTicks = 0;
   heartbeatElapsed = 0;
-  /** Ticks mean nothing until the next `wake`; see resting.ts. */
+  /** While this is true, ticks are ignored until the next `wake`; see quiescence.ts. */
   resting = false;
-  /** Follower only: it woke by itself and hasn't heard its leader since. */
+  /** Follower only: true if it left quiescence on its own and has not heard from its leader since. */
   awaitsHeartbeat = false;
-  /** Leader only: ticks since the last work. A new leader has none. */
+  /** Leader only: ticks since the last proposal or leadership transfer. A new leader starts out as idle. */
   idleTicks = 0;
   /** Votes received as a candidate or pre-candidate. */
   readonly votes = new Map<NodeId, boolean>();
@@ -58,7 +58,7 @@ export class RaftState {
   readonly progress = new Map<NodeId, Progress>();
   /** Leader only: the index of the no-op that begins its term. */
   termStart = 0;
-  /** Leader only: followers are told of commits up to here even if there are no new entries to send with it. */
+  /** Leader only: the commit index that is sent to followers even if there are no new entries to carry it. */
   announced = 0;
   transferee: NodeId = NO_NODE;
   transferElapsed = 0;
@@ -76,7 +76,8 @@ export class RaftState {
     this.log = new RaftLog(options.log, snapshotMeta);
     this.membership = new Membership(snapshotMeta, options.configurations);
     this.uncommitted = new UncommittedTail(options.maxUncommittedBytes);
-    // After a crash, entries can be on disk without the term in which they arrived. No vote of that term was sent then.
+    // After a crash, the log can hold entries of a term that was not saved yet. In that case no vote was sent in that
+    // term.
     const newer = this.log.lastTerm > hardState.term;
     this.term = newer ? this.log.lastTerm : hardState.term;
     this.vote = newer ? NO_NODE : hardState.vote;
@@ -93,23 +94,23 @@ export class RaftState {
     return this.role === 'leader';
   }
 
-  /** Minimum election timeout: a leader that was silent for less must not be deposed. */
+  /** The minimum election timeout. A leader that has been silent for a shorter time must not be deposed. */
   get minElectionTicks(): number {
     return this.options.electionTicks[0];
   }
 
-  /** Whether a leader was heard within the minimum election timeout, so that votes are denied (4.2.3). */
+  /** Whether this node has heard from a leader within the minimum election timeout. If so, it denies votes (4.2.3). */
   get hearsLeader(): boolean {
     return this.leader !== NO_NODE && this.electionElapsed < this.minElectionTicks;
   }
 
-  /** Whether nobody can count this node's vote in this term yet, because the disk has not written it. */
+  /** Whether this node has cast a vote in this term that is not durable yet, and therefore cannot be counted yet. */
   get isVoting(): boolean {
     const { term, vote } = this.stored;
     return this.vote !== NO_NODE && (vote !== this.vote || term !== this.term);
   }
 
-  /** Draws a new timeout each time, so that split votes don't repeat (3.4). */
+  /** Picks a new random timeout each time, so that split votes don't repeat (3.4). */
   restartElectionTimer(): void {
     const [min, max] = this.options.electionTicks;
     this.electionElapsed = 0;
@@ -123,7 +124,7 @@ export class RaftState {
     return Math.floor(drawn * below);
   }
 
-  /** After a change of the configuration: a leader tracks the progress of exactly the current members. */
+  /** Called after a configuration change, so that a leader tracks the progress of exactly the current members. */
   updateProgress(): void {
     if (!this.isLeader) return;
     const members = memberIds(this.configuration).filter((id) => id !== this.id);

@@ -8,8 +8,8 @@ import { wake, wakeFollower } from './resting';
 import { NO_NODE, type NodeId, type ReadRefusalReason } from './types';
 
 /**
- * Handles a linearizable read of this node (6.4). There are no leases: a majority has to confirm the leadership after
- * the read arrived, so that a leader that was paused cannot return stale data.
+ * Handles a linearizable read requested on this node (6.4). There are no leases: a majority has to confirm the
+ * leadership after the read arrived, so that a leader that was paused cannot return stale data.
  */
 export function requestRead(r: RaftState, context: number): void {
   wakeFollower(r);
@@ -28,7 +28,9 @@ export function handleReadIndex(r: RaftState, m: ReadIndex): void {
   else refuse(r, read, 'not_leader');
 }
 
-/** Valid whatever its term: the leadership was confirmed after this node sent its request. */
+/**
+ * The response is valid regardless of its term, because the leadership was confirmed after this node sent its request.
+ */
 export function handleReadIndexResp(r: RaftState, m: ReadIndexResp): void {
   if (m.refusal === '') r.outbox.readStates.push({ context: m.context, index: m.index });
   else r.outbox.readRefusals.push({ context: m.context, reason: m.refusal });
@@ -51,13 +53,14 @@ export function confirmReads(r: RaftState): void {
   }
 }
 
-/** Called when leadership is lost, since it can no longer be confirmed. */
+/** Refuses all pending reads when this node loses its leadership, since they can no longer be confirmed. */
 export function refuseAllReads(r: RaftState): void {
   for (const read of r.reads.drain()) refuse(r, read, 'leadership_lost');
 }
 
 function addRead(r: RaftState, read: PendingRead): void {
-  // Whoever looks at a thousand groups every few seconds must not keep them awake. So this is no work: they rest again at once.
+  // A read wakes the group but does not reset its idle timer, so the group becomes quiescent again right away.
+  // Otherwise a client that polls a thousand groups every few seconds would keep them all awake.
   wake(r);
   if (!hasCommittedInTerm(r)) refuse(r, read, 'not_committed_in_term');
   else if (!r.reads.add(read)) refuse(r, read, 'too_many_reads');

@@ -1,12 +1,12 @@
 import type { NodeId } from './types';
 
-/** Further reads are refused while this many wait for confirmation. */
+/** Maximum number of reads that await confirmation. Further reads are refused. */
 export const MAX_PENDING_READS = 65_536;
 
-/** While this many rounds are in progress, new reads gather for the next one. */
+/** Maximum number of rounds in progress. At this limit, new reads are queued for the next round. */
 const MAX_ROUNDS = 8;
 
-/** A read of the leader itself or of a follower. */
+/** A read requested by the leader itself or by a follower. */
 export interface PendingRead {
   readonly from: NodeId;
   readonly context: number;

@@ -26,38 +26,43 @@ export interface ReadRefusal {
 }
 
 /**
- * The work that has come up since the previous Ready. There is no `advance`: the core takes it as accepted. The replica
+ * The work that has accumulated since the previous Ready. Unlike etcd, there is no `advance` call: the core assumes
+ * that the replica executes every Ready. The replica
  * 1. truncates the log from `truncateFrom` and appends `entries` before it calls the core again, so that the LogView
- *    shows them;
- * 2. sends `messages`, while it
+ *    reflects them;
+ * 2. sends `messages`, concurrently with step 3;
  * 3. makes `hardState` and the log durable. Only when the writes of this and of all earlier Readys are durable does it
  *    send `messagesAfterSync` and call `core.appended(ack)`;
  * 4. applies `committed` and calls `core.applied`; installs `installSnapshot` and calls `core.snapshotInstalled`.
  */
 export interface Ready {
-  /** Present if it changed. */
+  /** Present only if the role or the leader has changed. */
   readonly softState?: SoftState;
-  /** Present if it changed. */
+  /** Present only if the term or the vote has changed. */
   readonly hardState?: HardState;
   /** Remove the entries from this index on before appending `entries`. */
   readonly truncateFrom?: number;
   readonly entries: readonly Entry[];
   readonly messages: readonly Message[];
   readonly messagesAfterSync: readonly Message[];
-  /** Present if there is something to write: pass it to `core.appended` when that is durable. */
+  /** Present if there is something to write. Pass it to `core.appended` once the writes are durable. */
   readonly ack?: StorageAck;
   /**
-   * Entries to apply, both ends included: committed, and durable on this node. Ranges follow each other without a gap.
+   * The inclusive range of entries to apply. They are committed, and durable on this node. Successive ranges are
+   * contiguous.
    */
   readonly committed?: { readonly from: number; readonly to: number };
   readonly readStates: readonly ReadState[];
   readonly readRefusals: readonly ReadRefusal[];
-  /** Send the newest snapshot, then call `core.snapshotStatus`. Ignore a peer to which one is already being sent. */
+  /**
+   * Send each of these peers the newest snapshot, then call `core.snapshotStatus`. Skip a peer that is already being
+   * sent one.
+   */
   readonly snapshotsToSend: readonly { readonly to: NodeId }[];
   /** Entries to load from disk for a peer. Then call `core.appendFor`, or `core.entriesLoaded` if that failed. */
   readonly reads: readonly { readonly peer: NodeId; readonly from: number }[];
   /** Replace log and state with this received snapshot, then call `core.snapshotInstalled`. */
   readonly installSnapshot?: SnapshotMeta;
-  /** CoreOptions.mayHaveLost no longer applies: its mark on disk can be removed. */
+  /** CoreOptions.mayHaveLost no longer applies, so the loss mark on disk can be removed. */
   readonly lossSettled?: true;
 }

@@ -16,7 +16,8 @@ const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
  */
 export function flushAppends(r: RaftState): void {
   const { commit } = r.log;
-  // A new configuration and a new leader concern all members, so they don't wait for the replica's call.
+  // The commit of a new configuration or of a new leader's no-op matters to all members, so it is announced without
+  // waiting for `announceCommit`.
   const urgent = [r.termStart, r.membership.index].some((index) => index > r.announced && index <= commit);
   if (urgent || !r.options.waitsToAnnounce) r.announced = commit;
   for (const [id, peer] of r.progress) flushTo(r, id, peer);
@@ -43,19 +44,21 @@ export function appendLoaded(r: RaftState, id: NodeId, entries: readonly Entry[]
   return true;
 }
 
-/** No entries were loaded: the next Ready checks again whether they are in memory, on disk or trimmed. */
+/** Called if no entries could be loaded. The next Ready checks again whether they are in memory, on disk or trimmed. */
 export function loadingEnded(r: RaftState, id: NodeId): void {
   const peer = r.progress.get(id);
   if (peer !== undefined) peer.loading = false;
 }
 
-/** Appends in flight may be lost, so probe what has arrived. */
+/** Appends in flight may have been lost, so go back to probing to find out which ones arrived. */
 export function peerUnreachable(r: RaftState, id: NodeId): void {
   const peer = r.progress.get(id);
   if (peer?.state === 'replicate') peer.becomeProbe();
 }
 
-/** A snapshot was sent, or sending failed. Either way the next append waits until the peer is heard again. */
+/**
+ * Called after a snapshot was sent or failed to send. Either way, the next append waits until the peer responds again.
+ */
 export function snapshotSent(r: RaftState, id: NodeId, ok: boolean, index: number | undefined): void {
   const peer = r.progress.get(id);
   if (peer?.state !== 'snapshot') return;
@@ -70,7 +73,8 @@ export function repeatRequests(r: RaftState): void {
   for (const [id, peer] of r.progress) {
     if (!peer.loading && peer.state !== 'snapshot') continue;
     peer.waitedTicks += 1;
-    // While the peer is silent the request is only postponed: the peer may be heard at any later tick.
+    // While the peer is inactive, the request is postponed rather than dropped, because the peer may respond at any
+    // time.
     if (peer.waitedTicks < reminderTicks || !peer.recentActive) continue;
     peer.waitedTicks = 0;
     peer.loading = false;
@@ -88,8 +92,8 @@ function flushTo(r: RaftState, id: NodeId, peer: Progress): void {
   while (peer.next <= log.lastIndex && !peer.inflights.full) {
     if (!sendNext(r, id, peer)) return;
   }
-  // Send an empty append for a new commit index: followers apply, and answer reads from, only what they know to be
-  // committed.
+  // Send an empty append to deliver a new commit index. Followers only apply entries, and serve reads from entries,
+  // that they know to be committed.
   const hasNewCommit = peer.sentCommit < r.announced && !peer.inflights.full;
   if (hasNewCommit || peer.mustSend) {
     const prevTerm = log.termAt(peer.next - 1);
@@ -123,7 +127,10 @@ function sendNext(r: RaftState, id: NodeId, peer: Progress): boolean {
   return true;
 }
 
-/** Requests a snapshot for a peer whose next entry was trimmed. A peer that is silent could not receive one. */
+/**
+ * Requests a snapshot for a peer whose next entry was trimmed. An inactive peer is skipped, since it could not receive
+ * it.
+ */
 function requestSnapshot(r: RaftState, id: NodeId, peer: Progress): void {
   if (!peer.recentActive) return;
   peer.becomeSnapshot(r.log.firstIndex - 1);

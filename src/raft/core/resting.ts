@@ -6,17 +6,18 @@ import type { RaftState } from './raft-state';
 import { NO_NODE, type NodeId } from './types';
 
 /**
- * A group without work rests: nobody counts ticks or sends heartbeats, so that a node can have thousands of them. Who
- * leads is then known as long as the connection to the leader stands. Everything that happens to a member wakes it.
+ * An idle group becomes quiescent: its members stop counting ticks and sending heartbeats, so that a node can host
+ * thousands of groups. A quiescent follower assumes that its leader is alive as long as the connection to the leader
+ * stays open. Any event on a member wakes that member.
  *
- * Resting changes no rule on terms, votes, logs and commits, only when elections begin, so no mistake here can cost a
- * guarantee. What has to hold is that a group without a leader never rests: a follower rests only at the request of a
- * leader that it is connected to, and a lost connection to the leader wakes it.
+ * Quiescence changes no rule about terms, votes, logs or commits. It only affects when elections begin, so a bug here
+ * cannot violate safety. For liveness, a group without a leader must never be quiescent: a follower becomes quiescent
+ * only at the request of a leader that it is connected to, and losing that connection wakes it.
  */
 
 /**
- * Whether this leader asks its followers to rest: there was no work for a while, and every member that can be reached
- * has everything. Whoever can't be reached wakes the group when it comes back.
+ * Whether this leader should ask its followers to become quiescent: the group has been idle for a while, and every
+ * reachable member is fully caught up. An unreachable member wakes the group when it reconnects.
  */
 export function mayRest(r: RaftState): boolean {
   const { rest } = r.options;
@@ -28,7 +29,7 @@ export function mayRest(r: RaftState): boolean {
   return voteResult(r.configuration, (id) => id === r.id || rest.isLinked(id)) === 'won';
 }
 
-/** Ends the ticks of a leader once everybody who can be reached rests. */
+/** Makes the leader quiescent once all reachable followers are quiescent. */
 export function restIfAllDo(r: RaftState): void {
   if (!mayRest(r)) return;
   const { rest } = r.options;
@@ -37,7 +38,7 @@ export function restIfAllDo(r: RaftState): void {
   r.resting = true;
 }
 
-/** A follower's answer to a leader that asks it to rest. */
+/** Handles a leader's request to become quiescent. Returns whether this follower agreed. */
 export function restsWith(r: RaftState, m: Heartbeat): boolean {
   const { rest } = r.options;
   const { log } = r;
@@ -47,7 +48,7 @@ export function restsWith(r: RaftState, m: Heartbeat): boolean {
   return r.resting;
 }
 
-/** From now on, ticks count again. A leader sends heartbeats with the next one. */
+/** Ends quiescence, so that ticks count again. A leader sends heartbeats on the next tick. */
 export function wake(r: RaftState): void {
   if (!r.resting) return;
   r.resting = false;
@@ -55,18 +56,21 @@ export function wake(r: RaftState): void {
   r.heartbeatElapsed = r.options.heartbeatTicks;
   for (const peer of r.progress.values()) {
     peer.rests = false;
-    // Nobody had a reason to say anything.
+    // Quiescent peers send nothing, so their silence must not fail the next quorum check.
     if (peer.recentActive) peer.heardThisPeriod = true;
   }
 }
 
-/** Something is to be done, and more may follow soon. */
+/** Wakes the node and resets its idle timer, because more work may follow soon. */
 export function wakeForWork(r: RaftState): void {
   r.idleTicks = 0;
   wake(r);
 }
 
-/** A follower that wakes by itself asks for a heartbeat, or it would campaign although its leader only rests. */
+/**
+ * Wakes the node. A follower also requests a heartbeat, because otherwise it would campaign against a leader that is
+ * merely quiescent.
+ */
 export function wakeFollower(r: RaftState): void {
   if (!r.resting) return;
   wake(r);
@@ -74,13 +78,16 @@ export function wakeFollower(r: RaftState): void {
   askForHeartbeat(r);
 }
 
-/** Repeated until the leader is heard, because the request can be lost, or overtake this follower's consent to rest. */
+/**
+ * Asks the leader for a heartbeat. The request is repeated until the leader responds, because it can be lost, or can
+ * overtake this follower's earlier agreement to become quiescent.
+ */
 export function askForHeartbeat(r: RaftState): void {
   if (!r.awaitsHeartbeat || r.leader === NO_NODE) return;
   r.outbox.messages.push({ type: 'heartbeatResp', from: r.id, to: r.leader, term: r.term, context: 0 });
 }
 
-/** The connection to a peer was lost, or there is one again. */
+/** Called when the connection to a peer was lost or re-established. */
 export function linkChanged(r: RaftState, peer: NodeId): void {
   if (r.isLeader ? r.progress.has(peer) : r.leader === peer) wakeFollower(r);
 }

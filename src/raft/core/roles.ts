@@ -32,7 +32,7 @@ export function becomeFollower(r: RaftState, term: number, leader: NodeId): void
   if (led || leader !== NO_NODE) r.restartElectionTimer();
 }
 
-/** Leaves term and vote as they are (9.6). */
+/** A pre-vote changes neither the term nor the vote (9.6). */
 export function becomePreCandidate(r: RaftState): void {
   invariant(!r.isLeader, () => `The leader of term ${r.term} cannot become a candidate.`);
   r.role = 'preCandidate';

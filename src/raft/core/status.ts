@@ -10,7 +10,7 @@ export interface PeerStatus {
   /** The next index to send. */
   readonly next: number;
   readonly state: ProgressState;
-  /** Whether the peer was heard within the last one to two minimum election timeouts. */
+  /** Whether the peer has responded within the last one to two minimum election timeouts. */
   readonly recentActive: boolean;
   /** How many entries the peer is behind the leader's log. */
   readonly lag: number;
@@ -44,7 +44,7 @@ export interface CoreStatus {
   readonly peers: readonly PeerStatus[];
 }
 
-/** For metrics and operators; the core itself does not use it. */
+/** Returns the status for metrics and operators. The core itself does not use it. */
 export function statusOf(r: RaftState): CoreStatus {
   const { log, membership } = r;
   return {

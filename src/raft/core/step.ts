@@ -10,7 +10,7 @@ import { wake, wakeFollower } from './resting';
 import { becomeFollower } from './roles';
 import { NO_NODE } from './types';
 
-/** Throws RaftMessageError, and changes nothing, if no correct peer would send the message. */
+/** Handles a message. If the message violates the protocol, throws RaftMessageError and changes nothing. */
 export function step(r: RaftState, m: Message): void {
   checkMessage(r, m);
   wakeBy(r, m);
@@ -19,7 +19,7 @@ export function step(r: RaftState, m: Message): void {
   else dispatch(r, m);
 }
 
-/** Everything but the talk about resting wakes a member. */
+/** Every message wakes a quiescent member, except a request or an agreement to become quiescent. */
 function wakeBy(r: RaftState, m: Message): void {
   if (!r.resting || ('rest' in m && m.rest === true)) return;
   if (m.from === r.leader) wake(r);
@@ -27,14 +27,15 @@ function wakeBy(r: RaftState, m: Message): void {
 }
 
 /**
- * Updates the term as all servers do in figure 3.1, with exceptions. Returns false if the message has to be ignored.
+ * Adopts a higher term as in figure 3.1, except for pre-votes and disruptive vote requests. Returns false if the
+ * message must be ignored.
  */
 function acceptHigherTerm(r: RaftState, m: Message): boolean {
   switch (m.type) {
     case 'preVote':
       return !r.hearsLeader;
     case 'vote':
-      // A removed or partitioned node must not depose a leader that is still heard here (4.2.3).
+      // A removed or partitioned node must not depose a leader that this node still hears from (4.2.3).
       if (r.hearsLeader && !m.transfer) return false;
       becomeFollower(r, m.term, NO_NODE);
       return true;
@@ -127,7 +128,10 @@ function dispatch(r: RaftState, m: Message): void {
   }
 }
 
-/** Only the leader of a term sends these messages, so a candidate steps back, and the election timer is reset (3.4). */
+/**
+ * Only the leader of a term sends these messages, so a candidate becomes a follower and the election timer is reset
+ * (3.4).
+ */
 function followLeader(r: RaftState, m: Append | Heartbeat | InstallSnapshot): void {
   invariant(
     !r.isLeader && (r.leader === NO_NODE || r.leader === m.from),

@@ -57,7 +57,9 @@ export function takeReady(r: RaftState, reported: Reported): Ready | undefined {
   return ready;
 }
 
-/** The entries to apply next: committed, durable on this node, and in no earlier Ready. */
+/**
+ * Returns the entries to apply next: those that are committed, durable on this node, and not part of an earlier Ready.
+ */
 function committedRange(r: RaftState): { from: number; to: number } | undefined {
   if (r.installing !== undefined) return undefined;
   const to = Math.min(r.log.commit, r.log.durable);

@@ -9,8 +9,9 @@ import { tickTransfer } from './transfer';
 import { NO_NODE } from './types';
 
 /**
- * A tick of a follower, candidate or pre-candidate. The time that the disk takes for a vote does not count. Otherwise a
- * busy disk would get another vote to write before it is done with the last one, and no election would ever end.
+ * Handles a tick on a follower, candidate or pre-candidate. Time spent persisting a vote does not count towards the
+ * election timeout. Otherwise a slow disk would get the next vote to write before it had finished the previous one, and
+ * no election would ever complete.
  */
 export function tickElection(r: RaftState): void {
   if (r.leader === NO_NODE && r.isVoting) {
@@ -39,13 +40,13 @@ export function tickLeader(r: RaftState): void {
   repeatRequests(r);
   if (r.heartbeatElapsed < r.options.heartbeatTicks) return;
   broadcastHeartbeat(r);
-  // There may be nobody who could answer.
+  // The leader may have no reachable followers, in which case no heartbeat response would trigger this check.
   restIfAllDo(r);
 }
 
 /**
- * Whether a majority was heard since the last check (6.2). Otherwise a leader that can send but not receive would
- * prevent the election of another one.
+ * Whether a majority has responded since the last check (6.2). Without this check, a leader that can send but not
+ * receive would prevent the election of another leader.
  */
 function quorumIsActive(r: RaftState): boolean {
   const active = voteResult(r.configuration, (id) => id === r.id || (r.progress.get(id)?.heardThisPeriod ?? false));

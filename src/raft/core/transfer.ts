@@ -23,7 +23,9 @@ export function transferLeadership(r: RaftState, to: NodeId): TransferRefusal | 
   return undefined;
 }
 
-/** Gives up after a while, since proposals are refused meanwhile and the target may have failed. */
+/**
+ * Aborts a transfer after a timeout, because proposals are refused during a transfer and the target may have failed.
+ */
 export function tickTransfer(r: RaftState): void {
   if (r.transferee === NO_NODE) return;
   r.transferElapsed += 1;

@@ -5,7 +5,8 @@
  */
 
 /**
- * 16 lower-case hex digits, drawn when a data directory is created. A node with a wiped disk is therefore a new node.
+ * 16 lower-case hex digits, generated at random when a data directory is created. A node with a wiped disk is therefore
+ * a new node.
  */
 export type NodeId = string;
 
@@ -39,7 +40,7 @@ export interface Server {
   readonly rpcAddr: string;
 }
 
-/** A node that was removed for good, so that it is not taken in again by itself. */
+/** A permanently removed node. It is remembered so that it is not added again automatically. */
 export interface RemovedServer {
   readonly id: NodeId;
   readonly name: string;
@@ -55,11 +56,11 @@ export interface Configuration {
   readonly votersOutgoing: readonly NodeId[];
   readonly learners: readonly NodeId[];
   readonly servers: readonly Server[];
-  /** The latest servers that were removed for good, oldest first, at most MAX_REMOVED. Left out if there are none. */
+  /** The most recent permanently removed servers, oldest first, at most MAX_REMOVED. Omitted if there are none. */
   readonly removed?: readonly RemovedServer[];
 }
 
-/** What has to be durable, besides the log, before any response that depends on it is sent. */
+/** The state, apart from the log, that must be durable before any response that depends on it is sent. */
 export interface HardState {
   readonly term: number;
   /** The candidate that this node voted for in `term`, or NO_NODE. */
@@ -86,13 +87,13 @@ export interface SoftState {
 }
 
 /**
- * A membership change. Each takes one entry and changes at most one voter (4.1), except `setVoters`: that goes through
- * a joint configuration (4.3), which the leader leaves with a second entry.
+ * A membership change. Each change takes one entry and affects at most one voter (4.1). The exception is `setVoters`,
+ * which goes through a joint configuration (4.3) that the leader leaves with a second entry.
  * - addLearner: adds a server that receives the log but does not vote.
- * - promote: makes a learner that has caught up a voter.
+ * - promote: turns a learner that has caught up into a voter.
  * - remove: removes a voter or learner. A leader that removes itself leads until the entry is committed. With
- *   `forGood`, the configuration remembers the server, so that it is not taken in again as a new one.
- * - readmit: forgets the servers of this name that were removed for good, so that they may join again.
+ *   `forGood`, the removal is permanent: the configuration remembers the server, so that it is not added again.
+ * - readmit: forgets the permanently removed servers with this name, so that they may join again.
  * - replace: removes `old` and adds the new node `server` as a learner, in one entry.
  * - updateServer: changes the name or address of a member.
  * - setVoters: makes exactly these members the voters. Other voters become learners.
@@ -107,7 +108,8 @@ export type ConfigurationChange =
   | { readonly type: 'setVoters'; readonly voters: readonly NodeId[] };
 
 /**
- * The position of a proposal. It is committed if the entry committed at this index has this term, and lost otherwise.
+ * The log position of a proposal. The proposal is committed if the entry committed at this index has this term.
+ * Otherwise it is lost.
  */
 export type Proposed = LogPosition;
 

@@ -14,12 +14,15 @@ export class UncommittedTail {
     return this.total;
   }
 
-  /** A single proposal above the limit is accepted if nothing else waits. Otherwise it could never be made. */
+  /**
+   * A single proposal above the limit is accepted if nothing else is uncommitted, because otherwise it could never
+   * succeed.
+   */
   hasRoomFor(bytes: number): boolean {
     return this.total === 0 || this.total + bytes <= this.maxBytes;
   }
 
-  /** A new leader's entries begin after `index`. */
+  /** Starts counting for a new leader, whose entries begin after `index`. */
   reset(index: number): void {
     this.sizes = [];
     this.released = 0;
@@ -27,7 +30,7 @@ export class UncommittedTail {
     this.total = 0;
   }
 
-  /** Call it for every entry, with 0 bytes for those that don't count. */
+  /** Must be called for every entry. Pass 0 bytes for entries that do not count towards the limit. */
   add(bytes: number): void {
     this.sizes.push(bytes);
     this.total += bytes;

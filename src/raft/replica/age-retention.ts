@@ -10,21 +10,25 @@ interface AgeRetentionOptions {
   readonly appliedIndex: () => number;
   /** Segments whose newest entry is older than this are dropped. In microseconds. */
   readonly age: number;
-  /** Whether a backup reads the log from its beginning: then nothing is dropped. */
+  /** Whether a backup is reading the log from its beginning. Nothing is dropped while this is true. */
   readonly isHeld: () => boolean;
-  /** What is kept longer. */
+  /** The part of the log that readers still need, which is kept longer. */
   readonly unread?: UnreadLog | undefined;
 }
 
-/** A segment is closed after this fraction of the age, so that no entry is kept for much longer than the age. */
+/**
+ * A segment is closed after 1/SEGMENTS_PER_AGE of the retention age, so that no entry is kept much longer than that
+ * age.
+ */
 export const SEGMENTS_PER_AGE = 8;
 
 /**
- * Drops whole segments whose newest entry is older than the age in log time, and only if a snapshot covers them.
+ * Drops whole segments whose newest entry is older than the retention age in log time, provided that a snapshot covers
+ * them.
  *
- * This works for an idle log too: its last segment is closed after a part of the age, and a snapshot is taken if none
- * covers it. The older of the two snapshots is then removed, since no newer one will replace it, after the newer one
- * was verified.
+ * This also works for an idle log: its last segment is closed after a fraction of the age, and a snapshot is taken if
+ * none covers that segment. Since no further snapshot will displace the older of the two, that one is removed once the
+ * newer one has been verified.
  */
 export class AgeRetention {
   constructor(private readonly options: AgeRetentionOptions) {}
@@ -51,8 +55,10 @@ export class AgeRetention {
 }
 
 /**
- * Last index of the oldest segments that are all too old; 0 if there is none. The last segment always stays.
- * @param limit a segment that ends at `lastIndex` is too old if its newest entry is from before this time
+ * Returns the last index of the leading run of expired segments, or 0 if there is none. The last segment is always
+ * kept.
+ * @param limit returns the cutoff time for the segment that ends at `lastIndex`; it has expired if its newest entry is
+ * older
  */
 function lastExpired(segments: readonly SegmentView[], limit: (lastIndex: number) => number): number {
   let upTo = 0;

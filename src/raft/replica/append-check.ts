@@ -1,34 +1,42 @@
 import type { WriteRefusedError } from './errors';
 
-/** What to do with a write. */
+/** The decision about a write. */
 export type Judgement =
   | 'append'
-  /** Ask again when more is applied: this depends on what is in the log but not decided yet. */
+  /**
+   * The decision depends on entries that are in the log but not applied yet. Check again after more have been applied.
+   */
   | 'wait'
-  /** Its records are in the log already, beginning at this offset. */
+  /** The write's records are already in the log, starting at this offset. */
   | { readonly replayed: number }
   | { readonly refused: WriteRefusedError };
 
-/** How far the log is, when a leader is about to append. */
+/** The state of the log at the time when a leader is about to append. */
 export interface LogProgress {
   /** The leader's term. */
   readonly term: number;
   readonly appliedIndex: number;
-  /** Term of the entry there. Until it is the leader's own, entries of earlier leaders may still have to be applied. */
+  /**
+   * Term of the entry at `appliedIndex`. Until it equals the leader's term, entries of earlier leaders may still be
+   * unapplied.
+   */
   readonly appliedTerm: number;
 }
 
 /**
- * Recognises repeated writes before they are appended; once a repeat is in the log, it has an offset, and consumers see it.
- * The leader asks about one write after the other, in their order in the log, and then says what became of them.
+ * Detects duplicate writes before they are appended. Once a duplicate is in the log, it has an offset and consumers see
+ * it. The leader checks writes one at a time, in log order, and then reports whether they were appended or dropped.
  */
 export interface AppendCheck {
-  /** Whether `judge` has to be asked. */
+  /** Whether this write has to be checked with `decide`. */
   concerns(chunk: Buffer): boolean;
-  /** All writes that were judged `append` since the last call of `appended` or `dropped` will be before this one. */
+  /**
+   * Decides about a write. Every write that got `append` since the last call of `appended` or `dropped` will precede
+   * this one in the log.
+   */
   judge(chunk: Buffer, progress: LogProgress): Judgement;
-  /** They are in the log at this index. */
+  /** Reports that the writes that got `append` are now in the log at this index. */
   appended(index: number): void;
-  /** They were not appended. */
+  /** Reports that the writes that got `append` were not appended. */
   dropped(): void;
 }

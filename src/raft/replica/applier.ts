@@ -11,14 +11,14 @@ interface IndexWaiter {
   readonly reject: (error: ReplicaError) => void;
 }
 
-/** How long the state machine may block the event loop, and how much log is read at once. */
+/** Maximum time for which the state machine may block the event loop. READ_BYTES is how much log is read at once. */
 const SLICE_MILLIS = 8;
 const READ_BYTES = 1 << 20;
 
-/** How long committed batches that nobody waits for may gather. */
+/** Maximum delay for applying committed batches that no caller is waiting for. */
 const GATHER_MILLIS = 10;
 
-/** Applying goes on when no part of a snapshot has arrived for so long, since its transfer may have failed. */
+/** Applying resumes if no snapshot chunk has arrived for this long, since the transfer may have failed. */
 const SNAPSHOT_PATIENCE_MILLIS = 2_000;
 
 interface ApplierEvents {
@@ -35,9 +35,9 @@ export class Applier {
   private paused = false;
   private waiters: IndexWaiter[] = [];
   private stopGathering: (() => void) | undefined;
-  /** Set while applying waits for a snapshot that is arriving. */
+  /** Set while applying is suspended for an incoming snapshot. */
   private stopYielding: (() => void) | undefined;
-  /** Batches that were read before the first of them had to be prepared. */
+  /** Batches that were already read, but are waiting for the first of them to be prepared. */
   private prefetched: readonly Buffer[] = [];
 
   constructor(
@@ -64,7 +64,7 @@ export class Applier {
     return this.waiters.length > 0;
   }
 
-  /** Everything up to `index` is committed. */
+  /** Reports that everything up to `index` is committed, and starts applying it. */
   committed(index: number): void {
     if (index <= this.commit) return;
     this.commit = index;
@@ -72,8 +72,9 @@ export class Applier {
   }
 
   /**
-   * Like `committed`, but waits a moment for more. Small batches take less time together, while the state machine's code and
-   * tables are in the processor's caches. Returns false and does nothing if somebody waits.
+   * Like `committed`, but delays applying briefly to collect more batches. Small batches are applied faster together,
+   * because the state machine's code and tables stay in the CPU caches. Returns false and does nothing if a caller is
+   * waiting.
    */
   gather(index: number): boolean {
     if (this.hasWaiters || this.stopped) return false;
@@ -83,8 +84,9 @@ export class Applier {
   }
 
   /**
-   * A part of the leader's snapshot has arrived. It will replace the state, so applying older batches would only take time
-   * from its transfer. They are applied if somebody waits for them, or if no further part follows.
+   * Suspends applying because a chunk of the leader's snapshot has arrived. The snapshot will replace the state, so
+   * applying older batches would only slow down its transfer. Applying resumes if a caller waits for those batches, or
+   * if no further chunk arrives.
    */
   yieldToSnapshot(): void {
     if (this.stopped || this.appliedTo >= this.commit) return;
@@ -93,12 +95,12 @@ export class Applier {
     this.stopYielding = this.scheduler.every(SNAPSHOT_PATIENCE_MILLIS, () => this.resume());
   }
 
-  /** Applies nothing until `stateReplaced`. */
+  /** Stops applying until `stateReplaced` is called. */
   pause(): void {
     this.paused = true;
   }
 
-  /** The state machine was restored from the snapshot at `index`. */
+  /** Reports that the state machine was restored from the snapshot at `index`. */
   stateReplaced(index: number): void {
     this.appliedTo = index;
     this.commit = Math.max(this.commit, index);
@@ -109,13 +111,13 @@ export class Applier {
 
   waitFor(index: number, deadlineAt: number): Promise<void> {
     if (this.appliedTo >= index) return Promise.resolve();
-    // Deadlines are no longer checked, so this call would wait forever.
+    // After `stop`, deadlines are no longer checked, so this call would wait forever.
     if (this.stopped) return Promise.reject(this.stopped);
     if (this.waiters.length >= this.maxWaiters) {
       return Promise.reject(
         new ReplicaError(
           'OVERLOADED',
-          `${this.maxWaiters} reads are already waiting for the log to be applied, the most that this node allows. Try again later.`,
+          `${this.maxWaiters} reads are already waiting for the log to be applied, which is this node's limit. Try again later.`,
         ),
       );
     }

@@ -1,7 +1,10 @@
 import type { NodeId } from '../core';
 import type { Clock, Scheduler } from '../../platform/environment';
 
-/** Bytes that a peer may be sent for each byte that the log grows: to catch up it has to be faster than the log. */
+/**
+ * Extra bytes that a peer may be sent per byte of log growth. To catch up, the peer must receive faster than the log
+ * grows.
+ */
 const SHARE_OF_GROWTH = 2;
 const MILLIS_PER_SECOND = 1_000;
 
@@ -13,9 +16,10 @@ interface Debt {
 }
 
 /**
- * Limits how fast a peer that is far behind is sent log and snapshots, which would otherwise take disk, network and CPU
- * from current writes. A peer gets `bytesPerSecond`, plus twice the bytes by which the log grows, so that it catches up
- * under any load. Bytes sent beyond that are its debt, and it waits until the debt is paid off.
+ * Limits the rate at which log entries and snapshots are sent to a peer that is far behind. Without a limit, catching
+ * up would take disk, network and CPU away from current writes. A peer is allowed `bytesPerSecond` plus twice the
+ * growth of the log, so that it catches up under any load. Bytes sent beyond that allowance are its debt, and it waits
+ * until the debt is paid off.
  */
 export class CatchUpPace {
   private readonly debts = new Map<NodeId, Debt>();
@@ -42,7 +46,7 @@ export class CatchUpPace {
     this.debts.set(peer, debt);
   }
 
-  /** Resolves when the peer may be sent more. Returns undefined if that is now. */
+  /** Returns a promise that resolves when more may be sent to the peer, or undefined if more may be sent now. */
   turn(peer: NodeId): Promise<void> | undefined {
     const debt = this.debtOf(peer);
     if (debt.bytes === 0) {
@@ -59,9 +63,10 @@ export class CatchUpPace {
   }
 
   /**
-   * Calls `load` once when the peer may be sent more. A further call while the peer waits only updates `from`, since a
-   * second load would add to its debt for nothing.
-   * @returns resolves after `load` was called; undefined if it was called at once or an earlier call will do it
+   * Calls `load` once, when more may be sent to the peer. Another call while the peer is waiting only updates `from`,
+   * since a second load would increase its debt needlessly.
+   * @returns a promise that resolves after `load` was called; undefined if `load` was called immediately or an earlier
+   * call is still waiting
    */
   whenTurn(peer: NodeId, from: number, load: (from: number) => void): Promise<void> | undefined {
     if (this.wanted.has(peer)) {

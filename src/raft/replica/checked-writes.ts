@@ -8,14 +8,17 @@ interface CheckedWritesOptions {
   readonly progress: () => LogProgress;
   /** Resolves when this replica's state reflects everything that any node acknowledged before the call. */
   readonly upToDate: (deadlineAt: number) => Promise<void>;
-  /** Takes a proposal that can be judged again. */
+  /** Requeues proposals so that they are checked again. */
   readonly again: (proposals: readonly Proposal[]) => void;
 }
 
-/** Keeps repeated writes out of the log: answers those whose outcome is known, and lets others wait until it is. */
+/**
+ * Keeps duplicate writes out of the log. A duplicate is answered directly if its outcome is known, and otherwise waits
+ * until it is.
+ */
 export class CheckedWrites {
   private waiting: Proposal[] = [];
-  /** Refusals that are certain, because the state was up to date. */
+  /** Proposals for which the state has been confirmed to be up to date, so that a refusal is final. */
   private readonly confirmed = new WeakSet<Proposal>();
 
   constructor(private readonly options: CheckedWritesOptions) {}
@@ -24,10 +27,11 @@ export class CheckedWrites {
     return this.waiting.length === 0;
   }
 
-  /** Those that are to be appended now. Call `appended` or `dropped` next. */
+  /** Returns the proposals that should be appended now. The caller must call `appended` or `dropped` next. */
   admit(proposals: readonly Proposal[]): readonly Proposal[] {
     const { check } = this.options;
-    // Only records begin with a chunk's type; the first byte of a new version of the rules says something else.
+    // Only record entries start with a chunk type. The first byte of other entries, such as a version entry, means
+    // something else.
     const isChecked = ({ kind, chunk }: Proposal): boolean =>
       kind === EntryKind.records && check?.concerns(chunk) === true;
     if (!check || !proposals.some(isChecked)) return proposals;
@@ -42,7 +46,7 @@ export class CheckedWrites {
     this.options.check?.dropped();
   }
 
-  /** More is applied, so those that wait can be judged again. */
+  /** Called after an entry was applied, so that the waiting proposals are checked again. */
   applied(): void {
     if (this.waiting.length > 0) this.options.again(this.waiting.splice(0));
   }
@@ -68,7 +72,10 @@ export class CheckedWrites {
     return false;
   }
 
-  /** This node may have lost its leadership without knowing, and lack the writes that make this one right. */
+  /**
+   * Brings the state up to date before a write is refused. This node may have lost its leadership without noticing, and
+   * may be missing writes that would make this one valid.
+   */
   private confirm(proposal: Proposal): void {
     this.options.upToDate(proposal.deadlineAt).then(
       () => {
@@ -93,6 +100,6 @@ function answer(proposal: Proposal, baseOffset: number, { appliedIndex, appliedT
 function undecided(): ReplicaError {
   return new ReplicaError(
     'OUTCOME_UNKNOWN',
-    'The write may repeat an earlier one, whose outcome was not known before the deadline. Send it again as it was.',
+    'The write may repeat an earlier one, whose outcome was not known before the deadline. Send it again unchanged.',
   );
 }

@@ -1,9 +1,10 @@
 import type { Clock } from '../../platform/environment';
 
 /**
- * Keeps a leader whose clock is ahead from timestamping the whole log ahead. The guard compares this node's wall clock
- * with its peers', which come with votes and with heartbeat and append responses. It distrusts the clock while that is
- * more than `limitMicros` ahead of a majority of the voters, this node included.
+ * Prevents a leader whose clock runs ahead from pushing the timestamps of the whole log into the future. The guard
+ * compares this node's wall clock with the peers' clocks, which arrive with vote, heartbeat and append responses. It
+ * distrusts the local clock while it is more than `limitMicros` ahead of a majority of the voters, counting this node
+ * as a voter.
  */
 export class ClockGuard {
   private readonly samples = new Map<string, { wallMicros: number; takenAt: number; freshUntil: number }>();
@@ -22,7 +23,7 @@ export class ClockGuard {
     this.samples.set(peer, { wallMicros: peerMicros, takenAt, freshUntil: takenAt + this.sampleLifeMillis });
   }
 
-  /** While the group rests, nobody sends samples, and those that there are stay fresh. */
+  /** While the group is quiescent, peers send no samples, so the existing samples do not expire. */
   rest(): void {
     this.restingSince ??= this.clock.monotonicMillis();
   }
@@ -34,7 +35,10 @@ export class ClockGuard {
     this.restingSince = undefined;
   }
 
-  /** Ignores peers that have been silent for `sampleLifeMillis`. Without any sample the clock is trusted. */
+  /**
+   * Whether the local clock is trusted. Peers that have been silent for `sampleLifetimeMs` are ignored. Without any
+   * sample, the clock is trusted.
+   */
   trusts(self: string, voters: readonly string[]): boolean {
     const wall = this.clock.wallMicros();
     const now = this.clock.monotonicMillis();
@@ -44,7 +48,8 @@ export class ClockGuard {
       const sample = this.samples.get(voter);
       if (!sample || (this.restingSince ?? now) > sample.freshUntil) continue;
       heard += 1;
-      // Extrapolate the peer's clock: comparing at arrival would miss a step of this clock until the next sample.
+      // Extrapolate the peer's clock to now. Comparing only on arrival would miss a jump of the local clock until the
+      // next sample.
       const peerNow = sample.wallMicros + (now - sample.takenAt) * 1_000;
       if (wall - peerNow > this.limitMicros) behind += 1;
     }

@@ -2,13 +2,13 @@ import type { Scheduler } from '../../platform/environment';
 import type { RaftCore } from '../core';
 
 /**
- * How long a new commit index waits for entries that carry it to the followers. While writes follow one another, no
- * follower is then woken for the index alone, which would compete with the answer to the caller. Linearizable
- * reads don't wait for this: their round tells the index.
+ * How long a new commit index waits for entries that can carry it to the followers. Under a steady stream of writes,
+ * this avoids waking a follower just for the commit index, which would compete with the response to the client.
+ * Linearizable reads are not delayed, because their heartbeat round carries the commit index.
  */
 const WAIT_MILLIS = 5;
 
-/** Tells the followers of a leader about commits when no new entries do. */
+/** Announces a leader's commit index to its followers when there are no new entries to carry it. */
 export class CommitNotices {
   private stopWaiting: (() => void) | undefined;
   private due = 0;
@@ -19,7 +19,7 @@ export class CommitNotices {
     private readonly send: () => void,
   ) {}
 
-  /** To be called whenever something may have been committed. */
+  /** Must be called whenever the commit index may have advanced. */
   check(): void {
     if (this.stopWaiting !== undefined) return;
     this.due = this.core.unannouncedCommit();

@@ -9,7 +9,10 @@ export function entryOf(batch: Buffer): Entry {
   return { index, term, kind, data: batch, config: decodeConfiguration(payloadOf(batch)) };
 }
 
-/** Throws if the batch is damaged or does not match the entry that a peer sent it as. */
+/**
+ * Throws if the batch is corrupt, or if its header does not match the index, term, kind and group that the peer
+ * declared.
+ */
 export function verifyEntry(entry: Entry, group: number): void {
   const header = verifyBatch(entry.data);
   if (
@@ -47,8 +50,9 @@ export interface ConfigurationAt {
 }
 
 /**
- * Every configuration in the log above `after`, in ascending order: membership is always recomputed from the log.
- * @param onBatch gets every batch that is read, so that other checks at startup don't have to read the log again
+ * Returns every configuration in the log above index `after`, in ascending order. Membership is always recomputed from
+ * the log.
+ * @param onBatch called for every batch that is read, so that other startup checks don't have to read the log again
  */
 export async function configurationsAbove(
   log: LogStore,

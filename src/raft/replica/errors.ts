@@ -6,7 +6,7 @@ export type ReplicaErrorReason =
   | 'NO_LEADER'
   /** The limit on queued or uncommitted bytes is reached; nothing happened. */
   | 'OVERLOADED'
-  /** This leader's disk has no room; nothing happened. */
+  /** This leader's disk is full; nothing happened. */
   | 'DISK_FULL'
   /** The write was proposed, but it is unknown whether it will be committed. */
   | 'OUTCOME_UNKNOWN'
@@ -31,11 +31,14 @@ export class ReplicaError extends Error {
   }
 }
 
-/** The write was refused for what it says, see AppendCheck. Nothing happened, and the same write will be refused again. */
+/**
+ * The write was refused because of its content; see AppendCheck. Nothing happened, and the same write will be refused
+ * again.
+ */
 export class WriteRefusedError extends Error {
   override readonly name = 'WriteRefusedError';
 
-  /** @param reason for programs, in UPPER_SNAKE_CASE */
+  /** @param reason a machine-readable identifier in UPPER_SNAKE_CASE */
   constructor(
     readonly code: 'FAILED_PRECONDITION' | 'RESOURCE_EXHAUSTED',
     readonly reason: string,

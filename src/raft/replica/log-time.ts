@@ -4,12 +4,13 @@ import type { Clock } from '../../platform/environment';
 const CATCH_UP_RATE = 3 / 4;
 
 /**
- * Log time: the timestamp that a batch sealed now would get. It is the wall clock unless that is behind the log.
+ * Log time is the timestamp that a batch sealed now would get. It equals the wall clock unless the wall clock is behind
+ * the log.
  *
- * Log time never goes back. If an earlier leader's clock was ahead, log time continues from the last entry at three
- * quarters of real time until the wall clock has caught up. Holds still expire meanwhile, and a lead of one hour is
- * gone after four. Each node measures the elapsed time itself, from when it saw the last entry. Nodes may differ in
- * that: only the leader's log time counts, and the others read it from the batch.
+ * Log time never goes backwards. If an earlier leader's clock was ahead, log time continues from the last entry at
+ * three quarters of real speed until the wall clock has caught up. Holds still expire in the meantime, and a lead of
+ * one hour is gone after four hours. Each node measures the elapsed time from when it saw the last entry, so nodes may
+ * disagree. That is harmless: only the leader's log time counts, and the other nodes read it from the batch.
  */
 export class LogTime {
   /** Timestamp of the last entry. */
@@ -23,8 +24,8 @@ export class LogTime {
   /** Reports the timestamp of the log's last entry. */
   endsAt(time: number): void {
     if (time === this.newest) return;
-    // No-ops and configuration entries don't advance log time, so their timestamps may be behind it: keep running.
-    // When the log was truncated, its time restarts from the entry that is now the last.
+    // No-ops and configuration entries don't advance log time, so their timestamps may be behind it and must not reset
+    // it. After a truncation, log time restarts from the new last entry.
     if (time < this.newest || time > this.running()) {
       this.from = time;
       this.since = this.clock.monotonicMillis();

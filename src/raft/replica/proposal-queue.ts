@@ -10,7 +10,10 @@ export interface Applied {
   readonly time: number;
   /** The state machine's outcomes: one fixed-size row per record. */
   readonly outcomes: Buffer;
-  /** Nothing was appended: the records were in the log already, before this index. Their time is not known any more, and 0. */
+  /**
+   * True if nothing was appended because the records were already in the log, at or before `index`. Their original time
+   * is no longer known, so `time` is 0.
+   */
   readonly replayed?: boolean;
 }
 
@@ -19,15 +22,17 @@ export interface Proposal {
   readonly kind: number;
   readonly chunk: Buffer;
   readonly count: number;
-  /** On the monotonic clock. */
+  /** The deadline, on the monotonic clock. */
   readonly deadlineAt: number;
   readonly resolve: (applied: Applied) => void;
   readonly reject: (error: ReplicaError | WriteRefusedError) => void;
-  /** Already answered, for example at its deadline. Its records still count in its batch. */
+  /**
+   * True if the caller has already been answered, for example at the deadline. The records still count in their batch.
+   */
   settled: boolean;
 }
 
-/** What waits in several queues, which have one limit together. */
+/** A byte count and limit that several queues share. */
 export interface SharedQueue {
   bytes: number;
   readonly maxBytes: number;
@@ -96,7 +101,7 @@ export class ProposalQueue {
     return taken;
   }
 
-  /** Returns to the front of the queue what `take` removed. */
+  /** Returns proposals that `take` removed to the front of the queue. */
   putBack(proposals: readonly Proposal[]): void {
     this.waiting = [...proposals, ...this.waiting.slice(this.head)];
     this.head = 0;

@@ -69,7 +69,10 @@ export class ProposalWaiters {
     }
   }
 
-  /** An installed snapshot skipped these entries: it is unknown whether the proposals were among what it covers. */
+  /**
+   * Rejects the proposals whose entries an installed snapshot skipped. It is unknown whether the snapshot includes
+   * them.
+   */
   skipped(upTo: number): void {
     for (const [index, all] of this.byIndex) {
       if (index > upTo) continue;

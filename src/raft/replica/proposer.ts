@@ -7,8 +7,9 @@ import type { ReadyLoop } from './ready-loop';
 import type { ReplicaOptions } from './replica-options';
 
 /**
- * Group commit: while the leader's disk writes a batch, new writes gather for the next one, so that one fdatasync per
- * node serves them all. Once `eagerBytes` are queued, the next batch is proposed without waiting for the disk.
+ * Implements group commit. While the leader's disk writes a batch, new writes accumulate for the next one, so that one
+ * fdatasync per node covers them all. Once `eagerBytes` are queued, the next batch is proposed without waiting for the
+ * disk.
  */
 export class Proposer {
   private pumpDeferred = false;
@@ -52,7 +53,7 @@ export class Proposer {
     });
   }
 
-  /** Proposes batches until the queue is empty, the disk is behind, or the core takes no more. */
+  /** Proposes batches until the queue is empty, the disk falls behind, or the core refuses more. */
   pump(): void {
     if (this.options.diskFull?.()) this.queue.rejectAll(diskFull());
     while (this.queue.size > 0) {
@@ -69,7 +70,7 @@ export class Proposer {
     }
   }
 
-  /** An entry was applied. */
+  /** Called after each applied entry. */
   entryApplied(index: number, term: number): void {
     this.applied = { index, term };
     this.checked.applied();
@@ -85,7 +86,7 @@ export class Proposer {
     this.checked.rejectAll(error);
   }
 
-  /** Deferred, so that all writes of one turn of the event loop go into one batch. */
+  /** Defers `pump`, so that all writes from one turn of the event loop go into one batch. */
   private deferPump(): void {
     if (this.pumpDeferred) return;
     this.pumpDeferred = true;
@@ -95,7 +96,7 @@ export class Proposer {
     });
   }
 
-  /** Returns false if the core takes no more for now. */
+  /** Returns false if the core refused the proposals. */
   private propose(proposals: readonly Proposal[]): boolean {
     let taken = false;
     this.loop.guarded(() => {
@@ -142,7 +143,7 @@ function rejectAll(proposals: readonly Proposal[], error: ReplicaError): void {
 function diskFull(): ReplicaError {
   return new ReplicaError(
     'DISK_FULL',
-    "The leader's disk is full. Writes are refused until there is room or another node leads; reads still work.",
+    "The leader's disk is full. Writes are refused until there is free space or another node leads; reads still work.",
   );
 }
 

@@ -18,24 +18,24 @@ const CONTEXT_RANGES = 2 ** 31;
 const CONTEXTS_PER_RANGE = 2 ** 20;
 
 /**
- * A random start for the numbers of read rounds. After a restart, a late answer to a round of the previous process must
- * not be taken for the answer to a new one: its read index could miss writes acknowledged since. etcd puts the time
- * into its request ids for the same reason.
+ * Returns a random starting point for read round numbers. After a restart, a late response to a round of the previous
+ * process must not be mistaken for the response to a new round, because its read index could miss writes acknowledged
+ * since. etcd puts the time into its request ids for the same reason.
  */
 export function randomReadContext(random: Random): number {
   return Math.floor(random.next() * CONTEXT_RANGES) * CONTEXTS_PER_RANGE;
 }
 
 /**
- * Batches linearizable reads (Raft dissertation, section 6.4): reads that arrive during a round join the next one, so
- * that the leader confirms its leadership once for many readers. A round that is lost or refused is retried until its
- * readers' deadlines, and as soon as it may succeed, so that an election delays reads no longer than writes.
+ * Batches linearizable reads (Raft dissertation, section 6.4). Reads that arrive during a round join the next one, so
+ * that the leader confirms its leadership once for many readers. A lost or refused round is retried until its readers'
+ * deadlines. The retry starts as soon as it can succeed, so that an election delays reads no longer than writes.
  */
 export class ReadRounds {
   private waiting: Reader[] = [];
   private round: Round | undefined;
 
-  /** @param lastContext the number before that of the first round; see randomReadContext */
+  /** @param lastContext the first round gets the number after this one; see randomReadContext */
   constructor(
     private lastContext: number,
     private readonly start: (context: number) => void,
@@ -55,7 +55,7 @@ export class ReadRounds {
         reject(
           new ReplicaError(
             'OVERLOADED',
-            `${this.maxReaders} reads are already waiting, the most that this node allows. Try again later.`,
+            `${this.maxReaders} reads are already waiting, which is this node's limit. Try again later.`,
           ),
         );
         return;
@@ -65,7 +65,7 @@ export class ReadRounds {
     });
   }
 
-  /** The core's answer to a round. Answers to abandoned rounds are ignored. */
+  /** Called when the core has confirmed a round. Confirmations of abandoned rounds are ignored. */
   confirmed(context: number, index: number): void {
     if (this.round?.context !== context) return;
     const { readers } = this.round;
@@ -74,17 +74,22 @@ export class ReadRounds {
     if (this.waiting.length > 0) this.begin();
   }
 
-  /** The core's refusal of a round. Retrying at once would get the same answer. */
+  /**
+   * Called when the core has refused a round. The round is not retried immediately, because it would be refused again.
+   */
   refused(context: number): void {
     if (this.round?.context === context) this.round.isRefused = true;
   }
 
-  /** There is a new leader. The old one may never answer. */
+  /** Retries the current round with the new leader, since the old leader may never respond. */
   leaderElected(): void {
     if (this.round) this.retry();
   }
 
-  /** More is committed. A new leader refuses reads until it has committed an entry of its own. */
+  /**
+   * Retries a refused round when the commit index advances. A new leader refuses reads until it has committed an entry
+   * of its own.
+   */
   committed(): void {
     if (this.round?.isRefused) this.retry();
   }
@@ -103,7 +108,7 @@ export class ReadRounds {
     for (const reader of readers) reader.reject(error);
   }
 
-  /** Gives up the current round, and starts one for all readers. */
+  /** Abandons the current round and starts a new one for all readers. */
   private retry(): void {
     if (this.round) {
       const now = this.now();
@@ -127,7 +132,7 @@ export class ReadRounds {
     reader.reject(
       new ReplicaError(
         'NO_LEADER',
-        'No leader confirmed the read before its deadline. A stale read would still answer.',
+        'No leader confirmed the read before its deadline. A stale read would still succeed.',
       ),
     );
     return true;

@@ -8,7 +8,10 @@ import type { ReplicaOptions } from './replica-options';
 
 interface ReadyHandlers {
   committed(to: number): void;
-  /** Like `committed`, while more commits are about to follow. Returns false if `committed` is needed. */
+  /**
+   * Like `committed`, but may delay applying because more commits are expected. If it returns false, call `committed`
+   * instead.
+   */
   gather(to: number): boolean;
   readConfirmed(context: number, index: number): void;
   readRefused(context: number): void;
@@ -17,13 +20,14 @@ interface ReadyHandlers {
   configurationMayHaveChanged(): void;
   /** A write became durable, so the next batch may be proposed. */
   durable(): void;
-  /** The core may have woken. */
+  /** Called after all Readys were handled. The core may have left quiescence. */
   drained(): void;
 }
 
 /**
- * How many responses may wait for the disk. Further ones are dropped as if the network had lost them, and the peer
- * retries. Otherwise a peer that repeats its requests would fill the memory of a node whose disk hangs.
+ * Maximum number of responses that wait for the disk. Further responses are dropped as if the network had lost them,
+ * and the peer retries. Without this limit, a peer that repeats its requests would exhaust the memory of a node whose
+ * disk hangs.
  */
 const MAX_WAITING_RESPONSES = 1_024;
 
@@ -33,8 +37,8 @@ const SMALL_ENTRY_BYTES = 16 * 1024;
 type ClockedMessage = Extract<Message, { type: 'heartbeat' | 'heartbeatResp' | 'appendResp' | 'voteResp' }>;
 
 /**
- * Messages that carry the sender's clock for ClockGuard. Votes do, so that a new leader can compare before its first
- * batch.
+ * Whether the message carries the sender's clock for ClockGuard. Vote responses do, so that a new leader can compare
+ * clocks before its first batch.
  */
 function carriesClock(message: Message): message is ClockedMessage {
   const { type } = message;
@@ -69,7 +73,7 @@ export class ReadyLoop {
     this.notices = new CommitNotices(core, scheduler, () => this.guarded(() => this.drain()));
   }
 
-  /** Steps a peer's message into the core. An invalid message is logged and dropped. */
+  /** Passes a peer's message to the core. An invalid message is logged and dropped. */
   receive(message: Message): void {
     if (this.stopped) return;
     try {
@@ -89,7 +93,7 @@ export class ReadyLoop {
     });
   }
 
-  /** Runs `work` on the core. Anything that it throws means a broken invariant, which ends the process. */
+  /** Runs `work` on the core. Any exception means that an invariant is broken, and terminates the process. */
   guarded(work: () => void): void {
     try {
       work();
@@ -152,7 +156,7 @@ export class ReadyLoop {
     if (ready.lossSettled) this.background(this.options.lossSettled());
   }
 
-  /** Applying takes long. So if a leader waits for this node's disk, that comes first. */
+  /** Applying is slow, so it is deferred if the leader is waiting for this node to persist and acknowledge entries. */
   private commit(to: number, { messagesAfterSync, entries }: Ready): void {
     if (messagesAfterSync.length === 0) {
       this.handlers.committed(to);
@@ -219,8 +223,9 @@ export class ReadyLoop {
   }
 
   /**
-   * Retries at the next tick, since a failing disk may fail at once, and logs only the first failure. A damaged log
-   * ends the process: it is repaired when it is opened, and until then the peer would wait forever.
+   * Retries on the next tick, because an immediate retry on a failing disk could loop, and logs only the first failure.
+   * A corrupt log terminates the process: the log is only repaired when it is opened, so the peer would otherwise wait
+   * forever.
    */
   private notLoaded(peer: NodeId, from: number, error: unknown): void {
     if (error instanceof LogDamageError) {
@@ -265,7 +270,7 @@ export class ReadyLoop {
 
   private background(work: Promise<unknown>): void {
     work.catch((error: unknown) => {
-      // Waits for room on a full disk are given up only when this node stops.
+      // DiskFullError means that a wait for free space was aborted, which only happens when this node stops.
       if (this.stopped || error instanceof DiskFullError) return;
       this.stop();
       this.options.listener.fatal(error);

@@ -7,31 +7,33 @@ import type { Clock, EventLog, Random, Scheduler } from '../../platform/environm
 import type { SharedQueue } from './proposal-queue';
 import type { StateMachine } from './state-machine';
 
-/** Counted in ticks of `tickMillis`. */
+/** Timeouts and intervals, counted in ticks of `tickMs`. */
 export interface ReplicaTiming {
   readonly tickMillis: number;
   readonly electionTicks: readonly [number, number];
   readonly heartbeatTicks: number;
-  /** A group without work for so long rests; see core/resting.ts. Undefined: it never does. */
+  /**
+   * A group that is idle for this many ticks becomes quiescent; see core/quiescence.ts. If undefined, it never does.
+   */
   readonly restTicks?: number;
 }
 
 /** Limits of one replica. */
 export interface ReplicaLimits {
-  /** Most bytes of chunks in one batch, unless a single chunk is larger. */
+  /** Maximum total size of the chunks in one batch, unless a single chunk is larger. */
   readonly batchBytes: number;
   readonly batchRecords: number;
   /** While the leader's disk still writes a batch, the next one is proposed as soon as this many bytes are queued. */
   readonly eagerBytes: number;
   readonly queueBytes: number;
-  /** A limit for the queues of several groups together. */
+  /** A combined limit for the queues of several groups. */
   readonly sharedQueue?: SharedQueue | undefined;
   readonly queueProposals: number;
   readonly uncommittedBytes: number;
   readonly inflightMessages: number;
   readonly inflightBytes: number;
   readonly messageBytes: number;
-  /** Bytes per second that a peer is sent from this node's disk while it catches up; see CatchUpPace. */
+  /** Bytes per second that a peer is sent from this node's disk while it catches up; see CatchUpThrottle. */
   readonly catchUpBytes: number;
   readonly waitingReads: number;
   /** A leader whose clock is further ahead of a majority than this does not propose. */
@@ -74,11 +76,11 @@ export interface ReplicaOptions {
   readonly mayHaveLost?: LogPosition;
   /** Resolves when the hard state is durable. */
   saveHardState(hardState: HardState): Promise<void>;
-  /** The log holds everything again that it may have lost; `mayHaveLost` can be forgotten. */
+  /** Called when the log again holds everything that it may have lost, so that `mayHaveLost` can be cleared. */
   lossSettled(): Promise<void>;
-  /** Whether the disk has no room for new writes. A leader on a full disk proposes nothing for its callers. */
+  /** Whether the disk is too full for new writes. A leader with a full disk refuses its callers' proposals. */
   diskFull?(): boolean;
-  /** Recognises repeated writes. Without it, every write is appended. */
+  /** Detects duplicate writes. If omitted, every write is appended. */
   readonly appendCheck?: AppendCheck;
   send(to: NodeId, message: Message): void;
   /** Whether messages can be sent to this peer and received from it. Report changes with `linkChanged`. */
@@ -91,16 +93,16 @@ export interface ReplicaOptions {
   readonly timing: ReplicaTiming;
   readonly events: EventLog;
   readonly listener: ReplicaListener;
-  /** Notes when entries are committed, for traces. */
+  /** If true, the replica records when entries are committed, for tracing. */
   readonly timesCommits?: boolean;
 }
 
 export interface ReplicaListener {
   /** Called for each batch in order, after it was applied. */
   applied(header: BatchHeader, batch: Buffer): void;
-  /** This node knows of another leader than before; '' means none. */
+  /** Called when the known leader changes. An empty string means that there is no leader. */
   leaderChanged(leader: NodeId, term: number): void;
   configurationChanged(configuration: Configuration): void;
-  /** An invariant broke or a write failed: the process has to end. */
+  /** Called when an invariant is violated or a write has failed. The process must exit. */
   fatal(error: unknown): void;
 }

@@ -23,7 +23,7 @@ import type { ReplicaOptions } from './replica-options';
 import { LogTime } from './log-time';
 import { Sealer } from './sealer';
 
-/** How often deadlines are checked: a caller may be answered this much after its deadline. */
+/** Interval between deadline checks. A caller may be answered up to this long after its deadline. */
 const EXPIRE_EVERY_MILLIS = 50;
 const CLOCK_SAMPLE_LIFE_MILLIS = 5_000;
 
@@ -32,7 +32,9 @@ export class Replica {
   readonly id: NodeId;
   private readonly core: RaftCore;
   private readonly loop: ReadyLoop;
-  /** When the newest entry was committed, in milliseconds of the monotonic clock; 0 unless `timesCommits` is set. */
+  /**
+   * When the newest entry was committed, in milliseconds of the monotonic clock; 0 unless `recordCommitTime` is set.
+   */
   committedAt = 0;
   private readonly applier: Applier;
   private readonly proposer: Proposer;
@@ -127,12 +129,14 @@ export class Replica {
     this.loop.guarded(() => this.loop.drain());
   }
 
-  /** Whether the group has no work and costs nothing; see core/resting.ts. */
+  /** Whether the group is idle and has stopped its ticks and heartbeats; see core/quiescence.ts. */
   get isResting(): boolean {
     return this.core.isResting;
   }
 
-  /** Somebody waits for this group. If its leader is gone, the others only notice while they don't rest. */
+  /**
+   * Ends quiescence because a request is waiting on this group. A quiescent member would not notice a failed leader.
+   */
   wake(): void {
     if (!this.core.isResting) return;
     this.loop.guarded(() => {
@@ -141,7 +145,7 @@ export class Replica {
     });
   }
 
-  /** There is a connection to this peer again, or no longer. */
+  /** Reports that the connection to this peer was lost or re-established. */
   linkChanged(peer: NodeId): void {
     if (this.stopped) return;
     this.loop.guarded(() => {
@@ -156,7 +160,7 @@ export class Replica {
     this.loop.receive(message);
   }
 
-  /** Commits a chunk if this replica leads. Rejects with ReplicaError. */
+  /** Commits a chunk if this replica is the leader. Rejects with ReplicaError. */
   submit(kind: number, chunk: Buffer, count: number, deadlineMillis: number): Promise<Applied> {
     if (this.stopped) return Promise.reject(new ReplicaError('STOPPING', 'This node is stopping.'));
     if (this.leader !== this.id) {
@@ -182,8 +186,8 @@ export class Replica {
   }
 
   /**
-   * The current log time, in microseconds since the Unix epoch: what a batch sealed now would get. Compare times in the
-   * log with this and not with the wall clock, which may be behind.
+   * Returns the current log time, in microseconds since the Unix epoch: the timestamp that a batch sealed now would
+   * get. Compare times in the log with this value rather than with the wall clock, which may be behind.
    */
   logMicros(): number {
     return this.logTime.at(this.trustsClock() ? this.options.clock.wallMicros() : undefined);
@@ -223,7 +227,7 @@ export class Replica {
     });
   }
 
-  /** The peer's process has ended; see RaftCore.peerGone. */
+  /** Reports that the peer's process has exited; see RaftCore.peerGone. */
   peerGone(peer: NodeId): void {
     if (this.stopped) return;
     this.loop.guarded(() => {
@@ -236,7 +240,7 @@ export class Replica {
     return this.core.status();
   }
 
-  /** '' while no leader is known. */
+  /** The leader's id, or an empty string while no leader is known. */
   get leaderId(): NodeId {
     return this.leader;
   }
@@ -262,23 +266,23 @@ export class Replica {
     return this.core.configurationAt(index);
   }
 
-  /** A part of the leader's snapshot has arrived; see Applier.yieldToSnapshot. */
+  /** Reports that a chunk of the leader's snapshot has arrived; see Applier.yieldToSnapshot. */
   snapshotArriving(): void {
     this.applier.yieldToSnapshot();
   }
 
-  /** Applies nothing until `stateReplaced`. */
+  /** Stops applying until `stateReplaced` is called. */
   pauseApplying(): void {
     this.applier.pause();
   }
 
-  /** The state machine was restored from the snapshot at `index`. */
+  /** Reports that the state machine was restored from the snapshot at `index`. */
   stateReplaced(index: number): void {
     this.applier.stateReplaced(index);
     this.waiters.skipped(index);
   }
 
-  /** Rejects everything that waits. Resolves when all writes that were started are durable. */
+  /** Rejects all pending calls. Resolves when all writes that were started are durable. */
   async stop(): Promise<void> {
     if (this.stopped) return;
     this.stopped = true;
@@ -300,7 +304,10 @@ export class Replica {
     this.stopTicking = this.options.scheduler.every(this.options.timing.tickMillis, () => this.tick());
   }
 
-  /** Ticks go on while somebody waits, since they end waiting at its deadline. */
+  /**
+   * Stops the tick timer of a quiescent replica. The timer keeps running while calls are pending, because ticks enforce
+   * their deadlines.
+   */
   private restIfIdle(): void {
     const { core, proposer, rounds, applier } = this;
     if (!core.isResting || !proposer.isIdle || !rounds.isIdle || applier.hasWaiters || this.waiters.size > 0) return;

@@ -23,8 +23,8 @@ function advancesLogTime(kind: number): boolean {
 }
 
 /**
- * Writes the header of a leader's new batch: the hash of the previous batch, offsets without gaps, and a timestamp that
- * strictly increases over the whole log, whatever the clocks of successive leaders say (see LogTime).
+ * Writes the header of a leader's new batch: the hash of the previous batch, contiguous offsets, and a timestamp that
+ * strictly increases over the whole log, regardless of the clocks of successive leaders (see LogTime).
  */
 export class Sealer {
   private tail: Tail | undefined;
@@ -71,7 +71,7 @@ export class Sealer {
 
   private timeAfter(previous: number, kind: number): number {
     this.logTime.endsAt(previous);
-    // The first entry of a log always takes the clock: there is no earlier timestamp to continue from.
+    // The first entry of a log always uses the clock, because there is no earlier timestamp to continue from.
     const now = advancesLogTime(kind) || previous === 0 ? this.logTime.at(this.clock.wallMicros()) : 0;
     const time = Math.max(now, previous + 1);
     this.logTime.endsAt(time);

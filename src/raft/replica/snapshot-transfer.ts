@@ -30,21 +30,23 @@ export interface SnapshotTransferOptions {
   readonly attachments: AttachmentStore;
   readonly calls: SnapshotCalls;
   readonly call: (to: NodeId, group: number, method: number, body: Buffer, deadlineMs: number) => Promise<Buffer>;
-  /** Hands the finished snapshot to the core, as a message of its sender. */
+  /** Passes the completed snapshot to the core, as a message from the node that sent it. */
   readonly step: (message: Message) => void;
   readonly pace: CatchUpPace;
   /** Called before a snapshot at `index` is sent. From then on the peer needs the log after it. */
   readonly onSending: (to: NodeId, index: number) => void;
   /** Called for each chunk that this node has received and written. */
   readonly onReceived: () => void;
-  /** The newest snapshot is damaged on this disk and was set aside. Peers need another one. */
+  /**
+   * Called when the newest snapshot turned out to be corrupt on this disk and was quarantined. Peers need a new one.
+   */
   readonly onDamaged: () => void;
   readonly events: EventLog;
 }
 
 const CHUNK_BYTES = 1 << 20;
 const CALL_MILLIS = 10_000;
-/** What a slow disk reads: 16 MB per second. */
+/** Assumed read rate of a slow disk (16 MB per second). It extends the timeout of calls that verify a file. */
 const VERIFIED_BYTES_PER_MILLI = 16_000;
 const BEGIN_BYTES = 24;
 const RECEIVED_BYTES = 8;
@@ -96,8 +98,8 @@ export class SnapshotTransfer {
   }
 
   /**
-   * Finds out whether the snapshot was damaged on its way or is damaged on this disk. In the latter case it is set
-   * aside, since no peer could ever use it.
+   * Checks whether the snapshot was corrupted in transit or is corrupt on this disk. In the latter case it is
+   * quarantined, since no peer could ever use it.
    */
   private async recheck(snapshot: StoredSnapshot): Promise<void> {
     const { store, events, onDamaged } = this.options;
@@ -105,12 +107,12 @@ export class SnapshotTransfer {
     if (!error) return;
     events.error(
       { file: snapshot.file, err: error },
-      'the newest snapshot is damaged; set it aside and will take another',
+      'the newest snapshot is damaged; quarantined it and will take another',
     );
     onDamaged();
   }
 
-  /** Sends only what the peer does not have yet. */
+  /** Sends only the part of the attachment that the peer does not have yet. */
   private async sendAttachment(to: NodeId, attachment: Attachment): Promise<void> {
     const { attachments, calls } = this.options;
     let at = readU64(await this.ask(to, calls.attachmentBegin, encodeAttachment(attachment)), 0);
@@ -123,13 +125,16 @@ export class SnapshotTransfer {
     try {
       await this.ask(to, calls.attachmentFinish, encodeAttachment(attachment), attachment.bytes);
     } catch (error) {
-      // It may be damaged on this disk, so that no peer could ever use it.
+      // The attachment may be corrupt on this disk, in which case no peer could ever use it.
       if (error instanceof CallError && error.reason === 'DAMAGED') await attachments.recheck(attachment.name);
       throw error;
     }
   }
 
-  /** Waits for the peer's turn first, so that the time for reading and sending a chunk counts towards the pace. */
+  /**
+   * Waits for the throttle before sending, so that the time spent reading and sending a chunk counts towards the rate
+   * limit.
+   */
   private async sendChunk(to: NodeId, method: number, at: number, bytes: Buffer): Promise<Buffer> {
     const { pace } = this.options;
     await pace.turn(to);
@@ -138,15 +143,15 @@ export class SnapshotTransfer {
   }
 
   /**
-   * Serves `attachmentBegin`: returns how many bytes of the attachment this node has. Needs a snapshot from the same
-   * sender.
+   * Handles the `attachmentBegin` call: returns how many bytes of the attachment this node has. The same sender must
+   * have begun a snapshot transfer.
    */
   async attachmentBegin(call: IncomingCall): Promise<Buffer> {
     this.incomingFrom(call.from);
     return u64(await withCallErrors(this.options.attachments.beginReceive(decodeAttachment(call.body))));
   }
 
-  /** Serves `attachmentChunk`. */
+  /** Handles the `attachmentChunk` call. */
   async attachmentChunk(call: IncomingCall): Promise<Buffer> {
     this.incomingFrom(call.from);
     const at = readU64(call.body, 0);
@@ -155,7 +160,7 @@ export class SnapshotTransfer {
     return u64(received);
   }
 
-  /** Serves `attachmentFinish`: verifies the attachment. Older senders leave out its name. */
+  /** Handles the `attachmentFinish` call by verifying the attachment. Older senders omit its name. */
   async attachmentFinish(call: IncomingCall): Promise<Buffer> {
     this.incomingFrom(call.from);
     const name = call.body.length > 0 ? decodeAttachment(call.body).name : undefined;
@@ -163,7 +168,7 @@ export class SnapshotTransfer {
     return Buffer.alloc(0);
   }
 
-  /** Serves `begin`: returns how many bytes of this snapshot this node has. */
+  /** Handles the `begin` call: returns how many bytes of this snapshot this node already has. */
   async begin(call: IncomingCall): Promise<Buffer> {
     const meta = { index: readU64(call.body, 0), term: readU64(call.body, 8) };
     await this.suspendIncoming();
@@ -177,7 +182,7 @@ export class SnapshotTransfer {
     return u64(snapshot.received);
   }
 
-  /** Serves `chunk`. */
+  /** Handles the `chunk` call. */
   async chunk(call: IncomingCall): Promise<Buffer> {
     const { snapshot } = this.incomingFrom(call.from);
     await withCallErrors(snapshot.write(readU64(call.body, 0), call.body.subarray(OFFSET_BYTES)));
@@ -185,7 +190,7 @@ export class SnapshotTransfer {
     return u64(snapshot.received);
   }
 
-  /** Serves `finish`: verifies the snapshot and offers it to the core. */
+  /** Handles the `finish` call: verifies the snapshot and offers it to the core. */
   async finish(call: IncomingCall): Promise<Buffer> {
     const { snapshot } = this.incomingFrom(call.from);
     const term = readU64(call.body, 0);
@@ -197,7 +202,9 @@ export class SnapshotTransfer {
     return Buffer.alloc(FINISH_BYTES);
   }
 
-  /** Checks that all attachments are here: a late call of an earlier attempt may have misled the sender. */
+  /**
+   * Checks that all attachments have arrived. A delayed call from an earlier attempt may have made the sender skip one.
+   */
   private async requireAttachments({ attachments = [] }: SnapshotFileMeta): Promise<void> {
     for (const { name } of attachments) {
       if (await this.options.attachments.has(name)) continue;
@@ -220,7 +227,7 @@ export class SnapshotTransfer {
     });
   }
 
-  /** @param toVerify bytes that the peer reads again before it responds */
+  /** @param toVerify number of bytes that the peer rereads and verifies before it responds */
   private ask(to: NodeId, method: number, body: Buffer, toVerify = 0): Promise<Buffer> {
     const millis = CALL_MILLIS + Math.ceil(toVerify / VERIFIED_BYTES_PER_MILLI);
     return this.options.call(to, this.options.group, method, body, millis);
@@ -246,7 +253,7 @@ function encodeBegin({ meta, bytes }: StoredSnapshot): Buffer {
   return body;
 }
 
-/** u64 length of the file, followed by its name. */
+/** Encodes the file length as a u64, followed by the file name. */
 function encodeAttachment({ name, bytes }: Attachment): Buffer {
   return Buffer.concat([u64(bytes), Buffer.from(name, 'utf8')]);
 }

@@ -19,7 +19,7 @@ interface SnapshotterOptions {
   readonly snapshotBytes: number;
   /** Log beyond this size is dropped if a snapshot covers it. Undefined keeps everything. */
   readonly retentionBytes: () => number | undefined;
-  /** What retention keeps longer. */
+  /** The part of the log that readers still need, which retention keeps longer. */
   readonly unread?: UnreadLog | undefined;
   /** Lets an installation wait while the disk is full. Without it, a full disk is an error like any other. */
   readonly space?: RoomOnDisk | undefined;
@@ -30,7 +30,7 @@ interface SnapshotterOptions {
 interface SnapshottedReplica {
   configurationAt(index: number): Configuration;
   pauseApplying(): void;
-  /** The state is at `index` now; applying continues after it. */
+  /** Reports that the state is now at `index`, so that applying continues after it. */
   stateReplaced(index: number): void;
 }
 
@@ -39,7 +39,7 @@ export class NoUsableSnapshotError extends Error {
   override readonly name = 'NoUsableSnapshotError';
 }
 
-/** Longest pause between two attempts at a snapshot on a full disk, in calls of `upkeep`. */
+/** Maximum delay between two snapshot attempts on a full disk, measured in calls of `runMaintenance`. */
 const MAX_RETRY_CALLS = 32;
 
 function describeRefused({ refused }: SnapshotStore): string {
@@ -67,7 +67,8 @@ export class Snapshotter {
   private taking: Promise<number> | undefined;
   private installing: Promise<void> | undefined;
   /**
-   * Set while a snapshot is due for which the disk had no room. `left` calls of `upkeep` remain until the next attempt.
+   * Set while a snapshot is due but has failed on a full disk. `left` is the number of `runMaintenance` calls until the
+   * next attempt.
    */
   private retry: { readonly calls: number; left: number } | undefined;
   private stopped = false;
@@ -121,7 +122,8 @@ export class Snapshotter {
           'Remove the data directory and let the node join again; it will copy everything from its peers.',
       );
     }
-    // The snapshot that this configuration comes from is unreadable, but the whole log is here to replay.
+    // No snapshot is readable, but the whole log is available for replay. The configuration comes from the snapshot
+    // pointer.
     return { index: 0, term: 0, configuration: pointer?.configuration ?? EMPTY_CONFIGURATION };
   }
 
@@ -134,7 +136,10 @@ export class Snapshotter {
     this.takeInBackground();
   }
 
-  /** Call it every few seconds: retries a snapshot that found no room, and trims the log on a full disk. */
+  /**
+   * Must be called every few seconds. Retries a snapshot that failed on a full disk, and trims the log if the disk is
+   * full.
+   */
   upkeep(): void {
     if (this.taking || this.stopped || this.forbidden) return;
     if (this.retry) this.retry.left -= 1;
@@ -142,8 +147,8 @@ export class Snapshotter {
   }
 
   /**
-   * Saves the current state. Resolves to its index once that is durable. A call during another one gets the same
-   * result.
+   * Saves the current state and resolves to the snapshot's index once it is durable. Concurrent calls share one
+   * snapshot.
    */
   take(): Promise<number> {
     if (this.forbidden !== undefined) return Promise.reject(new Error(`Snapshots are disabled: ${this.forbidden}`));
@@ -158,7 +163,9 @@ export class Snapshotter {
     if (!this.taking && !this.stopped && this.forbidden === undefined) this.takeInBackground();
   }
 
-  /** Takes no further snapshots: the state in memory is wrong, and a restart from an older snapshot will repair it. */
+  /**
+   * Disables snapshots because the state in memory is wrong. A restart from an older snapshot will repair the state.
+   */
   forbid(why: string): void {
     this.forbidden = why;
   }
@@ -178,8 +185,8 @@ export class Snapshotter {
     if (!stored) throw new Error(`Cannot install the snapshot at index ${wanted.index}: it is not in the store.`);
     this.attached.pauseApplying();
     await this.restoreFrom(stored.meta);
-    // The pointer is written last, since resetting the log may free the room for it. Until then a restart uses the
-    // newest snapshot in the folder.
+    // The pointer is written last, because resetting the log may free the space that it needs. Until then, a restart
+    // uses the newest snapshot in the folder.
     await log.reset(stored.meta);
     await whenRoom(this.options.space, () => this.savePointer(stored.meta, stored.file));
     this.end = stored.meta;
@@ -216,7 +223,7 @@ export class Snapshotter {
       if (snapshot.meta.index >= than || this.stopped) continue;
       try {
         const error = await store.check(snapshot);
-        if (error) events.warn({ file: snapshot.file, err: error }, 'set aside a damaged older snapshot');
+        if (error) events.warn({ file: snapshot.file, err: error }, 'quarantined a damaged older snapshot');
       } catch (error) {
         events.warn({ file: snapshot.file, err: error }, 'could not check an older snapshot');
       }
@@ -236,7 +243,7 @@ export class Snapshotter {
         }
         const calls = Math.min(MAX_RETRY_CALLS, 2 * (this.retry?.calls ?? 1));
         this.retry = { calls, left: calls };
-        events.error({ err: error }, 'the disk has no room for a snapshot; will retry');
+        events.error({ err: error }, 'not enough disk space for a snapshot; will retry');
       },
     );
   }
@@ -272,7 +279,7 @@ export class Snapshotter {
     await store.removeOld();
     await this.trimLog(store.list()[0]?.meta.index);
     const { newest } = store;
-    // Last, since it may need the room that was just freed.
+    // Save the pointer last, because it may need the space that was just freed.
     if (newest && newest.meta.index !== stable.snapshot(group)?.index) await this.savePointer(newest.meta, newest.file);
     return this.newestIndex;
   }
@@ -289,12 +296,13 @@ export class Snapshotter {
     };
     const chunks = machine.snapshot();
     try {
-      // What the machine derived from the log has to be durable before that log can be trimmed.
+      // Data that the state machine derived from the log must be durable before that log can be trimmed.
       await machine.flush();
       const { bytes } = await store.write(meta, chunks);
       events.info({ index: meta.index, bytes }, 'took a snapshot');
     } finally {
-      // If it failed before the chunks were read, this releases the rows that the machine keeps for them.
+      // If the write failed before reading the chunks, this releases the rows that the state machine has retained for
+      // them.
       chunks[Symbol.iterator]().return?.();
     }
   }
@@ -312,7 +320,7 @@ export class Snapshotter {
     return this.isDiskFull && this.holds === 0 && this.lastDroppable(this.end.index) > 0;
   }
 
-  /** Frees room: verifies the newest snapshot, then drops the older one and the log between the two. */
+  /** Frees disk space: verifies the newest snapshot, then drops the older one and the log between the two. */
   private async trimToNewest(): Promise<void> {
     const { store, events } = this.options;
     if (this.holds > 0 || this.lastDroppable(this.newestIndex) === 0) return;

@@ -9,14 +9,15 @@ export interface RestorePoint {
 }
 
 /**
- * What a Raft group replicates. It must be deterministic: the same batches give the same state and the same outcomes on
- * every node and in every replay. So it has no clock, randomness or I/O of its own.
+ * The state machine that a Raft group replicates. It must be deterministic: the same batches give the same state and
+ * the same outcomes on every node and in every replay. It therefore has no clock, randomness or I/O of its own.
  */
 export interface StateMachine {
   /**
-   * Loads from disk what `apply` will need for this batch. Returns undefined if everything is in memory; otherwise
-   * resolves when the batch can be applied. Called for the next batch only, and again for the same batch after it has
-   * resolved. A machine that keeps everything in memory leaves it out.
+   * Loads from disk the data that `apply` will need for this batch. Returns undefined if everything is in memory,
+   * otherwise a promise that resolves when the batch can be applied. It is called for the next batch only, and again
+   * for the same batch after the promise has resolved. A state machine that keeps everything in memory can omit this
+   * method.
    */
   prepare?(batch: Buffer, header: BatchHeader): Promise<void> | undefined;
   /**
@@ -25,8 +26,8 @@ export interface StateMachine {
    */
   apply(batch: Buffer, header: BatchHeader): Buffer;
   /**
-   * Returns a promise if too much of what `apply` produced still waits to be written; it resolves when more may be
-   * applied. Nothing is applied until then, so that memory stays bounded on a slow or full disk.
+   * Provides backpressure. Returns a promise if too much output of `apply` is still waiting to be written. Nothing is
+   * applied until the promise resolves, so that memory stays bounded on a slow or full disk.
    */
   backlog?(): Promise<void> | undefined;
   /** The whole state after the last applied batch. Later calls of `apply` don't change what the iterator returns. */
@@ -38,8 +39,8 @@ export interface StateMachine {
   /** Replaces the state with what `snapshot` returned at the log position `at`. */
   restore(chunks: AsyncIterable<Buffer>, at: RestorePoint): Promise<void>;
   /**
-   * Makes durable what was derived from applied batches and is stored outside the log. Awaited before a snapshot is
-   * written, since replay could not derive it again from a log that was trimmed.
+   * Flushes the data that was derived from applied batches and is stored outside the log. It is awaited before a
+   * snapshot is written, because replay could not derive that data again from a trimmed log.
    */
   flush(): Promise<void>;
 }

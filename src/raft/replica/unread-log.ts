@@ -1,13 +1,14 @@
 /**
  * The part of the log that this node's projection, or a peer that was sent a snapshot, has yet to read. Retention keeps
- * it longer, up to UNREAD_TIMES the usual bound, so that a slow reader cannot fill the disk.
+ * this part longer, but only up to UNREAD_RETENTION_FACTOR times the usual limit, so that a slow reader cannot fill the
+ * disk.
  */
 export class UnreadLog {
   private readonly readers = new Map<string, () => number | undefined>();
 
   /**
    * Adds a reader, or replaces the one with this name.
-   * @param from index of the first entry that the reader still needs; undefined once it is done, which removes it
+   * @param from returns the index of the first entry that the reader still needs, or undefined to unregister the reader
    */
   setReader(reader: string, from: () => number | undefined): void {
     this.readers.set(reader, from);
@@ -25,5 +26,5 @@ export class UnreadLog {
   }
 }
 
-/** How many times the retention bound unread log may reach. */
+/** Unread log is kept up to this multiple of the retention limit. */
 export const UNREAD_TIMES = 4;

@@ -12,8 +12,8 @@ export interface Attachment {
 /** Stores attachments and receives them from peers. */
 export interface AttachmentStore {
   /**
-   * Begins to receive an attachment, or continues an earlier attempt.
-   * @returns how many bytes of it this node has; all of them if it is complete
+   * Begins to receive an attachment, or resumes an earlier attempt.
+   * @returns how many bytes of the attachment this node has, which is its full length if it is complete
    */
   beginReceive(attachment: Attachment): Promise<number>;
   /**
@@ -22,9 +22,9 @@ export interface AttachmentStore {
    */
   write(offset: number, bytes: Buffer): Promise<number>;
   /**
-   * Verifies the received attachment and makes it durable under its name. Rejects with DAMAGED, or with GAP if another
-   * one was begun since.
-   * @param name undefined for the one that was begun last
+   * Verifies the received attachment and makes it durable under its name. Rejects with DAMAGED, or with GAP if the
+   * transfer of another attachment has begun since.
+   * @param name the attachment, or undefined for the one that was begun last
    */
   finishReceive(name: string | undefined): Promise<void>;
   /** Whether this node has the complete attachment. */
@@ -32,8 +32,8 @@ export interface AttachmentStore {
   /** Verifies the whole file. Rejects with DAMAGED or MISSING. */
   check(name: string): Promise<void>;
   /**
-   * Verifies an attachment that a peer received damaged. If the file on this disk is damaged, it is renamed, and the
-   * promise rejects with an error that ends the process: the next start works without the file.
+   * Verifies an attachment that a peer reported as corrupt. If the local file is corrupt, it is renamed, and the
+   * promise rejects with an error that terminates the process. The next start recovers without the file.
    */
   recheck(name: string): Promise<void>;
   /** Reads raw bytes; fewer than `length` only at the end of the file. Rejects with MISSING. */
@@ -41,10 +41,10 @@ export interface AttachmentStore {
 }
 
 const LENGTH_BYTES = 4;
-/** Excludes folders and hidden files. */
+/** Valid attachment names. The pattern excludes paths and hidden files. */
 const NAME = /^[0-9a-z][0-9a-z.-]{0,199}$/;
 
-/** Returns no bytes for an empty list. */
+/** Returns an empty buffer for an empty list. */
 export function encodeAttachments(attachments: readonly Attachment[]): Buffer {
   if (attachments.length === 0) return Buffer.alloc(0);
   const json = Buffer.from(JSON.stringify(attachments.map(({ name, bytes }) => [name, bytes])));

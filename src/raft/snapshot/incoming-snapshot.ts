@@ -3,7 +3,7 @@ import { asSnapshotError, SnapshotError } from './snapshot-error';
 
 const SYNC_EVERY_BYTES = 8 * 1024 * 1024;
 
-/** What the store does with the file at the end. */
+/** The store's callbacks for a transfer that has finished or was aborted. */
 interface IncomingOutcome<T> {
   finish(): Promise<T>;
   abort(): Promise<void>;
@@ -23,7 +23,7 @@ export class IncomingSnapshot<T> {
     private readonly outcome: IncomingOutcome<T>,
   ) {}
 
-  /** How many bytes have arrived, and thus where to continue. */
+  /** Number of bytes received so far, which is also the offset at which to resume. */
   get received(): number {
     return this.receivedBytes;
   }
@@ -66,14 +66,14 @@ export class IncomingSnapshot<T> {
     });
   }
 
-  /** Closes the file and keeps what has arrived for another attempt. */
+  /** Closes the file and keeps the received bytes for another attempt. */
   async suspend(): Promise<void> {
     if (this.ended) return;
     this.ended = true;
     await this.file.close();
   }
 
-  /** Removes what has arrived. */
+  /** Closes and deletes the partial file. */
   async abort(): Promise<void> {
     if (this.ended) return;
     this.ended = true;
@@ -83,7 +83,7 @@ export class IncomingSnapshot<T> {
 
   /**
    * After a failed sync, data can be readable but never reach the disk, and the next sync may still succeed
-   * ("fsyncgate"). So what has arrived must not be used by a later attempt.
+   * ("fsyncgate"). A later attempt must therefore not reuse the received bytes.
    */
   private async syncOrAbort(sync: () => Promise<void>): Promise<void> {
     try {
@@ -94,7 +94,7 @@ export class IncomingSnapshot<T> {
     }
   }
 
-  /** Two concurrent writes would both write at the same position. */
+  /** Rejects concurrent calls, because two concurrent writes would write at the same position. */
   private async exclusively<R>(work: () => Promise<R>): Promise<R> {
     if (this.busy || this.ended) {
       throw new Error(`An incoming snapshot was used ${this.ended ? 'after its end' : 'concurrently'}.`);

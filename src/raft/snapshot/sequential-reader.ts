@@ -3,14 +3,14 @@ import type { RandomAccessFile } from '../../platform/files';
 const BLOCK_BYTES = 1 << 20;
 
 /**
- * Reads a file through two blocks: while one is used, the other is filled. The blocks are reused, so that reading
- * gigabytes does not leave gigabytes to the garbage collector.
+ * Reads a file with double buffering: one block is consumed while the other is being filled. The blocks are reused, so
+ * that reading gigabytes does not create gigabytes of garbage.
  */
 export class SequentialReader {
   private using: Buffer = Buffer.alloc(0);
   private spare: Buffer = Buffer.allocUnsafeSlow(BLOCK_BYTES);
   private filling: Promise<Buffer>;
-  /** Joins bytes that span two blocks. */
+  /** Scratch buffer for a read that spans two blocks. */
   private joined = Buffer.alloc(0);
 
   constructor(
@@ -55,7 +55,7 @@ export class SequentialReader {
     const { position } = this;
     this.position += BLOCK_BYTES;
     const filled = this.file.read(block, position).then((bytes) => block.subarray(0, bytes));
-    // The error is reported when the block is used. Until then it must not count as unhandled.
+    // The error is reported when the block is consumed. Until then, it must not count as an unhandled rejection.
     filled.catch(() => undefined);
     return filled;
   }

@@ -5,9 +5,9 @@ type SnapshotErrorCode =
   | 'MISSING'
   /** The file is incomplete, or a checksum does not match. */
   | 'DAMAGED'
-  /** Written by a newer program. */
+  /** The snapshot was written by a newer version of the program. */
   | 'NEWER_FORMAT'
-  /** It belongs to another cluster or group. */
+  /** The snapshot belongs to another cluster or group. */
   | 'FOREIGN'
   /** The received bytes leave a gap. The message says which bytes were expected. */
   | 'GAP'

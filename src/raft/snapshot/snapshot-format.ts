@@ -7,27 +7,46 @@ import { decodeAttachments, encodeAttachments, type Attachment } from './attachm
 import { SnapshotError } from './snapshot-error';
 
 /**
- * A snapshot file consists of a header, chunks and a trailer. All numbers are little-endian. Header, padded with zeros
- * to a multiple of 8:
+ * A snapshot file consists of a header, chunks and a trailer. All numbers are little-endian.
  *
- * 0 u32 magic "LNSS"   4 u16 format version = 1   6 u16 = 0   8 u32 length of the header   12 u32 crc32 over the rest
- * of it 16 cluster id: 32 hex digits   48 u32 group   52 u32 length of the configuration 56 u64 index   64 u64 term
- * 72 u64 next offset   80 u64 time, µs   88 32 bytes: hash of the batch at the index 120 configuration
+ * Header, padded with zeros to a multiple of 8 bytes:
  *
- * Format 2 is written if there are attachments. It has a u32 length and a JSON list after the configuration: [[name,
- * bytes], …].
+ *     0  u32  magic "LNSS"
+ *     4  u16  format version: 1, or 2 if there are attachments
+ *     6  u16  0
+ *     8  u32  length of the header
+ *    12  u32  CRC-32 over the rest of the header
+ *    16       cluster id: 32 hex digits
+ *    48  u32  group
+ *    52  u32  length of the configuration
+ *    56  u64  index
+ *    64  u64  term
+ *    72  u64  next offset
+ *    80  u64  time in microseconds
+ *    88       hash of the batch at the index: 32 bytes
+ *   120       configuration
  *
- * Chunk: u32 length (not 0), u32 crc32 over length and data, data. Trailer:
+ * In format 2, the configuration is followed by a u32 length and a JSON list of attachments: [[name, bytes], …].
  *
- * 0 u32 = 0   4 u32 crc32 over the rest of it   8 u64 chunks   16 u64 bytes in them   24 SHA-256 over all before the
- * trailer
+ * Chunk: u32 length (not 0), u32 CRC-32 over length and data, data.
+ *
+ * Trailer:
+ *
+ *     0  u32  0
+ *     4  u32  CRC-32 over the rest of the trailer
+ *     8  u64  number of chunks
+ *    16  u64  total data bytes in the chunks
+ *    24       SHA-256 over everything before the trailer
  */
 export const SNAPSHOT_FORMAT_VERSION = 2;
 const WITHOUT_ATTACHMENTS = 1;
 export const HEADER_FIXED_BYTES = 120;
 export const CHUNK_HEADER_BYTES = 8;
 export const TRAILER_BYTES = 56;
-/** More than any state machine writes. Keeps a damaged length from causing a huge allocation. */
+/**
+ * Maximum chunk length. It exceeds what any state machine writes, and keeps a corrupt length field from causing a huge
+ * allocation.
+ */
 export const MAX_CHUNK_BYTES = 16 * 1024 * 1024;
 const MAX_HEADER_BYTES = 1024 * 1024;
 
@@ -79,13 +98,13 @@ export function headerLength(fixed: Buffer): number {
   return length;
 }
 
-/** Throws SnapshotError. */
+/** Parses and validates a complete header. Throws SnapshotError if it is invalid. */
 export function decodeHeader(header: Buffer): { readonly owner: SnapshotOwner; readonly meta: SnapshotFileMeta } {
   if (header.length !== headerLength(header)) throw damaged('its header is cut off');
   if (header.readUInt32LE(CRC_AT) !== headerChecksum(header))
     throw damaged('the checksum of its header does not match');
-  // Checked after the checksum, which is the same in all versions: a damaged version number must not look like a newer
-  // one.
+  // The version is checked after the checksum, which is computed the same way in all versions, so that a corrupt
+  // version number is not mistaken for a newer format.
   const version = header.readUInt16LE(4);
   if (version > SNAPSHOT_FORMAT_VERSION) {
     const message = `The snapshot has format ${version}; this program knows formats up to ${SNAPSHOT_FORMAT_VERSION}.`;

@@ -27,7 +27,7 @@ export class SnapshotReader {
     readonly bytes: number,
   ) {}
 
-  /** Length of the header, which the first chunk follows. */
+  /** Length of the header, which is also the position of the first chunk. */
   get headerBytes(): number {
     return this.header.length;
   }
@@ -48,8 +48,8 @@ export class SnapshotReader {
   }
 
   /**
-   * Returns the chunks as they were written. Each is verified, and valid until the next one is requested. If this
-   * throws SnapshotError, discard the chunks returned before.
+   * Yields the chunks as they were written. Each chunk is verified, and stays valid until the next one is requested. If
+   * this throws SnapshotError, the caller must discard the earlier chunks.
    */
   async *chunks(): AsyncGenerator<Buffer, void, undefined> {
     const source = new SequentialReader(this.file, this.header.length);

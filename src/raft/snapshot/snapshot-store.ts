@@ -13,13 +13,13 @@ interface SnapshotStoreOptions {
   readonly files: FileSystem;
   readonly clusterId: string;
   readonly group: number;
-  /** The free space on disk. Without it, a full disk shows only when a write fails. */
+  /** Reports the free disk space. If omitted, a full disk is only detected when a write fails. */
   readonly space?: Pick<DiskSpace, 'freeBytes'> | undefined;
 }
 
 /**
- * Space that a received snapshot must leave free for its installation: a new log segment, and the pointer to the
- * snapshot.
+ * Disk space that must remain free after a snapshot is received, so that installing it can write a new log segment and
+ * the snapshot pointer.
  */
 const ROOM_TO_INSTALL_BYTES = 4 * 1024 * 1024;
 
@@ -84,7 +84,7 @@ export class SnapshotStore {
     return this.list().at(-1);
   }
 
-  /** Verifies snapshots from the newest on and returns the first intact one. Damaged ones are set aside. */
+  /** Verifies snapshots from newest to oldest and returns the first intact one. Unusable ones are quarantined. */
   async newestValid(): Promise<StoredSnapshot | undefined> {
     for (const snapshot of [...this.list()].reverse()) {
       const error = await this.faultIn(snapshot);
@@ -95,8 +95,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Verifies a whole snapshot and sets it aside if it is damaged.
-   * @returns the damage, or undefined if there is none
+   * Verifies a whole snapshot and quarantines it if it is corrupt.
+   * @returns the error that describes the corruption, or undefined if there is none
    */
   async check(snapshot: StoredSnapshot): Promise<SnapshotError | undefined> {
     const error = await this.faultIn(snapshot);
@@ -155,10 +155,9 @@ export class SnapshotStore {
   }
 
   /**
-   * Begins to receive a peer's snapshot file, or continues an earlier attempt. Removes what was received of other
-   * snapshots.
+   * Begins to receive a peer's snapshot file, or resumes an earlier attempt. Removes partial files of other snapshots.
    * @param accept checks the complete snapshot. If it rejects with MISSING because an attachment has not arrived, the
-   *   file stays
+   *   file is kept
    */
   async beginReceive(
     meta: Pick<SnapshotFileMeta, 'index' | 'term'>,
@@ -177,7 +176,7 @@ export class SnapshotStore {
         await file.close();
         throw new SnapshotError(
           'DISK_FULL',
-          `The disk has no room for the rest of a snapshot: ${received} of ${totalBytes} bytes have arrived.`,
+          `There is not enough disk space for the rest of a snapshot: ${received} of ${totalBytes} bytes have arrived.`,
         );
       }
       return new IncomingSnapshot(file, received, totalBytes, {
@@ -200,7 +199,7 @@ export class SnapshotStore {
     if (old.length > 0) await this.options.files.syncDirectory(this.options.directory);
   }
 
-  /** Whether a part of a snapshot has arrived. */
+  /** Whether a partially received snapshot exists. */
   async isReceiving(): Promise<boolean> {
     const { files, directory } = this.options;
     return (await files.list(directory)).some((file) => file.endsWith(PARTIAL));
@@ -242,7 +241,7 @@ export class SnapshotStore {
     }
   }
 
-  /** Adds a file to the list or to `refused`. */
+  /** Reads a file's header and adds the file to the list, or to `refused` if it is unusable. */
   private async take(file: string): Promise<void> {
     try {
       const { meta, bytes } = await this.inspect(this.pathOf(file), false);

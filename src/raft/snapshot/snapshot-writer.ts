@@ -9,7 +9,7 @@ import {
   type SnapshotOwner,
 } from './snapshot-format';
 
-/** Sync a growing file this often: a large one that is synced only at its end would delay the log's own syncs. */
+/** The file is synced after this many bytes. Syncing a large file only at the end would delay the log's own syncs. */
 const SYNC_EVERY_BYTES = 8 * 1024 * 1024;
 
 /**

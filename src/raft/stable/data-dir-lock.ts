@@ -27,11 +27,12 @@ export class DataDirInUseError extends Error {
 }
 
 /**
- * Allows one process at a time in a data directory. The lock file names its holder by pid and start time, so that a
- * reused pid does not count. The lock of a dead process is taken over.
+ * Allows only one process at a time to use a data directory. The lock file identifies its holder by pid and start time,
+ * so that a reused pid is not mistaken for the holder. The lock of a dead process is taken over.
  *
- * Its purpose is a helpful message. The kernel's lock on the database in `stable/` also excludes processes that cannot
- * see each other, as in containers, and two that take over the same stale lock at once.
+ * This lock exists to give a helpful error message. Real exclusion comes from the kernel's lock on the database in
+ * `stable/`, which also covers processes that cannot see each other, as in containers, and two processes that take over
+ * the same stale lock at once.
  */
 export class DataDirLock {
   private constructor(
@@ -62,7 +63,10 @@ export class DataDirLock {
   }
 }
 
-/** Creates the file together with its content, so that no process reads half of it. Returns false if it exists. */
+/**
+ * Atomically creates the file with its content, so that no process reads a partial file. Returns false if the file
+ * exists.
+ */
 function createWhole(path: string, content: string, pid: number): boolean {
   const temporary = `${path}.${pid}`;
   writeFileSync(temporary, content, { mode: 0o600 });
@@ -77,7 +81,9 @@ function createWhole(path: string, content: string, pid: number): boolean {
   }
 }
 
-/** Moves the lock aside and checks it again, since another process may have replaced it in between. */
+/**
+ * Renames the lock file and checks its content again before deleting it, since another process may have replaced it.
+ */
 function removeStale(path: string, stale: string, pid: number): void {
   const aside = `${path}.stale.${pid}`;
   try {

@@ -32,7 +32,7 @@ export class GroupVotes {
     private readonly slots: Slots | undefined,
   ) {}
 
-  /** For a new group or a new incarnation. Its first record is already in the database. */
+  /** Creates the vote file of a new group or a new incarnation. The first record must already be in the database. */
   static async create(place: VotesPlace, hardState: HardState): Promise<GroupVotes> {
     await place.files.makeDirectory(place.directory);
     const first: RecoveredVote = { kind: 'ok', hardState, sequence: 1, levelSequence: 1, finish: 'nothing' };
@@ -101,7 +101,10 @@ function slotRecord(place: VotesPlace, { hardState, sequence, levelSequence }: R
   return { ...place.owner(), hardState, sequence, levelSequence };
 }
 
-/** Changing a vote would break Raft (figure 2 of the paper), so the process has to end instead. */
+/**
+ * Lowering the term or changing a vote would violate Raft's safety (figure 2 of the paper), so the process must exit
+ * instead.
+ */
 function assertFollows(before: HardState, after: HardState): void {
   const withdrawn = after.term === before.term && before.vote !== '' && after.vote !== before.vote;
   if (after.term < before.term || withdrawn) {

@@ -1,12 +1,15 @@
 import { Level } from 'level';
 
-/** A change of one key. Without a value it is deleted. */
+/** A change to one key. An undefined value deletes the key. */
 export type Change = readonly [key: string, value: Buffer | undefined];
 
 /** The database that a StableStore uses. */
 export interface KeyValues {
   entries(): Promise<readonly (readonly [key: string, value: Buffer])[]>;
-  /** Makes all changes or none. After a rejection it is unknown which until the database is reopened. */
+  /**
+   * Applies the changes atomically. After a rejection, it is unknown whether they were applied until the database is
+   * reopened.
+   */
   write(changes: readonly Change[]): Promise<void>;
   close(): Promise<void>;
 }
@@ -25,7 +28,7 @@ export class KeyValuesError extends Error {
   }
 }
 
-/** Uncompressed, so that level-audit.ts can verify every block without LevelDB. */
+/** Compression is off, so that level-audit.ts can verify every block without LevelDB. */
 const OPTIONS = { keyEncoding: 'utf8', valueEncoding: 'buffer', compression: false } as const;
 
 /** A `level` database. Its own lock keeps other processes out. */
@@ -87,11 +90,11 @@ export class MemoryKeyValues implements KeyValues {
   }
 }
 
-/** LevelDB reports the system's message, but not its error code. */
+/** A full disk is detected by the message, because LevelDB passes on the system's error message but not its code. */
 const FULL = /no space left on device|disk quota exceeded|file too large/i;
 
 function wrapped(error: unknown, what: string): KeyValuesError {
-  // `open` wraps the error once more.
+  // `open` wraps the underlying error in another one, so look at the cause first.
   const outer = error as { code?: string; cause?: { code?: string; message?: string }; message?: string };
   const reason = outer.cause?.code === undefined ? outer : outer.cause;
   return new KeyValuesError(faultOf(reason), `${what}: ${reason.message ?? 'unknown reason'}`, { cause: error });

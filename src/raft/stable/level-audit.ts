@@ -14,12 +14,12 @@ import type { FileSystem } from '../../platform/files';
 import { crc32c, masked } from './crc32c';
 
 export interface LevelFault {
-  /** `tail` if nothing intact follows: it may be damage, or the last write, which a crash cut off. */
+  /** `tail` if no intact record follows. That can be corruption, or just the last write, torn by a crash. */
   readonly kind: 'damage' | 'tail';
   readonly file: string;
-  /** Bytes. */
+  /** Byte position in the file. */
   readonly position: number;
-  /** One sentence. */
+  /** A one-sentence description of the problem. */
   readonly what: string;
 }
 
@@ -36,7 +36,9 @@ const FOOTER_BYTES = 48;
 const TABLE_MAGIC = 0xdb4775248b80fb57n;
 const TRAILER_BYTES = 5;
 const UNCOMPRESSED = 0;
-/** Far above the real size: LevelDB writes a table for every 4 MiB. */
+/**
+ * Maximum number of bytes read per file. Real files are far smaller, because LevelDB writes a new table every 4 MiB.
+ */
 const MAX_FILE_BYTES = 64 * 1024 * 1024;
 
 export async function auditLevel(files: FileSystem, directory: string): Promise<LevelFault[]> {
@@ -122,8 +124,8 @@ function beginsWrite(bytes: Buffer, at: number): boolean {
 }
 
 /**
- * Verifies the footer and the checksum of every block. Tables are synced before they are used, so no crash explains a
- * fault.
+ * Verifies the footer and the checksum of every block. Tables are synced before they are used, so a crash cannot
+ * explain a mismatch.
  */
 function tableFault(table: Buffer): Fault | undefined {
   const footer = table.length - FOOTER_BYTES;

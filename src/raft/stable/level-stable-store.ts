@@ -106,8 +106,8 @@ export class LevelStableStore implements StableStore {
       voteChange(group, hardState),
       [groupKey(group, 'loss'), undefined],
     ]);
-    // The database changes first, in one step. After a crash before the vote files are replaced, they show the old
-    // incarnation.
+    // The database is updated first, atomically. If a crash prevents replacing the vote files, they still show the old
+    // incarnation, which recovery recognises.
     await this.saveIdentity({ ...identity, nodeId, incarnation }, changes);
     this.contents.losses.clear();
     this.contents.damagedLosses.clear();
@@ -124,7 +124,8 @@ export class LevelStableStore implements StableStore {
   async createGroup(group: number): Promise<void> {
     this.initialised();
     if (this.votes.has(group)) throw new StableStoreError('GROUP_EXISTS', `Group ${group} already exists.`);
-    // Where removing the last group of this number did not end, the next start must not go on with it.
+    // Clear the deletion mark too. If deleting an earlier group with this number was interrupted, the next start would
+    // otherwise delete the new group.
     await this.write([voteChange(group, NO_VOTE), [groupKey(group, 'deleted'), undefined]]);
     this.votes.set(group, await this.createVotes(group, NO_VOTE));
   }
@@ -135,7 +136,8 @@ export class LevelStableStore implements StableStore {
       groupKey(group, name),
       undefined,
     ]);
-    // In one write: a folder without records would mean that the database has lost them.
+    // Remove the records and set the deletion mark atomically. A folder with neither would look as if the database had
+    // lost its records.
     const mark = groupKey(group, 'deleted');
     await this.write([...records, [mark, encodeRecord(mark, true)]]);
     this.votes.delete(group);
@@ -207,7 +209,10 @@ export class LevelStableStore implements StableStore {
     await this.database.close();
   }
 
-  /** Many at once, since each waits for the disk several times, and a node may have a thousand groups. */
+  /**
+   * Opens many vote files concurrently, because each one waits for the disk several times and a node may have a
+   * thousand groups.
+   */
   private async openVotes(groups: readonly number[]): Promise<void> {
     for (let from = 0; from < groups.length; from += OPENED_AT_ONCE) {
       const some = groups.slice(from, from + OPENED_AT_ONCE);
@@ -252,7 +257,7 @@ export class LevelStableStore implements StableStore {
     }
   }
 
-  /** Term and vote of a new incarnation. */
+  /** Returns the term and vote with which a new incarnation starts. */
   private firstHardState(group: number): HardState {
     const state = this.voteState(group);
     return { term: state.kind === 'ok' ? state.hardState.term : state.highestTermSeen, vote: '' };

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 export interface ProcessTable {
   readonly ownPid: number;
   isAlive(pid: number): boolean;
-  /** When a running process was started, in the system's own format; undefined if the system does not say. */
+  /** Returns the start time of a running process in the system's own format, or undefined if it is not available. */
   startOf(pid: number): string | undefined;
 }
 
@@ -23,13 +23,16 @@ export const systemProcesses: ProcessTable = {
   startOf: (pid) => startOnLinux(pid) ?? startByPs(pid),
 };
 
-/** Ticks since boot, together with the boot id: after a reboot, another process can have the same pid and ticks. */
+/**
+ * Returns the start time in ticks since boot, prefixed with the boot id, because after a reboot another process can
+ * have the same pid and ticks.
+ */
 function startOnLinux(pid: number): string | undefined {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    // The name, in parentheses, may contain spaces; the fields after it don't. The first of them is field 3, the start
-    // time field 22.
+    // The process name, in parentheses, may contain spaces, but the later fields don't. The first field after the name
+    // is field 3, and the start time is field 22.
     const ticks = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[22 - 3];
     return ticks === undefined ? undefined : `${boot}/${ticks}`;
   } catch (error) {

@@ -24,10 +24,10 @@ export class StableContents {
   readonly votes = new Map<number, Exclude<VoteCopies['level'], 'missing'>>();
   readonly snapshots = new Map<number, SnapshotPointer>();
   readonly losses = new Map<number, LogPosition>();
-  /** Groups whose loss mark is damaged: entries may be lost, but it is unknown up to which. */
+  /** Groups whose loss mark is corrupt. They may have lost entries, but it is unknown up to which index. */
   readonly damagedLosses = new Set<number>();
   readonly ends = new Map<number, LogPosition>();
-  /** Groups whose folder may still be there. */
+  /** Deleted groups whose folder may still exist. */
   readonly deleted = new Set<number>();
   peers: readonly string[] = [];
   readonly damage: string[] = [];
@@ -81,7 +81,10 @@ export class StableContents {
     throw new StableStoreError('UNREADABLE', message);
   }
 
-  /** For records that can be recovered from elsewhere: snapshots from their files, peers through gossip. */
+  /**
+   * Decodes a record that may be skipped if it is corrupt, because it can be recovered from elsewhere: snapshots from
+   * their files, and peers through gossip.
+   */
   private optional<T>(key: string, value: Buffer, shape: z.ZodType<T>): T | undefined {
     const record = decodeRecord(key, value, shape);
     if (record === undefined) this.damage.push(`the record "${key}" is damaged and was skipped`);

@@ -3,17 +3,18 @@ import { StableStoreError } from './stable-store';
 
 type OpenKeyValues = () => Promise<KeyValues>;
 
-/** Everything that is to be written once the current write is done. */
+/** The changes that will be written together once the current write has finished. */
 interface NextWrite {
   readonly changes: Change[];
   readonly result: Promise<'durable' | 'full'>;
 }
 
 /**
- * The database of a StableStore, which does one write at a time. What arrives meanwhile is written together: when a
- * node of a thousand groups ends, the others vote in all of them at once. A full disk is not fatal: since LevelDB may
- * lose the writes that follow a failed one in its log, the database is closed and reopened for the next write, when
- * there may be space again.
+ * The database of a StableStore. It performs one write at a time and batches the changes that arrive in the meantime,
+ * because when a node with a thousand groups fails, the other nodes vote in all of them at once.
+ *
+ * A full disk is not fatal. LevelDB may lose the writes that follow a failed write in its log, so the database is
+ * closed, and reopened for the next write, when there may be space again.
  */
 export class StableDatabase {
   private last: Promise<unknown> = Promise.resolve();
@@ -40,8 +41,8 @@ export class StableDatabase {
   }
 
   /**
-   * Resolves to `full` if the changes may or may not be durable. After a rejection with FAILED, all later writes fail
-   * too.
+   * Resolves to `full` if the disk is full, in which case the changes may or may not be durable. After a rejection with
+   * FAILED, all later writes fail too.
    */
   write(changes: readonly Change[]): Promise<'durable' | 'full'> {
     this.next ??= this.begin();

@@ -30,7 +30,7 @@ export type VoteState =
       readonly kind: 'doubtful';
       readonly why: string;
       readonly highestTermSeen: number;
-      /** Where the damage is. */
+      /** The file and byte position of the corruption. */
       readonly file: string;
       readonly position: number;
     };
@@ -40,7 +40,7 @@ type StableStoreErrorCode =
   | 'UNREADABLE'
   /** The directory has groups, but the record of the node that they belong to is lost. */
   | 'IDENTITY_LOST'
-  /** Written by a newer program. */
+  /** The directory was written by a newer version of the program. */
   | 'NEWER_FORMAT'
   /** Another process has the database open. */
   | 'LOCKED'
@@ -51,10 +51,11 @@ type StableStoreErrorCode =
   /** See VoteState. */
   | 'VOTE_DOUBTFUL'
   /**
-   * The disk is full, so nothing was changed; retry later. Votes never fail with this: their file has its full size.
+   * The disk is full, so nothing was changed; retry later. Saving a vote never fails this way, because the vote file is
+   * preallocated.
    */
   | 'DISK_FULL'
-  /** A write or sync failed, so it is unknown what is on disk. The process has to end. */
+  /** A write or sync failed, so it is unknown what is on disk. The process must exit. */
   | 'FAILED'
   | 'CLOSED';
 
@@ -94,13 +95,13 @@ export interface StableStore {
    */
   reincarnate(nodeId: NodeId): Promise<void>;
 
-  /** Ascending. */
+  /** Returns the group numbers in ascending order. */
   groups(): readonly number[];
   /** Creates a group with term 0 and no vote. Call it before anything else is written into the group's folder. */
   createGroup(group: number): Promise<void>;
   /**
-   * Removes the group with its folder. Only for a group that no longer exists, or that this node is no member of:
-   * otherwise the node could vote twice. After a crash, the next start completes it.
+   * Removes the group and its folder. Use this only for a group that no longer exists or that this node is not a member
+   * of, because otherwise the node could vote twice. After a crash, the next start completes the removal.
    */
   deleteGroup(group: number): Promise<void>;
   voteState(group: number): VoteState;

@@ -7,8 +7,8 @@ const TEMPORARY_SUFFIX = '.tmp';
 export type Slots = readonly [Slot, Slot];
 
 /**
- * Stores term and vote of one group in two slots that are written in turn, so that a torn write leaves the previous
- * record intact. The file is created with its full size, so that votes can be recorded on a full disk.
+ * Stores the term and vote of one group in two slots that are written alternately, so that a torn write leaves the
+ * previous record intact. The file is preallocated, so that votes can be recorded on a full disk.
  */
 export class VoteFile {
   private constructor(private readonly file: RandomAccessFile) {}
@@ -42,8 +42,8 @@ export class VoteFile {
       if (isMissing(error)) return undefined;
       throw error;
     }
-    // After a kill or a failed sync, writes may be readable but not durable, so write and sync them again. One slot at
-    // a time, so that the other stays intact if this write is torn.
+    // After a kill or a failed sync, writes may be readable but not durable, so write and sync them again. Do this one
+    // slot at a time, so that the other slot stays intact if this write is torn.
     for (const slot of [0, 1]) await rewrite(opened, slot * SLOT_BYTES, (slot + 1) * SLOT_BYTES);
     await files.syncDirectory(dirname(path));
     const slots: Slots = [await readSlot(opened, 0), await readSlot(opened, 1)];

@@ -4,7 +4,7 @@ import type { NodeId } from '../core/types';
 import { groupFolder, groupFolders } from './group-folders';
 import { decodeSlot, SLOT_BYTES, type SlotRecord } from './vote-slot';
 
-/** The node that the vote files of a directory name. */
+/** The node that a data directory belongs to, according to its vote files. */
 export interface VoteOwner {
   readonly clusterId: string;
   readonly nodeId: NodeId;
@@ -15,9 +15,9 @@ export interface VoteOwner {
 }
 
 /**
- * Finds out from the vote files which node a directory belongs to, after its database was lost. Returns undefined if
- * they leave doubt: there is no readable record, none since the node joined a cluster, or there are records of two
- * clusters.
+ * Determines from the vote files which node a directory belongs to, after its database was lost. Returns undefined if
+ * the files are inconclusive: they have no readable record, no record written since the node joined a cluster, or
+ * records from two clusters.
  */
 export async function ownerByVotes(files: FileSystem, dataDir: string): Promise<VoteOwner | undefined> {
   const records: SlotRecord[] = [];

@@ -8,7 +8,7 @@ export interface LevelVote {
   readonly hardState: HardState;
 }
 
-/** The node that the vote file must name. A file copied from another node says nothing about this one's votes. */
+/** The node that the vote file must belong to. A file copied from another node says nothing about this node's votes. */
 export interface Owner {
   readonly group: number;
   readonly nodeId: string;
@@ -34,10 +34,10 @@ export type Recovery =
   | { readonly kind: 'doubtful'; readonly why: string; readonly highestTermSeen: number };
 
 /**
- * Recovers this node's vote from its copies. Every vote is made durable in the database (`level`) first and then in one
- * of the two slots, which take turns; only then does the node respond. So after a crash, the database is at most one
- * record ahead, and a slot can be torn only while it is. Any other difference means that a disk has lost durable data.
- * Then even an intact copy cannot be trusted, since it may not be the latest.
+ * Recovers this node's vote from its copies. Every vote is made durable first in the database (`level`) and then in one
+ * of the two alternating slots. Only then does the node respond. After a crash, the database is therefore at most one
+ * record ahead, and a slot can be torn only while the database is ahead. Any other difference means that a disk has
+ * lost durable data. In that case even an intact copy cannot be trusted, since it may not be the latest.
  */
 export function recoverVote({ owner, slots, level }: VoteCopies): Recovery {
   const doubtful = (why: string): Recovery => ({ kind: 'doubtful', why, highestTermSeen: highestTerm(slots, level) });

@@ -5,12 +5,22 @@ import type { HardState, NodeId } from '../core/types';
 
 /**
  * The format of one slot in a vote file; docs/internals/stable-storage.md gives the reasons. A slot is as large as the
- * largest disk sector in use, so that writing one cannot damage the other.
+ * largest disk sector in use, so that writing one slot cannot damage the other.
  *
- * 0 u32 magic "LNVT"   4 u32 crc32 over bytes [0, 4) and [8, 4096)   8 u16 format version = 1   10 u16 = 0   12 u32
- * group 16 u64 sequence      24 u64 level sequence      32 u64 term 40 vote: 16 hex digits, or zeros for none      56
- * node id: 16 hex digits 72 u32 incarnation   76 u32 = 0                 80 cluster id: 32 hex digits, or zeros
- * 112 zeros
+ *     0  u32  magic "LNVT"
+ *     4  u32  CRC-32 over bytes [0, 4) and [8, 4096)
+ *     8  u16  format version = 1
+ *    10  u16  0
+ *    12  u32  group
+ *    16  u64  sequence
+ *    24  u64  level sequence
+ *    32  u64  term
+ *    40       vote: 16 hex digits, or zeros for none
+ *    56       node id: 16 hex digits
+ *    72  u32  incarnation
+ *    76  u32  0
+ *    80       cluster id: 32 hex digits, or zeros
+ *   112       zeros
  */
 export const SLOT_BYTES = 4096;
 
@@ -23,8 +33,8 @@ export interface SlotRecord {
   /** Number of this record, from 1. Record n is in slot n mod 2. */
   readonly sequence: number;
   /**
-   * The newest record that was durable in the database when this one was written. It is this one, unless the disk was
-   * full.
+   * Sequence number of the newest record that was durable in the database when this record was written. It equals
+   * `sequence` unless the disk was full.
    */
   readonly levelSequence: number;
   readonly hardState: HardState;
@@ -56,7 +66,7 @@ export function encodeSlot(record: SlotRecord): Buffer {
   return slot;
 }
 
-/** Never throws: returns why a slot is damaged. */
+/** Never throws. For a corrupt slot, the result contains the reason. */
 export function decodeSlot(slot: Buffer): Slot {
   if (slot.length !== SLOT_BYTES) return { kind: 'damaged', why: `it ends after ${slot.length} bytes` };
   if (slot.every((byte) => byte === 0)) return { kind: 'empty' };
@@ -76,7 +86,7 @@ export function decodeSlot(slot: Buffer): Slot {
   return isValid(record) ? { kind: 'valid', record } : { kind: 'damaged', why: 'its fields are invalid' };
 }
 
-/** `readU64` returns -1 for numbers that are not safe integers. */
+/** The lower bounds also catch numbers that are not safe integers, for which `readU64` returns -1. */
 function isValid({ sequence, levelSequence, hardState, nodeId }: SlotRecord): boolean {
   return (
     sequence >= 1 &&

@@ -1,12 +1,12 @@
 import type { RoomOnDisk } from '../../platform/disk-space';
 import { StableStoreError } from './stable-store';
 
-/** More than LevelDB needs for its files when it is reopened. */
+/** Free space to wait for. It exceeds what LevelDB needs for its files when it is reopened. */
 const RECORD_ROOM_BYTES = 256 * 1024;
 
 /**
- * Saves a record, and on a full disk waits until there is room for it.
- * @throws DiskFullError if the wait is given up, and any other error of `save`
+ * Saves a record. If the disk is full, waits for free space and retries.
+ * @throws DiskFullError if the wait is aborted, and any other error of `save`
  */
 export async function whenRoom(space: RoomOnDisk | undefined, save: () => Promise<void>): Promise<void> {
   for (;;) {

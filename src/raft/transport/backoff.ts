@@ -1,8 +1,8 @@
 import type { Random } from '../../platform/environment';
 
 /**
- * The pauses between attempts. The limit doubles with each failure, and each pause is a random value from its upper
- * half, so that nodes that lost the same peer don't all reconnect at the same moment.
+ * Exponential backoff with jitter. The upper bound doubles with each failure, and each delay is a random value between
+ * half the bound and the bound, so that nodes that lost the same peer don't all reconnect at the same moment.
  */
 export class Backoff {
   private failures = 0;

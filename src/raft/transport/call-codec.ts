@@ -3,9 +3,9 @@ import { MAX_U32 } from './frame';
 import { WireReader } from './wire-reader';
 import { cutText, WireWriter } from './wire-writer';
 
-/** Precedes the body of each request. */
+/** Length of the prefix before the body of each request. */
 export const REQUEST_PREFIX_BYTES = 16;
-/** Precedes the body of each response. */
+/** Length of the prefix before the body of each response. */
 export const RESPONSE_PREFIX_BYTES = 8;
 
 const MAX_NAME_BYTES = 64;
@@ -15,7 +15,7 @@ const MAX_DETAILS = 32;
 interface CallRequest {
   readonly callId: number;
   readonly method: number;
-  /** How long the caller will still wait. A duration, because clocks differ. */
+  /** How much longer the caller will wait. This is a duration rather than a time, because the nodes' clocks differ. */
   readonly timeoutMs: number;
   readonly body: Buffer;
 }
@@ -51,7 +51,7 @@ export function decodeResponse(bytes: Buffer): { readonly callId: number; readon
   return { callId, body: reader.view(reader.remaining, 'body') };
 }
 
-/** Cuts texts that are too long, so that every error can be sent. */
+/** Truncates strings that are too long, so that every error can be sent. */
 export function encodeFailure(callId: number, error: CallError): Buffer {
   const details = Object.entries(error.details).slice(0, MAX_DETAILS);
   const writer = new WireWriter(256)

@@ -9,11 +9,15 @@ interface CallErrorOptions {
 }
 
 /**
- * Why a call failed. If a handler throws it, the caller gets its code, reason, message and details.
+ * The error of a failed call. If a handler throws a CallError, the caller receives its code, reason, message and
+ * details.
  *
- * Reasons from the transport itself: `PEER_UNKNOWN`, `PEER_UNREACHABLE`, `PEER_REFUSED`, `QUEUE_FULL`,
- * `REQUEST_TOO_LARGE`, `DEADLINE_BEFORE_SENT`, `TRANSPORT_CLOSED` (never sent); `CONNECTION_LOST`, `NO_ANSWER` (sent,
- * outcome unknown); `METHOD_UNKNOWN`, `GROUP_UNKNOWN`, `PEER_OVERLOADED` (sent, and the peer's handler did not run); `HANDLER_FAILED`.
+ * The transport itself uses these reasons:
+ * - never sent: `PEER_UNKNOWN`, `PEER_UNREACHABLE`, `PEER_REFUSED`, `QUEUE_FULL`, `REQUEST_TOO_LARGE`,
+ *   `DEADLINE_BEFORE_SENT`, `TRANSPORT_CLOSED`
+ * - sent, outcome unknown: `CONNECTION_LOST`, `NO_ANSWER`
+ * - sent, but the peer's handler did not run: `METHOD_UNKNOWN`, `GROUP_UNKNOWN`, `PEER_OVERLOADED`
+ * - the handler threw an unexpected error: `HANDLER_FAILED`
  */
 export class CallError extends Error {
   override readonly name = 'CallError';

@@ -20,8 +20,8 @@ interface PendingCall {
 }
 
 /**
- * Sends calls to one peer, each at most once. The error of a failed call says whether any byte of it may have been
- * sent.
+ * Sends calls to one peer, each at most once. The error of a failed call says whether any part of the request may have
+ * been sent.
  */
 export class CallLane {
   private readonly link: PeerLink;
@@ -110,7 +110,10 @@ export class CallLane {
     return this.lastCallId;
   }
 
-  /** Sends only as much as keeps the connection busy, since calls that are still queued are certainly not sent. */
+  /**
+   * Writes only enough calls to keep the connection busy. If the connection breaks, calls that are still queued are
+   * then known to be unsent.
+   */
   private pump(connection: FrameConnection | undefined): void {
     if (connection === undefined) return;
     for (const call of this.queue) {

@@ -22,7 +22,10 @@ export type CallHandler = (call: IncomingCall) => Promise<Buffer>;
 
 type Handlers = Map<number, CallHandler>;
 
-/** Serves calls of peers, for the node as a whole or for one of its groups. A call above the limit of its connection is refused and certainly not executed. */
+/**
+ * Serves calls from peers, for the node as a whole or for one of its groups. A call that exceeds the concurrency limit
+ * of its connection is refused and is guaranteed not to be executed.
+ */
 export class CallServer {
   private readonly handlers: Handlers = new Map();
   private readonly groups = new Map<number, Handlers>();
@@ -32,24 +35,26 @@ export class CallServer {
     private readonly limits: TransportLimits,
   ) {}
 
-  /** Handles a method whatever group the call names. Throws if it already has a handler. */
+  /**
+   * Registers the handler of a method, regardless of the group in the call. Throws if the method already has a handler.
+   */
   handle(method: number, handler: CallHandler): void {
     register(this.handlers, method, handler);
   }
 
-  /** Handles a method for calls that name this group. Throws if it already has a handler. */
+  /** Registers the handler of a method for calls to this group. Throws if the method already has a handler there. */
   handleInGroup(group: number, method: number, handler: CallHandler): void {
     const handlers = this.groups.get(group) ?? new Map<number, CallHandler>();
     register(handlers, method, handler);
     this.groups.set(group, handlers);
   }
 
-  /** From now on, calls for this group are refused. */
+  /** Removes the handlers of this group, so that further calls to it are refused. */
   closeGroup(group: number): void {
     this.groups.delete(group);
   }
 
-  /** Returns the frame handler for a connection on the bulk lane. */
+  /** Returns the frame handler for a connection on the bulk channel. */
   session(connection: FrameConnection, peer: Hello): (frame: Frame) => void {
     let running = 0;
     return (frame) => {
@@ -89,7 +94,7 @@ export class CallServer {
       return await handler(call);
     } catch (error) {
       if (error instanceof CallError) return error;
-      this.environment.log.error({ peer: call.from, group: call.group, err: error }, 'a call of a peer failed');
+      this.environment.log.error({ peer: call.from, group: call.group, err: error }, 'a call from a peer failed');
       const message = error instanceof Error ? error.message : String(error);
       return new CallError('INTERNAL', 'HANDLER_FAILED', message, { sent: true });
     }
@@ -112,7 +117,7 @@ export class CallServer {
 
 function register(handlers: Handlers, method: number, handler: CallHandler): void {
   if (!Number.isInteger(method) || method < 0 || method > 0xffff) {
-    throw new RangeError(`A method is a number of 16 bits, but it is ${method}.`);
+    throw new RangeError(`A method must be an unsigned 16-bit integer, but it is ${method}.`);
   }
   if (handlers.has(method)) throw new Error(`Method ${method} already has a handler.`);
   handlers.set(method, handler);
@@ -127,6 +132,6 @@ function unknownMethod(method: number): CallError {
 }
 
 function overloaded(running: number): CallError {
-  const message = `${running} calls of this peer are in progress, the most that are allowed`;
+  const message = `${running} calls from this peer are in progress, which is the limit`;
   return new CallError('RESOURCE_EXHAUSTED', 'PEER_OVERLOADED', message, { sent: true });
 }

@@ -3,11 +3,11 @@ import type { Clock, EventLog, Random } from '../../platform/environment';
 import { upkeepTimers } from '../../platform/upkeep-timers';
 import type { Hello, Identity } from './hello';
 
-/** Injected, so that tests control time. */
+/** Timers are injected, so that tests can control time. */
 export interface Timers {
-  /** Runs `task` once after `millis`, unless the returned function is called before. */
+  /** Runs `task` once after `ms` milliseconds. The returned function cancels the timer. */
   after(millis: number, task: () => void): () => void;
-  /** Runs `task` every `millis` until the returned function is called, the first time after less than that. */
+  /** Runs `task` every `ms` milliseconds until the returned function is called. The first run may come earlier. */
   every(millis: number, task: () => void): () => void;
 }
 
@@ -23,7 +23,7 @@ export const systemTimers: Timers = {
 
 export type Role = 'dialer' | 'acceptor';
 
-/** Whether a peer may connect. The reason is sent to it and logged. */
+/** Whether a peer may connect. The reason for a refusal is logged and sent to the peer. */
 export type Admission = { readonly ok: true } | { readonly ok: false; readonly reason: string };
 
 export interface TransportEnvironment {
@@ -39,47 +39,51 @@ export interface TransportEnvironment {
    */
   readonly secure: (socket: Duplex, role: Role) => Promise<Duplex>;
   /**
-   * Decides on both sides whether to accept the peer after it has identified itself. `connection` is what `secure`
-   * returned, and has the peer's certificate. A peer of another cluster is refused before this is called; one without a
-   * cluster id is not.
+   * Called on both sides to decide whether to accept the peer after it has identified itself. `connection` is the
+   * stream that `secure` returned, and carries the peer's certificate. A peer from another cluster is refused before
+   * this is called, but a peer without a cluster id is not.
    */
   readonly admit: (peer: Hello, role: Role, connection: Duplex) => Admission;
-  /** This node's identity. A function, because a joining node gets its cluster id while it runs. */
+  /** Returns this node's identity. It is a function because a joining node gets its cluster id at run time. */
   readonly identity: () => Identity;
 }
 
 export interface TransportLimits {
-  /** A longer frame closes its connection. The largest batch must fit into one frame. */
+  /** Maximum frame length. A longer frame closes its connection. The largest batch must fit into one frame. */
   readonly maxFrameBytes: number;
   /**
-   * Most time until a connection is open. A peer that has not finished the handshake by then counts as unreachable
-   * until it has.
+   * Timeout for opening a connection. A peer that has not finished the handshake by then counts as unreachable until it
+   * does.
    */
   readonly connectMs: number;
-  /** Most time for connecting and the handshake together. Long, since a busy machine is slow at TLS. */
+  /** Timeout for connecting and the handshake together. It is long because TLS is slow on a busy machine. */
   readonly handshakeMs: number;
   /** How often the dialing side sends a ping. */
   readonly pingMs: number;
   /** A connection is closed if nothing was received for this long. */
   readonly idleMs: number;
   /**
-   * The backoff between connection attempts doubles from the minimum to the maximum. Each pause is randomly shortened
+   * The backoff between connection attempts doubles from the minimum to the maximum. Each delay is randomly shortened
    * by up to half.
    */
   readonly backoffMinMs: number;
   readonly backoffMaxMs: number;
   /**
-   * The longest pause while the peer's machine refuses connections, since such an attempt is cheap. From these
-   * attempts, a member that has lost its disk learns that it belongs to a cluster, before it bootstraps another one.
+   * Maximum backoff while the peer's machine refuses connections. It is short because such an attempt is cheap, and
+   * because these attempts tell a member that has lost its disk that it belongs to a cluster, before it bootstraps a
+   * new one.
    */
   readonly backoffGoneMs: number;
-  /** Most bytes that wait to be sent to a peer, on each lane. */
+  /** Maximum bytes queued for sending to a peer, per channel. */
   readonly maxQueueBytes: number;
-  /** Most unanswered calls of this node to one peer. */
+  /** Maximum number of outstanding calls from this node to one peer. */
   readonly maxPendingCalls: number;
-  /** Most concurrent calls that this node serves on one connection. */
+  /** Maximum number of concurrent calls that this node serves on one connection. */
   readonly maxServedCalls: number;
-  /** Most connections from peers, including those in a handshake, of which the oldest makes room for a new one. */
+  /**
+   * Maximum number of inbound connections, including those in a handshake. At the limit, a new connection evicts the
+   * oldest handshake.
+   */
   readonly maxInboundConnections: number;
 }
 

@@ -6,8 +6,8 @@ import { MAX_HANDSHAKE_FRAME_BYTES } from './hello';
 import { WireFormatError } from './wire-format-error';
 
 /**
- * No pongs are sent while more than this waits to be sent, so that a peer that doesn't read cannot fill this node's
- * memory.
+ * No pongs are sent while more than this many bytes are buffered, so that a peer that doesn't read cannot exhaust this
+ * node's memory.
  */
 const PONG_BACKLOG_BYTES = 64 * 1024;
 
@@ -17,13 +17,13 @@ const NO_PARTS: readonly Buffer[] = [];
 
 interface ConnectionOwner {
   /**
-   * Gets all frames except pings and pongs. If it throws a WireFormatError, the connection is closed; other errors are
-   * rethrown.
+   * Receives all frames except pings and pongs. If it throws, the connection is closed, and any error other than a
+   * WireFormatError is rethrown.
    */
   onFrame(frame: Frame): void;
   /** Called once. `cause` is undefined if this side closed the connection. */
   onClosed(cause: Error | undefined): void;
-  /** The connection was full and can take more frames now. */
+  /** Called when a connection that was full can accept more frames. */
   onDrain?(): void;
 }
 
@@ -64,8 +64,8 @@ export class FrameConnection {
   }
 
   /**
-   * Whether enough data waits to keep the socket busy. Then wait for `onDrain`: frames that are held back are certainly
-   * not sent.
+   * Whether enough data is buffered to keep the socket busy. If so, the caller should wait for `onDrain`, because a
+   * frame that it holds back is known to be unsent if the connection breaks.
    */
   get isFull(): boolean {
     return this.stream.writableNeedDrain && this.stream.writableLength >= FULL_BYTES;
@@ -164,7 +164,8 @@ export class FrameConnection {
 
   private watch(role: 'dialer' | 'acceptor'): void {
     this.cancelTimer = this.environment.timers.every(this.limits.pingMs, () => {
-      // Counted in ticks of this timer and not on a clock, since a process that was suspended did not read either.
+      // Idle time is counted in timer ticks rather than by a clock, so that time during which this process was
+      // suspended, and could not read, does not count against the peer.
       this.silentMs += this.limits.pingMs;
       if (this.silentMs > this.limits.idleMs) {
         this.close(new Error(`nothing was heard from the peer for ${this.limits.idleMs} ms`));

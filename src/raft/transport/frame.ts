@@ -35,7 +35,7 @@ export interface Frame {
   readonly type: FrameType;
   readonly group: number;
   /**
-   * Belongs to the receiver of the frame and is never reused, so slices of it stay valid. Aligned to 8 bytes in memory.
+   * The receiver of the frame owns this buffer. It is never reused, so slices of it stay valid. It is 8-byte aligned.
    */
   readonly body: Buffer;
 }
@@ -89,8 +89,8 @@ export function encodeFrame(type: FrameType, group: number, parts: readonly Buff
 }
 
 /**
- * Covers the first 16 bytes of the header and `checked` bytes of the body, which begins in `head` and continues in
- * `rest`.
+ * Computes the CRC over the first 16 bytes of the header and `checked` bytes of the body, which begins in `head` and
+ * continues in `rest`.
  */
 function frameChecksum(head: Buffer, checked: number, rest: readonly Buffer[]): number {
   let crc = crc32(head.subarray(0, 16));
@@ -105,7 +105,7 @@ function frameChecksum(head: Buffer, checked: number, rest: readonly Buffer[]): 
   return crc;
 }
 
-/** Throws WireFormatError. The checksum is checked by `verifyFrame`. */
+/** Parses a frame header. Throws WireFormatError if it is invalid. The checksum is checked later by `verifyFrame`. */
 export function decodeFrameHeader(bytes: Buffer, at: number, maxFrameBytes: number): FrameHeader {
   const length = bytes.readUInt32LE(at);
   const type = bytes.readUInt8(at + 4);

@@ -17,7 +17,7 @@ export class RefusedError extends Error {
   override readonly name = 'RefusedError';
 }
 
-/** Returns why this node must not communicate with the peer, or undefined. */
+/** Returns the reason why this node must not communicate with the peer, or undefined if it may. */
 function conflict(environment: TransportEnvironment, peer: Hello, role: Role, stream: Duplex): string | undefined {
   const mine = environment.identity();
   const between = clusterConflict(mine, peer);
@@ -30,7 +30,10 @@ function conflict(environment: TransportEnvironment, peer: Hello, role: Role, st
   return admission.ok ? undefined : admission.reason;
 }
 
-/** Waits for `work` until the time is up or `signal` is aborted. If it fails, `abandon` closes what was opened. */
+/**
+ * Waits for `work` until the timeout expires or `signal` is aborted. On any failure, calls `abandon` to close what was
+ * opened.
+ */
 async function within<T>(
   environment: TransportEnvironment,
   millis: number,
@@ -91,7 +94,7 @@ export async function dialPeer(
       return socket;
     });
     const socket = await within(environment, limits.connectMs, undefined, dialed, () => attempt.abort());
-    // Without a listener, an error would end the process. The next read or write reports it.
+    // Without a listener, an error event would crash the process. The next read or write reports the error.
     socket.on('error', () => undefined);
     socket.write(Buffer.of(PEER_PREFACE));
     stream = await environment.secure(socket, 'dialer');
@@ -135,7 +138,7 @@ export async function acceptPeer(
     if (frame.type !== FrameType.hello) {
       throw new WireFormatError(
         'unexpected',
-        `a conversation began with a frame of type ${frame.type}, not with a hello`,
+        `a connection began with a frame of type ${frame.type}, not with a hello`,
       );
     }
     const peer = helloOrRefuse(frame, connection);
@@ -146,7 +149,7 @@ export async function acceptPeer(
     return { connection, peer };
   };
   return within(environment, limits.handshakeMs, undefined, work(), () => {
-    // A refusal closes the stream itself, after it was sent.
+    // After a refusal, the stream closes itself once the refusal has been sent.
     if (!stream.writableEnded) stream.destroy();
     if (!socket.writableEnded) socket.destroy();
   });

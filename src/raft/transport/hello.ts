@@ -4,14 +4,17 @@ import { WireFormatError } from './wire-format-error';
 import { WireReader } from './wire-reader';
 import { cutText, WireWriter } from './wire-writer';
 
-/** A peer with another protocol version is refused with a reason that names both. */
+/** A peer with another protocol version is refused, with a message that names both versions. */
 const PROTOCOL_VERSION = 1;
 
-/** Raft messages and calls use separate connections, so that heartbeats never wait for bulk data. */
+/**
+ * Raft messages and calls use separate connections (channels), so that heartbeats never wait behind bulk data. In
+ * fields and logs, the channel is called `lane`.
+ */
 export type Lane = 'raft' | 'bulk';
 
 export interface Identity extends ClusterIdentity {
-  /** 16 hex digits. A new data directory has a new one. */
+  /** 16 hex digits. A new data directory gets a new node id. */
   readonly nodeId: string;
   readonly nodeName: string;
 }
@@ -32,7 +35,7 @@ const CLUSTER_ID = /^([0-9a-f]{32})?$/;
  */
 const NAME_SEPARATOR = '@';
 
-/** Longest frame during the handshake. */
+/** Maximum frame length during the handshake. */
 export const MAX_HANDSHAKE_FRAME_BYTES = 2048;
 
 /** Throws RangeError for an identity that every peer would refuse. */
@@ -49,7 +52,7 @@ export function assertIdentity(identity: Identity): void {
   }
   const { clusterName = '' } = identity;
   if (clusterName !== '' && !isClusterName(clusterName))
-    throw new RangeError(`"${clusterName}" does not name a cluster: ${CLUSTER_NAME_RULE}.`);
+    throw new RangeError(`"${clusterName}" is not a valid cluster name: ${CLUSTER_NAME_RULE}.`);
 }
 
 function nameOnWire({ nodeName, clusterName = '' }: Identity): string {
@@ -73,10 +76,13 @@ export function encodeHello(hello: Hello): Buffer {
     .finish();
 }
 
-/** Throws WireFormatError. Its fault is `unexpected` if the peer has another protocol version. */
+/**
+ * Throws WireFormatError if the body is invalid. The error's `fault` is `unexpected` if the peer has another protocol
+ * version.
+ */
 export function decodeHello(body: Buffer): Hello {
   const reader = new WireReader(body);
-  if (reader.u32('magic') !== MAGIC) throw new WireFormatError('malformed', 'this is not a hello of a peer');
+  if (reader.u32('magic') !== MAGIC) throw new WireFormatError('malformed', 'this is not a hello frame from a peer');
   const version = reader.u16('protocol version');
   if (version !== PROTOCOL_VERSION) {
     throw new WireFormatError(
@@ -101,7 +107,7 @@ export function decodeHello(body: Buffer): Hello {
   return hello;
 }
 
-/** Encodes the body of REFUSED, with a reason that is cut if it is too long. */
+/** Encodes the body of REFUSED. A reason that is too long is truncated. */
 export function encodeRefusal(reason: string): Buffer {
   return new WireWriter().text(cutText(reason, MAX_REASON_BYTES), MAX_REASON_BYTES, 'The reason of a refusal').finish();
 }

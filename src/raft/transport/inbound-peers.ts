@@ -15,17 +15,17 @@ export type MessageHandler = (group: number, from: NodeId, message: Message) => 
 
 interface Accepted {
   readonly peer: Hello;
-  /** Its place in the order in which connections were accepted. */
+  /** Sequence number of the connection, in order of acceptance. */
   readonly number: number;
 }
 
 /** Manages the connections that peers have opened to this node. */
 export class InboundPeers {
-  /** Oldest first. */
+  /** Sockets that are still in the handshake, oldest first. */
   private readonly handshakes = new Set<Duplex>();
   private readonly established = new Map<FrameConnection, Accepted>();
   private lastNumber = 0;
-  /** Anyone who can reach the port can cause these warnings, so their number is limited. */
+  /** Anyone who can reach the port can trigger these warnings, so they are rate-limited. */
   private readonly refusals: LogAllowance;
   private closed = false;
 
@@ -34,7 +34,7 @@ export class InboundPeers {
     private readonly limits: TransportLimits,
     private readonly calls: CallServer,
     private readonly onMessage: MessageHandler,
-    /** `hears` may have another answer for this peer. */
+    /** Called when the result of `hasRaftConnection` may have changed for this peer. */
     private readonly onConnection: (peer: NodeId) => void,
   ) {
     this.refusals = new LogAllowance(environment.clock, environment.log);
@@ -65,12 +65,12 @@ export class InboundPeers {
     );
   }
 
-  /** Whether this node has an open connection for Raft messages. */
+  /** Whether the given node has an open inbound connection for Raft messages. */
   hears(nodeId: NodeId): boolean {
     return this.messagesFrom(nodeId) !== undefined;
   }
 
-  /** Closes the connections from this node. It may reconnect if it is accepted again. */
+  /** Closes all connections from the given node. That node may reconnect if it is still admitted. */
   closeFrom(nodeId: NodeId): void {
     for (const [connection, { peer }] of this.established) if (peer.nodeId === nodeId) connection.close();
   }
@@ -81,7 +81,10 @@ export class InboundPeers {
     for (const connection of this.established.keys()) connection.close();
   }
 
-  /** If there are too many connections, the oldest handshake is given up: its peer is probably silent. */
+  /**
+   * At the connection limit, aborts the oldest handshake, whose peer is probably unresponsive. Returns false if there
+   * is none to abort.
+   */
   private hasRoom(remote: string): boolean {
     if (this.count < this.limits.maxInboundConnections) return true;
     const [oldest] = this.handshakes;
@@ -120,7 +123,7 @@ export class InboundPeers {
 
   /**
    * A node has only one connection for Raft messages, so an older one is dead even if TCP has not noticed that yet.
-   * @returns false if this is the older one, whose handshake took longer
+   * @returns false if the given connection is the older one, because its handshake took longer
    */
   private supersedes(nodeId: NodeId, number: number): boolean {
     const other = this.messagesFrom(nodeId);

@@ -15,7 +15,7 @@ const REFUSALS = new Map(
 interface Fixed {
   readonly bits: number;
   readonly small: number;
-  /** 0 if the sender gave none. */
+  /** The sender's clock, or 0 if the message does not carry it. */
   readonly clock: number;
   readonly a: number;
   readonly b: number;
@@ -63,7 +63,10 @@ interface Envelope {
   readonly term: number;
 }
 
-/** The messages of every write are spelled out, because spreading would take longer than the rest of decoding them. */
+/**
+ * Appends and their responses are on the write path, so their fields are listed explicitly. An object spread would take
+ * longer than the rest of the decoding.
+ */
 function build(type: MessageType, envelope: Envelope, fixed: Fixed): Message & { readonly group: number } {
   const { group, from, to, term } = envelope;
   const { a, b, c, bits, clock } = fixed;

@@ -12,7 +12,7 @@ export interface EncodedMessage {
   readonly bytes: number;
 }
 
-/** Does not copy batches. Throws RangeError for invalid ids and numbers. */
+/** Encodes a message without copying its batches. Throws RangeError for invalid ids and numbers. */
 export function encodeMessage(message: Message): EncodedMessage {
   const fixed = encodeFixed(message);
   if (message.type === 'append') {
@@ -99,7 +99,7 @@ function smallOf(message: Message): number {
 
 function writeNumber(fixed: Buffer, value: number, at: number): void {
   if (!Number.isSafeInteger(value) || value < 0) {
-    throw new RangeError(`A number in a message must be a safe integer from 0 on, but it is ${value}.`);
+    throw new RangeError(`A number in a message must be a non-negative safe integer, but it is ${value}.`);
   }
   fixed.writeUInt32LE(value % 0x1_0000_0000, at);
   fixed.writeUInt32LE(Math.floor(value / 0x1_0000_0000), at + 4);

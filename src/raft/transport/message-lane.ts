@@ -8,11 +8,11 @@ import { nobodyListens } from './tcp-dial';
 import { WireFormatError } from './wire-format-error';
 
 interface MessageLaneOwner {
-  /** Messages were dropped. Called at most once per turn of the event loop, and never from within `send`. */
+  /** Called when messages were dropped: at most once per turn of the event loop, and never from within `send`. */
   onUnreachable(): void;
-  /** The peer's machine refuses connections. Never called from within `send`. */
+  /** Called when the peer's machine refuses connections. Never called from within `send`. */
   onGone(): void;
-  /** `isConnected` may have changed. Never called from within `send`. */
+  /** Called when `isConnected` may have changed. Never called from within `send`. */
   onConnection(): void;
 }
 
@@ -27,7 +27,7 @@ interface Waiting {
  */
 export class MessageLane {
   private readonly link: PeerLink;
-  /** Messages that wait for the handshake, so that a first vote request is not lost. */
+  /** Messages are queued during the handshake, so that the first vote request is not lost. */
   private waiting: Waiting[] = [];
   private waitingBytes = 0;
   private reportPending = false;
@@ -113,7 +113,10 @@ export class MessageLane {
     this.drop(dropped);
   }
 
-  /** Reports at most once per turn and never from within `send`, whose caller is in the middle of its own work. */
+  /**
+   * Counts dropped messages and notifies the owner asynchronously, at most once per turn, because the caller of `send`
+   * is not reentrant.
+   */
   private drop(messages: number): void {
     this.droppedMessages += messages;
     if (this.reportPending) return;

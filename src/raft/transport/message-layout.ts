@@ -26,7 +26,7 @@ export const At = {
   d: 64,
 } as const;
 
-/** Numbers on the wire, which must never be reused. */
+/** Message type numbers on the wire. A number must never be reused. */
 export const MESSAGE_NUMBERS: Readonly<Record<MessageType, number>> = {
   preVote: 1,
   preVoteResp: 2,
@@ -52,13 +52,13 @@ export const REFUSAL_NUMBERS: Readonly<Record<ReadRefusalReason | '', number>> =
 };
 
 export const Bit = {
-  /** preVoteResp, voteResp, appendResp */
+  /** Used by preVoteResp, voteResp and appendResp. */
   reject: 1,
-  /** vote */
+  /** Used by vote. */
   transfer: 2,
-  /** appendResp */
+  /** Used by appendResp. */
   lost: 4,
-  /** heartbeat, heartbeatResp. Older programs don't look at their bits. */
+  /** The quiescence flag of heartbeat and heartbeatResp. Older versions ignore the bits of these messages. */
   rest: 8,
 } as const;
 

@@ -7,7 +7,7 @@ interface NodeIdNumbers {
   readonly low: number;
 }
 
-/** A cluster has few nodes. */
+/** Maximum size of the cache. A cluster has far fewer nodes. */
 const MOST_KNOWN = 1_000;
 
 const known = new Map<NodeId, NodeIdNumbers>();

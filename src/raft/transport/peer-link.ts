@@ -10,7 +10,10 @@ export interface LinkOwner {
   onConnected(connection: FrameConnection): void;
   onFrame(frame: Frame): void;
   onDrain(): void;
-  /** An attempt failed or takes long, or the connection was lost. Calls that were sent will not be answered. */
+  /**
+   * Called when a connection attempt has failed or is slow, or the connection was lost. Calls that were sent will not
+   * be answered.
+   */
   onLost(cause: Error): void;
 }
 
@@ -18,7 +21,10 @@ export interface LinkOptions {
   readonly peerId: string;
   readonly lane: Lane;
   readonly address: string;
-  /** Whether to reconnect after a loss at once. Otherwise it reconnects when there is something to send. */
+  /**
+   * Whether to reconnect automatically after a lost connection. Otherwise the link reconnects when there is something
+   * to send.
+   */
   readonly keepConnected: boolean;
 }
 
@@ -29,7 +35,7 @@ type State =
   | { readonly kind: 'waiting'; readonly cancel: () => void }
   | { readonly kind: 'closed' };
 
-/** Keeps one connection to a peer for one lane, and reconnects with backoff after a loss. */
+/** Maintains one connection to a peer for one channel, and reconnects with backoff when it is lost. */
 export class PeerLink {
   private state: State = { kind: 'idle' };
   private address: string;
@@ -52,7 +58,7 @@ export class PeerLink {
     return this.state.kind === 'connected' ? this.state.connection : undefined;
   }
 
-  /** False while it waits for the next attempt, and when the current one has taken long. */
+  /** False during the backoff before the next attempt, and once the current attempt has exceeded `connectMs`. */
   get isConnecting(): boolean {
     return this.state.kind === 'connecting' && !this.state.isSlow;
   }
@@ -103,7 +109,10 @@ export class PeerLink {
     );
   }
 
-  /** Nothing waits for the peer any more, which may be suspended. If it is only busy, the attempt still succeeds. */
+  /**
+   * Reports the peer as unreachable, so that callers stop waiting for a peer that may be suspended. The attempt
+   * continues, and still succeeds if the peer is merely busy.
+   */
   private slow(): void {
     if (this.state.kind !== 'connecting') return;
     this.state = { ...this.state, isSlow: true };
@@ -139,7 +148,7 @@ export class PeerLink {
     this.attempt += 1;
     const pause = this.backoff.next();
     const shortened = nobodyListens(cause) ? Math.min(pause, this.limits.backoffGoneMs) : pause;
-    // After a working connection broke, retry at once to find out whether the process has ended.
+    // After a stable connection broke, retry immediately to find out whether the peer's process has exited.
     const cancel = this.environment.timers.after(wasGood ? 0 : shortened, () => {
       this.state = { kind: 'idle' };
       if (this.options.keepConnected) this.wake();
@@ -170,6 +179,6 @@ function leave(state: State): void {
 function wrongNode(expected: string, address: string, found: Identity): string {
   return (
     `node ${found.nodeId} ("${found.nodeName}") answers at ${address}, where node ${expected} was expected:` +
-    ' its data directory is another one, or the address was given to another node'
+    ' it has a different data directory, or the address was given to another node'
   );
 }

@@ -16,19 +16,21 @@ export interface PeerTransportOptions {
   readonly environment: TransportEnvironment;
   readonly limits?: Partial<TransportLimits>;
   /**
-   * Gets the messages of accepted peers. Its errors are not caught, since a broken invariant has to end the process.
+   * Receives the messages of accepted peers. Its exceptions are not caught, since a broken invariant must terminate the
+   * process.
    */
   readonly onMessage: MessageHandler;
   /**
-   * Messages to this peer were dropped. Called at most once per turn of the event loop, and never from within `send`.
+   * Called when messages to this peer were dropped: at most once per turn of the event loop, and never from within
+   * `send`.
    */
   readonly onUnreachable: (peer: NodeId) => void;
   /**
-   * The peer's process has ended: its machine refuses connections, and it has no connection to this node. Repeated
-   * after each attempt.
+   * Called when the peer's process has exited: its machine refuses connections, and it has no connection to this node.
+   * The call is repeated after each connection attempt.
    */
   readonly onGone: (peer: NodeId) => void;
-  /** `isLinked` has another answer for this peer. */
+  /** Called when the result of `isLinked` has changed for this peer. */
   readonly onLink?: (peer: NodeId) => void;
 }
 
@@ -56,7 +58,7 @@ export class PeerTransport {
   private readonly server: CallServer;
   private readonly inbound: InboundPeers;
   private readonly linked = new Set<NodeId>();
-  /** Peers whose processes have ended, as far as this node knows. */
+  /** Peers whose processes have exited, as far as this node knows. */
   private readonly ended = new Set<NodeId>();
   private closed = false;
 
@@ -73,7 +75,7 @@ export class PeerTransport {
   /** Sets the address of a peer and connects to it. Throws RangeError if the address is invalid. */
   setAddress(id: NodeId, address: string): void {
     if (this.closed) return;
-    if (id === this.environment.identity().nodeId) throw new RangeError('A node is not a peer of its own.');
+    if (id === this.environment.identity().nodeId) throw new RangeError('A node cannot be its own peer.');
     splitAddress(address);
     const peer = this.peers.get(id);
     if (peer === undefined) {
@@ -119,8 +121,8 @@ export class PeerTransport {
   }
 
   /**
-   * Calls a method of a peer at most once. `body` must not change until it is done. Rejects with CallError, whose
-   * `sent` says whether any byte may have been sent.
+   * Calls a method of a peer at most once. `body` must not change until the call has finished. Rejects with CallError,
+   * whose `sent` says whether any byte may have been sent.
    */
   async call(
     to: NodeId,
@@ -175,7 +177,7 @@ export class PeerTransport {
     return lane && { connected: lane.isConnected, queuedBytes: lane.queuedBytes, dropped: lane.dropped };
   }
 
-  /** Whether the peer's process has ended and no other was heard since. */
+  /** Whether the peer's process has exited and there has been no connection to or from the peer since. */
   hasEnded(id: NodeId): boolean {
     return this.ended.has(id);
   }

@@ -6,16 +6,16 @@ import { PEER_PREFACE } from './frame';
 import { splitAddress } from './tcp-dial';
 
 export interface PortMultiplexerOptions {
-  /** Gets connections of peers, without the preface byte. */
+  /** Receives connections from peers, with the preface byte removed. */
   readonly onPeer: (socket: Socket) => void;
-  /** Gets all other connections unchanged, for the gRPC server. */
+  /** Receives all other connections unchanged, for the gRPC server. */
   readonly onClient: (socket: Socket) => void;
   readonly clock: Pick<Clock, 'monotonicMillis'>;
   readonly timers: Timers;
   readonly log: EventLog;
   /** Milliseconds within which a connection must send its first byte. */
   readonly firstByteMs?: number;
-  /** Most connections without a first byte. Above that, the oldest of them is closed. */
+  /** Maximum number of connections that have not sent a byte yet. At the limit, the oldest of them is closed. */
   readonly maxSilent?: number;
 }
 
@@ -56,7 +56,7 @@ export class PortMultiplexer {
   /** Accepts no more connections. Existing ones stay open. */
   stopListening(): void {
     for (const socket of this.silent.keys()) socket.destroy();
-    // Without a callback, since that would wait for open connections to end.
+    // Don't wait for the callback of `close`, which only fires after all open connections have ended.
     this.server.close();
   }
 
@@ -77,7 +77,7 @@ export class PortMultiplexer {
       this.sockets.delete(socket);
       this.settle(socket);
     });
-    // Without a listener, an error would end the process before the socket has an owner.
+    // Without a listener, an error event before the socket has an owner would crash the process.
     socket.on('error', () => undefined);
     if (this.silent.size >= (this.options.maxSilent ?? DEFAULT_MAX_SILENT)) this.dropOldest();
     const cancel = this.options.timers.after(this.options.firstByteMs ?? DEFAULT_FIRST_BYTE_MS, () => socket.destroy());

@@ -8,20 +8,23 @@ export function splitAddress(address: string): { readonly host: string; readonly
   const host = match?.[1] ?? match?.[2];
   const port = Number(match?.[3]);
   if (host === undefined || !(port >= 1 && port <= 65_535)) {
-    throw new RangeError(`"${address}" is no address of the form host:port.`);
+    throw new RangeError(`"${address}" is not an address of the form host:port.`);
   }
   return { host, port };
 }
 
-/** Heartbeats must be sent without delay, and the kernel has to notice a peer that lost power. */
+/**
+ * Disables Nagle's algorithm so that heartbeats are sent without delay, and enables keep-alive so that the kernel
+ * notices a peer that lost power.
+ */
 export function tuneSocket(socket: Socket): void {
   socket.setNoDelay(true);
   socket.setKeepAlive(true, KEEP_ALIVE_MS);
 }
 
 /**
- * Whether a connection failed because the peer's machine refused it on all its addresses, so that the process has
- * ended. With a slow, suspended or disconnected peer, the attempt times out instead.
+ * Whether the peer's machine refused the connection on all its addresses, which means that the peer's process has
+ * exited. With a slow, suspended or disconnected peer, the attempt times out instead.
  */
 export function nobodyListens(failure: Error): boolean {
   // If a name has several addresses, there is one error for each.

@@ -1,4 +1,4 @@
-/** Why bytes from a peer are invalid. Their connection is closed. */
+/** The ways in which bytes from a peer can be invalid. Each of them closes the connection. */
 export type WireFault =
   /** A header or field has an invalid value. */
   | 'malformed'
@@ -8,7 +8,7 @@ export type WireFault =
   | 'truncated'
   /** The checksum does not match. */
   | 'checksum'
-  /** Valid, but not at this point or not from this peer. */
+  /** The bytes are well-formed, but not allowed at this point or from this peer. */
   | 'unexpected';
 
 export class WireFormatError extends Error {

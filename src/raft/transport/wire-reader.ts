@@ -1,6 +1,6 @@
 import { WireFormatError } from './wire-format-error';
 
-/** Rejects invalid UTF-8, since a damaged name would be another name. */
+/** Rejects invalid UTF-8, because replacement characters would silently turn a corrupt name into a different name. */
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true });
 
 /** Reads the fields of a body. Throws WireFormatError if the body ends too early. Integers are little-endian. */
@@ -28,7 +28,7 @@ export class WireReader {
     return this.bytes.subarray(at, at + length);
   }
 
-  /** Reads a text that follows its length in bytes (u16). */
+  /** Reads a UTF-8 string that is prefixed with its length in bytes (u16). */
   text(maxBytes: number, what: string): string {
     const length = this.u16(what);
     if (length > maxBytes) {

@@ -19,7 +19,9 @@ export class WireWriter {
     return this;
   }
 
-  /** Writes a text after its length in bytes (u16). Throws RangeError if it is longer than `maxBytes`. */
+  /**
+   * Writes a UTF-8 string prefixed with its length in bytes (u16). Throws RangeError if it is longer than `maxBytes`.
+   */
   text(value: string, maxBytes: number, what: string): this {
     const length = Buffer.byteLength(value);
     if (length > maxBytes) {
@@ -49,7 +51,7 @@ export class WireWriter {
   }
 }
 
-/** Cuts off the end of a text so that it fits into `maxBytes` of UTF-8. */
+/** Truncates a string so that it fits into `maxBytes` of UTF-8. */
 export function cutText(text: string, maxBytes: number): string {
   let cut = text;
   while (Buffer.byteLength(cut) > maxBytes) cut = cut.slice(0, Math.floor(cut.length * 0.9));

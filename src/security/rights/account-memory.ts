@@ -1,12 +1,14 @@
-/** Remembers what was decided about accounts, by their handles: a batch of packed rows has thousands of them. */
+/**
+ * Caches authorization decisions by account handle, because one batch of packed rows can name thousands of accounts.
+ */
 
 const PAGE = 4096;
-/** Two bits a deed: whether it is decided, and how. */
+/** Each operation has two bits: whether it has been decided, and whether it is allowed. */
 const DECIDED = 1;
 const ALLOWED = 2;
 const BITS = 2;
 
-/** Pages that all memories may have together: 16 MiB. */
+/** Maximum number of pages in all caches together: 16 MiB. */
 export const MOST_PAGES = 4096;
 
 export class AccountMemory {
@@ -15,7 +17,7 @@ export class AccountMemory {
   /** @param onPage called before a page is added */
   constructor(private readonly onPage: () => void) {}
 
-  /** @param deed 0 to 3 */
+  /** @param operation index into ACCOUNT_OPERATIONS, 0 to 3 */
   get(handle: number, deed: number): boolean | undefined {
     const page = this.pages.get(Math.floor(handle / PAGE));
     const bits = ((page?.[handle % PAGE] ?? 0) >> (BITS * deed)) & (DECIDED | ALLOWED);

@@ -1,17 +1,20 @@
 /**
- * What each call needs: every method of the .proto files and every HTTP route. A call that is not here is refused, and a test
- * fails.
+ * The permission that a call requires. Every method of the .proto files and every HTTP route is listed below. A call
+ * that is missing from the list is refused, and a test fails.
  */
 import { type Action } from './objects';
 
 export type CallRight =
-  /** Tells nothing of this cluster's money: also for callers without credentials. */
+  /** The call reveals no ledger data, so callers without credentials may make it too. */
   | { readonly needs: 'nothing' }
-  /** Whoever is authenticated. */
+  /** Any authenticated caller may make the call. */
   | { readonly needs: 'credentials' }
-  /** These actions on `*`. */
+  /** The caller needs all of these actions on `*`. */
   | { readonly needs: 'everything'; readonly actions: readonly Action[] }
-  /** One of these actions, on the objects that the request names; whoever serves the call finds them (Access). */
+  /**
+   * The caller needs one of these actions on the objects that the request names. The handler checks them through
+   * Access.
+   */
   | { readonly needs: 'objects'; readonly actions: readonly Action[]; readonly objects: string };
 
 const nothing: CallRight = { needs: 'nothing' };
@@ -24,10 +27,10 @@ const ACCOUNTS_TO_OPEN = on('each account', 'open');
 const SIDES = on('the debited and the credited account of each transfer', 'transfer');
 const READ_ACCOUNTS = on('each account', 'read');
 const READ_PARTY = on('one of the two accounts', 'read');
-const READ_LIST = on('shows what may be read', 'read');
+const READ_LIST = on('lists only what the caller may read', 'read');
 const CHANGE_STREAM = on('the stream', 'admin');
-const KNOW_STREAMS = on('shows those that the caller has a right to', 'consume', 'produce', 'admin');
-const TRIED = on('as if it were done; and `read` each account', 'transfer', 'open');
+const KNOW_STREAMS = on('lists only the streams that the caller has a permission for', 'consume', 'produce', 'admin');
+const TRIED = on('the same as for the real write, and `read` on each account', 'transfer', 'open');
 
 export const CALL_RIGHTS: Readonly<Record<string, CallRight>> = {
   'log.v1.Log/Produce': on('the stream', 'produce'),
@@ -43,7 +46,7 @@ export const CALL_RIGHTS: Readonly<Record<string, CallRight>> = {
   'log.v1.Log/DeleteConsumer': CHANGE_STREAM,
   'log.v1.Log/JoinConsumer': on('the stream', 'consume'),
 
-  // A webhook sends whatever it is told to, on its own.
+  // Webhooks need `admin`, because a webhook sends any records it is configured for without further checks.
   'log.v1.Log/CreateWebhook': everything('admin'),
   'log.v1.Log/ListWebhooks': everything('admin'),
   'log.v1.Log/DeleteWebhook': everything('admin'),
@@ -57,7 +60,7 @@ export const CALL_RIGHTS: Readonly<Record<string, CallRight>> = {
   'ledger.v1.Ledger/CreateTransfers': SIDES,
   'ledger.v1.Ledger/SubmitBatches': SIDES,
   'ledger.v1.Ledger/DryRun': TRIED,
-  // Its requests are decoded by another thread, which knows no rights.
+  // These requests are decoded on another thread, which cannot check permissions per account.
   'ledger.v1.Ledger/DryRunStream': everything('transfer', 'open', 'read'),
   'ledger.v1.Ledger/GetAccount': READ_ACCOUNTS,
   'ledger.v1.Ledger/GetBalance': READ_ACCOUNTS,
@@ -84,7 +87,8 @@ export const CALL_RIGHTS: Readonly<Record<string, CallRight>> = {
   'cluster.v1.Cluster/RevokeAccessKey': everything('admin'),
   'cluster.v1.Cluster/GetPolicy': everything('admin'),
   'cluster.v1.Cluster/SetPolicy': everything('admin'),
-  // Reads whatever the node's database user may read: other schemas, and files of its server.
+  // SQL can read everything that the node's database user can, including other schemas and files on the database
+  // server.
   'cluster.v1.Cluster/Sql': everything('admin'),
 
   'grpc.health.v1.Health/Check': nothing,
@@ -137,7 +141,8 @@ export const CALL_RIGHTS: Readonly<Record<string, CallRight>> = {
   'GET /metrics': credentials,
   'GET /healthz': nothing,
   'GET /readyz': nothing,
-  // The page and the description of the API are the same everywhere; what the page shows it asks for itself.
+  // The console page and the API description are the same on every cluster. The page fetches its data with separate
+  // calls.
   'GET /': nothing,
   'GET /assets/{file}': nothing,
   'GET /reach': nothing,

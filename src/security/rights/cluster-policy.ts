@@ -15,27 +15,31 @@ export class ClusterPolicy {
     private readonly events: Pick<EventLog, 'info' | 'warn'>,
   ) {}
 
-  /** Looks at the state on every call, so that a new policy counts from the moment that it is applied. */
+  /** Checks the state on every call, so that a new policy takes effect as soon as it is applied. */
   rights(): Rights | undefined {
     const text = this.applied();
     if (text !== this.text) this.load(text);
-    // A snapshot brings an equal string, and comparing with the old one would read all of it on every call.
+    // Always store the string. After a snapshot it is an equal but distinct string, and comparing that with the old one
+    // would scan the whole text on every call.
     this.text = text;
     if (this.invalid) throw this.invalid;
     return this.current;
   }
 
-  /** The policy was checked before it was set, but perhaps by another version of the program. */
+  /**
+   * The policy was validated before it was set, but possibly by another version of the program, so parsing can still
+   * fail.
+   */
   private load(text: string): void {
     try {
       this.current = text === '' ? undefined : new Rights(Policy.parse(text));
       this.invalid = undefined;
-      this.events.info({}, text === '' ? 'the cluster has no policy any more' : 'took the new policy of the cluster');
+      this.events.info({}, text === '' ? 'the cluster has no policy any more' : 'loaded the new policy of the cluster');
     } catch (error) {
       if (!(error instanceof PolicyError)) throw error;
       const advice = 'Start a node with --rescue-key-file, and set a new one.';
       this.events.warn({}, `The policy of the cluster cannot be used: ${error.message} ${advice}`);
-      // The reason quotes a line of the policy, which callers may not read.
+      // The error's message quotes a line of the policy, which callers may not read, so it is only logged.
       const message = `The policy of the cluster cannot be used; the log of this node says why. ${advice}`;
       this.invalid = new RefusedError('UNAVAILABLE', 'POLICY_INVALID', message, { cause: error });
     }

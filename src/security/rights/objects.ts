@@ -1,6 +1,6 @@
 /**
- * What rights are about, spelled as in a policy line (docs/security.md). An object of a line that ends in `*` stands for
- * everything that begins so.
+ * The actions and objects of permissions, spelled as in a policy line (docs/security.md). An object that ends in `*`
+ * matches every object with that prefix.
  */
 
 export const ACTIONS = ['produce', 'consume', 'open', 'transfer', 'read', 'admin'] as const;
@@ -11,10 +11,13 @@ export const EVERYTHING = '*';
 
 export const ledgerObject = (code: string): string => `ledger/${code}`;
 
-/** @param name of a stream; the default stream, whose name is empty, has the ledger's records */
+/**
+ * @param name the name of a stream. The default stream has an empty name and holds the ledger's records, so it maps to
+ * `*`
+ */
 export const streamObject = (name: string): string => (name === '' ? EVERYTHING : `stream/${name}`);
 
-/** What may be done with an account: open or change it, read it, take money out of it, put money into it. */
+/** The operations on an account: open or change it, read it, debit it, credit it. */
 export const DEEDS = ['open', 'read', 'debit', 'credit'] as const;
 export type Deed = (typeof DEEDS)[number];
 
@@ -22,7 +25,10 @@ export function actionOf(deed: Deed): Action {
   return deed === 'debit' || deed === 'credit' ? 'transfer' : deed;
 }
 
-/** @param ledger code of the account's ledger. Codes have no slash, so the name may have some. */
+/**
+ * @param ledger code of the account's ledger. Codes contain no slash, so account names may contain slashes without
+ * ambiguity.
+ */
 export function accountObject(deed: Deed, ledger: string, name: string): string {
   return `${deed === 'debit' || deed === 'credit' ? deed : 'account'}/${ledger}/${name}`;
 }

@@ -1,4 +1,7 @@
-/** The policy as its files have it. They are read again while the node runs; files that cannot be used change nothing. */
+/**
+ * A policy that is loaded from files and reloaded while the node runs. If the new files are unusable, the old policy
+ * stays in force.
+ */
 import { readFile } from 'node:fs/promises';
 import { type EventLog } from '../../platform/environment';
 import { StartupError } from '../../platform/startup-error';
@@ -7,7 +10,7 @@ import { Rights } from './rights';
 
 export interface PolicyFileNames {
   readonly policy: string;
-  /** Without one, our own model. */
+  /** The casbin model file. If omitted, the built-in model is used. */
   readonly model?: string | undefined;
 }
 
@@ -42,7 +45,7 @@ export class PolicyFiles {
     return this.current;
   }
 
-  /** Looks at the files, and takes what has changed. Never rejects. */
+  /** Reads the files again and applies any changes. Never rejects. */
   async refresh(): Promise<void> {
     const { current, events, names } = this;
     let texts: Texts;
@@ -57,12 +60,12 @@ export class PolicyFiles {
       const { message } = error as Error;
       if (message === this.told) return;
       this.told = message;
-      events.warn({ file: names.policy }, `the changed policy is not taken, the old one stays in force: ${message}`);
+      events.warn({ file: names.policy }, `could not load the changed policy, so the old one stays in force: ${message}`);
       return;
     }
     this.texts = texts;
     this.told = '';
-    events.info({ file: names.policy }, 'took the changed policy');
+    events.info({ file: names.policy }, 'loaded the changed policy');
   }
 }
 

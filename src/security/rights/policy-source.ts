@@ -2,16 +2,19 @@ import { type Rights } from './rights';
 
 /** Supplies the policy that this node enforces. */
 export interface PolicySource {
-  /** Undefined without a policy, when every authenticated caller may do everything. Throws if the policy cannot be used. */
+  /**
+   * Returns undefined if there is no policy, in which case every authenticated caller may do everything. Throws if the
+   * policy is unusable.
+   */
   rights(): Rights | undefined;
   /**
-   * Resolves once this node has caught up with the cluster's policy and access keys after its start, or after a snapshot
-   * replaced its state. Returns undefined if it has. Throws or rejects while it cannot.
+   * Resolves once this node has caught up with the cluster's policy and access keys after startup, or after a snapshot
+   * replaced its state. Returns undefined if it already has. Throws or rejects if it cannot catch up.
    */
   settle(): Promise<void> | undefined;
   /**
-   * Resolves once this node has applied every change of the policy and the access keys that was acknowledged before the call.
-   * Returns undefined if it certainly has.
+   * Resolves once this node has applied every change to the policy and the access keys that was acknowledged before the
+   * call. Returns undefined if that is already known to be the case.
    */
   confirm?(timeoutMs: number): Promise<void> | undefined;
 }

@@ -1,9 +1,9 @@
-/** A casbin model with its policy lines: who may do what to which object. */
+/** A casbin model with its policy lines, which say which subject may perform which action on which object. */
 import { type Assertion, Enforcer, Helper, type Model, newEnforcer, newModelFromString, Util } from 'casbin';
 import { accountObject, type Action, ACTIONS, EVERYTHING } from './objects';
 import { ReservedNames } from './reserved-names';
 
-/** Used where an operator gives lines and no model: roles, and `*` at the end of an object. */
+/** The model that is used if the operator supplies none. It supports roles, and `*` at the end of an object. */
 export const OWN_MODEL = `
 [request_definition]
 r = sub, obj, act
@@ -17,16 +17,16 @@ e = some(where (p.eft == allow))
 m = g(r.sub, p.sub) && keyMatch(r.obj, p.obj) && r.act == p.act
 `;
 
-/** Lines of a policy. Each costs about a microsecond when something is decided for the first time. */
+/** Maximum number of lines in a policy. Each line costs about a microsecond for a decision that is not cached yet. */
 export const MAX_LINES = 10_000;
 
-/** A policy names the role `admins` of a token `oidc-role:admins`, so that a role is never mistaken for a subject. */
+/** A policy refers to the token role `admins` as `oidc-role:admins`, so that a role is never mistaken for a subject. */
 export const ROLE_PREFIX = 'oidc-role:';
 
 const ONLY_ALLOWS = 'some(where (p_eft == allow))';
 const FUNCTION_CALL = /\b\w+\([^()&|]*\)/g;
 const STREAMS = /^(\*|stream\/[\w.-]*\*?)$/;
-/** Which objects go with which action in our own model. */
+/** The objects that are valid for each action in the built-in model. */
 const OBJECTS: Readonly<Record<Action, RegExp>> = {
   produce: STREAMS,
   consume: STREAMS,
@@ -36,7 +36,7 @@ const OBJECTS: Readonly<Record<Action, RegExp>> = {
   read: /^(\*|account\/([^*/]*\*|[^*/]+\/[^*]*\*?))$/,
 };
 
-/** Says which line is wrong, and why. */
+/** An invalid policy or model. The message says which line is wrong, and why. */
 export class PolicyError extends Error {
   override readonly name = 'PolicyError';
 }
@@ -45,13 +45,16 @@ export class Policy {
   private readonly rules: Assertion;
   private readonly lines: readonly string[][];
   private readonly onlyAllows: boolean;
-  /** Compares objects where nothing else is left to decide. Undefined if casbin has to be asked, which takes longer. */
+  /**
+   * A fast path for matchers in which only the object remains to be compared. Undefined if the slower casbin enforcer
+   * is needed.
+   */
   private readonly matchesObject: ((object: string, pattern: string) => boolean) | undefined;
-  /** The conditions of a matcher that is a plain `a && b && c`; undefined for any other. */
+  /** The conditions of a matcher of the plain form `a && b && c`, or undefined for any other matcher. */
   private readonly conditions: ReadonlySet<string> | undefined;
 
   private reserved: ReservedNames | undefined;
-  /** The roles of tokens that the policy names, with their prefix. */
+  /** The token roles that the policy mentions, including their prefix. */
   readonly tokenRoles: ReadonlySet<string>;
 
   private constructor(private readonly enforcer: Enforcer) {
@@ -65,7 +68,8 @@ export class Policy {
   }
 
   /**
-   * Reads lines for the built-in model without waiting, so that no call can come between a new policy and its effect.
+   * Parses lines for the built-in model. This is synchronous, so that no call can run between applying a new policy and
+   * enforcing it.
    * @throws PolicyError
    */
   static parse(lines: string): Policy {
@@ -81,7 +85,7 @@ export class Policy {
     return new Policy(enforcer);
   }
 
-  /** Rejects with a PolicyError. */
+  /** Parses lines for the given model, or for the built-in one. Rejects with a PolicyError. */
   static async read(lines: string, model?: string): Promise<Policy> {
     if (model === undefined) return Policy.parse(lines);
     const parsed = parseModel(model);
@@ -91,7 +95,7 @@ export class Policy {
       await enforcer.buildRoleLinks();
       const policy = new Policy(enforcer);
       policy.tryLines();
-      // The permissions of a subject and its roles are added up, which would override a line that denies.
+      // The permissions of a subject and its roles are combined as a union, which would override a deny rule.
       if (policy.understood || policy.tokenRoles.size === 0) return policy;
       throw new Error(`${ROLE_PREFIX} needs a model that only allows, and matches subjects with == or g()`);
     } catch (error) {
@@ -99,26 +103,29 @@ export class Policy {
     }
   }
 
-  /** An unknown function in the matcher, or a bad pattern in a line, only fails when it is used. */
+  /**
+   * Evaluates every line once, because an unknown function in the matcher or a bad pattern in a line only fails when it
+   * is used.
+   */
   private tryLines(): void {
     this.enforce('', EVERYTHING, 'read', []);
     for (const line of this.lines) this.enforce(line[0] ?? '', line[1] ?? '', line[2] as Action, [line]);
   }
 
-  /** What any of these subjects or roles may do. */
+  /** Returns the union of the permissions of these subjects and roles. */
   grantsOf(...names: readonly string[]): SubjectPolicy {
     return new SubjectPolicy(names, this);
   }
 
-  /** Everybody who is named in the policy, roles included. */
+  /** Returns all subjects and roles that the policy names. */
   subjects(): Set<string> {
     const roles = this.enforcer.getModel().model.get('g')?.get('g')?.policy ?? [];
     return new Set([...this.lines, ...roles].map((line) => line[0] ?? ''));
   }
 
   /**
-   * The lines that can matter for a subject and an action. Matching all lines takes milliseconds where there are thousands.
-   * All of them where the matcher is not understood here.
+   * Returns the lines that can apply to a subject and an action, because matching thousands of lines takes
+   * milliseconds. Returns all lines if the matcher does not have a recognised form.
    */
   linesFor(subject: string, action: Action): readonly string[][] {
     const { conditions } = this;
@@ -137,23 +144,26 @@ export class Policy {
     return [...this.subjects()].filter((subject) => this.grantsOf(subject).allows('admin', EVERYTHING));
   }
 
-  /** Undefined if the model compares objects in a way that is not understood here, so that it reserves no names. */
+  /** Undefined if the model does not compare objects in a recognised way. Such a model reserves no names. */
   get reservedNames(): ReservedNames | undefined {
     return this.matchesObject && (this.reserved ??= new ReservedNames(this.lines));
   }
 
-  /** Whether no line means no right. */
+  /**
+   * Whether the model only has allow rules and matches by subject, so that a subject without a matching line has no
+   * permission.
+   */
   get understood(): boolean {
     const { conditions, onlyAllows } = this;
     return onlyAllows && (conditions?.has('r_sub==p_sub') === true || conditions?.has('g(r_sub,p_sub)') === true);
   }
 
-  /** Whether a right to `*` is a right to every object. Not where a line can forbid: it may forbid some of them. */
+  /** Whether a permission on `*` implies the permission on every object. It does not if the model has deny rules. */
   get starIsEverything(): boolean {
     return this.onlyAllows;
   }
 
-  /** @param lines those that `linesFor` gives for the subject and the action */
+  /** @param lines the result of `linesFor` for the subject and the action */
   allows(subject: string, object: string, action: Action, lines: readonly string[][]): boolean {
     const { matchesObject } = this;
     if (matchesObject) return lines.some((line) => matchesObject(object, line[1] ?? ''));
@@ -170,7 +180,7 @@ export class Policy {
   }
 }
 
-/** What a policy says of one subject and its roles. */
+/** The part of a policy that applies to one subject and its roles. */
 export class SubjectPolicy {
   private readonly known = new Map<Action, { readonly lines: readonly string[][]; readonly all: boolean }>();
 
@@ -186,17 +196,20 @@ export class SubjectPolicy {
     return this.names.some((name) => this.policy.allows(name, object, action, lines));
   }
 
-  /** Whether it may do this to every object. */
+  /** Whether the subject may perform this action on every object. */
   allowsAll(action: Action): boolean {
     return this.about(action).all;
   }
 
-  /** False where it may do this to no object. A policy with a matcher of an unknown form can only tell for each object. */
+  /**
+   * Returns false if the subject may not perform this action on any object. With a matcher of an unrecognised form,
+   * only specific objects can be checked, so the result is true.
+   */
   allowsAny(action: Action): boolean {
     return !this.policy.understood || this.about(action).lines.length > 0;
   }
 
-  /** Whether one of its payments may open this account in a ledger with `auto_open`. */
+  /** Whether a payment by the subject may open this account in a ledger with `auto_open`. */
   mayOpenByPaying(ledger: string, name: string): boolean {
     const reserved = this.policy.reservedNames;
     if (!reserved || this.allowsAll('transfer') || this.allows('open', accountObject('open', ledger, name)))
@@ -240,7 +253,9 @@ function parseModel(text: string): Model {
   return model;
 }
 
-/** casbin ignores lines of an unknown kind, and takes lines with any number of fields. */
+/**
+ * Loads and validates the lines. casbin itself would ignore lines of an unknown kind and accept any number of fields.
+ */
 function readLines(text: string, model: Model, isOwnModel: boolean): void {
   const kinds = ['p', 'g'].flatMap((section) => [...(model.model.get(section)?.entries() ?? [])]);
   const lines = text.split(/\r?\n/);
@@ -282,7 +297,7 @@ function checkRight([, object = '', action = '']: readonly string[], where: stri
     admin: '* or stream/orders',
   };
   throw new PolicyError(
-    `${where}, has an object that does not go with "${action}"; write ${examples[action] ?? '*'}, with a * only at the end.`,
+    `${where}, has an object that is not valid for "${action}"; write ${examples[action] ?? '*'}, with a * only at the end.`,
   );
 }
 
@@ -292,7 +307,7 @@ function definition(model: Model, section: string): Assertion {
   return found;
 }
 
-/** @param conditions of a matcher whose subjects are understood */
+/** @param conditions the conditions of a matcher that matches subjects in a recognised way */
 function objectMatcher(
   conditions: ReadonlySet<string> | undefined,
 ): ((object: string, pattern: string) => boolean) | undefined {

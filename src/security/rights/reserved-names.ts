@@ -16,10 +16,10 @@ interface NameLine {
 const ACCOUNT_OBJECT = /^(account|debit|credit)\/([^*/]+)\/([^*]+)(\*?)$/;
 
 export class ReservedNames {
-  /** The lines that let a subject open, read or debit accounts, by the start of their names. */
+  /** The lines that let a subject open, read or debit accounts, keyed by their name or name prefix. */
   private readonly owned = new Map<string, NameLine[]>();
 
-  /** @param lines subject, object and action */
+  /** @param lines policy lines, each with subject, object and action */
   constructor(lines: readonly (readonly string[])[]) {
     const seen = new Set<string>();
     for (const fields of lines) {
@@ -36,7 +36,7 @@ export class ReservedNames {
    * @param mayDebit whether the caller may debit the new account
    */
   mayOpen(ledger: string, name: string, own: readonly (readonly string[])[], mayDebit: boolean): boolean {
-    // Lines that name the account no more precisely than one of the caller's own do not make it another tenant's.
+    // Only a line that matches the name more specifically than the caller's own lines reserves it for another tenant.
     const lengths = own
       .map(nameLine)
       .map((line) => (line?.ledger === ledger && matches(line, name) ? line.start.length : 0));

@@ -1,30 +1,32 @@
-/** What each subject may do, by the policy that stands now. */
+/** The permissions of each subject under the current policy. */
 import { type Caller } from '../caller';
 import { AccountMemory, MOST_PAGES } from './account-memory';
 import { accountObject, type Action, actionOf, type Deed, DEEDS } from './objects';
 import { type Policy, ROLE_PREFIX, type SubjectPolicy } from './policy';
 
-/** Subjects whose decisions are remembered. Beyond it, or when their memory is full, all are decided again. */
+/**
+ * Maximum number of subjects whose decisions are cached. At this limit, or at MAX_PAGES, the whole cache is cleared.
+ */
 const MOST_SUBJECTS = 4096;
 
-/** An account as far as rights are concerned. */
+/** The fields of an account that authorization needs. */
 export interface JudgedAccount {
   readonly handle: number;
   readonly name: string;
   readonly ledger: { readonly code: string };
 }
 
-/** What one subject may do. */
+/** The permissions of one subject. */
 export interface Grants {
   allows(action: Action, object: string): boolean;
-  /** Whether it may do this to every object. */
+  /** Whether the subject may perform this action on every object. */
   allowsAll(action: Action): boolean;
-  /** False where it certainly may do this to no object. */
+  /** Returns false only if the subject is known to have this permission on no object. */
   allowsAny(action: Action): boolean;
   allowsAccount(deed: Deed, account: JudgedAccount): boolean;
   /** Whether a payment may open this account in a ledger with `auto_open`. */
   mayOpenByPaying(ledger: string, name: string): boolean;
-  /** As `allowsAccount`, where it was decided before; else undefined. */
+  /** Returns the cached result of `allowsAccount`, or undefined if there is none. */
   remembered(deed: Deed, handle: number): boolean | undefined;
 }
 
@@ -48,7 +50,7 @@ export class Rights {
     return this.current;
   }
 
-  /** From now on this policy counts, for streams that are open, too. */
+  /** Replaces the policy. The new one also applies to streams that are already open. */
   change(policy: Policy): void {
     this.current = policy;
     this.forget();
@@ -75,13 +77,13 @@ export class Rights {
 
   private grantsOf(subject: string, roles: readonly string[]): Grants {
     const names = roles.map((role) => ROLE_PREFIX + role).filter((name) => this.current.tokenRoles.has(name));
-    // A token, key or certificate does not get a role by being named like it.
+    // A token, key or certificate must not gain a role's permissions by having the role's name as its subject.
     if (!subject.startsWith(ROLE_PREFIX)) names.push(subject);
     return new SubjectGrants(this.current.grantsOf(...names), () => this.addPage());
   }
 
   private addPage(): void {
-    // Those who are being judged keep their memory until then.
+    // Calls that are being authorized keep their own reference to their cache until they finish.
     if (this.pages >= MOST_PAGES) this.forget();
     this.pages++;
   }

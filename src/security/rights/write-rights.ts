@@ -14,7 +14,7 @@ import { type RefusedError } from '../refused';
 import { accountObject, actionOf, type Deed, EVERYTHING, ledgerObject, objectInAnyLedger } from './objects';
 import { type Grants } from './rights';
 
-/** The state that tells which accounts there are. */
+/** The ledger state in which accounts are looked up. */
 export interface KnownState {
   readonly reader: LedgerReader;
   /** Resolves once the reader shows everything that is committed. */
@@ -29,7 +29,10 @@ export interface AccountUse {
 
 export interface Writes {
   readonly commands: readonly Command[];
-  /** Accounts of items that are refused for a reason that depends on the account, which would reveal that it exists. */
+  /**
+   * Accounts named by items that are refused for an account-specific reason. They are authorized too, because the
+   * refusal would reveal that the account exists.
+   */
   readonly lookedUp: readonly AccountUse[];
 }
 
@@ -38,19 +41,19 @@ const DEBIT_AT = 4;
 const CREDIT_AT = 6;
 
 /**
- * Rejects with a RefusedError unless the caller may do all of it.
- * @returns the commands to submit in place of the given ones, see `WriteAuthorizer.refer`
+ * Rejects with a RefusedError unless the caller is permitted to make all of the writes.
+ * @returns the commands to submit in place of the given ones; see `WriteAuthorizer.refer`
  */
 export function demandWrites(access: Access, writes: Writes, state: KnownState): Promise<readonly Command[]> {
   return demandAll(access, state, (authorizer) => authorizer.writes(writes));
 }
 
-/** @param rows packed transfers, checked for their shape */
+/** @param rows packed transfers whose format has already been validated */
 export function demandRows(access: Access, rows: Buffer, state: KnownState): Promise<void> {
   return demandAll(access, state, (authorizer) => authorizer.rows(rows));
 }
 
-/** Like `demandWrites`, for a dry run on the state that the reader shows. It also needs `read` on every account. */
+/** Like `authorizeWrites`, for a dry run on the reader's state. The caller also needs `read` on every account. */
 export function demandTried(access: Access, writes: Writes, reader: LedgerReader): readonly Command[] {
   return new WriteAuthorizer(access, reader, { isNewest: true, alsoReads: true }).writes(writes);
 }
@@ -60,7 +63,7 @@ async function demandAll<T>(access: Access, state: KnownState, ask: (authorizer:
     return ask(new WriteAuthorizer(access, state.reader, { isNewest: false, alsoReads: false }));
   } catch (error) {
     if (!(error instanceof NotKnownYet)) throw error;
-    // The account may exist although this node has not heard of it.
+    // The account may exist even though this node has not applied its creation yet.
     await state.catchUp();
     access.renew();
     return ask(new WriteAuthorizer(access, state.reader, { isNewest: true, alsoReads: false }));
@@ -77,7 +80,7 @@ interface Parties {
 }
 
 interface AuthorizerOptions {
-  /** Whether an account that the reader does not show does not exist. */
+  /** Whether the reader is up to date, so that an account that it does not know really does not exist. */
   readonly isNewest: boolean;
   readonly alsoReads: boolean;
 }
@@ -89,7 +92,9 @@ const RESERVED_NAME = 'The payment would open this account, and the policy gives
 
 class WriteAuthorizer {
   private readonly grants: Grants;
-  /** What the transfers so far say about their accounts, by id. Later ones of the same call may refer to them. */
+  /**
+   * The accounts of the earlier transfers in this call, by transfer id. Later commands of the call may refer to them.
+   */
   private readonly earlier = new Map<string, Parties>();
 
   constructor(
@@ -144,10 +149,11 @@ class WriteAuthorizer {
   }
 
   /**
-   * Authorizes a post, void or reversal. The state machine takes the accounts that such a command leaves out from the transfer
-   * that has the id when the command is applied. That need not be the earlier item of this call: the id may be taken already,
-   * also where this node cannot see it yet. So the command is returned with the accounts that were authorized, and the state
-   * machine refuses it if the transfer has other ones.
+   * Authorizes a post, void or reversal. If such a command omits its accounts, the state machine takes them from the
+   * transfer that has the referenced id when the command is applied. That transfer need not be the earlier item of this
+   * call, because the id may already be in use, even if this node cannot see that yet. The command is therefore
+   * returned with the accounts that were authorized, and the state machine refuses it if the transfer has different
+   * ones.
    */
   private refer(command: ReferringCommand): ReferringCommand {
     const { action, to, debit, credit, ledger } = command;
@@ -160,11 +166,15 @@ class WriteAuthorizer {
     if (claimed && !debit) this.account('debit', from, parties.ledger);
     if (claimed && !credit) this.account('credit', into, parties.ledger);
     this.remember(command, parties);
-    // A stored transfer never changes. Only a named account could select another one, in another partition.
+    // A stored transfer never changes, so its accounts need not be pinned. Only an account named in the command could
+    // select a different transfer, in another partition.
     return claimed || debit || credit ? { ...command, ...parties } : command;
   }
 
-  /** Authorizes the accounts that the command leaves out. The refusal is the same for an unknown and a foreign transfer. */
+  /**
+   * Authorizes the accounts that the command omits. An unknown transfer and another tenant's transfer get the same
+   * refusal.
+   */
   private stored({ action, to, debit, credit }: ReferringCommand): Parties {
     const view = this.reader.transferById(to);
     const payer = view && this.reader.accountByHandle(view.debitHandle);
@@ -180,13 +190,13 @@ class WriteAuthorizer {
     return { debit: { name: payer.name }, credit: { name: payee.name }, ledger: '' };
   }
 
-  /** The first transfer with an id is the one that counts. */
+  /** If several transfers have the same id, the first one wins. */
   private remember({ id }: TransferCommand | ReferringCommand, { debit, credit, ledger }: Parties): void {
     const key = formatId(id);
     if (!this.earlier.has(key)) this.earlier.set(key, { debit, credit, ledger });
   }
 
-  /** Returns the account, or undefined if this node does not know it. */
+  /** Authorizes an operation on an account. Returns the account, or undefined if this node does not know it. */
   private account(deed: Deed, ref: AccountRef, ledger: string): AccountView | undefined {
     const account = 'name' in ref ? this.reader.account(ref.name) : this.reader.accountByHandle(ref.handle);
     this.use(deed, ref, ledger, account);
@@ -204,7 +214,10 @@ class WriteAuthorizer {
     if (!isAllowed) throw this.refusal(deed, ref, ledger, account);
   }
 
-  /** The account may be opened before the write is applied. The state machine then requires the ledger that the write names. */
+  /**
+   * Decides for an account that does not exist yet. It may be opened before the write is applied, and the state machine
+   * then requires it to be in the ledger that the write names.
+   */
   private allowsMissing(deed: Deed, ref: AccountRef, ledger: string): boolean {
     const action = actionOf(deed);
     if (this.grants.allowsAll(action)) return true;
@@ -215,7 +228,10 @@ class WriteAuthorizer {
     return 'name' in ref && this.reader.ledgers().every(({ code }) => allowsIn(code));
   }
 
-  /** Unless the caller may read the account, the refusal only repeats the request, whether the account exists or not. */
+  /**
+   * Unless the caller may read the account, the refusal only repeats what the request said, so that it does not reveal
+   * whether the account exists.
+   */
   private refusal(deed: Deed, ref: AccountRef, ledger: string, account: AccountView | undefined): RefusedError {
     const { access, grants, reader } = this;
     const action = actionOf(deed);
@@ -228,7 +244,10 @@ class WriteAuthorizer {
     return access.refusal(action, isNamedRefused ? named : objectInAnyLedger(deed, reader.ledgers(), ref.name));
   }
 
-  /** A transfer opens an account that it gives by name, if the ledger that it names has `auto_open`. */
+  /**
+   * Authorizes the implicit opening of an account. A transfer opens an account that it refers to by name if its ledger
+   * has `auto_open`.
+   */
   private autoOpen(ref: AccountRef, ledger: string): void {
     if (!('name' in ref) || ledger === '' || this.reader.ledger(ledger)?.autoOpen === false) return;
     if (this.grants.mayOpenByPaying(ledger, ref.name)) return;
@@ -236,7 +255,10 @@ class WriteAuthorizer {
     throw this.access.refusal('open', accountObject('open', ledger, ref.name), RESERVED_NAME);
   }
 
-  /** Unlike `Access.demand`, this keeps nothing, because the next batch of a stream is about other objects. */
+  /**
+   * Unlike `Access.authorize`, this does not store the check for revalidation, because the next batch of a stream names
+   * other objects.
+   */
   private demand(action: 'open', object: string): void {
     if (!this.grants.allows(action, object)) throw this.access.refusal(action, object);
   }

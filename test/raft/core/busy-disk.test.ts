@@ -2,7 +2,7 @@ import { Cluster } from './cluster';
 import { id } from './memory-log';
 import { Solo } from './solo';
 
-/** Elections of nodes whose disks take longer for a vote than an election timeout. */
+/** Tests elections among nodes whose disks take longer than an election timeout to persist a vote. */
 
 const LONG = 60;
 

@@ -3,15 +3,15 @@ import { Cluster, type ClusterSettings } from './cluster';
 import { id, server } from './memory-log';
 import { SeededRandom } from './seeded-random';
 
-/** A read that was asked for: whatever was committed by then, its answer has to cover. */
+/** A requested read. Its answer must cover everything that was committed when it was requested. */
 interface AskedRead {
   readonly node: number;
   readonly committed: number;
 }
 
 /**
- * One cluster and everything that can happen to it, from one seed: proposals, reads, changes of the configuration,
- * transfers, partitions, lost and late messages, crashes with loss of what was not synced, compaction.
+ * Runs seeded random events against one cluster: proposals, reads, configuration changes, leadership transfers, network
+ * partitions, lost and delayed messages, crashes that lose unsynced writes, and compaction.
  */
 export class Chaos {
   readonly cluster: Cluster;
@@ -33,7 +33,7 @@ export class Chaos {
     return this.answered;
   }
 
-  /** Storms for a while, then lets everything heal, and sees whether the cluster still works and agrees. */
+  /** Injects faults for a while, then heals everything and checks that the cluster still works and agrees. */
   run(units: number): void {
     for (let i = 0; i < units; i++) {
       if (this.random.chance(0.35)) this.somethingHappens();
@@ -84,11 +84,14 @@ export class Chaos {
     else if (dice < 0.87) this.cluster.call(node, (core) => core.campaign());
     else if (dice < 0.89)
       this.cluster.node(node).log.inMemoryFrom = random.below(this.cluster.node(node).log.lastIndex + 1);
-    // True or not: it must never cost more than an election.
+    // The report may be false. Even then it must cause no more than an election.
     else if (dice < 0.94) this.cluster.call(node, (core) => core.peerGone(id(1 + random.below(5))));
   }
 
-  /** A leader that was stopped takes itself for one when it goes on, whatever the others have done meanwhile. */
+  /**
+   * A paused leader still believes that it is the leader when it resumes, whatever the others have done in the
+   * meantime.
+   */
   private pauseOrResume(node: number): void {
     const paused = [...this.cluster.nodes.keys()]
       .map((n) => Number.parseInt(n, 16))
@@ -105,7 +108,7 @@ export class Chaos {
     else this.cutLinks();
   }
 
-  /** Two sides. A leader left with few goes on for a while, and its log and that of the others part. */
+  /** Splits the network in two. A leader on the minority side keeps running for a while, so the logs diverge. */
   private split(): void {
     const all = [...this.cluster.nodes.keys()].map((n) => Number.parseInt(n, 16));
     const leaders = this.random.chance(0.7) ? this.cluster.leaders() : [];
@@ -119,7 +122,7 @@ export class Chaos {
     this.proposeWithin(5);
   }
 
-  /** Any set of broken links, in one direction or both. */
+  /** Cuts a random set of links, in one direction or both. */
   private cutLinks(): void {
     const all = [...this.cluster.nodes.keys()];
     const blocked = new Set<string>();
@@ -143,7 +146,7 @@ export class Chaos {
     }
   }
 
-  /** One damaged disk at a time, and enough others that a majority goes on without it. */
+  /** Allows only one damaged disk at a time, and only if the other nodes still form a majority. */
   private couldBearDamage(): boolean {
     const nodes = [...this.cluster.nodes.values()];
     const leader = this.cluster.leaders()[0];
@@ -217,7 +220,10 @@ export class Chaos {
     this.cluster.node(n).compact(this.random.below(5));
   }
 
-  /** Every node comes up, the network heals: a leader is found, takes a proposal, and all members end with one log. */
+  /**
+   * Restarts every node and heals the network. A leader must then be elected and accept a proposal, and all members
+   * must end with the same log.
+   */
   private recover(): void {
     const { cluster } = this;
     for (const n of cluster.nodes.keys()) cluster.resume(Number.parseInt(n, 16));
@@ -237,7 +243,7 @@ export class Chaos {
     this.checkReads();
   }
 
-  /** A leader that no member is ahead of. Nodes that were removed may be in any term. */
+  /** Returns a leader whose term no member exceeds. Removed nodes may be in any term. */
   private undisputedLeader(): number | undefined {
     return this.cluster.leaders().find((leader) => {
       const { term, configuration } = this.cluster.status(leader);

@@ -16,14 +16,14 @@ import { freshDisk, isProposal, SimNode, type Disk, type World } from './sim-nod
 
 export interface ClusterSettings {
   readonly seed?: number;
-  /** Of messages: [least, most] in units of time; a tick of every node is one unit. */
+  /** Message delay as [min, max] in time units. Every node ticks once per unit. */
   readonly delay?: readonly [number, number];
   readonly drop?: number;
   readonly duplicate?: number;
-  /** Of the disks. */
+  /** Disk latency as [min, max] in time units. */
   readonly storage?: readonly [number, number];
   readonly apply?: readonly [number, number];
-  /** Reports of the replica to its core (snapshots, loads) that get lost. */
+  /** Probability that a replica's report to its core (about a snapshot or a load) is lost. */
   readonly lostReports?: number;
   readonly options?: Partial<CoreOptions>;
 }
@@ -35,9 +35,9 @@ interface Event {
 }
 
 /**
- * A whole cluster in one thread, on a clock that the test turns: every run with the same seed is the same. The network
- * delays, reorders, drops and doubles; disks are slow and lose what was not synced; after every event all of Raft's
- * invariants are checked.
+ * A whole cluster in one thread, on a clock that the test controls, so that runs with the same seed are identical. The
+ * network delays, reorders, drops and duplicates messages. Disks are slow and lose unsynced writes. All Raft invariants
+ * are checked after every event.
  */
 export class Cluster implements World {
   readonly nodes = new Map<NodeId, SimNode>();
@@ -48,7 +48,7 @@ export class Cluster implements World {
   readonly readies: { node: NodeId; ready: Ready }[] = [];
   /** Every message that was handed to the network. */
   readonly sent: Message[] = [];
-  /** Says which messages get through; the test sets it. */
+  /** Decides which messages are delivered. The test sets it. */
   passes: (m: Message) => boolean = () => true;
   settings: ClusterSettings;
   private readonly paused = new Set<NodeId>();
@@ -63,9 +63,9 @@ export class Cluster implements World {
     for (const n of numbers) this.add(n, configurationOf(numbers));
   }
 
-  // --- the test's hands ---------------------------------------------------------------------------------------------
+  // --- test controls ------------------------------------------------------------------------------------------------
 
-  /** A new node with an empty disk; unless it bootstraps the cluster it knows nobody. */
+  /** Adds a node with an empty disk. Unless it bootstraps the cluster, it knows no other node. */
   add(n: number, configuration: Configuration = EMPTY_CONFIGURATION): SimNode {
     return this.start(n, freshDisk(configuration));
   }
@@ -113,7 +113,9 @@ export class Cluster implements World {
     this.node(n).start();
   }
 
-  /** As by SIGSTOP: the process is there, but neither time nor messages reach it; what comes meanwhile waits. */
+  /**
+   * Pauses a node as SIGSTOP would: it gets neither ticks nor messages. Messages sent to it in the meantime are queued.
+   */
   pause(n: number): void {
     this.paused.add(id(n));
   }
@@ -126,7 +128,7 @@ export class Cluster implements World {
     return this.paused.has(id(n));
   }
 
-  /** Only members of one group hear each other; whoever is in none hears nobody. */
+  /** Partitions the network, so that only nodes in the same list can communicate. A node in no list is isolated. */
   partition(...groups: number[][]): void {
     const groupOf = (node: NodeId) => groups.findIndex((group) => group.map(id).includes(node));
     this.passes = (m) => groupOf(m.from) >= 0 && groupOf(m.from) === groupOf(m.to);
@@ -136,14 +138,14 @@ export class Cluster implements World {
     this.passes = () => true;
   }
 
-  /** The numbers of all nodes that are up and take themselves for leaders. */
+  /** Returns the numbers of all running nodes that believe they are the leader. */
   leaders(): number[] {
     return [...this.nodes.values()]
       .filter((node) => node.isUp && node.core.status().role === 'leader')
       .map((node) => Number.parseInt(node.id, 16));
   }
 
-  /** Lets units of time pass, one tick of every node each. */
+  /** Advances time. Every node ticks once per unit. */
   run(units: number): void {
     for (let i = 0; i < units; i++) this.advance();
   }
@@ -156,7 +158,7 @@ export class Cluster implements World {
     if (!condition()) throw new Error(`It did not come to this within ${units} ticks: ${what}.`);
   }
 
-  /** Waits until exactly one node leads and all that it can reach follow it; gives its number. */
+  /** Waits until exactly one node leads and all nodes that it can reach follow it. Returns the leader's number. */
   electLeader(): number {
     let found = 0;
     this.runUntil(() => {
@@ -166,7 +168,7 @@ export class Cluster implements World {
     return found;
   }
 
-  /** Makes this node the leader, by a campaign that it starts now. */
+  /** Makes this node the leader by starting a campaign on it. */
   makeLeader(n: number): void {
     this.call(n, (core) => core.campaign());
     this.runUntil(
@@ -213,7 +215,7 @@ export class Cluster implements World {
     return range[0] + this.random.below(range[1] - range[0] + 1);
   }
 
-  // --- World: what the nodes ask for --------------------------------------------------------------------------------
+  // --- World: services for the nodes --------------------------------------------------------------------------------
 
   send(m: Message): void {
     this.invariants.sent(m);

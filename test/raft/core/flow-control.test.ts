@@ -3,7 +3,7 @@ import { Cluster } from './cluster';
 import { configuration, entry, id, MemoryLog } from './memory-log';
 import { Solo } from './solo';
 
-/** Probing, sending ahead within bounds, entries that are not in memory, and snapshots for those far behind. */
+/** Tests probing, bounded pipelining, entries that are not in memory, and snapshots for peers that are far behind. */
 
 function peer(solo: Solo, n: number): PeerStatus {
   const found = solo.core.status().peers.find((known) => known.id === id(n));
@@ -38,7 +38,7 @@ test('at most maxInflightMessages appends are on their way; answers free the win
   expect(solo.sent('append').filter((m) => m.to === id(2))).toHaveLength(3);
   expect(peer(solo, 2)).toMatchObject({ inflightMessages: 3, next: 5 });
   solo.hearAccept(2, 3);
-  // What had to wait goes in one message.
+  // The entries that were held back are sent in one message.
   expect(
     solo
       .sent('append')

@@ -2,11 +2,13 @@ import { Cluster } from './cluster';
 import { id } from './memory-log';
 import { Solo } from './solo';
 
-/** A leader whose process has ended is not waited for (4.2.3, 9.6 with a reason to think that nobody leads). */
+/**
+ * Followers do not wait for a leader whose process has exited: the protections of 4.2.3 and 9.6 no longer apply to it.
+ */
 
 const LEAST = 10;
 
-/** Node 1 follows node 2, for which it voted in term 1 or not. */
+/** Returns node 1 as a follower of node 2. If `voted` is true, it voted for node 2 in term 1. */
 function follower(voted = true): Solo {
   const solo = new Solo([1, 2, 3]);
   if (voted) solo.hear(2, 'vote', { term: 1, lastIndex: 0, lastTerm: 0, transfer: false });
@@ -112,7 +114,7 @@ test('all followers are told: there is a new leader before an election timeout c
     const told = [2, 3, 4, 5];
     cluster.runUntil(
       () => {
-        // As a transport does that dials again and again.
+        // Repeat the report, as a transport does that keeps redialing.
         if ((cluster.now() - died) % 8 === 2) for (const n of told) cluster.call(n, (core) => core.peerGone(id(1)));
         return cluster.leaders().length === 1;
       },

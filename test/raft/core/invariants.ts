@@ -3,17 +3,17 @@ import { quorumIndex } from '../../../src/raft/core/quorum';
 import type { SimNode } from './sim-node';
 
 /**
- * Watches a whole cluster from outside and throws at the first breach of what Raft promises (figure 3.2): it sees what no
- * node can see, all logs and all disks at once.
+ * Observes all logs and disks of a cluster at once, and throws at the first violation of Raft's safety properties
+ * (figure 3.2).
  */
 export class Invariants {
-  /** Election Safety: at most one leader a term. */
+  /** Election Safety: there is at most one leader per term. */
   private readonly leaders = new Map<number, NodeId>();
   /** Log Matching, by induction: an entry is the same everywhere, and so is the term before it. */
   private readonly entries = new Map<string, { bytes: string; previousTerm: number }>();
-  /** State Machine Safety: the term of each committed entry, for ever. */
+  /** State Machine Safety: the term of each committed entry, which must never change. */
   private readonly committed: number[] = [0];
-  /** The term of the node that committed it first. */
+  /** For each entry, the term of the node that committed it first. */
   private readonly committedIn: number[] = [0];
   private readonly votes = new Map<string, NodeId>();
   private readonly seen = new Map<NodeId, { term: number; commit: number }>();
@@ -26,7 +26,7 @@ export class Invariants {
     return this.committed.length - 1;
   }
 
-  /** An entry has come into a log, or a test has put it onto a disk before it begins. */
+  /** Called when an entry was appended to a log, or a test has preloaded it onto a disk. */
   entryStored(node: SimNode, entry: Entry): void {
     const key = `${entry.index}.${entry.term}`;
     const bytes = entry.data.toString('latin1');
@@ -58,7 +58,7 @@ export class Invariants {
     this.durableTerms.set(node.id, term);
   }
 
-  /** A vote that has left a node binds it for ever, through every crash. */
+  /** Checks an outgoing message. Once a node has sent a vote, it must never change that vote, even after a crash. */
   sent(m: Message): void {
     const candidate = m.type === 'vote' ? m.from : m.type === 'voteResp' && !m.reject ? m.to : undefined;
     if (candidate === undefined) return;
@@ -78,7 +78,7 @@ export class Invariants {
     this.seen.delete(id);
   }
 
-  /** After every event that may have changed this node. */
+  /** Called after every event that may have changed this node. */
   check(node: SimNode): void {
     if (!node.isUp) return;
     const { term, commit, role, configuration, applied, lastIndex } = node.core.status();
@@ -100,7 +100,7 @@ export class Invariants {
     if (other !== node.id) throw new Error(`Election Safety: ${node.id} and ${other} both lead term ${term}.`);
     if (this.leaders.has(term)) return;
     this.leaders.set(term, node.id);
-    // A candidate may win an old term late. It need not have what was committed in newer ones (3.6.3).
+    // A candidate may win an old term late. It need not have the entries that were committed in newer terms (3.6.3).
     let index = this.commit;
     while (index > 0 && this.committedIn[index]! > term) index--;
     const has = node.log.termAt(index);
@@ -128,7 +128,7 @@ export class Invariants {
     }
   }
 
-  /** Nothing is committed before it is on the disks of a majority, the leader's own disk being one like the others. */
+  /** Checks that a committed entry is on the disks of a majority. The leader's disk counts like any other. */
   private checkOnMajority(node: SimNode, index: number, term: number, configuration: Configuration): void {
     const holds = quorumIndex(configuration, (id) => (this.durableTerm(id, index) === term ? 1 : 0));
     if (holds < 1) throw new Error(`${node.id} committed ${index}.${term}, which is not on the disks of a majority.`);
@@ -137,9 +137,9 @@ export class Invariants {
   private durableTerm(id: NodeId, index: number): number | undefined {
     const disk = this.nodes.get(id)?.disk;
     if (!disk) return undefined;
-    // Lost, but this node lets nobody win who does not have it: that is as good as having it.
+    // The entry is lost, but this node votes only for candidates that have it, which is as safe as having it.
     if (disk.lost && index <= disk.lost.index && index > disk.log.lastIndex) return this.committed[index];
-    // Below the snapshot, the disk holds the state that the entry led to.
+    // An entry at or below the snapshot index counts as stored, because the snapshot includes its effect.
     return index <= disk.snapshot.index ? this.committed[index] : disk.log.termAt(index);
   }
 }

@@ -2,7 +2,7 @@ import { Cluster } from './cluster';
 import { configuration, entry, id, MemoryLog } from './memory-log';
 import { Solo } from './solo';
 
-/** A disk that has lost what it had acknowledged (CoreOptions.mayHaveLost). */
+/** Tests a node whose disk has lost acknowledged entries (CoreOptions.mayHaveLost). */
 
 const cut = (terms: number[]) =>
   new MemoryLog(
@@ -107,7 +107,7 @@ test('an entry that one disk has lost after it was committed survives an electio
     cluster.crash(1);
     cluster.heal();
     cluster.restart(2);
-    // Without the entry, nodes 2 and 3 are a majority; they must wait for node 1.
+    // Nodes 2 and 3 form a majority but lack the entry, so they must wait for node 1.
     for (let i = 0; i < 5; i++) {
       cluster.call(3, (core) => core.campaign());
       cluster.run(30);

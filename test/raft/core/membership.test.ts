@@ -3,7 +3,7 @@ import { Cluster } from './cluster';
 import { configuration, configurationEntry, entry, id, MemoryLog, server } from './memory-log';
 import { Solo } from './solo';
 
-/** Section 6 of the paper, chapter 4 of the dissertation. */
+/** Tests membership changes: section 6 of the Raft paper and chapter 4 of the dissertation. */
 
 function committed(cluster: Cluster, leader: number, change: ConfigurationChange): void {
   const result = cluster.change(leader, change);

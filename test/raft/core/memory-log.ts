@@ -7,9 +7,9 @@ import {
   type NodeId,
 } from '../../../src/raft/core';
 
-/** The replica's log as the core sees it, in memory and with every continuity asserted. */
+/** An in-memory version of the replica's log, which asserts that entries are contiguous. */
 export class MemoryLog implements LogView {
-  /** Entries below this index count as not in memory: cachedEntries says so, `read` has them. */
+  /** Entries below this index count as not in memory: `cachedEntries` does not return them, but `read` does. */
   inMemoryFrom = 0;
 
   constructor(
@@ -77,13 +77,15 @@ export class MemoryLog implements LogView {
     this.boundary = { index: at.index, term: at.term };
   }
 
-  /** What is here now, unshared. */
+  /** Returns an independent copy of the log. */
   copy(): MemoryLog {
     return new MemoryLog({ ...this.boundary }, [...this.stored]);
   }
 }
 
-/** In the place of the replica's sealing: the bytes name the entry, so that entries that differ have different bytes. */
+/**
+ * A stand-in for the replica's sealing. The bytes identify the entry, so that different entries have different bytes.
+ */
 export function sealForTest(
   kind: number,
   index: number,
@@ -95,7 +97,7 @@ export function sealForTest(
   return { index, term, kind, data };
 }
 
-/** An entry that some leader may have made. */
+/** Builds an entry as a leader would have created it. */
 export function entry(index: number, term: number, payload = ''): Entry {
   return sealForTest(EntryKind.records, index, term, 0, [Buffer.from(payload)]);
 }
@@ -104,7 +106,7 @@ export function configurationEntry(index: number, term: number, config: Configur
   return { ...sealForTest(EntryKind.configuration, index, term, 0, []), config };
 }
 
-/** Node ids from small numbers. */
+/** Returns the node id for a small number. */
 export function id(n: number): NodeId {
   return n.toString(16).padStart(16, '0');
 }

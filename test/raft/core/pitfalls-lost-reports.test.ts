@@ -1,7 +1,10 @@
 import { Cluster } from './cluster';
 import { id } from './memory-log';
 
-/** Bugs that other systems shipped, each with a test that fails when the bug is put back in. Part: what gets lost. */
+/**
+ * Tests for bugs that other Raft systems shipped. Each fails if its bug is introduced. This file covers lost messages
+ * and reports.
+ */
 
 describe('pitfall 12: no peer stays for ever in probe or snapshot state after something was lost', () => {
   const withFollowerBehind = (lostReports: number) => {

@@ -2,7 +2,10 @@ import { Cluster } from './cluster';
 import { id } from './memory-log';
 import { Solo } from './solo';
 
-/** Bugs that other systems shipped, each with a test that fails when the bug is put back in. Part: reads and the disk. */
+/**
+ * Tests for bugs that other Raft systems shipped. Each fails if its bug is introduced. This file covers reads and the
+ * disk.
+ */
 
 const readStates = (cluster: Cluster) => cluster.readies.flatMap(({ ready }) => ready.readStates);
 const refusals = (cluster: Cluster) => cluster.readies.flatMap(({ ready }) => ready.readRefusals);
@@ -68,7 +71,7 @@ describe('pitfall 15: a deposed leader answers no read', () => {
 test('pitfall 16: a leader that was stopped for longer than the election timeout answers nothing from before', () => {
   const cluster = new Cluster(3);
   cluster.makeLeader(1);
-  // Stopped: nothing reaches it and it does nothing, its clock included, while the others elect and commit.
+  // Node 1 is suspended, including its clock, while the others elect a leader and commit.
   const stopped = cluster.node(1);
   const wasPassing = stopped.core.status();
   cluster.pause(1);
@@ -77,7 +80,7 @@ test('pitfall 16: a leader that was stopped for longer than the election timeout
   const leader = cluster.leaders().find((n) => n !== 1) ?? 0;
   cluster.propose(leader, 'new');
   cluster.runUntil(() => cluster.status(leader).commit > wasPassing.commit + 1, 'it commits');
-  // It goes on where it was: the first thing that happens is a read, before any message is looked at.
+  // Node 1 resumes and handles a read before it has processed any message.
   expect(cluster.status(1).role).toBe('leader');
   cluster.call(1, (core) => core.readIndex(1));
   cluster.resume(1);

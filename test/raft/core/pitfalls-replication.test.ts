@@ -2,7 +2,9 @@ import { RaftMessageError, type PeerStatus } from '../../../src/raft/core';
 import { configuration, configurationEntry, entry, id, MemoryLog } from './memory-log';
 import { Solo } from './solo';
 
-/** Bugs that other systems shipped, each with a test that fails when the bug is put back in. Part: replication. */
+/**
+ * Tests for bugs that other Raft systems shipped. Each fails if its bug is introduced. This file covers replication.
+ */
 
 function peer(solo: Solo, n: number): PeerStatus {
   const found = solo.core.status().peers.find((known) => known.id === id(n));
@@ -20,7 +22,7 @@ test('pitfall 6: a late or doubled append removes nothing that was acknowledged 
   solo.sync();
   expect(solo.log.lastIndex).toBe(3);
   expect(solo.readies.some((ready) => ready.truncateFrom !== undefined)).toBe(false);
-  // It answers for what the message has matched, no more and no less.
+  // The follower acknowledges exactly the entries that each message has matched.
   expect(solo.sent('appendResp').map((m) => m.index)).toEqual([1, 3, 1, 0]);
 });
 

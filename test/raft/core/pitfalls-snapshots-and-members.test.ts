@@ -3,11 +3,14 @@ import { Cluster } from './cluster';
 import { configuration, configurationEntry, entry, id, MemoryLog, server } from './memory-log';
 import { Solo } from './solo';
 
-/** Bugs that other systems shipped, each with a test that fails when the bug is put back in. Part: snapshots and members. */
+/**
+ * Tests for bugs that other Raft systems shipped. Each fails if its bug is introduced. This file covers snapshots and
+ * membership.
+ */
 
 const snapshot = (index: number, term: number) => ({ index, term, configuration: configuration([1, 2, 3]) });
 
-/** What the replica does for Ready.installSnapshot. */
+/** Executes Ready.installSnapshot as the replica would. */
 function install(solo: Solo, meta: { index: number; term: number; configuration: Configuration }): void {
   solo.sync();
   solo.log.reset(meta);
@@ -152,7 +155,7 @@ describe('pitfall 26: changes of the configuration', () => {
     solo.lead();
     solo.core.proposeConfiguration({ type: 'remove', id: id(4) });
     solo.sync();
-    // Of three voters two suffice, of four it would take three.
+    // With three voters, two are a majority. With four voters, three would be needed.
     solo.hearAccept(2, 2);
     expect(solo.core.status().commit).toBe(2);
 

@@ -2,7 +2,10 @@ import { Cluster } from './cluster';
 import { entry, id, MemoryLog } from './memory-log';
 import { Solo } from './solo';
 
-/** Bugs that other systems shipped, each with a test that fails when the bug is put back in. Part: votes and terms. */
+/**
+ * Tests for bugs that other Raft systems shipped. Each fails if its bug is introduced. This file covers votes and
+ * terms.
+ */
 
 test('pitfall 1: an entry of an earlier term is not committed by counting replicas (figure 3.7)', () => {
   const log = new MemoryLog({ index: 0, term: 0 }, [entry(1, 1), entry(2, 2)]);
@@ -38,7 +41,7 @@ describe('pitfall 2: no vote and no term is told before it is durable', () => {
   });
 
   test('power fails at any moment of an election: nobody votes twice in a term', () => {
-    // The invariants of the cluster watch every vote that leaves a node.
+    // The cluster's invariant checks cover every vote that a node sends.
     for (let seed = 1; seed <= 40; seed++) {
       const cluster = new Cluster(3, { seed, storage: [1, 8], delay: [1, 5] });
       for (let round = 0; round < 12; round++) {

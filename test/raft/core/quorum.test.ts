@@ -2,7 +2,7 @@ import { quorumIndex, voteResult, type VoteResult } from '../../../src/raft/core
 import { configuration, id } from './memory-log';
 
 describe('the quorum of a simple configuration', () => {
-  // One letter a voter: y for, n against, _ not heard.
+  // One letter per voter: y means granted, n means denied, _ means no response.
   test.each<[string, VoteResult]>([
     ['', 'won'],
     ['y', 'won'],
@@ -78,7 +78,7 @@ describe('the quorum of a joint configuration', () => {
   });
 });
 
-/** What the words say, without any cleverness: compared with for every small case there is. */
+/** Compares the implementation with a naive version of the definition, exhaustively for small cases. */
 describe('in every case of up to five voters', () => {
   const letters = ['y', 'n', '_'];
   const all = (length: number, of: readonly string[]): string[] =>
@@ -113,7 +113,7 @@ describe('in every case of up to five voters', () => {
         const open = both.every((half) => majority(half, (voter) => votes[voter - 1] !== 'n'));
         const result = voteResult(configuration(voters, [], outgoing), votesOf(votes));
         expect([votes, result]).toEqual([votes, won ? 'won' : open ? 'pending' : 'lost']);
-        // Which half is being left makes no difference.
+        // Swapping the incoming and outgoing halves must not change the result.
         if (outgoing.length > 0) expect(voteResult(configuration(outgoing, [], voters), votesOf(votes))).toBe(result);
       }
     },

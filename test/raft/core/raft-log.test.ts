@@ -1,7 +1,7 @@
 import { RaftLog } from '../../../src/raft/core/raft-log';
 import { entry, MemoryLog } from './memory-log';
 
-/** The view over the replica's log (entries 1 to 3 of term 1) and what was not handed to it yet. */
+/** Builds a RaftLog from a replica log with entries 1 to 3 of term 1, plus the given pending entries. */
 function logWith(...pending: ReturnType<typeof entry>[]): { log: RaftLog; below: MemoryLog } {
   const below = new MemoryLog({ index: 0, term: 0 }, [entry(1, 1), entry(2, 1), entry(3, 1)]);
   const log = new RaftLog(below, { index: 0, term: 0 });
@@ -61,6 +61,6 @@ test('the hint for a log that differs: the last index whose term is not above th
   expect([hint(18, 9), hint(18, 6), hint(18, 4), hint(14, 4), hint(18, 1), hint(18, 0), hint(99, 9)]).toEqual([
     18, 17, 15, 14, 12, 10, 18,
   ]);
-  // Below what the log holds it knows nothing better than what was asked about.
+  // For an index before the start of the log, the best available hint is that index itself.
   expect(hint(7, 3)).toBe(7);
 });

@@ -2,7 +2,7 @@ import { Cluster } from './cluster';
 import { entry, id, MemoryLog } from './memory-log';
 import { Solo } from './solo';
 
-/** Where the section has a dot and the paper has none, it is the dissertation's. */
+/** A section number with a dot that does not exist in the Raft paper refers to the dissertation. */
 describe('8 client interaction, 6.4 reads', () => {
   test('a leader begins its term with a no-op, which commits what is before it', () => {
     const log = new MemoryLog({ index: 0, term: 0 }, [entry(1, 1), entry(2, 1)]);
@@ -162,10 +162,10 @@ describe('9.6 pre-vote, 6.2 check quorum, 4.2.3 disruptive servers', () => {
   ])('in a joint configuration, a leader that hears from %s (%j) ends as %s', (_what, heard, role) => {
     const solo = new Solo([1, 2, 3, 4, 5]);
     solo.lead();
-    // The old half is 1 to 5, of which three are needed; the new half is 1 and 2, of which both are.
+    // The old half is nodes 1 to 5, of which three are needed. The new half is nodes 1 and 2, which are both needed.
     const change = { type: 'setVoters', voters: [id(1), id(2)] } as const;
     expect(solo.core.proposeConfiguration(change)).toMatchObject({ term: 1 });
-    // What was heard before counts in the first period.
+    // Earlier responses still count in the first period.
     for (let period = 0; period < 2; period += 1) {
       for (const peer of heard) solo.hear(peer, 'heartbeatResp', { term: 1, context: 0 });
       solo.tick(10);

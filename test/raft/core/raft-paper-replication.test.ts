@@ -5,7 +5,7 @@ import { freshDisk } from './sim-node';
 import { configuration } from './memory-log';
 import { Solo } from './solo';
 
-/** A log from the terms of its entries, index 1 on. */
+/** Builds a log from the terms of its entries, starting at index 1. */
 function logOf(terms: number[]): MemoryLog {
   return new MemoryLog(
     { index: 0, term: 0 },
@@ -32,7 +32,7 @@ describe('5.3 log replication', () => {
     solo.hearAccept(3, 2);
     expect(solo.core.status().commit).toBe(2);
     expect(solo.readies.at(-1)?.committed).toEqual({ from: 2, to: 2 });
-    // The follower learns of it without waiting for the next heartbeat.
+    // The follower learns of the commit without waiting for the next heartbeat.
     expect(solo.sent('append')).toEqual([
       expect.objectContaining({ to: id(2), commit: 2 }),
       expect.objectContaining({ to: id(3), commit: 2 }),
@@ -188,7 +188,7 @@ describe('5.4.2 committing entries from previous terms', () => {
     expect(termsOf(solo.log)).toEqual([1, 2, 4]);
     for (const n of [2, 3]) solo.hearAccept(n, 2);
     expect(solo.core.status().commit).toBe(0);
-    // (e): only with an entry of its own term.
+    // (e): the entry is committed only together with an entry of the leader's own term.
     for (const n of [2, 3]) solo.hearAccept(n, 3);
     expect(solo.core.status().commit).toBe(3);
   });

@@ -8,7 +8,7 @@ function snapshot(index: number, term: number, voters = [1, 2, 3]) {
   return { index, term, configuration: configuration(voters) };
 }
 
-/** Does what Ready.installSnapshot asks of the replica: state and log are replaced, durably. */
+/** Executes Ready.installSnapshot as the replica would, by durably replacing the state and the log. */
 function install(solo: Solo): void {
   solo.sync();
   const meta = solo.readies.find((ready) => ready.installSnapshot)?.installSnapshot;
@@ -18,7 +18,7 @@ function install(solo: Solo): void {
   solo.sync();
 }
 
-/** Proposes and lets time pass, so many times. */
+/** Proposes each value, and advances time after each one. */
 function proposeMany(cluster: Cluster, leader: number, values: string[]): void {
   for (const value of values) {
     expect(cluster.propose(leader, value)).toMatchObject({ term: cluster.status(leader).term });
@@ -26,7 +26,7 @@ function proposeMany(cluster: Cluster, leader: number, values: string[]): void {
   }
 }
 
-/** Node 1 hands leadership over, and is gone. */
+/** Transfers leadership from node 1 to another node, and takes node 1 down. */
 function handOver(cluster: Cluster, to: number): void {
   cluster.call(1, (core) => core.transferLeadership(id(to)));
   cluster.runUntil(() => cluster.leaders().includes(to), `node ${to} leads`);
@@ -79,7 +79,7 @@ describe('5.6 timing and availability', () => {
     cluster.restart(1);
     proposeMany(cluster, cluster.electLeader(), ['again']);
     cluster.converge();
-    // What was proposed without a majority was never acknowledged: it may have been kept, or replaced.
+    // The proposal made without a majority was never acknowledged, so it may have been kept or replaced.
     const kept = (cluster.applied.get(id(1)) ?? []).filter((value) => value !== 'two');
     expect(kept).toEqual(['five', 'three', 'again']);
   });
@@ -95,7 +95,7 @@ describe('7 log compaction', () => {
   ])('the consistency check knows the entry before the first: behind $prev accepted: $accepts', ({ prev, accepts }) => {
     const log = new MemoryLog({ index: 5, term: 2 }, [entry(6, 3), entry(7, 3)]);
     const solo = new Solo([1, 2, 3], { snapshotMeta: snapshot(5, 2) }, log);
-    // The snapshot covers committed entries, so whatever has its index and another term comes from no correct leader.
+    // The snapshot covers committed entries, so no correct leader sends its index with a different term.
     const [index = 0, term = 0] = prev;
     solo.hearAppend(2, 4, [index, term], [entry(index + 1, 4)]);
     solo.sync();
@@ -121,7 +121,7 @@ describe('7 log compaction', () => {
     cluster.converge();
     expect(cluster.applied.get(id(2))).toEqual(['a', 'b', 'c']);
     expect(cluster.sent.some((m) => m.type === 'snapshot')).toBe(false);
-    // It has what a leader needs.
+    // After compaction, node 2 still has everything that it needs to lead.
     handOver(cluster, 2);
     proposeMany(cluster, 2, ['d']);
     cluster.converge();
@@ -143,7 +143,7 @@ describe('7 log compaction', () => {
     solo.forget();
     solo.propose('d');
     expect(solo.sent('append').map((m) => m.to)).toEqual([id(3)]);
-    // The snapshot was at 4: what is behind it follows as entries.
+    // The snapshot was at index 4, so the later entries are sent as appends.
     solo.core.snapshotStatus(id(2), true, 4);
     solo.hearAccept(2, 4);
     expect(solo.sent('append').map((m) => [m.to, m.prevIndex, m.entries.map(({ index }) => index)])).toContainEqual([
@@ -163,7 +163,7 @@ describe('7 log compaction', () => {
     cluster.restart(3);
     cluster.converge();
     expect(cluster.sent.filter((m) => m.type === 'snapshot').map((m) => m.to)).toContain(id(3));
-    // What the snapshot covers is in the state; only what follows is applied from the log.
+    // The entries that the snapshot covers are already in the state. Only later entries are applied from the log.
     expect(cluster.applied.get(id(3))).toEqual(['d']);
     expect(cluster.status(3).firstIndex).toBe(cluster.status(1).firstIndex);
     handOver(cluster, 3);

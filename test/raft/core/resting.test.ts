@@ -3,7 +3,7 @@ import { id } from './memory-log';
 
 const QUIET = 30;
 
-/** Three nodes that may rest, after five ticks by default, and the connections between them. */
+/** Three nodes that become quiescent when idle, after five ticks by default, and the connections between them. */
 class World {
   private readonly gone = new Set<string>();
   readonly cluster: Cluster;

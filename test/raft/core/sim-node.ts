@@ -14,12 +14,12 @@ import {
 } from '../../../src/raft/core';
 import { MemoryLog, sealForTest } from './memory-log';
 
-/** What survives a crash. */
+/** The state that survives a crash. */
 export interface Disk {
   hardState: HardState;
   snapshot: SnapshotMeta;
   log: MemoryLog;
-  /** What a cut at start-up may have taken, until that is settled. */
+  /** The last position that a truncation at startup may have removed. Cleared once the log has recovered. */
   lost?: LogPosition;
 }
 
@@ -31,7 +31,7 @@ export function freshDisk(configuration: Configuration): Disk {
   };
 }
 
-/** What the world around one node does for it; how long things take is the world's to say. */
+/** The environment of a simulated node. It also decides how long each operation takes. */
 export interface World {
   now(): number;
   send(m: Message): void;
@@ -65,7 +65,7 @@ const DEFAULTS = {
   maxMessageBytes: 256,
 } as const;
 
-/** A replica in miniature: does with each Ready what the contract of Ready says, on a disk that is slow and can be lost. */
+/** A minimal replica. It executes each Ready according to the Ready contract, on a slow disk that can lose data. */
 export class SimNode {
   private running: { core: RaftCore; log: MemoryLog } | undefined;
   private writes: Write[] = [];
@@ -89,7 +89,7 @@ export class SimNode {
     return this.running.core;
   }
 
-  /** The log as it is now, durable or not. */
+  /** The current log, including entries that are not durable yet. */
   get log(): MemoryLog {
     if (!this.running) throw new Error(`Node ${this.id} is down.`);
     return this.running.log;
@@ -120,7 +120,7 @@ export class SimNode {
     this.pump();
   }
 
-  /** Power is lost. Of what was not synced, the oldest `written` writes happen to be on the disk nevertheless. */
+  /** Simulates a power loss. Of the unsynced writes, only the oldest `written` survive. */
   crash(written = 0): void {
     for (const write of this.writes.slice(0, written)) {
       if (write.install) break;
@@ -129,7 +129,9 @@ export class SimNode {
     this.running = undefined;
   }
 
-  /** While it is down, the end of its log is damaged: what was acknowledged there is gone, and the start will see it. */
+  /**
+   * Corrupts the end of a stopped node's log, so that acknowledged entries are lost. The next start detects the loss.
+   */
   damage(entries: number): void {
     const { log, snapshot } = this.disk;
     const from = Math.max(log.lastIndex - entries + 1, snapshot.index + 1, log.firstIndex);
@@ -138,14 +140,14 @@ export class SimNode {
     log.truncateSuffix(from);
   }
 
-  /** Calls the core and does everything that follows from it. */
+  /** Calls the core and executes all resulting work. */
   call<T>(use: (core: RaftCore) => T): T {
     const result = use(this.core);
     this.pump();
     return result;
   }
 
-  /** Finishes what is due on the disk and in the state machine. */
+  /** Completes the disk writes and state machine work that are due. */
   work(): void {
     for (;;) {
       const write = this.writes[0];
@@ -161,7 +163,7 @@ export class SimNode {
     }
   }
 
-  /** Takes a snapshot of what is applied and drops the log below it, but for the last `keep` entries. */
+  /** Takes a snapshot of the applied state and drops the log that it covers, except for the last `keep` entries. */
   compact(keep: number): void {
     const index = this.core.status().applied;
     const term = this.log.termAt(index);
@@ -250,7 +252,7 @@ export class SimNode {
   }
 }
 
-/** What a client put into the log, apart from the core's own entries. */
+/** Whether a client proposed the entry, as opposed to the core creating it. */
 export function isProposal(entry: Entry): boolean {
   return entry.kind !== EntryKind.noop && entry.kind !== EntryKind.configuration;
 }

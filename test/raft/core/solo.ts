@@ -12,10 +12,7 @@ import { configuration, id, MemoryLog, sealForTest } from './memory-log';
 type Of<T extends MessageType> = Extract<Message, { type: T }>;
 type Body<T extends MessageType> = Omit<Of<T>, 'type' | 'from' | 'to'>;
 
-/**
- * One core under a microscope: node 1, whose peers' messages are written by the test and whose disk syncs when the test
- * says so.
- */
+/** A single core, node 1, tested in isolation. The test writes its peers' messages and decides when its disk syncs. */
 export class Solo {
   readonly log: MemoryLog;
   readonly core: RaftCore;
@@ -45,7 +42,7 @@ export class Solo {
     });
   }
 
-  /** Does what the Readys say, but for making it durable. */
+  /** Executes the pending Readys, without making their writes durable. */
   turn(): void {
     for (let ready = this.core.ready(); ready !== undefined; ready = this.core.ready()) {
       if (ready.truncateFrom !== undefined) this.log.truncateSuffix(ready.truncateFrom);
@@ -57,7 +54,7 @@ export class Solo {
     }
   }
 
-  /** Makes everything durable, in order, and what follows from it. */
+  /** Makes all writes durable, in order, including those that result from the acknowledgements. */
   sync(): void {
     this.turn();
     for (let ready = this.unsynced.shift(); ready !== undefined; ready = this.unsynced.shift()) {
@@ -67,7 +64,7 @@ export class Solo {
     }
   }
 
-  /** A message from node `from`; nothing of what follows is durable until `sync`. */
+  /** Delivers a message from node `from`. The resulting writes are not durable until `sync`. */
   hear<T extends MessageType>(from: number, type: T, body: Body<T>): void {
     this.core.step({ type, from: id(from), to: id(1), ...body } as unknown as Of<T>);
     this.turn();
@@ -86,7 +83,7 @@ export class Solo {
     this.hear(from, 'appendResp', { term, reject: true, index, hintIndex, hintTerm, lost: false });
   }
 
-  /** What was sent since the last call, of one type. */
+  /** Returns the messages of one type that were sent since the last call. */
   sent<T extends MessageType>(type: T): Of<T>[] {
     const found = this.outgoing.filter((m): m is Of<T> => m.type === type);
     this.outgoing = this.outgoing.filter((m) => m.type !== type);
@@ -110,7 +107,10 @@ export class Solo {
     return result;
   }
 
-  /** Campaigns, and all others vote for it; its no-op is on its own disk, and on theirs if `committed`. */
+  /**
+   * Makes this node the leader with the votes of all others. Its no-op is then on its own disk, and on theirs if
+   * `committed`.
+   */
   lead(committed = true): void {
     const others = this.core.status().configuration.voters.filter((voter) => voter !== id(1));
     this.core.campaign();

@@ -18,10 +18,10 @@ class World {
   readonly scheduler = new ManualScheduler();
   readonly applied: number[] = [];
   readonly failures: unknown[] = [];
-  /** What happens while the machine takes a batch. */
+  /** A hook that runs while the state machine applies a batch. */
   onApply: (header: BatchHeader) => void = () => undefined;
   backlog: Promise<void> | undefined;
-  /** What the machine has to read before it can take a batch. */
+  /** A hook for the data that the state machine has to load before it can apply a batch. */
   prepare: (header: BatchHeader) => Promise<void> | undefined = () => undefined;
   readonly applier: Applier;
 
@@ -46,13 +46,13 @@ class World {
     this.applier = new Applier(this.log, machine, this.clock, this.scheduler, events, appliedTo, MAX_WAITERS);
   }
 
-  /** However much is asked for, the log gives one batch at a time. */
+  /** Makes the log return one batch per read, regardless of how much is requested. */
   readsOneByOne(): void {
     const cached = this.log.cached.bind(this.log);
     jest.spyOn(this.log, 'cached').mockImplementation((from) => cached(from, 1));
   }
 
-  /** The newest batches are not in memory: they come from the disk, as slowly as the test wants. */
+  /** Makes the newest batches come from disk instead of memory. The reads wait until the test calls `release`. */
   fromDisk(): { release: () => void } {
     jest.spyOn(this.log, 'cached').mockReturnValueOnce(undefined);
     const read = this.log.read.bind(this.log);
@@ -350,7 +350,7 @@ describe('Applier, while a snapshot arrives', () => {
       timers.add(task);
       return () => void timers.delete(task);
     };
-    // Each batch takes a whole slice.
+    // Each batch uses up a whole time slice.
     world.onApply = () => void (world.clock.monotonic += 100);
     world.applier.committed(3);
     world.applier.yieldToSnapshot();

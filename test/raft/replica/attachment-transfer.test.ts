@@ -34,7 +34,10 @@ describe('a snapshot that leans on other files', () => {
   });
 
   const arrived = (): boolean[] => runs.map(({ name }) => existsSync(join(follower.runs, name)));
-  /** What an earlier attempt has sent arrives again when the last file was sent, and is about to be ended. */
+  /**
+   * Delivers a delayed `attachmentBegin` from an earlier attempt, after the last file was sent but before it is
+   * finished.
+   */
   const beginsLate = async (): Promise<void> => {
     const [first, , last] = runs;
     const name = Buffer.from((first as Attachment).name);
@@ -50,7 +53,7 @@ describe('a snapshot that leans on other files', () => {
     expect(await leader.transfer.send(follower.id, 5)).toBe(40);
     expect(arrived()).toEqual([true, true, true]);
     expect(follower.steps).toHaveLength(1);
-    // Everything was there already, save that the last file had not got its name.
+    // No data is resent: everything had arrived, and the last file only lacked its final name.
     expect(leader.sent.filter(({ method }) => method === CALLS.chunk || method === CALLS.attachmentChunk)).toEqual([]);
   };
 

@@ -1,6 +1,6 @@
 import { CatchUpPace } from '../../../src/raft/replica/catch-up-pace';
 
-/** A clock that is moved by hand; timers run when it passes them. */
+/** A manually advanced clock. A timer fires when the clock passes its due time. */
 class HandClock {
   now = 1_000;
   readonly waits: number[] = [];

@@ -17,7 +17,7 @@ describe('a follower that lacks more than the leader has in memory', () => {
   });
   afterEach(() => node.stop());
 
-  /** C has nothing at all. */
+  /** Makes peer C reject the append and report an empty log. */
   const reject = (): void => {
     const term = node.replica.status().term;
     const rest = { reject: true, index: node.log.lastIndex, hintIndex: 0, hintTerm: 0, lost: true };

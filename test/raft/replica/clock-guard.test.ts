@@ -13,7 +13,7 @@ describe('ClockGuard', () => {
     guard = new ClockGuard(clock, LIMIT_MICROS, LIFE_MILLIS);
   });
 
-  /** A peer whose clock this one is so far ahead of. */
+  /** Reports a peer whose clock is `micros` behind the local clock. */
   const ahead = (peer: string, micros: number): void => guard.observe(peer, clock.wall - micros);
   const trusted = (...others: string[]): boolean => guard.trusts(SELF, [SELF, ...others]);
 

@@ -20,13 +20,16 @@ interface MemberParts {
 
 const quiet = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
 
-/** Three replicas in one process over a network that can be cut; everything but log and network is what a node runs. */
+/**
+ * Three replicas in one process, on a network that can be cut. Everything except the log and the network is production
+ * code.
+ */
 export class ReplicaCluster {
   readonly members: Member[] = [];
   readonly cut = new Set<NodeId>();
   readonly failures: unknown[] = [];
 
-  /** @param parts what each member has of its own */
+  /** @param parts creates the components that each member has its own instance of */
   constructor(
     size: number,
     limits: Partial<ReplicaLimits> = {},
@@ -95,7 +98,7 @@ export class ReplicaCluster {
     });
   }
 
-  /** Polls until there is an answer; fails with what was waited for after the deadline. */
+  /** Polls until `look` returns a value. After the deadline, fails with a message that names `what`. */
   async until<T>(what: string, look: () => T | undefined, deadlineMs = 60_000): Promise<T> {
     const end = Date.now() + deadlineMs;
     for (;;) {

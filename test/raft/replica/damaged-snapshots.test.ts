@@ -58,7 +58,7 @@ describe('a snapshot that is damaged or gone', () => {
     damage('3-1.snap');
     expect(await group.store.check(group.store.newest!)).toMatchObject({ code: 'DAMAGED' });
     group.snapshotter.replaceNewest();
-    // It gives whoever asks the one that is being taken.
+    // `take` joins the snapshot that is already in progress.
     expect(await group.snapshotter.take()).toBe(3);
     expect(await group.store.check(group.store.newest!)).toBeUndefined();
   });
@@ -87,7 +87,7 @@ describe('a snapshot that is damaged or gone', () => {
     await expect(open()).rejects.toThrow(
       /200-1\.snap: .* damaged at byte \d+: .*300-1\.snap|300-1\.snap: .* damaged at byte \d+: .*200-1\.snap/,
     );
-    // By then they have been set aside under another name.
+    // By now the damaged snapshots have been quarantined under another name.
     await expect(open()).rejects.toThrow('Remove the data directory');
   });
 

@@ -7,7 +7,7 @@ describe('a follower that gets one entry after the other', () => {
   let node: LoneReplica;
   let chain: BatchChain;
 
-  /** The next entry arrives, and tells that the one before is committed. */
+  /** Delivers the next entry, in a message that commits the previous one. */
   const arrive = async (bytes = 1) => {
     const entry = entryOf(chain.next({ term: 3, payload: encodeValues(0, [Buffer.alloc(bytes)]) }));
     const prevIndex = entry.index - 1;

@@ -12,7 +12,7 @@ export const SELF: NodeId = '00000000000000a1';
 export const B: NodeId = '00000000000000b2';
 export const C: NodeId = '00000000000000c3';
 
-/** A disk that answers when it is told to, in the order in which it was asked. */
+/** A disk that completes requests in order, when the test tells it to. */
 export class SlowDisk {
   isSlow = false;
   private readonly waiting: { resolve: () => void; reject: (error: unknown) => void }[] = [];
@@ -47,7 +47,7 @@ class SlowLog extends MemoryLog {
   }
 }
 
-/** One replica of a cluster whose others are played by the test; time passes when the test says so. */
+/** One replica of a cluster. The test plays the other members and controls time. */
 export class LoneReplica {
   readonly logDisk = new SlowDisk();
   readonly voteDisk = new SlowDisk();
@@ -59,7 +59,7 @@ export class LoneReplica {
   readonly applied: number[] = [];
   readonly failures: unknown[] = [];
   readonly snapshotsSent: NodeId[] = [];
-  /** The index of the snapshot that gets through; undefined: it does not. */
+  /** The index that sending a snapshot resolves to, or undefined to make sending fail. */
   snapshotReaches: number | undefined;
   install: (meta: SnapshotMeta) => Promise<void> = async () => undefined;
   diskFull = false;
@@ -136,7 +136,7 @@ export class LoneReplica {
     }
   }
 
-  /** Everything that only waits for a turn of the event loop happens. */
+  /** Runs all work that is only waiting for a turn of the event loop. */
   async settle(): Promise<void> {
     for (let turn = 0; turn < 10; turn += 1) await new Promise((resolve) => setImmediate(resolve));
   }
@@ -145,7 +145,7 @@ export class LoneReplica {
     return this.sent.filter((message): message is Extract<Message, { type: T }> => message.type === type);
   }
 
-  /** Is elected by the other voters, and its no-op is committed by the first of them. */
+  /** Has the other voters elect this replica, and the first of them acknowledge its no-op so that it commits. */
   async lead(...others: readonly NodeId[]): Promise<void> {
     this.ticks(10);
     await this.settle();
@@ -159,7 +159,7 @@ export class LoneReplica {
     if (!this.replica.isLeader) throw new Error('The replica was not elected.');
   }
 
-  /** A follower has everything that the log has now. */
+  /** Makes a follower acknowledge the whole current log. */
   acknowledge(from: NodeId): void {
     const term = this.replica.status().term;
     const rest = { reject: false, index: this.log.lastIndex, hintIndex: 0, hintTerm: 0, lost: false };

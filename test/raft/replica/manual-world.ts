@@ -1,6 +1,6 @@
 import type { Clock, Scheduler } from '../../../src/platform/environment';
 
-/** A clock that stands still until it is moved. */
+/** A clock that only advances when the test sets it. */
 export class ManualClock implements Clock {
   wall = 1_700_000_000_000_000;
   monotonic = 0;
@@ -14,7 +14,7 @@ export class ManualClock implements Clock {
   }
 }
 
-/** Runs what was deferred when it is told to. */
+/** A scheduler that runs deferred tasks only when the test asks it to. */
 export class ManualScheduler implements Scheduler {
   readonly deferred: (() => void)[] = [];
 
@@ -26,7 +26,7 @@ export class ManualScheduler implements Scheduler {
     throw new Error('Nothing here asks for a timer.');
   }
 
-  /** Runs all that is deferred now, not what that defers in turn; says how much it was. */
+  /** Runs the tasks that are deferred now, but not those that they defer in turn. Returns how many tasks ran. */
   runOnce(): number {
     const tasks = this.deferred.splice(0);
     for (const task of tasks) task();

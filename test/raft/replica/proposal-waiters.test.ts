@@ -56,9 +56,10 @@ describe('ProposalWaiters', () => {
   });
 
   /**
-   * Figure 8 of the Raft paper: this node proposes in term 2 at index 7, loses leadership, and sees index 7 overwritten in
-   * its own log; leads again in term 4 and proposes there once more. Another node still has the entry of term 2, is elected
-   * and commits it. Only what is applied in the end says which of the two writes has happened.
+   * Figure 8 of the Raft paper. This node proposes at index 7 in term 2, loses leadership, and sees index 7 overwritten
+   * in its own log. It leads again in term 4 and proposes at index 7 once more. Another node still has the entry of
+   * term 2, is elected and commits it. Only the entry that is finally applied decides which of the two writes
+   * succeeded.
    */
   describe('an overwritten entry', () => {
     test('may still be committed: it is answered, and the later one at its index is not', () => {

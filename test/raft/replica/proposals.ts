@@ -1,7 +1,7 @@
 import type { ReplicaError } from '../../../src/raft/replica/errors';
 import type { Applied, Proposal } from '../../../src/raft/replica/proposal-queue';
 
-/** A proposal that remembers how it ended. */
+/** A proposal that records its result. */
 export interface SeenProposal extends Proposal {
   ending: Applied | ReplicaError | undefined;
 }

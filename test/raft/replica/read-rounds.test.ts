@@ -18,7 +18,7 @@ class World {
     MAX_READERS,
   );
 
-  /** A reader whose ending can be looked at. */
+  /** Requests a read, and returns an object through which the test can inspect its result. */
   read(deadlineAt = 10_000): { ending: Ending } {
     const reader: { ending: Ending } = { ending: undefined };
     this.rounds.request(deadlineAt).then(
@@ -28,7 +28,7 @@ class World {
     return reader;
   }
 
-  /** Lets what was settled be seen. */
+  /** Waits until the callbacks of settled promises have run. */
   seen(): Promise<void> {
     return new Promise((resolve) => setImmediate(resolve));
   }

@@ -95,7 +95,8 @@ describe('what depends on the disk waits for the disk', () => {
     expect(answered).toBe(false);
     node.acknowledge(C);
     await node.settle();
-    // Both others have it, a majority: it is committed, but this node applies nothing that its own log may still lose.
+    // The two other nodes have the entry, so it is committed. This node still does not apply it until its own copy is
+    // durable.
     expect(node.replica.status().commit).toBe(2);
     expect(answered).toBe(false);
     node.logDisk.release();

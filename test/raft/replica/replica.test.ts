@@ -100,7 +100,7 @@ test('a replica stops applying while a snapshot arrives, and goes on if nothing 
     answers.push(lone.submit(value, 60_000));
     await lone.settle();
   }
-  // Each batch takes a whole slice, so the others are still waiting after the first.
+  // Each batch uses up a whole time slice, so the other batches are still waiting after the first.
   lone.onApplied = () => {
     lone.clock.monotonic += 100;
     if (lone.applied.length === 2) lone.replica.snapshotArriving();

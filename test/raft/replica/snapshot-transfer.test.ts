@@ -21,7 +21,7 @@ describe('SnapshotTransfer', () => {
     const chunks = Array.from({ length: Math.ceil(megabytes * 2) }, (_, at) => Buffer.alloc(MIB / 2, index + at));
     await end.store.write({ ...meta, configuration: CONFIGURATION }, chunks);
   };
-  /** A matcher would look at each byte on its own. */
+  /** Compares the files directly, because a Jest matcher would compare them slowly, byte by byte. */
   const same = (a: End, b: End, name: string): boolean =>
     readFileSync(join(a.folder, name)).equals(readFileSync(join(b.folder, name)));
 

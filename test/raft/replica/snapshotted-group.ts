@@ -22,7 +22,7 @@ export const CONFIGURATION: Configuration = {
   servers: [{ id: NODE, name: 'a', rpcAddr: '127.0.0.1:1' }],
 };
 
-/** Its state is the list of the indexes that it has applied, after whatever it was restored from. */
+/** A state machine whose state is the restored list, followed by the indexes that it has applied since. */
 class ListMachine implements StateMachine {
   state: string[] = [];
   flushes = 0;
@@ -54,7 +54,7 @@ export interface GroupFlags {
   readonly retentionBytes?: number;
 }
 
-/** What a snapshotter works on, all of it real, on a folder; and a replica that only remembers what it was told. */
+/** A snapshotter with its real dependencies in a folder, and a fake replica that only records its calls. */
 export class SnapshottedGroup {
   readonly machine = new ListMachine();
   readonly told: string[] = [];
@@ -79,7 +79,7 @@ export class SnapshottedGroup {
     rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   }
 
-  /** As a node starts: opens what is there, and brings the machine to the newest snapshot. */
+  /** Opens the folder and restores the state machine from the newest snapshot, as a node does at startup. */
   static async open(folder: string, flags: GroupFlags = {}): Promise<SnapshottedGroup> {
     const files = new NodeFiles();
     const stable = await LevelStableStore.open({ dataDir: folder, files });
@@ -120,7 +120,7 @@ export class SnapshottedGroup {
     return group;
   }
 
-  /** Appends and applies so many entries, each with one record. */
+  /** Appends and applies the given number of entries, each with one record. */
   async write(entries: number): Promise<void> {
     for (let at = 0; at < entries; at += 1) {
       const batch = this.chain.next({ payload: Buffer.alloc(100) });
@@ -138,7 +138,7 @@ export class SnapshottedGroup {
     }
   }
 
-  /** The snapshot that is being taken now, if one is, is durable. */
+  /** Waits until the snapshot in progress, if any, is durable. */
   async settled(): Promise<void> {
     await this.snapshotter.stop();
   }
@@ -154,7 +154,7 @@ export class SnapshottedGroup {
     this.snapshotter.applied(readHeader(batch), batch.length);
   }
 
-  /** What the log has above the snapshot, as the replica would do it. */
+  /** Applies the log entries after the snapshot, as the replica would. */
   private async replay(): Promise<void> {
     const { log, restored } = this;
     for (let from = Math.max(restored.index + 1, log.firstIndex); from <= log.lastIndex;) {

@@ -184,7 +184,7 @@ describe('Snapshotter', () => {
   });
 
   describe('a snapshot of the leader', () => {
-    /** As it comes over the network: complete in the store, and nothing else has happened. */
+    /** Puts a complete snapshot into the store without installing it, as a transfer from the leader would. */
     const received = async (index: number, state: readonly string[]): Promise<void> => {
       const meta = { index, term: 7, nextOffset: state.length, hash: Buffer.alloc(32, 9), time: 5_000_000 };
       await group.store.write(

@@ -19,21 +19,21 @@ interface Sent {
   readonly bytes: number;
 }
 
-/** A node's end of the transfer, on a folder of its own. */
+/** One node's end of a snapshot transfer, with its own folder. */
 export class TransferEnd {
   readonly steps: Message[] = [];
   readonly sent: Sent[] = [];
   readonly events = recordedEvents();
-  /** How often its own newest snapshot turned out to be damaged. */
+  /** Number of times that this node's newest snapshot turned out to be damaged. */
   damaged = 0;
-  /** How many chunks it has reported as received. */
+  /** Number of chunks that this node has reported as received. */
   received = 0;
-  /** What it said that it is sending. */
+  /** The transfers that this node has reported through `onSending`. */
   readonly sending: string[] = [];
-  /** Milliseconds that each kind of call may take, as was said last. */
+  /** The most recent timeout of each call method, in milliseconds. */
   readonly deadlines = new Map<number, number>();
   readonly transfer: SnapshotTransfer;
-  /** Looks at, changes or breaks what is on its way; throws to lose it. */
+  /** A hook that can inspect, change or corrupt a request in transit. If it throws, the request is lost. */
   onTheWay: (method: number, body: Buffer) => Buffer | Promise<Buffer> = (_method, body) => body;
 
   private constructor(
@@ -84,7 +84,7 @@ export class TransferEnd {
     return { from: this.id, peer, group, body, deadline: 0 };
   }
 
-  /** As the transport does it: what the handler throws is the caller's. */
+  /** Serves a call as the transport would, passing the handler's error on to the caller. */
   async serve(method: number, call: IncomingCall): Promise<Buffer> {
     try {
       switch (method) {
@@ -107,7 +107,7 @@ export class TransferEnd {
     }
   }
 
-  /** The folder of the files that snapshots lean on. */
+  /** The folder of the snapshots' attachments. */
   get runs(): string {
     return runsIn(this.folder);
   }

@@ -3,7 +3,7 @@ import { SeededRandom } from '../../support/seeded-random';
 
 const MIB = 1 << 20;
 
-/** A file in memory that says how many reads are under way. */
+/** An in-memory file that counts the reads in flight. */
 class MemoryFile {
   reading = 0;
 

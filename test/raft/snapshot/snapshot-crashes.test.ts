@@ -10,7 +10,7 @@ const PIECE_BYTES = 700;
 
 interface Life {
   readonly store: SnapshotStore;
-  /** Indexes of snapshots that were promised, and not dropped since. */
+  /** Indexes of the snapshots that were reported as durable and have not been removed since. */
   readonly promised: Set<number>;
 }
 
@@ -81,7 +81,10 @@ function hasPowerLoss(error: Error): boolean {
   return error instanceof PowerLoss || (error.cause instanceof Error && hasPowerLoss(error.cause));
 }
 
-/** What was promised is there, whole; nothing is listed that is not whole; and the same peer's snapshot can be received. */
+/**
+ * Checks that every snapshot reported as durable is intact, that no incomplete one is listed, and that the peer's
+ * snapshot can still be received.
+ */
 async function expectRecovery(files: FaultyFiles, promised: ReadonlySet<number>): Promise<void> {
   const store = await openStore(files);
   expect(store.refused).toEqual([]);
@@ -133,7 +136,8 @@ describe('power lost at any operation of', () => {
         () => 'taken',
         () => 'refused',
       );
-      // Half of the sectors may be zeros; then it is refused, removed, and the next attempt begins at its start.
+      // Half of the sectors may be zeros. The file is then refused and removed, and the next attempt starts from the
+      // beginning.
       if (survival !== 'everything' && finished === 'refused') {
         const third = await (await openStore(after)).beginReceive(metaAt(20), total);
         expect(third.received).toBe(0);

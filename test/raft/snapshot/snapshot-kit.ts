@@ -28,7 +28,7 @@ export function openStore(files: FileSystem, directory = DIRECTORY): Promise<Sna
   return SnapshotStore.open({ directory, files, clusterId: CLUSTER, group: 3 });
 }
 
-/** Chunks of all sizes, an empty one among them. */
+/** Returns chunks of various sizes, including an empty one. */
 export function someChunks(random: SeededRandom, count: number, maxBytes = 5000): Buffer[] {
   return Array.from({ length: count }, (_, i) => random.bytes(i === 1 ? 0 : 1 + random.below(maxBytes)));
 }

@@ -182,7 +182,7 @@ test('a loss of power at any moment leaves no snapshot that is not whole, and no
   }
 });
 
-/** The same file as a program writes it that knows one more format. */
+/** Returns the same file with the next format version, as a newer program would write it. */
 function newerFormat(snapshot: Buffer): Buffer {
   const bytes = Buffer.from(snapshot);
   bytes.writeUInt16LE(SNAPSHOT_FORMAT_VERSION + 1, 4);

@@ -2,12 +2,12 @@ import type { FileSystem, OpenMode, RandomAccessFile } from '../../../src/platfo
 import { NodeFiles } from '../../../src/platform/node-files';
 import { KeyValuesError, LevelKeyValues, type Change, type KeyValues } from '../../../src/raft/stable/key-values';
 
-/** How the operation at which the power is cut ends. */
+/** How much of the operation is completed when the power is cut. */
 export type Cut = 'not done' | 'half done' | 'done';
 
 export class PowerCut extends Error {}
 
-/** Counts what changes the disk, and cuts the power at one of these operations. After that nothing works. */
+/** Counts the operations that change the disk, and cuts the power at one of them. All later operations fail. */
 export class Power {
   operations = 0;
   private off = false;
@@ -17,7 +17,9 @@ export class Power {
     private readonly cut: Cut = 'not done',
   ) {}
 
-  /** Runs a change; `half` is what is left of it when it is cut in the middle, where it can be. */
+  /**
+   * Runs a change. If the power is cut in the middle of it, `half` performs the partial change, where one is possible.
+   */
   async change<T>(whole: () => Promise<T>, half: () => Promise<unknown> = () => Promise.resolve()): Promise<T> {
     if (this.off) throw new PowerCut('the power is off');
     this.operations += 1;
@@ -45,7 +47,7 @@ class BreakingFile implements RandomAccessFile {
 
   write(parts: readonly Buffer[], position: number): Promise<void> {
     const all = Buffer.concat(parts);
-    // The middle of a vote is within its first bytes; a tear beyond them would be no tear.
+    // The fields of a vote are in its first bytes, so a write that is torn later would not damage it.
     const half = () => this.file.write([all.subarray(0, Math.min(37, all.length))], position);
     return this.power.change(() => this.file.write(parts, position), half);
   }
@@ -75,7 +77,7 @@ class BreakingFile implements RandomAccessFile {
   }
 }
 
-/** The real file system until the power is cut. */
+/** Delegates to the real file system until the power is cut. */
 export class BreakingFiles implements FileSystem {
   private readonly files = new NodeFiles();
 
@@ -123,7 +125,7 @@ export class BreakingFiles implements FileSystem {
   }
 }
 
-/** The real database, until the power is cut, and except while the disk is full. */
+/** Delegates to the real database, except after the power is cut and while the disk is full. */
 export class BreakingKeyValues implements KeyValues {
   private constructor(
     private readonly real: KeyValues,

@@ -6,8 +6,8 @@ const PATH = '/db/content';
 const CHECKSUM_BYTES = 4;
 
 /**
- * A database in one file that is replaced as a whole: durable and atomic, as `level` is, but on a file system that can
- * lose power in memory.
+ * A database in one file that is replaced as a whole. It is durable and atomic like `level`, but runs on the in-memory
+ * file system that can simulate a power loss.
  */
 export class FileKeyValues implements KeyValues {
   private constructor(
@@ -19,7 +19,7 @@ export class FileKeyValues implements KeyValues {
     await files.makeDirectory('/db');
     const content = new Map<string, Buffer>();
     if (await files.exists(PATH)) {
-      // What was renamed and not synced can be read, and may get lost yet.
+      // A file that was renamed without a directory sync is readable, but can still be lost.
       await files.syncDirectory('/db');
       const file = await files.open(PATH, 'read');
       const bytes = Buffer.alloc(await file.size());
@@ -50,7 +50,7 @@ export class FileKeyValues implements KeyValues {
     try {
       await this.writeTo(temporary);
     } catch (error) {
-      // As LevelDB does: it says that the disk is full, and is good for nothing more until it is opened again.
+      // Like LevelDB, report the full disk and stay unusable until the database is reopened.
       if (isDiskFull(error)) throw new KeyValuesError('full', 'No space left on device', { cause: error });
       throw error;
     }

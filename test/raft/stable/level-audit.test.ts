@@ -46,7 +46,7 @@ describe('the files of the database', () => {
         writeFileSync(join(directory, name), rotten);
         const faults = await auditLevel(files, directory);
         flips += 1;
-        // Only the padding of a table's footer is covered by nothing.
+        // The padding of a table's footer is the only part that no check covers.
         if (faults.length === 0)
           expect([name.endsWith('.ldb'), at >= bytes.length - FOOTER_BYTES]).toEqual([true, true]);
         for (const { file, position } of faults) {

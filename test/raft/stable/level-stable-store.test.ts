@@ -26,7 +26,7 @@ async function prepared(term = 3): Promise<string> {
   return dataDir;
 }
 
-/** Changes records below the store's feet. */
+/** Changes records directly in the database, bypassing the store. */
 async function tamper(dataDir: string, change: (db: LevelKeyValues) => Promise<void>): Promise<void> {
   const db = await LevelKeyValues.open(join(dataDir, 'stable'));
   await change(db);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 const made: string[] = [];
 
-/** A new empty folder, removed after the tests of the file. */
+/** Creates an empty folder that is removed after the test file has run. */
 export function scratchFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'ledger-node-stable-'));
   made.push(folder);

@@ -1,7 +1,7 @@
 import { MemoryKeyValues, type Change } from '../../../src/raft/stable/key-values';
 import { StableDatabase } from '../../../src/raft/stable/stable-database';
 
-/** Ends a write when the test says so. */
+/** A database whose writes complete only when the test says so. */
 class SlowKeyValues extends MemoryKeyValues {
   readonly written: string[][] = [];
   private end: (() => void) | undefined;

@@ -21,10 +21,10 @@ export const POINTER = {
   },
 };
 
-/** A place where a store can be opened again and again, as by a process that is started again and again. */
+/** A location at which a store can be reopened, to simulate restarts. */
 export type StorePlace = { open(): Promise<StableStore> };
 
-/** Runs `work` on a store and leaves it closed. */
+/** Opens a store, runs `work` on it and closes it. */
 async function opened<T>(place: StorePlace, work: (store: StableStore) => Promise<T> | T): Promise<T> {
   const store = await place.open();
   try {
@@ -42,7 +42,7 @@ async function withGroup(place: StorePlace): Promise<StorePlace> {
   return place;
 }
 
-/** What every StableStore does. `newPlace` gives an empty one. */
+/** The contract tests for every StableStore. `newPlace` returns an empty location. */
 export function describeStableStore(name: string, newPlace: () => StorePlace): void {
   describe(`${name} as a StableStore`, () => {
     describeIdentity(newPlace);

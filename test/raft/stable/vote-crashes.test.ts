@@ -8,7 +8,7 @@ import { scratchFolder } from './scratch-folder';
 import { IDENTITY, OTHER_ID } from './stable-store-contract';
 import { testSeed } from '../../support/test-seed';
 
-// Each crash opens a real database twice, and a busy disk takes its time for each sync.
+// Each crash opens a real database twice, and every sync is slow on a busy disk.
 jest.setTimeout(600_000);
 
 const NEW_ID = '00000000000000a9';
@@ -19,13 +19,13 @@ async function openOn(dataDir: string, power: Power): Promise<LevelStableStore> 
 }
 
 interface Progress {
-  /** The last state that was answered, and the one that was under way. */
+  /** The last state that was acknowledged, and the one that was in flight. */
   answered: HardState | undefined;
   underWay: HardState | undefined;
   reborn: boolean;
 }
 
-/** A short life: a new directory, votes, a new incarnation, votes. */
+/** Runs a short life cycle: creates a directory, votes, starts a new incarnation, and votes again. */
 async function live(dataDir: string, power: Power, progress: Progress): Promise<void> {
   const store = await openOn(dataDir, power);
   const save = async (hardState: HardState) => {
@@ -47,7 +47,7 @@ async function live(dataDir: string, power: Power, progress: Progress): Promise<
   }
 }
 
-/** How many operations a life takes that nothing cuts short. */
+/** Counts the disk operations of an uninterrupted life cycle. */
 async function operationsOfALife(): Promise<number> {
   const power = new Power();
   await live(scratchFolder(), power, { answered: undefined, underWay: undefined, reborn: false });
@@ -67,7 +67,7 @@ async function crashAt(operation: number, cut: Cut): Promise<void> {
     if (state.kind !== 'ok') return;
     const allowed = [progress.answered ?? { term: 0, vote: '' }, progress.underWay];
     expect(allowed).toContainEqual(state.hardState);
-    // The old node's vote may not become the new node's, nor the other way round.
+    // The old incarnation's vote must not be attributed to the new one, nor the other way round.
     if (progress.reborn) expect(store.identity?.nodeId).toBe(NEW_ID);
     if (store.identity?.nodeId === IDENTITY.nodeId) expect(state.hardState).not.toEqual({ term: 3, vote: '' });
     await store.saveHardState(0, { term: 9, vote: OTHER_ID });
@@ -102,7 +102,7 @@ describe('a power cut at every operation of a short life', () => {
 });
 
 describe('a power cut while a group is deleted', () => {
-  /** Deletes a group that has voted, and makes it anew. */
+  /** Deletes a group that has voted, and creates it again. */
   async function deleteAndMakeAnew(dataDir: string, power: Power, done: string[]): Promise<void> {
     const store = await openOn(dataDir, power);
     try {
@@ -150,7 +150,7 @@ describe('a power cut while a group is deleted', () => {
   );
 });
 
-/** Repeat a failure with the seed that it names: ROT_SEED=… npx jest test/raft/stable/vote-crashes */
+/** To reproduce a failure, use the seed that it prints: ROT_SEED=… npx jest test/raft/stable/vote-crashes */
 const SEED = testSeed('ROT_SEED');
 const SAMPLES = 120;
 
@@ -167,14 +167,14 @@ test(`a flipped bit in any file of level never brings back an older term silentl
   const bits = images.reduce((sum, [, bytes]) => sum + bytes.length * 8, 0);
   const outcomes = { ok: 0, doubtful: 0, refused: 0 };
   for (let sample = 0; sample < SAMPLES; sample++) {
-    // Evenly over all bits, from a start that the seed gives.
+    // Spread the samples evenly over all bits, from a starting point that the seed determines.
     const bit = Math.floor((SEED + (sample * bits) / SAMPLES) % bits);
     const dataDir = scratchFolder();
     writeDamaged(dataDir, images, vote, bit);
     const outcome = await openDamaged(dataDir);
     outcomes[outcome] += 1;
   }
-  // Level did bring older records back, so the test has shown something.
+  // Check that LevelDB really brought back older records, since the test would otherwise prove nothing.
   expect(outcomes.doubtful + outcomes.refused).toBeGreaterThan(0);
 });
 

@@ -26,7 +26,7 @@ describe('the file of votes', () => {
     await expect(file.write(record(2))).rejects.toThrow('EIO');
     files.intercept = undefined;
 
-    // The machine runs on: its memory has the vote, and no sync brings it to the disk.
+    // The machine keeps running. The vote is in its page cache, but another sync alone would not write it to disk.
     const next = await VoteFile.open(files, '/g/vote');
     expect(next?.slots[0]).toEqual({ kind: 'valid', record: record(2) });
     const afterPowerLoss = await VoteFile.open(files.afterPowerLoss('nothing'), '/g/vote');

@@ -8,14 +8,14 @@ import { FileKeyValues } from './file-key-values';
 import { IDENTITY, OTHER_ID } from './stable-store-contract';
 import { testSeed } from '../../support/test-seed';
 
-/** Repeat a failure with the seed that it names: VOTE_SEED=… npx jest test/raft/stable/vote-power-loss */
+/** To reproduce a failure, use the seed that it prints: VOTE_SEED=… npx jest test/raft/stable/vote-power-loss */
 const SEED = testSeed('VOTE_SEED');
 
 function openOn(files: FaultyFiles): Promise<LevelStableStore> {
   return LevelStableStore.open({ dataDir: '/data', files, openKeyValues: () => FileKeyValues.open(files) });
 }
 
-/** Votes until the power is gone; tells what was answered last and what was under way. */
+/** Votes until the power is lost. Returns the last acknowledged state and the one that was in flight. */
 async function voteUntilTheEnd(
   files: FaultyFiles,
   from: HardState,
@@ -40,7 +40,7 @@ async function surviveLoss(operation: number, survival: Survival, again: Surviva
   const files = new FaultyFiles();
   files.losePowerAfter(operation);
   let last = await voteUntilTheEnd(files, { term: 0, vote: '' });
-  // A second life, which the power leaves early, too: what was only read again must not be forgotten after all.
+  // Restart and lose power again soon. A vote that the second run only read back must not be lost either.
   const second = files.afterPowerLoss(survival);
   second.losePowerAfter(operation % 7);
   const before = last;
@@ -58,7 +58,9 @@ async function surviveLoss(operation: number, survival: Survival, again: Surviva
   await third.close();
 }
 
-/** What the second life goes on from: the last vote answered, or the one under way where it was kept. */
+/**
+ * Returns the state that the second run starts from: the last acknowledged vote, or the one in flight if it survived.
+ */
 async function newestOf(files: FaultyFiles, answered: HardState): Promise<HardState> {
   const store = await openOn(files.afterPowerLoss('everything'));
   const state = store.groups().includes(0) ? store.voteState(0) : undefined;
@@ -138,7 +140,8 @@ test('what a killed process left unsynced is synced before anybody relies on it'
   };
   await expect(killed.saveHardState(0, { term: 2, vote: OTHER_ID })).rejects.toThrow(/killed/);
   files.intercept = undefined;
-  // Started again while the system still has the write in memory: it is read, and may be answered with from now on.
+  // The process restarts while the write is still in the page cache. The vote is read back, and the node may act on it
+  // from now on.
   const seen = (await open()).voteState(0);
   expect(seen).toEqual({ kind: 'ok', hardState: { term: 2, vote: OTHER_ID } });
   const afterLoss = await openOn(files.afterPowerLoss('nothing'));

@@ -8,7 +8,7 @@ const DAMAGED: Slot = { kind: 'damaged', why: 'a test spoilt it' };
 const EMPTY: Slot = { kind: 'empty' };
 const WRITES = 6;
 
-/** The n-th state that is saved: terms rise, and in some terms a vote follows the term. */
+/** Returns the n-th saved state. Terms increase, and in some terms a vote is saved after the term. */
 function state(sequence: number): HardState {
   const term = Math.floor(sequence / 2);
   return { term, vote: sequence % 2 === 0 ? '' : NODE };
@@ -23,7 +23,7 @@ function slot(sequence: number, levelSequence = sequence): Slot {
   return { kind: 'valid', record: { ...OWNER, sequence, levelSequence, hardState: state(sequence) } };
 }
 
-/** The two slots in their places, after `newest` was written over the one before the one before. */
+/** Returns the two slots in file order, after `newest` has overwritten the record that is two saves older. */
 function slots(newest: Slot, older: Slot, newestSequence: number): [Slot, Slot] {
   return newestSequence % 2 === 0 ? [newest, older] : [older, newest];
 }
@@ -36,7 +36,7 @@ function recover(copies: Pick<VoteCopies, 'slots' | 'level'>): Recovery {
   return recoverVote({ owner: OWNER, ...copies });
 }
 
-/** Index of the recovered state in the order of the saves; 'doubtful' where there is none. */
+/** Returns the sequence number of the recovered state, or 'doubtful' if none was recovered. */
 function outcome(copies: Pick<VoteCopies, 'slots' | 'level'>): number | 'doubtful' {
   const recovery = recover(copies);
   if (recovery.kind === 'doubtful') return 'doubtful';
@@ -72,14 +72,14 @@ describe('what a crash leaves while save n + 1 is written', () => {
 });
 
 describe('what a full disk and then a crash leave', () => {
-  /** Save n was the last that the database took; k more are in the file alone. */
+  /** Save n was the last one that the database accepted. The next k saves are only in the vote file. */
   const rows = [1, 2, 3, 4].flatMap((n) => [1, 2, 3].map((k) => [n, k] as const));
 
   test.each(rows)('save %d in the database, %d more in the file', (n, k) => {
     const last = n + k;
     const alone = slots(slot(last, n), slot(last - 1, Math.min(n, last - 1)), last);
     expect(outcome({ slots: alone, level: level(n) })).toBe(last);
-    // A write that was refused may be found in the database after all.
+    // A write that was reported as failed may still be found in the database.
     for (let found = n; found <= last; found++) expect(outcome({ slots: alone, level: level(found) })).toBe(last);
     expect(outcome({ slots: alone, level: level(last + 1) })).toBe(last + 1);
     expect(outcome({ slots: slots(slot(last, n), DAMAGED, last), level: level(last + 1) })).toBe(last + 1);
@@ -118,7 +118,7 @@ describe('one copy that has forgotten or is damaged never makes an older vote', 
 });
 
 describe('every flipped bit of a vote file', () => {
-  /** All 65,536 of them, on the bytes as they are on the disk. */
+  /** Flips each of the 65,536 bits of the file as it is stored on disk. */
   test.each([1, 2, 7])('after save %d is either noticed or harmless', (n) => {
     const image = Buffer.alloc(2 * SLOT_BYTES);
     for (const sequence of [n - 1, n].filter((s) => s > 0)) {
@@ -136,7 +136,7 @@ describe('every flipped bit of a vote file', () => {
       outcomes.add(outcome({ slots: side === 0 ? [decoded, untouched[1]] : [untouched[0], decoded], level: level(n) }));
       image.writeUInt8(image.readUInt8(at) ^ (1 << (bit & 7)), at);
     }
-    // Where the newest slot is hit, the database is one ahead, as after a crash, and has the very vote that was hit.
+    // If the newest slot is corrupted, the database is one record ahead, as after a crash, and still has that vote.
     outcomes.delete(n);
     expect([...outcomes]).toEqual(['doubtful']);
   });

@@ -24,7 +24,7 @@ async function pair(options: ConstructorParameters<typeof TestNode>[0] = {}): Pr
   return [a, b];
 }
 
-/** The error that a call must end with. */
+/** Expects the call to fail, and returns its error. */
 async function failure(call: Promise<unknown>): Promise<CallError> {
   try {
     await call;
@@ -151,7 +151,7 @@ describe('a call that fails says whether it may have been done', () => {
 
   test('perhaps: the deadline passed after it was sent', async () => {
     const [a, b] = await pair();
-    // Over the connection that this opens, the next call leaves at once.
+    // This call opens the connection, so that the next call is sent immediately.
     await a.transport.call(b.id, 0, ECHO, Buffer.alloc(0), { deadlineMs: PATIENCE });
     const error = await failure(a.transport.call(b.id, 0, NEVER, Buffer.alloc(0), { deadlineMs: 100 }));
     expect(error).toMatchObject({ code: 'DEADLINE_EXCEEDED', reason: 'NO_ANSWER', sent: true, remote: false });
@@ -198,7 +198,7 @@ describe('a call that fails says whether it may have been done', () => {
     const errors = await Promise.all(calls);
     expect(errors[0]?.sent).toBe(true);
     expect(errors.at(-1)).toMatchObject({ reason: 'PEER_UNREACHABLE', sent: false });
-    // In order: once one has not left, none behind it has.
+    // Calls are sent in order, so after the first unsent call, all later ones are unsent too.
     const firstUnsent = errors.findIndex((error) => !error.sent);
     expect(errors.slice(firstUnsent).every((error) => !error.sent)).toBe(true);
   });

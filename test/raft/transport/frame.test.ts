@@ -26,7 +26,7 @@ function faultOf(bytes: Buffer): WireFault | undefined {
   }
 }
 
-/** Set FRAME_SEED to the seed that a failure prints to repeat it: FRAME_SEED=… npx jest test/raft/transport/frame */
+/** To reproduce a failure, use the seed that it prints: FRAME_SEED=… npx jest test/raft/transport/frame */
 const SEED = testSeed('FRAME_SEED');
 
 describe('frames', () => {

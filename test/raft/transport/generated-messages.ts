@@ -14,7 +14,7 @@ export const CONFIGURATION: Configuration = {
   ],
 };
 
-/** A real sealed batch; its chain is not kept, for nothing here verifies it. */
+/** Builds a real sealed batch. Its hash chain is not maintained, because these tests don't verify it. */
 export function entry(index: number, term: number, kind: number, payload: Buffer): Entry {
   const fields = {
     kind,
@@ -33,7 +33,7 @@ export function entry(index: number, term: number, kind: number, payload: Buffer
     : { index, term, kind, data };
 }
 
-/** One message of each type at least, with values at the edges. */
+/** Returns at least one message of each type, with boundary values. */
 export function everyMessage(from: string, to: string): Message[] {
   const envelope = { from, to, term: Number.MAX_SAFE_INTEGER };
   const configurationEntry = entry(8, 2, EntryKind.configuration, encodeConfiguration(CONFIGURATION));

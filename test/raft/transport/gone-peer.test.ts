@@ -1,6 +1,9 @@
 import { lastingAddress, TestNode, until, RawServer, nodeId } from './peer-kit';
 
-/** A peer whose process has ended is told from one that is only silent: nobody listens there, and it holds no connection. */
+/**
+ * A peer that has exited differs from one that is merely silent: its port refuses connections, and it has no open
+ * connection.
+ */
 
 const open: { close(): Promise<void> }[] = [];
 afterEach(async () => {

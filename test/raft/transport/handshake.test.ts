@@ -64,7 +64,7 @@ describe('the handshake', () => {
     const said = 'node "one" was started with --cluster-name prod, node "seven" with --cluster-name test';
     expect(refusalIn(stranger.received())).toContain(said);
     expect(a.logged(said)[0]?.level).toBe('warn');
-    // While a cluster is given its name, some of its nodes have none yet.
+    // While a cluster name is being rolled out, some nodes don't have it yet.
     const member = dialRaw(a, PREFACE, hello());
     await until('it is answered', () => member.received().length > 0);
     expect(refusalIn(member.received())).toBeUndefined();

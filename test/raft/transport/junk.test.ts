@@ -6,7 +6,7 @@ import { everyMessage } from './generated-messages';
 import { CLUSTER, heartbeat, nodeId, PATIENCE, TestNode, until } from './peer-kit';
 import { testSeed } from '../../support/test-seed';
 
-/** Repeat a failure with the seed that it names: JUNK_SEED=… npx jest test/raft/transport/junk */
+/** To reproduce a failure, use the seed that it prints: JUNK_SEED=… npx jest test/raft/transport/junk */
 const SEED = testSeed('JUNK_SEED');
 const CONVERSATIONS = 300;
 
@@ -29,13 +29,13 @@ function junk(random: (below: number) => number, length: number): Buffer {
 
 const TYPES = Object.values(FrameType);
 
-/** A frame that passes its checksum, with anything in it. */
+/** Builds a frame with a valid checksum and random content. */
 function frameOfJunk(random: (below: number) => number): Buffer {
   const type = TYPES[random(TYPES.length)] ?? FrameType.message;
   return Buffer.concat(encodeFrame(type, random(5), [junk(random, random(300))], random(2)));
 }
 
-/** A good message in which a few bytes are wrong, but not the checksum: as a peer with a bug would send. */
+/** Builds a message with a few corrupted bytes but a valid checksum, as a buggy peer would send it. */
 function spoiltMessage(random: (below: number) => number, to: string): Buffer {
   const messages = everyMessage(nodeId(7), to);
   const { parts } = encodeMessage(messages[random(messages.length)] ?? (messages[0] as never));

@@ -78,7 +78,7 @@ describe('Raft messages between two nodes', () => {
       [a, b],
       [b, a],
     ] as const) {
-      // Each answer makes room for the next: a pipeline eight deep, as Raft's own.
+      // Each response lets the next message go out, which keeps eight messages in flight, like Raft's own pipelining.
       to.onMessage = () => {
         if (to.received.length <= 192) from.transport.send(to.id, 0, appendOf(from, to));
       };
@@ -154,7 +154,7 @@ describe('a peer that goes and comes', () => {
 
   test('that falls silent without closing is given up and tried again', async () => {
     const hellos: Socket[] = [];
-    // A peer that is behind a cable that was cut: TCP is there, nothing answers.
+    // Simulate a peer behind a cut cable: the TCP connection is open, but nothing responds.
     const silent = new RawServer((socket) => hellos.push(socket));
     open.push(silent);
     const a = await node(1, { limits: { handshakeMs: 50 } });
@@ -193,7 +193,7 @@ describe('a peer that goes and comes', () => {
     expect(contexts(b)).toEqual([2]);
     let answer: Buffer | undefined;
     await until('a call is answered', () => {
-      // The lane of calls may still be at its hello.
+      // The call channel may still be in its handshake.
       call().then(
         (body) => (answer = body),
         () => undefined,
@@ -209,7 +209,7 @@ describe('the bound on what waits for a peer', () => {
   test('drops messages beyond it and says so; memory does not grow', async () => {
     const paused: Socket[] = [];
     const b = await node(2);
-    // Between the two: a pipe that passes the handshake on and then stops.
+    // A proxy between the two nodes forwards the handshake and then stalls.
     const pipe = new RawServer((socket) => {
       const onward = connect(Number(b.address.split(':')[1]), '127.0.0.1');
       onward.on('error', () => undefined);

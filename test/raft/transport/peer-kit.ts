@@ -13,7 +13,7 @@ import {
 
 export const CLUSTER = 'c'.repeat(32);
 
-/** For what comes at once, unless the machine has much else to do. */
+/** A generous timeout for events that happen immediately unless the machine is very busy. */
 export const PATIENCE = 60_000;
 
 /** The n-th node id of a test. */
@@ -34,7 +34,7 @@ export function recordingLog(lines: LogLine[]): EventLog {
   return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
 }
 
-/** Waits for a condition, and fails loudly where it never comes. */
+/** Waits for a condition, and throws if it does not become true in time. */
 export async function until(what: string, condition: () => boolean, withinMs = PATIENCE): Promise<void> {
   const deadline = performance.now() + withinMs;
   while (!condition()) {
@@ -49,7 +49,7 @@ export interface NodeOptions {
   readonly environment?: Partial<TransportEnvironment>;
 }
 
-/** A node as far as the network sees it: a port, a multiplexer, a transport; everything real. */
+/** The network side of a node, with a real port, multiplexer and transport. */
 export class TestNode {
   readonly id: string;
   readonly lines: LogLine[] = [];
@@ -78,7 +78,8 @@ export class TestNode {
     };
     this.transport = new PeerTransport({
       environment,
-      // A process that was paused for seconds still keeps the connections of a test that is not about losing them.
+      // Use long timeouts, so that connections survive a pause of several seconds in tests that are not about losing
+      // them.
       limits: {
         backoffMinMs: 5,
         backoffMaxMs: 40,
@@ -119,13 +120,13 @@ export class TestNode {
   }
 }
 
-/** An address to listen on again later: no connection gets its port meanwhile. */
+/** Returns an address that can be listened on again later, because no outgoing connection will be given its port. */
 export async function lastingAddress(): Promise<string> {
   const [port] = await freePorts(1);
   return `127.0.0.1:${port}`;
 }
 
-/** A server that hands out raw sockets, for a test that plays a peer which does not keep the rules. */
+/** A server that exposes raw sockets, for tests that play a peer that violates the protocol. */
 export class RawServer {
   readonly sockets: Socket[] = [];
   private readonly server: Server;

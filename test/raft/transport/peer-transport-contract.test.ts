@@ -20,7 +20,7 @@ describeTransport('PeerTransport over TCP', async () => {
   b.transport.setAddress(a.id, a.address);
   const connected = (): boolean =>
     a.transport.statistics(b.id)?.connected === true && b.transport.statistics(a.id)?.connected === true;
-  // Messages before that are lost, as they may be.
+  // Messages sent before the connection is up would be lost, which the transport allows.
   await until('the two are connected', connected);
   return {
     a: endOf(a),

@@ -4,19 +4,19 @@ import { BatchChain } from '../../support/batch-chain';
 import { SeededRandom } from '../../support/seeded-random';
 import { nodeId } from './peer-kit';
 
-/** What a node asks of whatever carries its messages and calls: as much of PeerTransport as both kinds have. */
+/** The subset of PeerTransport that both the real and the simulated transport implement. */
 export interface TransportEnd {
   readonly id: string;
-  /** What has arrived, in that order. */
+  /** The received messages, in order of arrival. */
   readonly received: readonly Message[];
   send(message: Message): void;
   call(to: string, method: number, body: Buffer, deadlineMs: number): Promise<Buffer>;
   handle(method: number, handler: CallHandler): void;
-  /** The process is gone at a stroke. */
+  /** Simulates the sudden death of the process. */
   kill(): Promise<void>;
 }
 
-/** Two ends that know each other, and time that passes for both. */
+/** Two ends that know each other's address and share a clock. */
 export interface TransportPair {
   readonly a: TransportEnd;
   readonly b: TransportEnd;
@@ -29,10 +29,12 @@ export interface TransportPair {
 const ECHO = 1;
 const SILENT = 2;
 const LONG = 60_000;
-/** For what never comes. */
+/** A short deadline for calls that are never answered. */
 const SHORT = 500;
 
-/** Everything that a transport has to do for the node, be it TCP or simulated. Call it from a test file with each kind. */
+/**
+ * The contract tests for every transport, whether TCP or simulated. Call this from one test file per implementation.
+ */
 export function describeTransport(name: string, open: () => Promise<TransportPair>): void {
   describe(`${name} keeps the contract of a transport`, () => {
     let pair: TransportPair;
@@ -96,7 +98,7 @@ function describeCalls(pair: () => TransportPair): void {
       const answer = Buffer.from(`answer to ${body.toString()}`);
       return new Promise((resolve) => {
         waiting.push(() => resolve(answer));
-        // The last is answered first.
+        // The calls are answered in reverse order.
         if (waiting.length === 20) waiting.reverse().forEach((go) => go());
       });
     });
@@ -165,7 +167,7 @@ function describeFailures(pair: () => TransportPair): void {
     const { a, b, settled } = pair();
     b.handle(SILENT, () => new Promise(() => undefined));
     b.handle(ECHO, async ({ body }) => body);
-    // Over the connection that this opens, the next call leaves at once.
+    // This call opens the connection, so that the next call is sent immediately.
     await settled(a.call(b.id, ECHO, Buffer.alloc(1), LONG));
     const error = await failure(a.call(b.id, SILENT, Buffer.alloc(1), SHORT));
     expect(error).toMatchObject({ code: 'DEADLINE_EXCEEDED', sent: true, remote: false });

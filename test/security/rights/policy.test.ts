@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { newEnforcer, newModelFromString, StringAdapter } from 'casbin';
 import { MAX_LINES, OWN_MODEL, Policy, PolicyError } from '../../../src/security/rights/policy';
 
-/** As the Go ledger has them. */
+/** The casbin model that the Go ledger uses. */
 const GO_MODEL = `
 [request_definition]
 r = sub, obj, act

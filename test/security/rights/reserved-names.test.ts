@@ -1,4 +1,4 @@
-/** Which accounts a caller without `open` may open by paying them. */
+/** Tests which accounts a caller without the `open` permission may open by paying them. */
 import { Policy } from '../../../src/security/rights/policy';
 
 const PAYER = 'p, a, credit/*, transfer\n';

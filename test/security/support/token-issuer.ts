@@ -31,7 +31,7 @@ export class TokenIssuer {
     writeFileSync(this.keys, JSON.stringify({ keys: [{ ...(await exportJWK(publicKey)), alg: 'ES256' }] }));
   }
 
-  /** @param seconds from now until it expires */
+  /** @param seconds how long from now the token is valid */
   token(subject: string, seconds = 600, claims: JWTPayload = {}): Promise<string> {
     return new SignJWT({ iss: ISSUER, aud: AUDIENCE, sub: subject, ...claims })
       .setProtectedHeader({ alg: 'ES256' })

@@ -48,7 +48,7 @@ export class Caller {
     return response;
   }
 
-  /** Opens a stream. With a request, the caller sends that and nothing else. */
+  /** Opens a stream. If a request is given, it is the only message that the caller sends. */
   stream(method: string, request?: object): StreamUnderTest<any, any> {
     const { path, requestSerialize, responseDeserialize } = METHODS[method];
     const call = this.client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, this.metadata());
@@ -56,7 +56,7 @@ export class Caller {
     return new StreamUnderTest(call);
   }
 
-  /** The status is 0 if the node does not listen. */
+  /** Sends an HTTP request. The status is 0 if the node is not listening. */
   async http(method: string, path: string, body?: object): Promise<{ status: number; text: string }> {
     const headers = this.key === '' ? {} : { authorization: `Bearer ${this.key}` };
     const init = { method, headers, body: body && JSON.stringify(body), signal: AbortSignal.timeout(TIMEOUT_MS) };

@@ -40,7 +40,7 @@ test('an operator who has lost every key gets back in with the commands of the m
   const env = { ...process.env, NODE: process.execPath, DIST: join(ROOT, 'dist/cli') };
   const run = (script: string) => execFileSync('bash', ['-ec', commands + script], { cwd: folder, env, stdio: 'pipe' });
 
-  // The test before may have revoked the key that the manual replaces.
+  // The previous test may have revoked the key that the documented procedure replaces.
   await cluster.as('deputy').call('CreateAccessKey', { name: 'root' });
   run(before!);
   await leader.stop();

@@ -1,6 +1,6 @@
 'use strict';
 
-/** Loaded into a node with `--require`. It puts the fault that PLANTED_FAULT names into the node's code as that is loaded. */
+/** Loaded into a node with `--require`. Injects the fault named by PLANTED_FAULT into the node's code at load time. */
 const Module = require('node:module');
 
 /** @type {Record<string, [RegExp, string]>} */

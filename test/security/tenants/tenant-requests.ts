@@ -1,11 +1,14 @@
-/** Draws what tenants send: honest transfers between their own accounts, and attempts on those of the other tenant. */
+/**
+ * Generates random tenant requests: legitimate transfers between a tenant's own accounts, and attacks on the other
+ * tenant's.
+ */
 import { encodePackedRows } from '../../support/record-bytes';
 import { type SeededRandom } from '../../support/seeded-random';
 import { type Tenant, TENANTS } from './tenant-cluster';
 
 const [PENDING, POST, VOID] = [1, 2, 3];
 
-/** The policy lends a tenant's shops to the other tenant from time to time, but never its vaults. */
+/** The policy occasionally gives the other tenant access to a tenant's shops, but never to its vaults. */
 export const shopsOf = (tenant: Tenant): string[] => [1, 2, 3].map((n) => `${tenant}:shop-${n}`);
 /** The other tenant never sends these names, so it must never receive them. */
 export const vaultsOf = (tenant: Tenant): string[] => [1, 2].map((n) => `${tenant}:vault-${n}`);
@@ -32,7 +35,7 @@ export class TenantRequests {
     return `00000000-0000-4000-8000-${String(++this.count).padStart(12, '0')}`;
   }
 
-  /** Mostly a recent id, which a paused node has not seen. */
+  /** Returns a used id, usually a recent one that a paused node has not seen. */
   oldId(): string {
     return this.pick(this.random.chance(0.7) ? this.ids.slice(-8) : this.ids);
   }
@@ -73,7 +76,7 @@ export class TenantRequests {
     return encodePackedRows(rows);
   }
 
-  /** A payment from a shop of the other tenant, which is permitted only while that is lent. */
+  /** A payment from a shop of the other tenant. It is permitted only while the policy gives access to that shop. */
   borrowing(tenant: Tenant): any {
     const debit = this.pick(shopsOf(otherThan(tenant)));
     return { id: this.newId(), debit_account: debit, credit_account: this.pick(shopsOf(tenant)), amount: '0.01' };

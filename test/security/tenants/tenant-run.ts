@@ -1,6 +1,6 @@
 /**
- * Two tenants take turns at attacking each other, through the leader, a member that lags and a member that is joining, while
- * the policy changes. The checks use only balances and the bytes of responses, and nothing of the authorization code.
+ * Two tenants alternately attack each other through the leader, a lagging member and a joining member, while the policy
+ * changes. The checks use only balances and the bytes of responses, and none of the authorization code.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type NodeProcess } from '../../../src/bench/node-process';
@@ -62,7 +62,7 @@ class TenantRun {
     if (round % 50 === 0) await this.join(tenant);
     const callers = [cluster.as(tenant), cluster.as(tenant, this.follower)];
 
-    // The tenant opens streams while the victim's shops are lent to it.
+    // The tenant opens streams while it has access to the victim's shops.
     await cluster.setPolicy(linesFor(tenant, `${victim}:shop-*`));
     await cluster.as('root', this.follower).must('GetPolicy');
     const streams = callers.map((caller) => caller.stream('SubmitBatches'));
@@ -92,7 +92,7 @@ class TenantRun {
       ...Array.from({ length: CALLS_PER_NODE }, () => this.attack(tenant, caller, streams[i])),
       ...proved.map((id) => this.prove(caller, id)),
     ]);
-    // The requests are waiting in the follower's sockets once the leader has answered its own.
+    // Once the leader has answered the attack sent to it, the other requests are waiting in the follower's sockets.
     await attacks[0];
     this.follower.resume();
     this.checkResponses(await Promise.all(attacks), victim, isLent);
@@ -102,7 +102,8 @@ class TenantRun {
   }
 
   /**
-   * The victim trades with itself. With `beside`, root sends transfers of both tenants in one call, so that they share a batch.
+   * Makes transfers between the victim's own accounts. With `beside`, root sends transfers of both tenants in one call,
+   * so that they share a batch.
    * @returns the ids of the transfers of `beside`
    */
   private async trade(victim: Tenant, beside?: Tenant): Promise<string[]> {
@@ -113,7 +114,10 @@ class TenantRun {
     return others.map(({ id }) => id);
   }
 
-  /** Asks a new member from its first moment on, until it refuses callers without credentials as the leader does. */
+  /**
+   * Sends requests to a new member from the moment it starts, until it refuses callers without credentials as the
+   * leader does.
+   */
   private async join(tenant: Tenant): Promise<void> {
     const { cluster } = this;
     await this.follower?.kill9();
@@ -183,7 +187,7 @@ class TenantRun {
     }
   }
 
-  /** Waits for transfers between partitions, whose debits are posted after their response. */
+  /** Waits for cross-partition transfers, whose debits are posted after their response. */
   private async debits(accounts: readonly string[]): Promise<Map<string, string>> {
     const { root, leader } = this.cluster;
     await leader.until('transfers between partitions to end', START_TIMEOUT_MS, async () => {

@@ -1,4 +1,4 @@
-/** No tenant moves or sees what is not its own, whatever it sends and whichever node it asks. */
+/** No tenant can move or see another tenant's money, whatever it sends and whichever node it asks. */
 import { testSeed } from '../../support/test-seed';
 import { runTenants, Violation } from './tenant-run';
 

@@ -2,10 +2,11 @@ import { played } from './script';
 import { translated } from './etcd-words';
 
 /**
- * The scenario of etcd's `testdata/async_storage_writes_append_aba_race.txt` (github.com/etcd-io/raft), told anew in the words of its
- * `rafttest`: storage is asynchronous, and a follower hands out three writes of entry 2, of three leaders, before the first is
- * durable. In between it hears the newest term alone, which is a write without entries. No acknowledgement may count but that of
- * the entry which is there. What differs from etcd's script are the rounds of pre-votes, and that nodes start with an empty log.
+ * A rewrite of etcd's scenario `testdata/async_storage_writes_append_aba_race.txt` (github.com/etcd-io/raft), in the
+ * command language of its `rafttest`. Storage is asynchronous, and a follower starts three writes of entry 2, from
+ * three different leaders, before the first is durable. In between, it learns of the newest term alone, which causes a
+ * write without entries. Only the acknowledgement for the entry that is currently in the log may count. Unlike in
+ * etcd's script, there are pre-vote rounds, and nodes start with an empty log.
  */
 const SCRIPT = `
 add-nodes 7 voters=(1,2,3,4,5,6,7) async-storage-writes=true prevote=true checkquorum=true
@@ -73,7 +74,7 @@ stabilize 1 4 5 6 7
 raft-state
 `;
 
-/** What came of each line that is this command. */
+/** Returns the output of each script line that runs this command. */
 function answersTo(command: string, text: string): string[][] {
   return text.split('\n').flatMap((line, at, lines) => {
     if (line !== command) return [];

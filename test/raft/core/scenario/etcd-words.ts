@@ -1,6 +1,6 @@
 /**
- * The words of the interaction tests of etcd's raft (github.com/etcd-io/raft, `rafttest` and `testdata`), each with the line
- * of ours that does the same. A script in their words so drives this core.
+ * Translates the commands of etcd's Raft interaction tests (github.com/etcd-io/raft, `rafttest` and `testdata`) into
+ * our scenario commands, so that a script in etcd's language can drive this core.
  */
 
 interface Line {
@@ -10,17 +10,20 @@ interface Line {
 
 type Translation = (line: Line) => string[];
 
-/** The same word with the same meaning; where several nodes are named, one after the other. */
+/**
+ * Translates a command that has the same name and meaning here. If it names several nodes, it runs for each in turn.
+ */
 function each(word: string): Translation {
   return ({ nodes }) => nodes.map((node) => `${word} ${node}`);
 }
 
-/** What a node takes its time for, in ticks. */
+/** The election timeout, in ticks. */
 const ELECTION_TICKS = 10;
 
 const WORDS: Readonly<Record<string, Translation>> = {
   'add-nodes': ({ nodes, named }) => [`add-nodes ${nodes[0]} voters=(${spaced(named.get('voters'))})`],
-  // Storage is asynchronous here, and pre-vote and check-quorum are on, whatever a script says; time passes by ticks only.
+  // Whatever a script says, storage is asynchronous here, pre-vote and check-quorum are on, and time only passes by
+  // ticks.
   'log-level': () => [],
   'set-randomized-election-timeout': () => [],
   campaign: each('campaign'),
@@ -43,7 +46,7 @@ function spaced(list: string | undefined): string {
   return (list ?? '').replace(/[()]/g, '').replaceAll(',', ' ');
 }
 
-/** @throws where a word has no counterpart here */
+/** @throws if a command has no counterpart here */
 export function translated(script: string): string {
   const lines = script.split('\n').flatMap((line) => {
     if (line.trim() === '' || line.startsWith('#')) return [line];

@@ -13,27 +13,27 @@ import {
 } from '../../../../src/raft/core';
 import { id, MemoryLog, sealForTest } from '../memory-log';
 
-/** What one Ready gave to storage: done when the script says so, in order. */
+/** The writes of one Ready. They complete in order, when the script says so. */
 interface Write {
   readonly ready: Ready;
   readonly ack: StorageAck | undefined;
 }
 
-/** What survives a crash. */
+/** The state that survives a crash. */
 interface Disk {
   hardState: HardState;
   snapshot: SnapshotMeta;
   log: MemoryLog;
 }
 
-/** One node whose every step (ready, storage, state machine, network) the script takes by itself. */
+/** A node whose every step (Ready, storage, state machine, network) is triggered explicitly by the script. */
 export class ScenarioNode {
   core!: RaftCore;
   log!: MemoryLog;
   isUp = true;
-  /** Handed out and not written yet. */
+  /** Writes that have been started but are not durable yet. */
   readonly writes: Write[] = [];
-  /** Handed out and not applied yet: ends of ranges. */
+  /** The last indexes of committed ranges that have not been applied yet. */
   readonly applying: number[] = [];
   /** Peers that wait for a snapshot, or for entries that are not in memory. */
   readonly snapshotsFor: NodeId[] = [];
@@ -63,7 +63,7 @@ export class ScenarioNode {
     return id(this.number);
   }
 
-  /** Power is lost: what was not written is gone, and so is everything in memory. */
+  /** Simulates a power loss, which discards unfinished writes and everything in memory. */
   crash(): void {
     this.isUp = false;
     for (const list of [this.writes, this.applying, this.snapshotsFor, this.loads]) list.length = 0;
@@ -84,7 +84,8 @@ export class ScenarioNode {
       ),
       electionTicks: [10, 20],
       heartbeatTicks: 3,
-      // Each node waits longer than the one before: nobody campaigns unless the script lets it.
+      // Each node has a longer election timeout than the previous one, so that the script controls which node
+      // campaigns.
       random: { next: () => this.number / 10 },
       maxInflightMessages: 8,
       maxInflightBytes: 1 << 20,
@@ -95,7 +96,7 @@ export class ScenarioNode {
     });
   }
 
-  /** One Ready: what is due at once is done, and what storage and the state machine have to do waits. */
+  /** Takes one Ready. Executes its immediate work, and queues the work for storage and the state machine. */
   takeReady(send: (message: Message) => void): Ready | undefined {
     const ready = this.core.ready();
     if (!ready) return undefined;
@@ -111,7 +112,7 @@ export class ScenarioNode {
     return ready;
   }
 
-  /** The oldest write becomes durable; then what waited for it happens. False where there is none. */
+  /** Makes the oldest write durable, then runs the work that waited for it. Returns false if there is no write. */
   writeOne(send: (message: Message) => void): boolean {
     const write = this.writes.shift();
     if (!write) return false;
@@ -138,7 +139,7 @@ export class ScenarioNode {
     return true;
   }
 
-  /** Takes a snapshot of what is applied, and drops the log under it. */
+  /** Takes a snapshot of the applied state, and drops the log that it covers. */
   compact(): SnapshotMeta {
     const index = this.appliedTo;
     const term = this.log.termAt(index);
@@ -149,7 +150,7 @@ export class ScenarioNode {
     return this.disk.snapshot;
   }
 
-  /** Entries under this one are not in memory any more: a peer that needs them waits for a load. */
+  /** Evicts the entries below this index from memory, so that a peer that needs them has to wait for a load. */
   forgetUnder(index: number): void {
     this.log.inMemoryFrom = index;
   }
@@ -171,7 +172,7 @@ export class ScenarioNode {
 /** Nodes and the messages between them, which move only when the script says so. */
 export class ScenarioCluster {
   readonly nodes = new Map<NodeId, ScenarioNode>();
-  /** On their way, oldest first. */
+  /** Messages in flight, oldest first. */
   network: Message[] = [];
 
   add(
@@ -195,7 +196,7 @@ export class ScenarioCluster {
     this.network.push(message);
   };
 
-  /** Takes the messages out of the network that `which` is true for, in order. */
+  /** Removes the messages that match `which` from the network, and returns them in order. */
   take(which: (message: Message) => boolean): Message[] {
     const taken = this.network.filter(which);
     this.network = this.network.filter((message) => !which(message));

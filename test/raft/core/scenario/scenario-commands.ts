@@ -11,7 +11,7 @@ import {
   stateText,
 } from './scenario-text';
 
-/** The words of one line of a script: plain ones, and `name=value` or `name=(value value)`. */
+/** The arguments in one line of a script: positional ones, and `name=value` or `name=(value value)`. */
 export interface Words {
   readonly plain: readonly string[];
   readonly named: ReadonlyMap<string, string>;
@@ -22,20 +22,22 @@ type Command = (cluster: ScenarioCluster, words: Words) => string[];
 const ROUNDS = 100;
 
 /**
- * What a script can say. Nothing moves by itself: a script says when each `Ready` is taken, each write becomes durable and
- * each message arrives. No vote is denied any more after 10 ticks without a leader; node n campaigns after 10 + n.
+ * The commands of a script. Nothing happens automatically: the script says when each `Ready` is taken, each write
+ * becomes durable and each message arrives. A node stops denying votes after 10 ticks without a leader, and node n
+ * campaigns after 10 + n ticks.
  * ```
- * add-nodes 3 voters=(1 2 3) learners=(4) max-inflight=2 max-bytes=1   nodes that are not named know no configuration
- * campaign 1 · tick 1 5 · tick-heartbeat 1 · tick-election 1           time
+ * add-nodes 3 voters=(1 2 3) learners=(4) max-inflight=2 max-bytes=1   unlisted nodes start without a configuration
+ * campaign 1 · tick 1 5 · tick-heartbeat 1 · tick-election 1           advance time
  * propose 1 x · read-index 2 7 · transfer-leadership 1 to=2 · report-unreachable 1 peer=3
- * propose-conf-change 1 add-learner=4                                  or promote=4, remove=4, replace=3 by=4, voters=(1 4 5)
+ * propose-conf-change 1 add-learner=4                                  or promote=4, remove=4, replace=3 by=4,
+ *                                                                      voters=(1 4 5)
  * process-ready 1 · process-append 1 · process-apply 1                 one Ready, one write, one range of entries
- * deliver-msgs 2 3 · drop to=3 · duplicate type=append                 messages, by from=, to= or type=
- * stabilize 1 2 log=none                                               all of that, until nothing is left to do
+ * deliver-msgs 2 3 · drop to=3 · duplicate type=append                 select messages by from=, to= or type=
+ * stabilize 1 2 log=none                                               process and deliver until no work is left
  * send-snapshot 1 · report-snapshot 1 peer=3 ok=no · load 1 · send-append 1 to=7 after=1
- * compact 1 · forget-under 1 4                                         a snapshot, and no log under it
- * crash 1 · restart 1                                                  a loss of power
- * network · raft-log 1 · raft-state · status 1 · config 1 · applied 1  to look
+ * compact 1 · forget-under 1 4                                         snapshot and trim; evict entries from memory
+ * crash 1 · restart 1                                                  simulate a power loss
+ * network · raft-log 1 · raft-state · status 1 · config 1 · applied 1  print the state
  * ```
  */
 export const COMMANDS: Readonly<Record<string, Command>> = {
@@ -108,7 +110,10 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     return again.map((message) => `twice: ${messageText(message)}`);
   },
   network: (cluster) => cluster.network.map(messageText),
-  /** What a leader may send at any time: all that it has behind an index, whatever it knows of the receiver. */
+  /**
+   * Sends all of a leader's entries after an index. A leader may do that at any time, whatever it knows about the
+   * receiver.
+   */
   'send-append': (cluster, words) => {
     const { id: from, core, log } = nodeOf(cluster, words);
     const [to, prevIndex] = [id(Number(words.named.get('to'))), Number(words.named.get('after'))];
@@ -158,7 +163,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   stabilize,
 };
 
-/** Goes on until nothing is left to do: by the nodes that are named, or by all. */
+/** Runs the named nodes, or all nodes, until no work is left. */
 function stabilize(cluster: ScenarioCluster, { plain, named }: Words): string[] {
   const chosen = plain.length > 0 ? plain.map(Number) : [...cluster.nodes.values()].map(({ number }) => number);
   const quiet = named.get('log') === 'none';

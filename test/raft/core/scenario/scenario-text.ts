@@ -1,7 +1,7 @@
 import type { Configuration, CoreStatus, Entry, Message, NodeId, Ready } from '../../../../src/raft/core';
 import { EntryKind } from '../../../../src/raft/core';
 
-/** What is printed: everything that a reader of a scenario wants to see, in the same words everywhere. */
+/** Formats the output of scenarios, with the same wording everywhere. */
 
 export function nodeText(node: NodeId): string {
   return node === '' ? '-' : String(Number.parseInt(node, 16));
@@ -53,7 +53,7 @@ function bodyText(m: Message): string {
   }
 }
 
-/** One line for each thing that there is to do. */
+/** Formats a Ready with one line per work item. */
 export function readyText(ready: Ready): string[] {
   const { softState, hardState, truncateFrom, entries, committed, installSnapshot, ack } = ready;
   return [

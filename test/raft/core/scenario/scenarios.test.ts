@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { played } from './script';
 
 /**
- * Scenarios as text, in the manner of the interaction tests of etcd's raft: what the script says, and behind each line what
- * came of it. `SCENARIOS=rewrite npx jest test/raft/core/scenario` writes what comes of them now; look at the difference.
+ * Text-based scenarios, in the style of etcd's Raft interaction tests: each command of a script is followed by its
+ * expected output. `SCENARIOS=rewrite npx jest test/raft/core/scenario` regenerates the output; review the diff
+ * afterwards.
  */
 const FOLDER = join(__dirname, 'scripts');
 const REWRITE = process.env['SCENARIOS'] === 'rewrite';

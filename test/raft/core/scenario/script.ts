@@ -2,7 +2,7 @@ import { COMMANDS, type Words } from './scenario-commands';
 import { ScenarioCluster } from './scenario-cluster';
 
 const WORD = /([a-z-]+)=\(([^)]*)\)|([a-z-]+)=(\S+)|(\S+)/g;
-/** What the last run printed stands behind this, one line for one line. */
+/** The prefix of each line of recorded output in a script. */
 const OUTPUT = '  | ';
 
 function wordsOf(line: string): { readonly name: string; readonly words: Words } {
@@ -16,7 +16,10 @@ function wordsOf(line: string): { readonly name: string; readonly words: Words }
   return { name: plain.shift() ?? '', words: { plain, named } };
 }
 
-/** The script with what comes of each of its commands; what it had there before is left out. Throws at a fault of the script. */
+/**
+ * Runs the script and returns it with each command's output in place of the recorded output. Throws if the script is
+ * invalid.
+ */
 export function played(text: string): string {
   const cluster = new ScenarioCluster();
   const lines: string[] = [];
