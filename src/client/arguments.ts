@@ -1,6 +1,6 @@
 /**
- * The shapes of the client's arguments. They make sure that nothing the caller wrote is ignored or changed. What is valid beyond
- * that, the ledger decides.
+ * Validators for the client's arguments. They only ensure that nothing the caller passed is silently ignored or
+ * altered. All other validation is left to the ledger.
  */
 import { types } from 'node:util';
 import { isTimeNumber } from '../ledger/commands/time-numbers';
@@ -42,11 +42,14 @@ import { type ListWebhooksOptions, type RotateSecretOptions, type WebhookOptions
 const MAX_U64 = 0xffff_ffff_ffff_ffffn;
 const MAX_U128 = 1n << 128n;
 const MAX_U32 = 0xffff_ffff;
-/** Limits of one transfer in a batch, far above what the ledger accepts. It refuses what is between with a result. */
+/**
+ * Size limits that keep one transfer from overflowing a batch. They are far above the ledger's own limits (1,024 bytes
+ * of metadata), so a value between the two limits is sent, and the ledger refuses it with a result code.
+ */
 const LONGEST_TEXT = 1_000;
 const LONGEST_METADATA = 4_096;
 
-/** An unpaired surrogate has no UTF-8, so the server would receive a different text. */
+/** Rejects strings with an unpaired surrogate. It has no UTF-8 encoding, so the server would receive different text. */
 function isText(value: unknown): value is string {
   return typeof value === 'string' && (value as WellFormedText).isWellFormed();
 }
@@ -55,14 +58,17 @@ function isText(value: unknown): value is string {
 type WellFormedText = string & { isWellFormed(): boolean };
 
 export const text = plain<string>('well-formed text', isText);
-/** An id. An empty one usually comes from a failed look-up, and must not count as missing. */
+/**
+ * A non-empty id or name. An empty string usually comes from a failed lookup, so it must not be treated as an omitted
+ * field.
+ */
 export const name = plain<string>('well-formed, non-empty text', (value) => value !== '' && isText(value));
 export const names = listOf(text);
 const amount = plain<string>(
   'text, such as "0.50" (a number may have lost digits)',
   (value) => value !== '' && isText(value) && value.length <= LONGEST_TEXT,
 );
-/** In what the client returns, empty text stands for none. */
+/** An amount or the empty string, which means "no amount" in objects that the client returns. */
 const amountOrNone: Shape<string> = (value) => (value === '' ? undefined : amount(value));
 const limit = plain<string | null>(
   'text, such as "0.50", or null for no limit',
@@ -78,7 +84,7 @@ const shortName = plain<string>(
 );
 const flag = plain<boolean>('true or false', (value) => typeof value === 'boolean');
 const bytes = plain<Uint8Array>(
-  `bytes, at most ${LONGEST_METADATA}; of a text Buffer.from(text) has them`,
+  'a Buffer of at most 1,024 bytes (for text, use Buffer.from(text))',
   (value) => types.isUint8Array(value) && value.length <= LONGEST_METADATA,
 );
 const uint32 = plain<number>(
@@ -86,9 +92,12 @@ const uint32 = plain<number>(
   (value) => Number.isInteger(value) && (value as number) >= 0 && (value as number) <= MAX_U32,
 );
 const uint64 = plain<UInt64>('a whole number from 0 to 2^64 - 1 (beyond 2^53 as a bigint)', isUInt64);
-/** Offsets and times have the type number, but a bigint is just as exact. */
+/** Offsets and times are declared as numbers, but a bigint is accepted too because it is just as exact. */
 const wholeNumber = uint64 as unknown as Shape<number>;
-/** Microseconds. Seconds or milliseconds, such as `Date.now()`, would mean a time in January 1970. */
+/**
+ * A time in microseconds. Values that look like seconds or milliseconds, such as `Date.now()`, are rejected because
+ * they would fall in January 1970.
+ */
 const time: Shape<number> = (value) => {
   if (!isUInt64(value) || isTimeNumber(Number(value))) return wholeNumber(value);
   const advice = 'multiply seconds by 1,000,000, and milliseconds such as Date.now() by 1,000';
@@ -96,7 +105,7 @@ const time: Shape<number> = (value) => {
   return { path: '', says: `must be in microseconds since the Unix epoch; ${what}` };
 };
 export const offset = plain<number>(
-  'a whole number from 0 on',
+  'a whole number, 0 or greater',
   (value) => Number.isSafeInteger(value) && (value as number) >= 0,
 );
 
@@ -108,7 +117,10 @@ function isUInt64(value: unknown): boolean {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-/** Names of a transfer's fields in other services, and fields that belong to other methods. */
+/**
+ * Hints for unknown fields. Maps a name that other payment APIs use to the equivalent field here, or gives advice if
+ * the field belongs to another method.
+ */
 const ELSEWHERE = {
   idempotencykey: 'id',
   requestid: 'id',
@@ -119,8 +131,8 @@ const ELSEWHERE = {
   payee: 'creditAccount',
   currency: 'ledger',
   expiresin: 'timeoutMs',
-  pending: "For a transfer that holds, call hold() or say kind: 'pending'.",
-  dryrun: 'To try it without doing it, call dryRun().',
+  pending: "To place a hold, call hold() or set kind: 'pending'.",
+  dryrun: 'To test it without applying it, call dryRun().',
 };
 
 const TRANSFER_FIELDS: Fields<TransferInput> = {
@@ -212,7 +224,7 @@ export const accounts = listOf(
 
 export const accountChanges = listOf(
   objectOf<AccountChange>(
-    'a change of an account',
+    'an account change',
     { account: text, handle: uint64, minBalance: limit, maxBalance: limit, closed: flag },
     { elsewhere: { name: 'account' }, isReturned: isFieldOfReturnedAccount },
   ),
@@ -262,7 +274,10 @@ const pointInTime = objectOf<{ readonly offset?: number; readonly time?: number;
   { oneOf: ['offset', 'time'], isReturned: isFieldBesideOffset },
 ) as unknown as Shape<PointInTime>;
 
-/** Programs may use one object of options for all calls. So writes accept a consistency, too, which has no effect on them. */
+/**
+ * Options that every call accepts. Writes accept and ignore `consistency`, so that a program can pass one options
+ * object to all calls.
+ */
 const ANY_CALL: Fields<ReadOptions> = { timeoutMs: milliseconds, signal, consistency };
 const OPTIONS = 'the options';
 const ELSEWHERE_IN_OPTIONS = { elsewhere: { timeout: 'timeoutMs', deadline: 'timeoutMs' } };
@@ -328,7 +343,7 @@ export const listTransfersOptions = optionsOf<ListTransfersOptions>({
   pageToken: text,
 });
 
-const recordFilter = objectOf<RecordFilter>('a filter of records', {
+const recordFilter = objectOf<RecordFilter>('a record filter', {
   types: listOf(uint32),
   commands: names,
   ledgers: names,
@@ -392,9 +407,11 @@ export const clientOptions = objectOf<ClientOptions>(
 );
 
 export const statement = plain<string>('text', (given) => typeof given === 'string');
-export const rows = plain<Uint8Array>('the bytes of packTransfers()', types.isUint8Array);
+export const rows = plain<Uint8Array>('the bytes returned by packTransfers()', types.isUint8Array);
 
-/** Why the client would refuse to send this transfer; undefined if it would send it. */
+/**
+ * Returns the reason why the client would reject this transfer without sending it, or undefined if it would send it.
+ */
 export function whyUnsendable(input: TransferInput & { readonly id: string }): string | undefined {
   return misfitText(transfer, input, 'transfer');
 }

@@ -1,4 +1,4 @@
-/** Balances now and after each change: ledger.v1.Ledger.WatchBalances. */
+/** Streams the current balances and every later change, using ledger.v1.Ledger.WatchBalances. */
 import { clientDefinition } from '../proto/load';
 import { followed, type FollowOptions } from './followed-stream';
 import { type SeenPosition } from './seen-position';
@@ -7,7 +7,10 @@ import { type BalanceChanges, type BalanceView, type WatchOptions } from './type
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 
-/** If a server is lost, continues at another one, with a state at least as new, and only yields what has changed. */
+/**
+ * Yields only balances that have changed. If the connection is lost, resumes on another server from a state that is at
+ * least as recent.
+ */
 export function balanceStream(
   names: readonly string[],
   follow: FollowOptions,

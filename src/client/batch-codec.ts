@@ -1,6 +1,7 @@
 /**
- * Encodes SubmitBatchRequest and decodes SubmitBatchResponse of proto/ledger/v1/ledger.proto by hand. They carry thousands of
- * transfers, and with an object for each, this would take longer than the ledger's own work.
+ * Hand-written encoder for SubmitBatchRequest and decoder for SubmitBatchResponse (proto/ledger/v1/ledger.proto). These
+ * messages carry thousands of transfers, and allocating an object for each would take longer than the ledger needs to
+ * apply them.
  */
 import { ProtobufFormatError, ProtobufReader } from './protobuf-reader';
 import { ProtobufWriter } from './protobuf-writer';
@@ -9,7 +10,7 @@ import { u128FromBytes } from '../ledger/commands/amounts';
 import { TransferKind } from '../proto/ledger-v1';
 import { type RowAmount, type RowNote, type TransferInput, type TransferKindName } from './types';
 
-/** `TransferKind` of the published proto. */
+/** Maps each kind to its `TransferKind` value in the published proto. */
 export const KIND_NUMBERS: Readonly<Record<TransferKindName, number>> = {
   plain: TransferKind.PLAIN,
   pending: TransferKind.PENDING,
@@ -17,7 +18,7 @@ export const KIND_NUMBERS: Readonly<Record<TransferKindName, number>> = {
   void: TransferKind.VOID,
 };
 
-/** Result of one item of a batch of messages. */
+/** Result of one transfer in a batch of protobuf messages (as opposed to packed rows). */
 interface BatchItem {
   result: string;
   message: string;
@@ -29,11 +30,11 @@ interface BatchItem {
 }
 
 export interface BatchFailure {
-  /** Number of the canonical gRPC code. */
+  /** Numeric gRPC status code. */
   readonly code: number;
   readonly reason: string;
   readonly message: string;
-  /** 0 if waiting doesn't help. */
+  /** Suggested delay before a retry, or 0 if waiting does not help. */
   readonly retryAfterMs: number;
 }
 
@@ -51,7 +52,7 @@ export interface BatchAnswer {
   error: BatchFailure | undefined;
 }
 
-/** A SubmitBatchRequest of packed rows. */
+/** Encodes a SubmitBatchRequest that contains packed rows. */
 export function encodeRowsBatch(sequence: number, rows: Uint8Array): Buffer {
   const writer = new ProtobufWriter(rows.length + 32);
   writer.uintField(1, sequence);
@@ -59,13 +60,13 @@ export function encodeRowsBatch(sequence: number, rows: Uint8Array): Buffer {
   return writer.view();
 }
 
-/** Starts a SubmitBatchRequest of messages; `appendTransfer` adds to it. */
+/** Starts a SubmitBatchRequest that contains transfer messages. Add them with `appendTransfer`. */
 export function beginTransferBatch(writer: ProtobufWriter, sequence: number): void {
   writer.rewind();
   writer.uintField(1, sequence);
 }
 
-/** Adds one transfer, whose fields have been checked (`arguments.ts`). */
+/** Appends one transfer. Its fields must already have been validated (see `arguments.ts`). */
 export function appendTransfer(writer: ProtobufWriter, id: string, transfer: TransferInput): void {
   const start = writer.beginMessage(3);
   writer.textField(1, id);
@@ -78,7 +79,7 @@ export function appendTransfer(writer: ProtobufWriter, id: string, transfer: Tra
   if (transfer.metadata) writer.bytesField(8, transfer.metadata);
   writer.uintField(9, transfer.debitHandle ?? 0);
   writer.uintField(10, transfer.creditHandle ?? 0);
-  // Most transfers have none of these fields.
+  // Most transfers have none of the following fields.
   if (transfer.kind) writer.uintField(11, KIND_NUMBERS[transfer.kind]);
   writer.textField(12, transfer.pendingId ?? '');
   writer.uintField(13, transfer.timeoutMs ?? 0);
@@ -89,7 +90,9 @@ export function appendTransfer(writer: ProtobufWriter, id: string, transfer: Tra
   writer.endMessage(start);
 }
 
-/** Names the trace of a caller. Fields may come in any order. */
+/**
+ * Appends a caller's trace context. It can be added between transfers, because protobuf fields may come in any order.
+ */
 export function appendTraceparent(writer: ProtobufWriter, traceparent: string): void {
   writer.textField(4, traceparent);
 }

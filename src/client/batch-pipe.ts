@@ -1,8 +1,8 @@
 /**
- * Sends batches to the leader, several at once on one stream. If the stream breaks, the leader changes or the cluster can't answer
- * for a while, it sends them again. The ids in a batch make that safe.
+ * Pipelines batches to the leader over one stream. A batch is retried if the stream breaks, the leader changes or the
+ * cluster is temporarily unavailable. Retries are safe because every transfer has an id.
  *
- * Batches are sent in order, but later ones may overtake one that is repeated.
+ * Batches are sent in order, but later batches may overtake one that is being retried.
  */
 import { status } from '@grpc/grpc-js';
 import { type BatchAnswer, type BatchFailure } from './batch-codec';
@@ -22,22 +22,22 @@ import {
   unknownOutcome,
 } from './errors';
 
-/** Milliseconds between checks for deadlines and silent streams. */
+/** Interval between checks for expired deadlines and unresponsive streams. */
 const SWEEP = 50;
-/** Milliseconds without an answer after which the client asks who leads. */
+/** If a batch has had no response for this long, the client checks whether the leader has changed. */
 const SILENCE = 1_500;
-/** Milliseconds before a batch is sent again: doubled with each failure, with random jitter of up to half. */
+/** Backoff before a batch is retried. It doubles with each failure, and random jitter shortens it by up to half. */
 const SHORTEST_PAUSE = 20;
 const LONGEST_PAUSE = 500;
-/** Maximum pause that a server can ask for, in milliseconds, since other batches wait for it too. */
+/** Upper limit on a retry delay that a server requests, because the delay also holds up other batches. */
 const LONGEST_WAIT = 2_000;
 
 export interface Batch {
-  /** Unique in this client, and repeated in the answer. */
+  /** Identifies the batch within this client. The server echoes it in the response. */
   readonly sequence: number;
   /** The encoded SubmitBatchRequest. */
   readonly bytes: Buffer;
-  /** On the clock of `BatchPipeOptions.now`. */
+  /** Deadline on the clock of `BatchPipeOptions.now`. */
   readonly deadline: number;
   readonly timeoutMs: number;
   settle(answer: BatchAnswer): void;
@@ -48,25 +48,25 @@ interface BatchPipeOptions {
   readonly directory: Directory;
   readonly maxInFlight: number;
   readonly now: () => number;
-  /** A number in [0, 1). */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly timers: Timers;
-  /** Called when there is room for another batch. */
+  /** Called when there is capacity for another batch. */
   readonly onRoom: () => void;
 }
 
 interface UnderWay {
   readonly batch: Batch;
-  /** The stream that it was last sent on; undefined while it waits. */
+  /** The stream that the batch was last sent on, or undefined while the batch is waiting to be sent. */
   stream: BatchStream | undefined;
   sentAt: number;
-  /** An attempt without an answer may have succeeded. */
+  /** True if an earlier attempt may have succeeded although it got no response. */
   unknown: boolean;
   last: LedgerError | undefined;
 }
 
 export class BatchPipe {
-  /** By sequence, in the order of sending. */
+  /** Batches in flight, keyed by sequence number, in the order in which they were sent. */
   private readonly underWay = new Map<number, UnderWay>();
   private stream: BatchStream | undefined;
   private stopSweeping: (() => void) | undefined;
@@ -85,7 +85,7 @@ export class BatchPipe {
 
   send(batch: Batch): void {
     if (this.room <= 0)
-      throw new Error('A batch was sent although as many as allowed are in flight; ask for room first.');
+      throw new Error('Too many batches are in flight. Check for free capacity before sending.');
     const one: UnderWay = { batch, stream: undefined, sentAt: 0, unknown: false, last: undefined };
     this.underWay.set(batch.sequence, one);
     this.stopSweeping ??= this.options.timers.every(SWEEP, () => this.sweep());
@@ -93,7 +93,10 @@ export class BatchPipe {
     this.transmit(one);
   }
 
-  /** Sends further batches to the current leader. Those in flight are answered by the old one. */
+  /**
+   * Switches to the current leader for future batches. Batches already in flight still get their responses from the old
+   * leader.
+   */
   followLeader(): void {
     const leader = this.options.directory.leader();
     if (!this.stream || !leader || this.stream.connection === leader) return;
@@ -107,7 +110,7 @@ export class BatchPipe {
     return new Promise((resolve) => this.drained.push(resolve));
   }
 
-  /** Resolves when there is room for another batch. */
+  /** Resolves when there is capacity for another batch. */
   untilRoom(): Promise<void> {
     if (this.room > 0) return Promise.resolve();
     return new Promise((resolve) => this.freed.push(resolve));
@@ -141,7 +144,7 @@ export class BatchPipe {
 
   private answered(answer: BatchAnswer): void {
     const one = this.underWay.get(answer.sequence);
-    // Already settled: a batch that was sent twice is answered twice.
+    // The batch is already settled. This happens when it was sent twice and both attempts get a response.
     if (!one) return;
     if (answer.error) {
       this.refused(one, errorOf(answer.error, one.stream?.connection.address));
@@ -153,7 +156,7 @@ export class BatchPipe {
     one.batch.settle(answer);
   }
 
-  /** The whole batch failed. */
+  /** Handles an error that applies to the whole batch: schedules a retry, or fails the batch if a retry cannot help. */
   private refused(one: UnderWay, error: LedgerError): void {
     one.last = error;
     one.unknown ||= mayHaveHappened(error);
@@ -188,9 +191,9 @@ export class BatchPipe {
     this.options.timers.after(pause, () => void this.recover());
   }
 
-  /** Finds the leader, and sends the waiting batches in order. */
+  /** Finds the current leader and resends the waiting batches in order. */
   private async recover(): Promise<void> {
-    // If no server can be reached, sending the batches fails.
+    // A failed refresh can be ignored: if no server is reachable, sending the batches fails and reports that.
     await this.options.directory.refresh().catch(() => undefined);
     this.recovering = false;
     this.followLeader();
@@ -214,7 +217,10 @@ export class BatchPipe {
     }
   }
 
-  /** A leader that is paused or cut off from the others stays connected, but is silent. The others know whether it still leads. */
+  /**
+   * Abandons the stream if its server is no longer the leader. A paused or partitioned leader stays connected but never
+   * responds, so the client asks the other servers.
+   */
   private async askAboutSilence(oldest: UnderWay): Promise<void> {
     const { directory } = this.options;
     await directory.refresh().catch(() => undefined);
@@ -223,10 +229,13 @@ export class BatchPipe {
     if (!stream || !this.underWay.has(oldest.batch.sequence) || !leader || leader === stream.connection) return;
     stream.cancel();
     const { address } = stream.connection;
-    this.ended(stream, new LedgerError('UNAVAILABLE', 'CONNECTION_LOST', `${address} is silent and no longer leads.`));
+    this.ended(stream, new LedgerError('UNAVAILABLE', 'CONNECTION_LOST', `${address} is not responding and is no longer the leader.`));
   }
 
-  /** If an earlier attempt may have succeeded, a later refusal doesn't change that. */
+  /**
+   * Fails the batch. If an earlier attempt may have succeeded, the outcome is reported as unknown, whatever the last
+   * error was.
+   */
   private giveUp(one: UnderWay, error: LedgerError): void {
     this.remove(one);
     one.batch.fail(one.unknown ? unknownOutcome(error) : error);

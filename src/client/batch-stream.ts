@@ -5,16 +5,15 @@ import { type BytesDuplex, type ServerConnection } from './environment';
 import { ClientReason, fromServiceError, LedgerError } from './errors';
 
 const PATH = clientDefinition('ledger.v1.Ledger').SubmitBatches.path;
-/** Milliseconds. */
 const CONNECT_TIMEOUT = 5_000;
 
 interface BatchStreamEvents {
   answered(answer: BatchAnswer): void;
-  /** Called once when no more answers will come, but not after `cancel` and not during construction. */
+  /** Called once, when no more responses will arrive. Never called after `cancel` or during construction. */
   ended(stream: BatchStream, error: LedgerError): void;
 }
 
-/** One SubmitBatches call. Takes encoded batches, which wait for the connection, and returns decoded answers. */
+/** One SubmitBatches call. Buffers encoded batches until the connection is ready, and decodes the responses. */
 export class BatchStream {
   private stream: BytesDuplex | undefined;
   private waiting: Buffer[] = [];
@@ -39,14 +38,14 @@ export class BatchStream {
     return this.stream !== undefined;
   }
 
-  /** The sender limits the number of batches in flight, so this needs no back pressure. */
+  /** Sends a batch. No backpressure is needed here, because the caller limits the number of batches in flight. */
   send(batch: Buffer): void {
     if (this.over) return;
     if (this.stream) this.stream.write(batch);
     else this.waiting.push(batch);
   }
 
-  /** Ends the sending side. Sent batches are still answered. */
+  /** Half-closes the stream. Batches that were already sent still get their responses. */
   finish(): void {
     this.isFinished = true;
     if (!this.over) this.stream?.end();

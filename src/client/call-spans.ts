@@ -1,18 +1,18 @@
-/** Spans for programs that trace with OpenTelemetry. Without a span around the call, nothing is done. */
+/** Client spans for programs that use OpenTelemetry. A call is traced only if the caller has an active span. */
 import { type Span, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import { errorText } from '../platform/error-text';
 import { LedgerError } from './errors';
 
 const SAMPLED = 1;
 
-/** A call in the caller's trace. */
+/** The span of one call within the caller's trace. */
 export interface CallSpan {
-  /** What a server needs to go on with the trace (W3C Trace Context). */
+  /** The W3C Trace Context header that lets the server continue the trace. */
   readonly traceparent: string;
   end(error?: unknown): void;
 }
 
-/** Undefined unless the caller has an active span that is sampled. */
+/** Starts a child of the caller's active span. Returns undefined if there is no active span or it is not sampled. */
 export function startSpan(name: string): CallSpan | undefined {
   const around = trace.getActiveSpan();
   if (around === undefined || (around.spanContext().traceFlags & SAMPLED) === 0) return undefined;
@@ -21,7 +21,7 @@ export function startSpan(name: string): CallSpan | undefined {
   return { traceparent: `00-${traceId}-${spanId}-01`, end: (error) => endSpan(span, error) };
 }
 
-/** Ends the span with the call. */
+/** Awaits the call and ends the span when the call settles. */
 export async function inSpan<T>(span: CallSpan, call: Promise<T>): Promise<T> {
   try {
     const result = await call;

@@ -1,4 +1,4 @@
-/** Makes unary calls: chooses the server, and retries until the call's time is over. */
+/** Makes unary calls: chooses a server and retries until the call times out. */
 import { type Directory } from './directory';
 import { paused, type ServerConnection, type Timers, unlessAborted } from './environment';
 import {
@@ -13,21 +13,24 @@ import {
   unknownOutcome,
 } from './errors';
 
-/** Milliseconds between attempts: doubled with each one, with random jitter of up to half. */
+/** Backoff between attempts. It doubles with each attempt, and random jitter shortens it by up to half. */
 const SHORTEST_PAUSE = 25;
 const LONGEST_PAUSE = 500;
-/** Milliseconds to connect before another server is tried. */
+/** Time allowed for connecting before another server is tried. */
 const CONNECT_TIMEOUT = 500;
-/** Another server may be able to answer. If none is, waiting doesn't help. */
+/**
+ * Errors that are specific to one server, so another may be able to answer. If all servers return one, retrying does
+ * not help.
+ */
 const NOBODY_MAY_HAVE_IT: ReadonlySet<string> = new Set([
   ...['STALE_READ', 'NO_PROJECTION', 'PROJECTION_PAUSED', 'PROJECTION_FAILED'],
 ]);
-/** The server will soon be able to answer. */
+/** The error of a server that is still catching up and will soon be able to answer. */
 const COMING = 'PROJECTION_BEHIND';
 
 export type Target = 'leader' | 'follower';
 
-/** When a call gives up. */
+/** The timeout and abort signal of a call. */
 export interface CallLimits {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
@@ -35,24 +38,24 @@ export interface CallLimits {
 
 interface CallPlan extends CallLimits {
   readonly target: Target;
-  /** `idempotent` writes can be repeated, `once` writes can't. */
+  /** An `idempotent` write is safe to retry. A `once` write is not retried if it may have been applied. */
   readonly kind: 'read' | 'idempotent' | 'once';
 }
 
 interface CallerOptions {
   readonly directory: Directory;
-  /** Milliseconds after which an unanswered attempt moves to another server. */
+  /** Timeout of a single attempt, after which another server is tried. */
   readonly attemptTimeoutMs: number;
   readonly now: () => number;
-  /** A number in [0, 1). */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly timers: Timers;
 }
 
-/** One attempt at one server. Rejects with a LedgerError. */
+/** Makes one attempt on one server. Rejects with a LedgerError. */
 export type Attempt<T> = (connection: ServerConnection, timeoutMs: number) => Promise<T>;
 
-/** An attempt with less time left can't succeed, in milliseconds. */
+/** No attempt is started with less time left than this, because it could not succeed. */
 const LEAST_TRY = 2;
 
 export class Caller {
@@ -60,9 +63,9 @@ export class Caller {
 
   constructor(private readonly options: CallerOptions) {}
 
-  /** Resolves to the first answer; rejects with a LedgerError. */
+  /** Resolves to the first successful response, or rejects with a LedgerError. */
   async call<T>(plan: CallPlan, attempt: Attempt<T>): Promise<T> {
-    // If one attempt at a write may have succeeded, a later error doesn't change that.
+    // If any attempt at a write may have succeeded, the outcome is unknown, whatever error a later attempt gets.
     const doubt = { isThere: false };
     try {
       return await this.tryUntilAnswered(plan, attempt, doubt);
@@ -75,16 +78,17 @@ export class Caller {
     const { directory, now } = this.options;
     const { signal, timeoutMs } = plan;
     const deadline = now() + timeoutMs;
-    // Reported when the time is over.
+    // The error to report if the call times out.
     let told: LedgerError | undefined;
-    // Addresses of servers that can't answer, and whether another one soon can.
+    // Addresses of the servers that cannot answer this call, and whether any server is catching up and soon can.
     const without = new Set<string>();
     let isComing = false;
     for (let tries = 0; ; tries++) {
       const left = deadline - now();
       if (this.closed) throw closedError();
       if (signal?.aborted) throw abortedError(signal);
-      // An attempt that can't be answered in time would only make the outcome unknown. Timers may also fire a little early.
+      // An attempt that cannot complete in time would only make the outcome unknown. Timers may also fire slightly
+      // early.
       if (left < LEAST_TRY) throw outOfTime(timeoutMs, doubt.isThere, told);
       const connection = plan.target === 'leader' ? directory.forWrite() : this.forRead(without);
       let last: LedgerError;
@@ -96,7 +100,7 @@ export class Caller {
         if (!(error instanceof LedgerError)) throw error;
         last = error;
       }
-      // If the last attempt only ran out of time, an earlier error of a server says more.
+      // Keep an earlier server error if this attempt merely timed out, because that error is more informative.
       if (told === undefined || last.reason !== ClientReason.DEADLINE) told = last;
       doubt.isThere ||= plan.kind !== 'read' && mayHaveHappened(last);
       if (remedyOf(last) === 'none' || (plan.kind === 'once' && doubt.isThere)) throw last;
@@ -106,7 +110,7 @@ export class Caller {
         const isNews = !without.has(connection.address);
         without.add(connection.address);
         const isLast = !isNews || without.size >= directory.connections().length;
-        // Every server was asked, and none can answer.
+        // Every server has been tried, and none can answer.
         if (isLast && !isComing) throw last;
         if (isNews) continue;
       }
@@ -120,15 +124,15 @@ export class Caller {
 
   private async tryOnce<T>(plan: CallPlan, server: ServerConnection, left: number, attempt: Attempt<T>): Promise<T> {
     const { now, attemptTimeoutMs } = this.options;
-    // An unanswered attempt moves to another server,
+    // A call that can be retried gets a short timeout per attempt, so that it can move on to another server.
     if (plan.kind !== 'once') return attempt(server, Math.min(left, attemptTimeoutMs));
-    // unless the call can't be repeated. Then it gets all the time, and only a server that is connected.
+    // A call that cannot be retried gets all the remaining time, and is sent only once the server is connected.
     const from = now();
     await server.untilReady(Math.min(left, CONNECT_TIMEOUT));
     return attempt(server, Math.max(1, left - (now() - from)));
   }
 
-  /** Prefers servers that may be able to answer, followers first. */
+  /** Chooses a server for a read, preferring followers and avoiding the servers in `excluded`. */
   private forRead(without: ReadonlySet<string>): ServerConnection {
     const { directory } = this.options;
     const first = directory.forRead();
@@ -153,9 +157,9 @@ export class Caller {
       pause = Math.max(pause, error.retryAfterMs ?? 0);
     else {
       directory.failed(connection);
-      // If this fails, so will the next attempt, and that is reported.
+      // A failed refresh can be ignored: the next attempt will fail too, and its error is reported.
       await directory.refresh().catch(() => undefined);
-      // The first retry needs no pause.
+      // The first retry is immediate.
       if (tries === 0) return;
     }
     await paused(timers, Math.max(0, Math.min(pause, left)));

@@ -1,4 +1,4 @@
-/** Calls for operators: cluster.v1.Cluster. */
+/** Administrative calls of the cluster.v1.Cluster service. */
 import { type Member } from '../proto/cluster-v1';
 import type * as wire from '../proto/cluster-v1';
 import { clientDefinition } from '../proto/load';
@@ -14,7 +14,7 @@ export interface MemberView {
   readonly nodeId: string;
   readonly rpcAddress: string;
   readonly gossipAddress: string;
-  /** `voter`, `learner`, or `none` if only gossip knows the node. */
+  /** `voter`, `learner`, or `none` if the node is known only through gossip. */
   readonly suffrage: string;
   /** `alive`, `suspect`, `failed`, `left` or `unknown`. */
   readonly liveness: string;
@@ -33,11 +33,11 @@ export interface GroupStatus {
   readonly appliedIndex: number;
   readonly snapshotIndex: number;
   readonly nextOffset: number;
-  /** Version of the rules of money in force. */
+  /** Version of the ledger rules that is currently active. */
   readonly rulesVersion: number;
-  /** Newest version that the node supports. A version comes into force once all members support it. */
+  /** Newest rules version that this node supports. A version is activated once all members support it. */
   readonly rulesKnown: number;
-  /** Hex; empty unless requested. Equal on all nodes at the same applied index. */
+  /** Hash of the state in hex, or empty unless requested. It is equal on all nodes at the same applied index. */
   readonly stateHash: string;
 }
 
@@ -49,14 +49,14 @@ export interface NodeStatus {
   readonly groups: readonly GroupStatus[];
   readonly projectionLagRecords: number;
   readonly projection: string;
-  /** The disk of the data directory is full. The node takes no writes while it leads. */
+  /** True if the disk of the data directory is full. If the node is the leader, it rejects writes. */
   readonly diskFull: boolean;
   readonly diskFreeBytes: number;
-  /** Base64 of the Ed25519 key with which the node signs heads of the log; empty if it has none. */
+  /** The Ed25519 public key that verifies the node's signed log heads, in base64. Empty if the node has no key. */
   readonly publicKey: string;
 }
 
-/** The status of a server, or why there is none. */
+/** The status of a server, or the error that prevented getting it. */
 export type ServerStatus =
   | { readonly address: string; readonly status: NodeStatus; readonly error?: undefined }
   | { readonly address: string; readonly status?: undefined; readonly error: LedgerError };
@@ -68,7 +68,7 @@ export async function members(caller: Caller, limits: CallLimits): Promise<Membe
   return response.members.map(memberView);
 }
 
-/** The status of every server, or the error if it doesn't answer. */
+/** Returns the status of every server, or an error for each server that does not respond. */
 export function status(directory: Directory, timeoutMs: number, stateHash: boolean): Promise<ServerStatus[]> {
   return Promise.all(
     [...directory.connections(), ...directory.strangers()].map(async (server): Promise<ServerStatus> => {
@@ -84,9 +84,12 @@ export function status(directory: Directory, timeoutMs: number, stateHash: boole
   );
 }
 
-/** @param name voter to lead; if empty, the cluster chooses one. @returns the name of the new leader */
+/**
+ * @param name the voter that should become leader; if empty, the cluster chooses one
+ * @returns the name of the new leader
+ */
 export async function transferLeadership(caller: Caller, name: string, limits: CallLimits): Promise<string> {
-  // Without a name, a second call would transfer leadership again.
+  // Without a name the call is not idempotent: a retry would transfer leadership a second time.
   const kind = name === '' ? 'once' : 'idempotent';
   const { leader } = await caller.call({ ...limits, target: 'leader', kind }, (server, time) =>
     server.unary(CLUSTER.TransferLeadership, { node_name: name }, time),
@@ -94,14 +97,14 @@ export async function transferLeadership(caller: Caller, name: string, limits: C
   return leader;
 }
 
-/** Lets a removed node come back, or makes a learner a voter. Can be repeated. */
+/** Readmits a removed node, or promotes a learner to voter. Idempotent. */
 export async function addMember(caller: Caller, name: string, limits: CallLimits): Promise<void> {
   await caller.call({ ...limits, target: 'leader', kind: 'idempotent' }, (server, time) =>
     server.unary(CLUSTER.AddMember, { node_name: name }, time),
   );
 }
 
-/** Removes a member. Can be repeated. */
+/** Removes a member. Idempotent. */
 export async function removeMember(caller: Caller, name: string, limits: CallLimits): Promise<void> {
   await caller.call({ ...limits, target: 'leader', kind: 'idempotent' }, (server, time) =>
     server.unary(CLUSTER.RemoveMember, { node_name: name }, time),
@@ -109,15 +112,18 @@ export async function removeMember(caller: Caller, name: string, limits: CallLim
 }
 
 export interface AccessKeyView {
-  /** The name that rights are given to. */
+  /** The name to which the access policy grants permissions. */
   readonly name: string;
   /** Microseconds since the Unix epoch. */
   readonly createdAt: number;
-  /** Empty if the caller was not authenticated. */
+  /** The subject that created the key. Empty if the caller was not authenticated. */
   readonly createdBy: string;
 }
 
-/** Not retried: the retry would be refused, and the first key lost. @returns the key */
+/**
+ * Returns the new key. The call is not retried, because the server would refuse the duplicate name and the first key
+ * would be lost.
+ */
 export async function createAccessKey(caller: Caller, name: string, limits: CallLimits): Promise<string> {
   const { key } = await caller.call({ ...limits, target: 'leader', kind: 'once' }, (server, time) =>
     server.unary(CLUSTER.CreateAccessKey, { name }, time),
@@ -142,7 +148,7 @@ export async function revokeAccessKey(caller: Caller, name: string, limits: Call
   );
 }
 
-/** @returns empty where there is none */
+/** Returns the access policy, or an empty string if none is set. */
 export async function accessPolicy(caller: Caller, limits: CallLimits): Promise<string> {
   const { policy } = await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
     server.unary(CLUSTER.GetPolicy, {}, time),
@@ -156,7 +162,7 @@ export async function setAccessPolicy(caller: Caller, policy: string, limits: Ca
   );
 }
 
-/** @returns the snapshot's index */
+/** Takes a snapshot on one server and returns the index of its last entry. */
 export async function takeSnapshot(server: ServerConnection, timeoutMs: number): Promise<number> {
   const { index } = await server.unary(CLUSTER.TakeSnapshot, {}, timeoutMs);
   return Number(index);
@@ -166,11 +172,11 @@ export async function takeSnapshot(server: ServerConnection, timeoutMs: number):
 export interface SqlRows {
   readonly columns: readonly string[];
   readonly rows: readonly (readonly (string | null)[])[];
-  /** There are more rows than `maxRows`, or than an answer can hold. */
+  /** True if rows were omitted because of `maxRows` or the response size limit. */
   readonly truncated: boolean;
   /** Offset of the last record that the rows reflect; -1 for none. */
   readonly offset: number;
-  /** The same of each partition of the ledger. */
+  /** The same offset for each partition of the ledger. */
   readonly offsets: readonly number[];
 }
 

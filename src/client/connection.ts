@@ -14,21 +14,21 @@ import { ClientReason, fromServiceError, LedgerError, mayHaveHappened } from './
 const STATUS = clientDefinition('cluster.v1.Cluster').Status;
 /** Key of the response metadata that names the leader. */
 const LEADER_KEY = 'ledger-leader';
-/** Milliseconds to connect and to learn which cluster the server belongs to. */
+/** Time allowed for connecting and learning which cluster the server belongs to. */
 const HANDSHAKE_TIMEOUT = 5_000;
 
 const CHANNEL_OPTIONS = {
   // By default gRPC waits up to two minutes between attempts, much longer than a server takes to restart.
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1000,
-  // Detects dead connections: a stream of records may be silent for hours.
+  // Keepalive pings detect dead connections, because a record stream may be idle for hours.
   'grpc.keepalive_time_ms': 10_000,
   'grpc.keepalive_timeout_ms': 5_000,
-  // Nodes are called directly, never through a proxy for web sites.
+  // Always connect to nodes directly, never through an HTTP proxy.
   'grpc.enable_http_proxy': 0,
   'grpc.service_config_disable_resolution': 1,
   'grpc.use_local_subchannel_pool': 1,
-  // The client decides itself what to send again: gRPC doesn't know which writes have ids.
+  // The client does its own retries, because gRPC cannot know which writes are idempotent.
   'grpc.enable_retries': 0,
   'grpc.enable_channelz': 0,
   'grpc.max_receive_message_length': 16 * 1024 * 1024,
@@ -37,17 +37,18 @@ const CHANNEL_OPTIONS = {
 };
 
 export interface ConnectionEvents {
-  /** A response named the leader. */
+  /** Called when a response's metadata names the leader. */
   leaderNamed(name: string): void;
   /** Throws a LedgerError if this client must not talk to servers of that cluster. */
   admit(address: string, clusterId: string): void;
 }
 
 /**
- * Calls the server at one address. Connects on first use, and again after the connection is lost.
+ * The connection to the server at one address. It connects on first use and reconnects after the connection is lost.
  *
- * By then another process may listen at the address, even a node of another cluster. So every TCP connection starts by asking
- * which cluster the server belongs to, and nothing else is sent until `admit` accepts the answer.
+ * After a reconnect, a different process may be listening at the address, even a node of another cluster. Every TCP
+ * connection therefore starts by asking for the server's cluster id, and nothing else is sent until `admit` accepts
+ * that id.
  */
 export class Connection {
   private link: Link | undefined;
@@ -64,17 +65,17 @@ export class Connection {
     return this.link?.isUp === true && !this.closed;
   }
 
-  /** The cluster that the server belongs to, admitted or not. Rejects with a LedgerError. */
+  /** Returns the id of the server's cluster, even if `admit` would reject it. Rejects with a LedgerError. */
   async clusterId(timeoutMs: number): Promise<string> {
     return (await this.connectedLink(timeoutMs)).clusterId;
   }
 
-  /** Resolves once connected to an admitted server. If it rejects, nothing was sent. */
+  /** Resolves once the client is connected and `admit` has accepted the server. If it rejects, no request was sent. */
   async untilReady(timeoutMs: number): Promise<void> {
     await this.admittedLink(timeoutMs);
   }
 
-  /** Rejects with a LedgerError. `signal` cancels the call on the server too. */
+  /** Makes a unary call. Rejects with a LedgerError. Aborting `signal` also cancels the call on the server. */
   async unary<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Request,
@@ -91,7 +92,10 @@ export class Connection {
     return inSpan(span, unary(client, this.address, method, request, { deadline, signal }, noteLeader, sent));
   }
 
-  /** A bidirectional stream; the caller encodes and decodes its messages. Throws a LedgerError unless `isReady`. */
+  /**
+   * Opens a bidirectional stream of raw bytes, which the caller encodes and decodes. Throws a LedgerError unless
+   * `isReady`.
+   */
   openDuplex(path: string): ClientDuplexStream<Buffer, Buffer> {
     const asIs = (bytes: Buffer): Buffer => bytes;
     const stream = this.readyClient().makeBidiStreamRequest(path, asIs, asIs);
@@ -99,7 +103,7 @@ export class Connection {
     return stream;
   }
 
-  /** Throws a LedgerError unless `isReady`. */
+  /** Opens a bidirectional stream of typed messages. Throws a LedgerError unless `isReady`. */
   openTypedDuplex<Request, Response>(
     method: MethodDefinition<Request, Response>,
   ): ClientDuplexStream<Request, Response> {
@@ -107,7 +111,7 @@ export class Connection {
     return this.readyClient().makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
   }
 
-  /** Throws a LedgerError unless `isReady`. */
+  /** Opens a server stream. Throws a LedgerError unless `isReady`. */
   openServerStream<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Request,
@@ -116,7 +120,7 @@ export class Connection {
     return this.readyClient().makeServerStreamRequest(path, requestSerialize, responseDeserialize, request);
   }
 
-  /** Calls in progress may still be answered. */
+  /** Closes the connection. Calls already in flight may still get their responses. */
   close(): void {
     this.closed = true;
     this.link?.close();
@@ -171,10 +175,13 @@ export class Connection {
   }
 }
 
-/** One TCP connection, and so one process at the other end. A gRPC channel alone would silently replace a lost connection. */
+/**
+ * A single TCP connection, which guarantees a single process at the other end. A plain gRPC channel would silently
+ * reconnect, possibly to a different process.
+ */
 class Link {
   readonly client: Client;
-  /** Resolves once the server has said which cluster it belongs to. Rejects with a LedgerError. */
+  /** Resolves once the server has reported its cluster id. Rejects with a LedgerError. */
   readonly handshake: Promise<void>;
   clusterId = '';
   private state: 'connecting' | 'handshake' | 'up' | 'closed' = 'connecting';
@@ -184,7 +191,7 @@ class Link {
     this.client = new Client(address, security.credentials, { ...CHANNEL_OPTIONS, ...security.options });
     this.watch(connectivityState.IDLE);
     this.handshake = this.shakeHands(address);
-    // Callers see the failure where they await it, but there may be none left.
+    // Avoid an unhandled rejection if all callers have timed out. Callers that still await the handshake get the error.
     this.handshake.catch(() => undefined);
   }
 
@@ -199,7 +206,8 @@ class Link {
   close(): void {
     if (this.state === 'closed') return;
     this.state = 'closed';
-    // The channel can't be closed from its own state callback. It doesn't reconnect before the next turn of the event loop.
+    // The channel cannot be closed from its own state callback. Deferring is safe, because it does not reconnect before
+    // the next event loop iteration.
     process.nextTick(() => this.client.close());
   }
 
@@ -225,7 +233,10 @@ class Link {
     }
   }
 
-  /** The channel reports every change immediately, so calls made while it has stayed ready reach the same process. */
+  /**
+   * Closes this link as soon as the channel stops being ready. The channel reports every state change immediately, so
+   * all calls on the link reach the same process.
+   */
   private watch(last: connectivityState): void {
     const channel = this.client.getChannel();
     channel.watchConnectivityState(last, Infinity, () => {

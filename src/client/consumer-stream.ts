@@ -1,4 +1,7 @@
-/** The records of a named consumer, whose members share the partitions of a stream: log.v1.Log.JoinConsumer. */
+/**
+ * Reads records as a member of a named consumer, using log.v1.Log.JoinConsumer. The members of a consumer share the
+ * partitions of a stream.
+ */
 import { setImmediate as nextRound } from 'node:timers/promises';
 import { type ClientDuplexStream } from '@grpc/grpc-js';
 import { clientDefinition } from '../proto/load';
@@ -17,11 +20,11 @@ const LOG = clientDefinition('log.v1.Log');
 
 type Call = ClientDuplexStream<Partial<JoinConsumerRequest<Int64>>, JoinConsumerResponse>;
 
-/** Milliseconds between two reports of what is done. The servers commit them once a second. */
+/** Interval between progress reports. The servers commit the reported positions once a second. */
 const REPORT_MS = 250;
-/** Milliseconds that the last report may take when the consumer leaves. */
+/** Time allowed for the final progress report when this member leaves. */
 const LEAVE_MS = 3_000;
-/** A batch ends at this size, so that one of large records fits into memory. */
+/** Size at which a batch is cut off, so that a batch of large records still fits in memory. */
 const MOST_BATCH_BYTES = 4 << 20;
 
 export interface ConsumerName {
@@ -31,7 +34,7 @@ export interface ConsumerName {
 
 type OnAssigned = ((partitions: readonly AssignedPartition[]) => void) | undefined;
 
-/** One record at a time; see `consumerBatches`. */
+/** Like `consumerBatches`, but yields one record at a time. */
 export async function* consumerStream(
   name: ConsumerName,
   follow: FollowOptions,
@@ -41,8 +44,9 @@ export async function* consumerStream(
 }
 
 /**
- * Yields what has arrived, up to `most` records at once. If a server is lost, joins again at another one. Records are done when
- * the next ones are asked for; what was not done is sent to another member, or again.
+ * Yields the records that have arrived, up to `maxRecords` at a time. If the connection is lost, rejoins through
+ * another server. Records count as processed when the caller asks for the next batch. Unprocessed records are delivered
+ * again, to this member or another.
  */
 export function consumerBatches(
   name: ConsumerName,
@@ -55,7 +59,8 @@ export function consumerBatches(
     call.once('metadata', serves);
     call.write(name);
     const progress = new Progress(call, follow.environment.timers);
-    // What is being worked on can still be reported.
+    // On abort, don't leave while the caller is processing a batch, so that the batch can still be reported as
+    // processed.
     let isWorking = false;
     const leave = (): void => void (isWorking || progress.leave());
     follow.signal.addEventListener('abort', leave, { once: true });
@@ -66,7 +71,7 @@ export function consumerBatches(
         const records = answers.flatMap(({ record, partition }) =>
           record === null ? [] : [{ ...recordView(record), partition }],
         );
-        // What still arrives when the signal is aborted is for the next member.
+        // Records that arrive after the abort are left for the member that takes over the partition.
         if (records.length === 0 || follow.signal.aborted) continue;
         isWorking = true;
         yield records;
@@ -84,16 +89,16 @@ export function consumerBatches(
   });
 }
 
-/** What the server has sent and nobody has taken, at most so many answers. Leaves the call open at the end. */
+/** Yields the buffered responses, at most `maxRecords` at a time. Leaves the call open when the iteration ends. */
 async function* arrivals(call: Call, most: number): AsyncGenerator<readonly JoinConsumerResponse[], void, undefined> {
   let bytes = 0;
   let arrived: JoinConsumerResponse[] = [];
-  // By default, leaving the loop would cancel the call before the last report.
+  // By default, leaving the loop would cancel the call before the final progress report is sent.
   for await (const answer of call.iterator({ destroyOnReturn: false }) as AsyncIterable<JoinConsumerResponse>) {
     arrived.push(answer);
     bytes += answer.record?.value.length ?? 0;
     const hasRoom = arrived.length < most && bytes < MOST_BATCH_BYTES;
-    // gRPC keeps only a few answers, and adds what else is there as soon as it may.
+    // gRPC buffers only a few responses. Yield to the event loop so that it can add any others that have arrived.
     if (hasRoom && call.readableLength === 0) await nextRound();
     if (hasRoom && call.readableLength > 0) continue;
     yield arrived;
@@ -106,7 +111,7 @@ function assignedView({ partition, next_offset: next }: PartitionPosition): Assi
   return { partition, nextOffset: Number(next) };
 }
 
-/** Reports what is done. */
+/** Periodically reports to the server which records have been processed. */
 class Progress {
   private readonly positions = new Map<number, number>();
   private readonly stop: () => void;
@@ -125,7 +130,7 @@ class Progress {
     this.positions.set(partition, nextOffset);
   }
 
-  /** The servers commit what is done, and end the call. */
+  /** Sends the final report and half-closes the call. The servers then commit the positions and end the call. */
   leave(): void {
     if (this.hasLeft || this.call.destroyed) return;
     this.hasLeft = true;
@@ -137,7 +142,7 @@ class Progress {
     this.stop();
     this.leave();
     const giveUp = this.timers.after(LEAVE_MS, () => this.call.cancel());
-    // Nobody reads any more, and the call only ends when everything is read.
+    // Discard the remaining responses, because the call does not end until all of them have been read.
     this.call.resume();
     await this.ended;
     giveUp();

@@ -1,4 +1,7 @@
-/** Named clusters of a user, in a file in the folder for settings. */
+/**
+ * A context is a named cluster with its credentials. Contexts are stored in a file in the user's configuration
+ * directory.
+ */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -8,7 +11,7 @@ import { invalidArgument } from './errors';
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface Context extends CredentialOptions {
-  /** `host:port`, separated by commas. */
+  /** Comma-separated list of `host:port` addresses. */
   readonly addr?: string;
 }
 
@@ -20,7 +23,7 @@ export function contextsFile(environment: Environment): string {
   return join(folder, 'ledger-node', 'contexts.json');
 }
 
-/** Throws a LedgerError (INVALID_ARGUMENT) if the file is damaged. */
+/** Reads all contexts. Throws a LedgerError (INVALID_ARGUMENT) if the file is unreadable or corrupt. */
 export function readContexts(environment: Environment): ReadonlyMap<string, Context> {
   const file = contextsFile(environment);
   let text: string;
@@ -34,7 +37,7 @@ export function readContexts(environment: Environment): ReadonlyMap<string, Cont
     const content = JSON.parse(text) as Record<string, Record<string, unknown>>;
     return new Map(Object.entries(content).map(([name, context]) => [name, contextOf(context)]));
   } catch (error) {
-    // A syntax error quotes the file, which may contain an access token.
+    // Don't pass on the message of a syntax error: it quotes the file, which may contain an access token.
     const why = (error as Error).name === 'SyntaxError' ? 'it is not valid JSON' : (error as Error).message;
     throw invalidArgument(`${file} is damaged: ${why}. Correct it, or delete it.`);
   }
@@ -43,12 +46,12 @@ export function readContexts(environment: Environment): ReadonlyMap<string, Cont
 function contextOf(fields: Record<string, unknown>): Context {
   for (const [key, value] of Object.entries(fields)) {
     if (typeof value !== 'string') throw new Error(`"${key}" is not text`);
-    if (!KEYS.includes(key as keyof Context)) throw new Error(`"${key}" is not known; there are ${KEYS.join(', ')}`);
+    if (!KEYS.includes(key as keyof Context)) throw new Error(`"${key}" is not known; the valid keys are ${KEYS.join(', ')}`);
   }
   return fields;
 }
 
-/** Only the user can read it, since a context may hold a token. */
+/** Writes all contexts. The file is readable only by the user, because a context may contain an access token. */
 export function writeContexts(environment: Environment, contexts: ReadonlyMap<string, Context>): void {
   const file = contextsFile(environment);
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });

@@ -9,13 +9,13 @@ import { invalidArgument } from './errors';
 import { type CredentialOptions } from './types';
 
 const SYSTEM = 'system';
-/** Sent as the server's name (SNI) instead of an IP address, which is not allowed there. */
+/** Sent as the TLS server name (SNI) when the host is an IP address, because SNI does not allow IP addresses. */
 const NAMELESS = 'ledger-node';
-/** A token file is read again after this time: an identity provider may replace it. */
+/** Interval at which the access token file is reread, because an identity provider may replace it. */
 const TOKEN_MILLIS = 10_000;
 
 interface TlsParts {
-  /** Null for the authorities that Node.js trusts. */
+  /** The CA certificates, or null to use those that Node.js trusts by default. */
   readonly ca: Buffer | null;
   readonly cert?: Buffer;
   readonly key?: Buffer;
@@ -32,7 +32,7 @@ export class ClientCredentials {
   private token: string | undefined;
   private tokenReadAt = 0;
 
-  /** Throws a LedgerError (INVALID_ARGUMENT) for options that do not go together, and for files that cannot be used. */
+  /** Throws a LedgerError (INVALID_ARGUMENT) if options conflict or a file cannot be used. */
   constructor(private readonly options: CredentialOptions) {
     const { accessToken, accessTokenFile, caFile, certFile, keyFile } = options;
     if ((certFile === undefined) !== (keyFile === undefined)) {
@@ -50,7 +50,7 @@ export class ClientCredentials {
     this.tokenReadAt = performance.now();
   }
 
-  /** For one connection. */
+  /** Returns the gRPC credentials and channel options for a new connection. */
   channel(address: string): ChannelSecurity {
     const interceptors = this.token === undefined ? {} : { interceptors: [this.sendToken] };
     if (this.tls === undefined) return { credentials: credentials.createInsecure(), options: interceptors };
@@ -64,7 +64,10 @@ export class ClientCredentials {
     };
   }
 
-  /** While the files are being replaced they may not fit together; then the last ones still do. */
+  /**
+   * Rereads the TLS files. While they are being replaced they may not match each other, in which case the previous
+   * contents are used.
+   */
   private newestTls(last: TlsParts): TlsParts {
     try {
       this.tls = readParts(this.options);
@@ -90,7 +93,8 @@ export class ClientCredentials {
       try {
         this.token = readToken(accessTokenFile);
       } catch {
-        // It may be away for a moment while it is replaced. The server says if the old one is too old.
+        // The file may be missing briefly while it is replaced. Keep the old access token; the server rejects it if it
+        // has expired.
       }
     }
     return this.token ?? '';
@@ -123,7 +127,7 @@ function read(what: string, file: string): Buffer {
   try {
     return readFileSync(file);
   } catch (error) {
-    // The caller may have given the key or the token itself in place of its file.
+    // Redact the message, because the caller may have passed the key or access token itself instead of a file name.
     throw invalidArgument(`${what} cannot be read: ${redactSecrets((error as Error).message)}.`);
   }
 }
@@ -138,8 +142,8 @@ function readToken(file: string): string {
   return read('The access token', file).toString('utf8').trim();
 }
 
-/** It travels in a header. The message does not repeat it. */
+/** Checks that the access token can be sent in a header. The error message must not include the token. */
 function checkToken(token: string): void {
   if (/^[!-~]+$/.test(token)) return;
-  throw invalidArgument('The access token is empty, or has characters that no token has, such as blanks.');
+  throw invalidArgument('The access token is empty, or contains invalid characters, such as spaces.');
 }

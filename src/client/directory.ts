@@ -1,7 +1,7 @@
 /**
- * Knows the servers of the cluster, which one leads, and which ones work. It never forgets the addresses that the client was
- * given, keeps asking the servers for the current members, and avoids a failed server only for a while. So it finds every server
- * that comes back.
+ * Tracks the servers of the cluster, which one is the leader, and which ones are healthy. It always keeps the seed
+ * addresses, periodically refreshes the member list, and avoids a failed server only temporarily, so it finds every
+ * server that recovers.
  */
 import { clientDefinition } from '../proto/load';
 import { type GetServersResponse } from '../proto/log-v1';
@@ -9,28 +9,33 @@ import { type ClientEnvironment, type ServerConnection } from './environment';
 import { ClientReason, closedError, isCallerRefused, LedgerError } from './errors';
 import { type ServerView } from './types';
 
-/** Milliseconds for which a failed server is avoided, doubled with each failure. */
+/** How long a failed server is avoided. The time doubles with each consecutive failure. */
 const SHORTEST_AVOIDANCE = 100;
 const LONGEST_AVOIDANCE = 2_000;
-/** After so many failures in a row, a server is avoided until it has answered a question for the members. */
+/**
+ * After this many consecutive failures, a server is avoided for much longer, or until it responds to a refresh of the
+ * member list.
+ */
 const FAILURES_BEFORE_PROOF = 5;
 const AVOIDANCE_WITHOUT_PROOF = 60_000;
-/** Minimum milliseconds between refreshes because a response named another leader. */
+/** Minimum interval between refreshes that are triggered by a response naming a different leader. */
 const HINT_INTERVAL = 100;
-/** Milliseconds to answer which servers are in the cluster. */
+/** Timeout for requesting the member list or the cluster id from one server. */
 const ASK_TIMEOUT = 1_000;
-/** Milliseconds that the client waits, after the first answer, for addresses that belong to another cluster. */
+/**
+ * After the first response, how long to wait for the other seed addresses, in case one belongs to a different cluster.
+ */
 const CONTRADICTION_TIMEOUT = 250;
-/** Real clusters are far smaller. */
+/** Upper limit on the length of a server list. Real clusters are far smaller. */
 const MAX_SERVERS = 64;
 
 const GET_SERVERS = clientDefinition('log.v1.Log').GetServers;
 
 interface Entry {
   readonly connection: ServerConnection;
-  /** Given by the caller, and so never dropped. */
+  /** True if the caller supplied this address. Seed addresses are never removed. */
   readonly seed: boolean;
-  /** What the cluster says about this server; undefined if it doesn't list this address. */
+  /** The server's entry in the cluster's member list, or undefined if the list does not contain this address. */
   listed: ServerView | undefined;
   failures: number;
   avoidUntil: number;
@@ -55,16 +60,16 @@ export class Directory {
   private closed = false;
   private leaderAddress: string | undefined;
   private heardAt = -Infinity;
-  /** The id of the client's cluster, known from the first answer on. */
+  /** The id of the client's cluster. Unless the caller supplied it, it is undefined until the first response. */
   private home: string | undefined;
-  /** Ids of other clusters, by the address that answered. */
+  /** Maps each address that turned out to belong to another cluster to that cluster's id. */
   private readonly foreign = new Map<string, string>();
 
   constructor(private readonly options: DirectoryOptions) {
     this.home = options.clusterId;
     for (const address of options.addresses) this.add(address, true);
     this.stopAsking = options.environment.timers.everyInBackground(options.refreshIntervalMs, () => {
-      // Calls that need the answer refresh themselves and get the error.
+      // Ignore background failures. A call that needs the member list does its own refresh and gets the error.
       this.refresh().catch(() => undefined);
     });
   }
@@ -75,8 +80,8 @@ export class Directory {
   }
 
   /**
-   * Finds out which cluster the given addresses belong to. Refuses addresses of two clusters, since only the caller knows which one
-   * is meant.
+   * Determines which cluster the seed addresses belong to. Rejects if they belong to several clusters, because only the
+   * caller knows which one is intended.
    */
   private async meet(): Promise<void> {
     const found = new Map<string, string>();
@@ -103,7 +108,7 @@ export class Directory {
     return [...this.entries.values()].flatMap((entry) => (entry.listed ? [entry.listed] : []));
   }
 
-  /** Given addresses that belong to another cluster. */
+  /** Returns the connections to seed addresses that belong to another cluster. */
   strangers(): ServerConnection[] {
     const entries = [...this.entries.values()];
     return entries
@@ -111,14 +116,16 @@ export class Directory {
       .map((entry) => entry.connection);
   }
 
-  /** The servers that the cluster lists or, before the first list, the given addresses. */
+  /**
+   * Returns the connections to the cluster's members or, until the first member list arrives, to the seed addresses.
+   */
   connections(): ServerConnection[] {
     const entries = [...this.entries.values()];
     const listed = entries.filter((entry) => entry.listed);
     return (listed.length > 0 ? listed : entries).map((entry) => entry.connection);
   }
 
-  /** Finds a server by name or address. An empty name means the first given address. */
+  /** Finds a server by name or address. An empty name means the first seed address. */
   connectionTo(name: string): ServerConnection {
     const found = [...this.entries.values()].find(({ listed, connection }) =>
       name === ''
@@ -130,17 +137,19 @@ export class Directory {
     throw new LedgerError('NOT_FOUND', 'MEMBER_NOT_FOUND', message);
   }
 
-  /** For a write: the leader or, if it is unknown, any server, which forwards the write. */
+  /**
+   * Chooses a server for a write: the leader or, if the leader is unknown, any server, which then forwards the write.
+   */
   forWrite(): ServerConnection {
     return this.leader() ?? this.pick((entry) => entry.listed !== undefined);
   }
 
-  /** For a read: the followers in turn, or the leader if none of them works. */
+  /** Chooses a server for a read: the followers in round-robin order, or the leader if no follower is healthy. */
   forRead(): ServerConnection {
     return this.pick((entry) => entry.listed !== undefined && entry.connection.address !== this.leaderAddress);
   }
 
-  /** Undefined if the leader is unknown or has just failed. */
+  /** Returns the connection to the leader, or undefined if the leader is unknown or has recently failed. */
   leader(): ServerConnection | undefined {
     const leader = this.leaderAddress === undefined ? undefined : this.entries.get(this.leaderAddress);
     return leader && this.isFit(leader) ? leader.connection : undefined;
@@ -206,7 +215,10 @@ export class Directory {
     return entry.avoidUntil <= this.options.environment.now();
   }
 
-  /** Takes turns among the preferred servers, else those that the cluster lists, else all, else the one avoided the longest. */
+  /**
+   * Picks a healthy server in round-robin order: a preferred one if possible, otherwise a listed member, otherwise any.
+   * If none is healthy, picks the server whose avoidance period ends first.
+   */
   private pick(preferred: (entry: Entry) => boolean): ServerConnection {
     const fit = [...this.entries.values()].filter((entry) => this.isFit(entry));
     const ranks = [preferred, (entry: Entry) => entry.listed !== undefined, () => true];
@@ -249,7 +261,10 @@ export class Directory {
     }
   }
 
-  /** A server may still name a leader that this client has just failed to reach. */
+  /**
+   * Returns true if the list names a healthy leader. A server may still name a leader that this client has just failed
+   * to reach.
+   */
   private namesFitLeader(servers: readonly ServerView[]): boolean {
     const leader = servers.find((server) => server.isLeader);
     if (!leader) return false;
@@ -275,7 +290,9 @@ export class Directory {
   }
 }
 
-/** The first good answer, or else the first one that lists any server. Rejects if there is neither. */
+/**
+ * Returns the first server list that satisfies `isGood`, or else the first non-empty one. Rejects if there is neither.
+ */
 async function bestAnswer(
   asked: readonly Promise<ServerView[]>[],
   isGood: (servers: ServerView[]) => boolean,
@@ -285,17 +302,17 @@ async function bestAnswer(
       asked.map(async (one) => {
         const servers = await one;
         if (wanted(servers)) return servers;
-        throw new Error('This answer names no server that could be asked.');
+        throw new Error('The response lists no usable server.');
       }),
     );
   const good = only(isGood);
   const any = only((servers) => servers.length > 0);
-  // `any` may reject long before it is awaited.
+  // Avoid an unhandled rejection, because `any` may reject long before it is awaited.
   any.catch(() => undefined);
   try {
     return await good;
   } catch {
-    // Without a reachable leader, the cluster is electing one. The list of servers is still useful.
+    // No reachable leader was named, so an election is probably in progress. The server list is still useful.
     return any.catch((error: unknown) => {
       throw noCluster(error);
     });
@@ -310,7 +327,7 @@ function severalClusters(found: ReadonlyMap<string, string>): LedgerError {
 
 function noCluster(error: unknown): LedgerError {
   const errors: unknown[] = error instanceof AggregateError ? error.errors : [error];
-  // A server did answer: it wants to know who is asking. Asking again doesn't help.
+  // If a server rejected the client's credentials, report that error, because retrying will not help.
   const refusal = errors.find((one) => one instanceof LedgerError && isCallerRefused(one));
   if (refusal instanceof LedgerError) return refusal;
   const reasons = errors.map(messageOf);

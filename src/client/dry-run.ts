@@ -1,4 +1,4 @@
-/** Dry runs: in one call, or in parts on a copy of one node's state. */
+/** Dry runs, either in a single call or streamed in parts against a copy of one node's state. */
 import { type ClientDuplexStream, type ServiceError, status } from '@grpc/grpc-js';
 import { clientDefinition } from '../proto/load';
 import { type BatchError, type DryRunRequestOut, type DryRunResponse } from '../proto/ledger-v1';
@@ -22,17 +22,18 @@ import {
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 
 /**
- * A dry run in parts. Each `send` sees the effects of those before it, and `balances` ends the dry run. A node keeps a copy of its
- * state for it, and only for one at a time. It ends a dry run after a minute of silence, and after ten minutes at the latest. So
- * cancel a dry run that you don't finish.
+ * A dry run that is sent in parts. Each `send` sees the effects of the earlier ones, and `balances` ends the dry run.
+ *
+ * The node keeps a copy of its state for the dry run, and serves only one dry run at a time. It ends a dry run after
+ * one idle minute, or after ten minutes in total, so cancel any dry run that you don't finish.
  */
 export class DryRunStream {
   private call: DryRunCall | undefined;
   private reflected: ReadPosition | undefined;
-  /** Settles when the part before is answered. */
+  /** Settles when the previous part has its response. */
   private before: Promise<unknown> = Promise.resolve();
 
-  /** @param signal also aborted when the client is closed */
+  /** @param signal cancels the dry run; it is also aborted when the client is closed */
   constructor(
     private readonly caller: Caller,
     private readonly seen: SeenPosition,
@@ -40,14 +41,26 @@ export class DryRunStream {
     private readonly signal: AbortSignal,
   ) {}
 
-  /** The state that the dry run is based on; undefined before the first answer. */
+  /**
+   * The log position of the state that the dry run is based on. Undefined until the first response.
+   *
+   * @example
+   * await trial.send({ transfers });
+   * console.log(trial.position?.offset);
+   */
   get position(): ReadPosition | undefined {
     return this.reflected;
   }
 
   /**
-   * Tries 1 to 8,190 items, accounts first. A `transaction` can't span several parts. Rejects with a LedgerError. After
-   * INVALID_ARGUMENT the dry run continues without this part; after any other error it is over.
+   * Evaluates 1 to 8,190 items, accounts first. A `transaction` cannot span several parts. Rejects with a LedgerError.
+   * After INVALID_ARGUMENT the dry run continues without this part; any other error ends it.
+   *
+   * @example
+   * const { transfers } = await trial.send({
+   *   transfers: [{ debitAccount: 'Alice', creditAccount: 'Bob', amount: '3' }],
+   * });
+   * console.log(transfers[0].result);
    */
   async send(items: DryRunInput): Promise<Pick<DryRunOutcome, 'accounts' | 'transfers'>> {
     const asked = dryRunRequest(checked(dryRunInput, items, 'items'));
@@ -63,7 +76,14 @@ export class DryRunStream {
     return triedOutcomes(response, ids);
   }
 
-  /** Ends the dry run, and yields the balances of all accounts that it named, in pages. */
+  /**
+   * Ends the dry run and yields, in pages, the resulting balances of all accounts that it referred to.
+   *
+   * @example
+   * for await (const page of trial.balances()) {
+   *   for (const { account, posted } of page) console.log(account, posted);
+   * }
+   */
   async *balances(): AsyncGenerator<readonly BalanceView[], void, undefined> {
     await this.before;
     const { call } = this;
@@ -76,12 +96,24 @@ export class DryRunStream {
     }
   }
 
-  /** Ends the dry run. */
+  /**
+   * Ends the dry run, so that the node can release its copy of the state.
+   *
+   * @example
+   * try {
+   *   await trial.send({ transfers });
+   * } finally {
+   *   trial.cancel();
+   * }
+   */
   cancel(): void {
     this.call?.cancel();
   }
 
-  /** Opens the dry run at the first server that takes it. The first answer comes once the state is copied, which may take long. */
+  /**
+   * Opens the dry run on the first server that accepts it. The first response may be slow, because the server copies
+   * its state first.
+   */
   private open(request: DryRunRequestOut): Promise<DryRunResponse> {
     const { consistency, timeoutMs } = this.options;
     const first = { ...request, consistency: consistencyOut(consistency, this.seen.token) };
@@ -108,7 +140,7 @@ export class DryRunStream {
   }
 }
 
-/** One DryRunStream at one server. */
+/** One DryRunStream call to one server. */
 class DryRunCall {
   private readonly stream: ClientDuplexStream<DryRunRequestOut, DryRunResponse>;
   private readonly answers: AsyncIterator<DryRunResponse, undefined>;
@@ -132,7 +164,7 @@ class DryRunCall {
     throw new LedgerError('UNAVAILABLE', ClientReason.CONNECTION_LOST, message, { address });
   }
 
-  /** Undefined at the end. */
+  /** Returns the next response, or undefined at the end of the stream. */
   async next(): Promise<DryRunResponse | undefined> {
     try {
       const answer = await this.answers.next();
@@ -158,7 +190,7 @@ function refused({ code, reason, message, retry_after_ms: retryAfterMs }: BatchE
 
 interface DryRunQuestion {
   readonly request: DryRunRequestOut;
-  /** Of the transfers. */
+  /** The ids of the transfers, in order. */
   readonly ids: readonly string[];
 }
 

@@ -1,4 +1,6 @@
-/** What the client needs from outside: connections, time and chance. The simulator has an implementation of its own. */
+/**
+ * The client's external dependencies: connections, time and randomness. The simulator supplies its own implementation.
+ */
 import { type ServiceError } from '@grpc/grpc-js';
 import { Connection, type ConnectionEvents } from './connection';
 import { abortedError, ClientReason, LedgerError, unknownOutcome } from './errors';
@@ -7,9 +9,9 @@ import { abortedError, ClientReason, LedgerError, unknownOutcome } from './error
 export interface Timers {
   after(millis: number, task: () => void): () => void;
   every(millis: number, task: () => void): () => void;
-  /** As `every`, but doesn't keep the process alive. */
+  /** Like `every`, but doesn't keep the process alive. */
   everyInBackground(millis: number, task: () => void): () => void;
-  /** At the end of this turn of the event loop. */
+  /** Runs the task at the end of the current event loop iteration. */
   soon(task: () => void): void;
 }
 
@@ -21,7 +23,7 @@ export type ServerConnection = Pick<
   openDuplex(path: string): BytesDuplex;
 };
 
-/** The part of a bidirectional stream that the client uses. After `error` or `end` nothing more comes. */
+/** The subset of a bidirectional stream that the client uses. No events follow `error` or `end`. */
 export interface BytesDuplex {
   on(event: 'data', listener: (bytes: Buffer) => void): unknown;
   on(event: 'error', listener: (error: ServiceError) => void): unknown;
@@ -32,14 +34,14 @@ export interface BytesDuplex {
 }
 
 export interface ClientEnvironment {
-  /** Milliseconds on a clock that only goes forward. */
+  /** Returns milliseconds on a monotonic clock. */
   now(): number;
-  /** A number in [0, 1). */
+  /** Returns a random number in [0, 1). */
   random(): number;
   readonly timers: Timers;
-  /** Reports a problem that makes no call fail. */
+  /** Reports a problem that does not cause any call to fail. */
   warn(code: string, message: string): void;
-  /** Doesn't connect until the connection is used. */
+  /** Creates a lazy connection, which connects on first use. */
   connect(address: string, events: ConnectionEvents): ServerConnection;
 }
 
@@ -72,7 +74,7 @@ export function paused(timers: Timers, millis: number): Promise<void> {
   return new Promise((resolve) => timers.after(millis, resolve));
 }
 
-/** Settles like `work`, or rejects with ABORTED as soon as the signal is aborted. That doesn't stop `work`. */
+/** Settles like `work`, or rejects with ABORTED as soon as the signal is aborted. Aborting does not stop `work`. */
 export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (!signal) return work;
   return new Promise((resolve, reject) => {
@@ -83,7 +85,7 @@ export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefin
   });
 }
 
-/** The same for a write that was sent: aborting leaves its outcome unknown. */
+/** Like `unlessAborted`, for a write that has already been sent: aborting rejects with OUTCOME_UNKNOWN. */
 export async function sentUnlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (!signal) return work;
   try {

@@ -1,4 +1,4 @@
-/** The errors of the client, and whether a retry can help. */
+/** The client's errors, and the rules that decide whether a retry can help. */
 import { status, type ServiceError } from '@grpc/grpc-js';
 import { statusOf } from '../proto/rpc-status';
 import { type TransferOutcome } from './types';
@@ -17,21 +17,22 @@ interface LedgerErrorOptions {
 }
 
 /**
- * A call failed. A transfer that the ledger refuses is no failure but an outcome. Other refusals, such as that of an unknown
- * account in a read, are errors.
+ * The error of a failed call. A transfer that the ledger refuses is reported as an outcome, not as an error. Other
+ * refusals, such as reading an unknown account, are errors.
  */
 export class LedgerError extends Error {
-  /** How long to wait before the next attempt, if the server said so. */
+  /** How long to wait before the next attempt, if the server specified a delay. */
   readonly retryAfterMs: number | undefined;
-  /** Facts for programs, such as `first_offset`. */
+  /** Machine-readable details, such as `first_offset`. */
   readonly details: Readonly<Record<string, string>>;
-  /** The server that reported the error; undefined if it comes from the client. */
+  /** Address of the server that reported the error, or undefined if the error originated in the client. */
   readonly address: string | undefined;
   /**
-   * Id of the transfer or transaction, even if the client made it. With this id it can be sent again without being done twice.
+   * Id of the transfer or transaction, including an id that the client generated. Resending it with this id never
+   * applies it twice.
    */
   readonly id: string | undefined;
-  /** For several items in one call: ids of transfers, names of accounts or codes of ledgers, in order. */
+  /** For a call with several items: the transfer ids, account names or ledger codes, in order. */
   readonly ids: readonly string[] | undefined;
   /** For `transfers()`: the outcome or error of each transfer, in order. */
   readonly outcomes: readonly (TransferOutcome | LedgerError)[] | undefined;
@@ -39,7 +40,7 @@ export class LedgerError extends Error {
   constructor(
     /** Canonical gRPC code. */
     readonly code: ErrorCode,
-    /** UPPER_SNAKE and stable: `ledger errors REASON` explains it. */
+    /** Stable identifier in UPPER_SNAKE_CASE. `ledger errors REASON` explains it. */
     readonly reason: string,
     message: string,
     options: LedgerErrorOptions = {},
@@ -54,23 +55,28 @@ export class LedgerError extends Error {
     this.outcomes = options.outcomes;
   }
 
-  /** `true` if the write, or part of it, may have been done. `false`: it was not done and won't be. */
+  /**
+   * True if the write, or part of it, may have been applied. False if it was not applied and never will be.
+   *
+   * @example
+   * if (error instanceof LedgerError && error.outcomeUnknown) await client.transfer({ ...payment, id: error.id });
+   */
   get outcomeUnknown(): boolean {
     return this.reason === 'OUTCOME_UNKNOWN';
   }
 }
 
-/** Reasons of errors that come from the client itself. */
+/** Reasons for errors that originate in the client. */
 export const ClientReason = {
   /** No known address answered. */
   NO_CLUSTER: 'NO_CLUSTER',
   /** The server at this address belongs to another cluster. No request was sent to it. */
   OTHER_CLUSTER: 'OTHER_CLUSTER',
-  /** The connection failed during the call, before an answer came. */
+  /** The connection failed during the call, before a response arrived. */
   CONNECTION_LOST: 'CONNECTION_LOST',
   /** There was no connection to the server, so nothing was sent. */
   NOT_CONNECTED: 'NOT_CONNECTED',
-  /** The call's time limit has passed. */
+  /** The call timed out. */
   DEADLINE: 'DEADLINE',
   OUTCOME_UNKNOWN: 'OUTCOME_UNKNOWN',
   CLIENT_CLOSED: 'CLIENT_CLOSED',
@@ -81,7 +87,7 @@ export const ClientReason = {
   INVALID_ARGUMENT: 'INVALID_ARGUMENT',
 } as const;
 
-/** Codes with which grpc-js ends a call when the connection or the server is lost. */
+/** Status codes with which grpc-js ends a call when the connection or the server is lost. */
 const TRANSPORT_CODES = new Set<number>([
   status.UNAVAILABLE,
   status.CANCELLED,
@@ -90,7 +96,10 @@ const TRANSPORT_CODES = new Set<number>([
   status.ABORTED,
 ]);
 
-/** Converts the error of a gRPC call. Errors without a reason come from the transport, not from the server's code. */
+/**
+ * Converts a gRPC error to a LedgerError. An error without a reason comes from the transport, not from the server's
+ * code.
+ */
 export function fromServiceError(error: ServiceError, address: string): LedgerError {
   const details = statusOf(error);
   const code = (status[error.code] ?? 'UNKNOWN') as ErrorCode;
@@ -104,13 +113,14 @@ export function fromServiceError(error: ServiceError, address: string): LedgerEr
 }
 
 /**
- * Messages of grpc-js that mean that nothing was sent, or that the server refused the whole stream (REFUSED_STREAM: it processed
- * nothing, RFC 9113, 8.7). If the wording changes, such an error counts as CONNECTION_LOST, which is the safe side.
+ * Matches the grpc-js messages that mean nothing was sent, or that the server refused the stream without processing any
+ * of it (REFUSED_STREAM, RFC 9113, 8.7). If grpc-js changes its wording, such errors are treated as CONNECTION_LOST,
+ * which is the safe fallback.
  */
 const NOTHING_SENT =
   /^(No connection established|Name resolution failed|Stream refused by server|Channel closed before call started)/;
 
-/** grpc-js passes on what OpenSSL said, which doesn't tell a user what to change. */
+/** Rewrites TLS errors. grpc-js passes on OpenSSL's message, which doesn't tell the user what to change. */
 function transportText(details: string): string {
   if (!NOTHING_SENT.test(details)) return details;
   const text = details.replace(/\s*Resolution note:\s*$/, '');
@@ -128,62 +138,66 @@ function transportReason(error: ServiceError): string | undefined {
   return NOTHING_SENT.test(error.details) ? ClientReason.NOT_CONNECTED : ClientReason.CONNECTION_LOST;
 }
 
-/** What can help after an error. */
+/** How a call should be retried after an error. */
 type Remedy =
-  /** Another server, or this one a little later. */
+  /** Retry on another server, or on the same one after a short delay. */
   | 'elsewhere'
-  /** The same server, once it is less busy. */
+  /** Retry on the same server once it is less busy. */
   | 'later'
-  /** Nothing: a retry would fail again. */
+  /** Don't retry, because the call would fail again. */
   | 'none';
 
 export function remedyOf(error: LedgerError): Remedy {
-  // The server works, and its rows are catching up.
+  // The server is healthy, and its projection is catching up.
   if (error.reason === 'PROJECTION_BEHIND') return 'later';
   if (error.reason === ClientReason.CONNECTION_LOST || error.code === 'UNAVAILABLE') return 'elsewhere';
-  // gRPC uses this code for messages that are too large, too, but without a reason. Waiting doesn't help there.
+  // gRPC also uses this code for oversized messages, but without a reason. Waiting does not help in that case.
   if (error.code === 'RESOURCE_EXHAUSTED' && error.reason !== error.code) return 'later';
   return error.code === 'DEADLINE_EXCEEDED' ? 'elsewhere' : 'none';
 }
 
 /**
- * Whether to report a full disk now instead of trying again. An attempt that is still in flight at the deadline would
- * turn the certain refusal into an unknown outcome, so the last quarter of the timeout has none.
+ * Returns true if a DISK_FULL error should be reported now instead of retried. An attempt that is still in flight at
+ * the deadline would turn a definite refusal into an unknown outcome, so no attempt starts in the last quarter of the
+ * timeout.
  */
 export function isLastDiskFull(error: LedgerError, leftMs: number, timeoutMs: number): boolean {
   return error.reason === 'DISK_FULL' && leftMs - (error.retryAfterMs ?? 0) < timeoutMs / 4;
 }
 
-/** A write that fails with these codes may have been done. */
+/** A write that fails with one of these codes may still have been applied. */
 const IN_THE_MIDDLE: ReadonlySet<ErrorCode> = new Set([
   ...(['CANCELLED', 'UNKNOWN', 'DEADLINE_EXCEEDED', 'ABORTED', 'INTERNAL', 'DATA_LOSS'] as const),
 ]);
 
-/** Whether a write may have been done although it failed. */
+/** Returns true if a write may have been applied despite this error. */
 export function mayHaveHappened(error: LedgerError): boolean {
   return error.outcomeUnknown || error.reason === ClientReason.CONNECTION_LOST || IN_THE_MIDDLE.has(error.code);
 }
 
 /**
- * Whether a server refused the caller: it has no credentials or not the right ones. Nothing of the call was done, or nothing more
- * than what the server answered before, if it was a stream.
+ * Returns true if the server rejected the caller's credentials or permissions. The call had no effect, except for the
+ * requests on a stream that already got their responses.
  */
 export function isCallerRefused({ code }: LedgerError): boolean {
   return code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED';
 }
 
-/** The error of a write that may have been done by one of its attempts. `last` is the error of the last one. */
+/**
+ * Returns the OUTCOME_UNKNOWN error for a write that one of its attempts may have applied. `last` is the error of the
+ * final attempt.
+ */
 export function unknownOutcome(last: LedgerError): LedgerError {
   if (last.outcomeUnknown) return last;
   const message = `It is not known whether this was done. The last error was ${last.reason}: ${last.message}`;
   return new LedgerError('UNAVAILABLE', ClientReason.OUTCOME_UNKNOWN, message, { cause: last, address: last.address });
 }
 
-/** How to send a write again without doing it twice. */
+/** Tells the caller how to retry a write without applying it twice. */
 export interface Repeat {
   readonly id?: string;
   readonly ids?: readonly string[];
-  /** A sentence for writes whose outcome is unknown. */
+  /** A sentence that is appended to the error message if the outcome is unknown. */
   readonly advice: string;
 }
 
@@ -191,14 +205,14 @@ export function repeatWithId(id: string): Repeat {
   return { id, advice: `Send it again with the id ${id}: it is not done twice.` };
 }
 
-/** Adds to the error of a write how to send it again. */
+/** Returns a copy of a write's error with the ids and advice needed to retry the write. */
 export function ofWrite(error: LedgerError, { id, ids, advice }: Repeat): LedgerError {
   const { address, cause, code, details, outcomeUnknown, reason, retryAfterMs } = error;
   const message = outcomeUnknown ? `${error.message} ${advice}` : error.message;
   return new LedgerError(code, reason, message, { address, cause, details, retryAfterMs, id, ids });
 }
 
-/** The error of `transfers()`, if at least one transfer has no outcome. */
+/** Builds the error that `transfers()` rejects with when at least one transfer has no outcome. */
 export function errorOfList(results: readonly PromiseSettledResult<TransferOutcome>[]): LedgerError {
   const outcomes = results.map((one) => (one.status === 'fulfilled' ? one.value : (one.reason as LedgerError)));
   const failures = outcomes.filter((one) => one instanceof LedgerError);
@@ -222,7 +236,7 @@ export function errorOfList(results: readonly PromiseSettledResult<TransferOutco
   return new LedgerError('UNAVAILABLE', ClientReason.OUTCOME_UNKNOWN, message, options);
 }
 
-/** The error of a call whose time is over. `last` is the error of its last attempt. */
+/** Builds the error for a call that timed out. `last` is the error of its final attempt. */
 export function outOfTime(timeoutMs: number, unknown: boolean, last: LedgerError | undefined): LedgerError {
   const because = last === undefined ? '' : ` The last attempt failed with ${last.reason}: ${last.message}`;
   const options = { cause: last, address: last?.address, details: last?.details };
@@ -246,7 +260,7 @@ export function closedError(): LedgerError {
   return new LedgerError('CANCELLED', ClientReason.CLIENT_CLOSED, 'This client is closed; connect a new one.');
 }
 
-/** @param details `field` is the path of the wrong argument, such as `transfers[3].amount` */
+/** @param details `field` is the path of the invalid argument, such as `transfers[3].amount` */
 export function invalidArgument(message: string, details: { readonly field?: string } = {}): LedgerError {
   return new LedgerError('INVALID_ARGUMENT', ClientReason.INVALID_ARGUMENT, message, { details });
 }

@@ -1,34 +1,35 @@
-/** Streams that continue at another server if theirs is lost. */
+/** Streams that resume on another server when their connection is lost. */
 import { type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
 import { type Directory } from './directory';
 import { type ClientEnvironment, paused, type ServerConnection } from './environment';
 import { ClientReason, fromServiceError, LedgerError, remedyOf } from './errors';
 
-/** Milliseconds between attempts to continue, doubled with each one. */
+/** Backoff between attempts to resume. It doubles with each attempt. */
 const SHORTEST_PAUSE = 25;
 const LONGEST_PAUSE = 500;
 
 export interface FollowOptions {
   readonly directory: Directory;
   readonly environment: ClientEnvironment;
-  /** The stream fails after so many milliseconds without a working server. */
+  /** The stream fails if no server has worked for this long. */
   readonly patienceMs: number;
   readonly signal: AbortSignal;
 }
 
-/** The responses of one server, until it is lost. */
+/** The responses from one server. The generator never returns: it throws when the stream ends. */
 export type Answers<Response> = AsyncGenerator<Response, never, undefined>;
 
-/** Opens the stream at one server. */
+/** Opens a server stream on the currently chosen server. */
 export type OpenAt = <Request, Response>(
   method: MethodDefinition<Request, Response>,
   request: Request,
 ) => Answers<Response>;
 
 /**
- * Yields what `read` yields, and calls it again for each new server, to continue from where it was. `serves` says that the server
- * works. Ends when `read` returns or the
- * signal is aborted. Throws a LedgerError if another server wouldn't help.
+ * Yields everything that `read` yields. After a connection is lost, calls `read` again with another server, and `read`
+ * must resume where it left off. `markHealthy` reports that the server works, which resets the backoff and the timeout.
+ *
+ * Ends when `read` returns or the signal is aborted. Throws a LedgerError if trying another server would not help.
  */
 export async function* followed<T>(
   { directory, environment, patienceMs, signal }: FollowOptions,
@@ -82,7 +83,10 @@ async function* answersOf<Request, Response>(
   throw streamError(undefined, connection);
 }
 
-/** @param error undefined if the server ended the stream without an error */
+/**
+ * Converts the error that ended a stream to a LedgerError.
+ * @param error undefined if the server ended the stream without an error
+ */
 export function streamError(error: unknown, connection: Pick<ServerConnection, 'address'>): LedgerError {
   if (error instanceof LedgerError) return error;
   if (error instanceof Error && 'code' in error && 'metadata' in error) {

@@ -6,7 +6,8 @@ const TEXT_LENGTH = 27;
 const RANDOM_BYTES = 16;
 
 /**
- * A new KSUID: 27 letters and digits that sort by the second of their creation. 128 bits are random, so two never meet.
+ * Returns a new KSUID: 27 letters and digits that sort by creation time, to the second. Its 128 random bits make
+ * collisions practically impossible.
  */
 export function newKsuid(now = Date.now()): string {
   const bytes = Buffer.alloc(4 + RANDOM_BYTES);

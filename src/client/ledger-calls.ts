@@ -1,4 +1,4 @@
-/** The single calls of ledger.v1.Ledger. Arguments are checked before they come here. */
+/** The unary calls of ledger.v1.Ledger. LedgerClient validates the arguments before calling these methods. */
 import { type Continuation } from '../proof/consistency-proof';
 import { type SignedHead } from '../proof/signed-head';
 import { type TransferProof } from '../proof/transfer-proof';
@@ -85,7 +85,7 @@ export class LedgerCalls {
     return response.results.map(itemOutcome);
   }
 
-  /** @param ids of the transfers */
+  /** @param ids the ids of the transfers, in order */
   async transaction(
     id: string,
     transfers: readonly TransferInput[],
@@ -190,7 +190,10 @@ export class LedgerCalls {
     }));
   }
 
-  /** Of any server: each has all of the log and its own key. Checking it is `verifyProof`. */
+  /**
+   * Fetches an inclusion proof. Any server can provide one, because each has the whole log and its own key. Check it
+   * with `verifyProof`.
+   */
   async proof(id: string, options: Timed<ReadOptions>): Promise<TransferProof> {
     const request = { id, consistency: this.consistency(options) };
     const answer = await this.read(options, (server, time) => server.unary(LEDGER.GetProof, request, time));
@@ -198,7 +201,10 @@ export class LedgerCalls {
     return { id: answer.id, batch, record, outcomes, path, head: headOf(answer.head) };
   }
 
-  /** @param to 0: the server signs a head over all that it has applied */
+  /**
+   * Fetches the hashes of a consistency proof.
+   * @param to size of the newer log; with 0, the server signs a new head that covers everything it has applied
+   */
   async continuation(from: number, to: number, options: Timed<PathOptions>): Promise<Continuation> {
     const { partition = 0 } = options;
     const request = { from_size: from, to_size: to, consistency: this.consistency(options), partition };
@@ -211,7 +217,10 @@ export class LedgerCalls {
     return this.caller.call({ target: 'follower', kind: 'read', timeoutMs, signal }, attempt);
   }
 
-  /** Saying the same again answers the same, by name or by id: it may be sent twice. */
+  /**
+   * Makes a write with retries. These writes are idempotent: a duplicate, identified by name or id, gets the original
+   * result.
+   */
   private write<T>(options: Timed<CallOptions>, attempt: Attempt<T>): Promise<T> {
     const { signal, timeoutMs } = options;
     return this.caller.call({ target: 'leader', kind: 'idempotent', timeoutMs, signal }, attempt);
@@ -228,12 +237,15 @@ export class LedgerCalls {
   }
 }
 
-/** What one server says of its whole log, as far as it has applied it. No other server is asked in its place: it is that node's word. */
+/**
+ * Returns one server's signed head, which covers all entries that it has applied. There is no failover, because the
+ * head is a statement by that particular node.
+ */
 export async function signedHead(server: ServerConnection, partition: number, timeoutMs: number): Promise<SignedHead> {
   return headOf(await server.unary(LEDGER.GetHead, { partition }, timeoutMs));
 }
 
-/** The same as a signed note. */
+/** Like `signedHead`, but in the signed note format of a checkpoint. */
 export async function checkpoint(server: ServerConnection, partition: number, timeoutMs: number): Promise<string> {
   return (await server.unary(LEDGER.GetCheckpoint, { partition }, timeoutMs)).checkpoint;
 }

@@ -112,18 +112,18 @@ import {
   type WatchOptions,
 } from './types';
 
-/** Calls that may wait for room. A program with more never awaits its calls. */
+/** Maximum number of calls that may wait for capacity. A program that exceeds it is probably not awaiting its calls. */
 const MAX_WAITING = 1_000_000;
 const MAX_ADDRESSES = 64;
-/** Milliseconds between attempts to find a server. */
+/** Delay between attempts to reach a server while connecting. */
 const CONNECT_PAUSE = 50;
 
 /**
- * A client of one cluster. It finds the leader, spreads reads over the followers, sends concurrent transfers in batches, and
- * repeats writes with an id until they are answered.
+ * A client for one cluster. It finds the leader, spreads reads over the followers, batches concurrent transfers, and
+ * retries idempotent writes until they get a response or time out.
  *
- * Failed calls reject with a `LedgerError`. A transfer that the ledger refuses is an outcome, not an error. Close the client when
- * you are done: until then it keeps the process alive.
+ * Failed calls reject with a `LedgerError`. A transfer that the ledger refuses is an outcome, not an error. Close the
+ * client when you are done, because an open client keeps the process alive.
  */
 export class LedgerClient {
   private readonly directory: Directory;
@@ -134,7 +134,7 @@ export class LedgerClient {
   private readonly rowPipe: BatchPipe;
   private readonly rowLane: RowLane;
   private readonly seen = new SeenPosition();
-  /** For calls without options of their own. */
+  /** The limits for calls that don't specify their own. */
   private readonly usualLimits: { readonly timeoutMs: number };
   /** Aborted when the client is closed. */
   private readonly ending = new AbortController();
@@ -176,7 +176,13 @@ export class LedgerClient {
     this.rowLane = new RowLane({ ...shared, pipe: this.rowPipe });
   }
 
-  /** Resolves once a server has answered. Rejects with `NO_CLUSTER` if none does within `timeoutMs`. */
+  /**
+   * Connects to a cluster. Resolves once a server has responded, and rejects with `NO_CLUSTER` if none does within
+   * `timeoutMs`.
+   *
+   * @example
+   * const client = await LedgerClient.connect({ addresses: ['localhost:8300'] });
+   */
   static async connect(options: ClientOptions): Promise<LedgerClient> {
     const credentials = new ClientCredentials(checked(args.clientOptions, options, 'options'));
     const environment: ClientEnvironment = {
@@ -186,7 +192,7 @@ export class LedgerClient {
     return LedgerClient.connectIn(environment, options);
   }
 
-  /** @internal `connect` for the simulator. */
+  /** @internal Like `connect`, with a custom environment. The simulator uses it. */
   static async connectIn(environment: ClientEnvironment, options: ClientOptions): Promise<LedgerClient> {
     const client = new LedgerClient(options, environment);
     const deadline = environment.now() + client.usualLimits.timeoutMs;
@@ -205,9 +211,16 @@ export class LedgerClient {
     }
   }
 
-  /** Makes a transfer. It is sent at once, or together with concurrent ones. */
+  /**
+   * Makes a transfer. It is sent immediately, or batched with concurrent transfers. A refusal is an outcome, not an
+   * error.
+   *
+   * @example
+   * const outcome = await client.transfer({ id: 'order-1', debitAccount: 'Alice', creditAccount: 'Bob', amount: '5' });
+   * if (outcome.result !== 'ok') console.error(outcome.result, outcome.message);
+   */
   transfer(transfer: TransferInput, options?: CallOptions): Promise<TransferOutcome> {
-    // At many thousands of calls a second, an async function or an object for each would be slow.
+    // This is the hot path, so it avoids the cost of an async function and of an options object per call.
     try {
       checked(args.transfer, transfer, 'transfer');
       return this.transferLane.submit(transfer, options ? this.timed(args.callOptions, options) : this.usualLimits);
@@ -217,9 +230,17 @@ export class LedgerClient {
   }
 
   /**
-   * Makes several transfers, which succeed or are refused independently. They are applied in order unless some have to be repeated.
-   * The whole list is checked before anything is sent. If some have no outcome, the call rejects once all are settled, and the
-   * error's `outcomes` has each of them.
+   * Makes several transfers, which succeed or are refused independently. They are applied in order unless some have to
+   * be retried.
+   *
+   * The whole list is validated before anything is sent. If some transfers get no outcome, the call rejects once all
+   * have settled, and the error's `outcomes` has the outcome or error of each.
+   *
+   * @example
+   * const outcomes = await client.transfers([
+   *   { debitAccount: 'Alice', creditAccount: 'Bob', amount: '1.00' },
+   *   { debitAccount: 'Alice', creditAccount: 'Carol', amount: '2.00' },
+   * ]);
    */
   async transfers(transfers: readonly TransferInput[], options: CallOptions = {}): Promise<TransferOutcome[]> {
     checked(args.transfers, transfers, 'transfers');
@@ -232,18 +253,33 @@ export class LedgerClient {
     }
   }
 
-  /** Holds an amount until it is posted or voided, or expires after `timeoutMs`. */
+  /**
+   * Holds an amount until the hold is posted or voided, or expires after the transfer's `timeoutMs`.
+   *
+   * @example
+   * await client.hold({ id: 'order-7', debitAccount: 'Alice', creditAccount: 'Bob', amount: '5', timeoutMs: 60_000 });
+   */
   async hold(transfer: Omit<TransferInput, 'kind' | 'pendingId'>, options: CallOptions = {}): Promise<TransferOutcome> {
     return this.transfer(madeBy('hold', transfer, { kind: 'pending' }), options);
   }
 
-  /** Posts a hold: `amount`, or all of it. The rest is released. */
+  /**
+   * Posts `amount` of a hold, or the whole hold if `amount` is omitted. Any remainder is released.
+   *
+   * @example
+   * await client.post('order-7', { id: 'ship-7', amount: '3' });
+   */
   async post(pendingId: string, transfer: FollowingInput = {}, options: CallOptions = {}): Promise<TransferOutcome> {
     checked(args.name, pendingId, 'pendingId');
     return this.transfer(madeBy('post', transfer, { kind: 'post', pendingId }), options);
   }
 
-  /** Releases a hold. */
+  /**
+   * Releases a hold without moving any money.
+   *
+   * @example
+   * await client.void('order-7');
+   */
   async void(
     pendingId: string,
     transfer: Omit<FollowingInput, 'amount'> = {},
@@ -253,44 +289,90 @@ export class LedgerClient {
     return this.transfer(madeBy('void', transfer, { kind: 'void', pendingId }), options);
   }
 
-  /** Sends back what a transfer moved: `amount`, or all of it. */
+  /**
+   * Reverses `amount` of a transfer, or the whole transfer if `amount` is omitted.
+   *
+   * @example
+   * await client.reverse('ship-7', { id: 'refund-7', amount: '1' });
+   */
   async reverse(id: string, transfer: FollowingInput = {}, options: CallOptions = {}): Promise<TransferOutcome> {
     checked(args.name, id, 'id');
     return this.transfer(madeBy('reverse', transfer, { reverses: id }), options);
   }
 
-  /** Makes several transfers, all or none. If one is refused, the outcome says which. */
+  /**
+   * Makes several transfers atomically. If one is refused, none is applied, and the outcome's `failed` is its index.
+   *
+   * @example
+   * const { result, failed } = await client.transaction({
+   *   id: 'sale-1',
+   *   transfers: [
+   *     { debitAccount: 'Alice', creditAccount: 'Bob', amount: '2.00' },
+   *     { debitAccount: 'Bob', creditAccount: 'fees', amount: '0.06' },
+   *   ],
+   * });
+   */
   async transaction(transaction: TransactionInput, options: CallOptions = {}): Promise<TransactionOutcome> {
-    // Made once, so that a retry sends the same ids.
+    // Generate the ids before the first attempt, so that retries use the same ids.
     const { id = uuidV7(), transfers } = checked(args.transaction, transaction, 'transaction');
     const ids = memberIds(id, transfers);
     const call = this.calls.transaction(id, transfers, ids, this.timed(args.callOptions, options));
     return written(call, { ...repeatWithId(id), ids });
   }
 
-  /** Tries writes without doing them: returns their outcomes and the balances afterwards. */
+  /**
+   * Evaluates writes without applying them. Resolves to their outcomes and the resulting balances.
+   *
+   * @example
+   * const { transfers, balances } = await client.dryRun({
+   *   transfers: [{ debitAccount: 'Alice', creditAccount: 'Bob', amount: '3' }],
+   * });
+   */
   async dryRun(items: DryRunInput, options: ReadOptions = {}): Promise<DryRunOutcome> {
     checked(args.dryRunInput, items, 'items');
     return this.calls.dryRun(items, this.timed(args.callOptions, options));
   }
 
-  /** The same for any number of writes, sent in parts. `balances` and `cancel` end it. */
+  /**
+   * Starts a dry run of any size, which is sent in parts. End it with `balances` or `cancel`.
+   *
+   * @example
+   * const trial = client.dryRunStream();
+   * try {
+   *   for (const transfers of parts) await trial.send({ transfers });
+   *   for await (const page of trial.balances()) console.log(page);
+   * } finally {
+   *   trial.cancel();
+   * }
+   */
   dryRunStream(options: ReadOptions = {}): DryRunStream {
     return new DryRunStream(this.caller, this.seen, this.timed(args.callOptions, options), this.endOf(options));
   }
 
-  /** Looks up the accounts of up to 1,000 names for packed rows, and leaves out those that don't exist. Handles never change. */
+  /**
+   * Looks up the handles of up to 1,000 accounts, for use in packed rows. Accounts that don't exist are omitted.
+   * Handles never change.
+   *
+   * @example
+   * const [alice, bob] = await client.accountHandles(['Alice', 'Bob']);
+   */
   async accountHandles(names: readonly string[], options: ReadOptions = {}): Promise<AccountHandle[]> {
     return this.calls.accountHandles(checked(args.names, names, 'names'), this.timed(args.callOptions, options));
   }
 
-  /** Sends 1 to 8,190 packed rows (see `packTransfers`). Don't change the bytes before the answer. */
+  /**
+   * Submits 1 to 8,190 packed rows (see `packTransfers`). Don't modify the bytes until the call has settled.
+   *
+   * @example
+   * const rows = packTransfers([{ debitHandle: alice.handle, creditHandle: bob.handle, amountMinor: 50n }]);
+   * const { baseOffset, refused } = await client.submitRows(rows);
+   */
   async submitRows(rows: Uint8Array, options: CallOptions = {}): Promise<RowsOutcome> {
     const submitted = this.rowLane.submit(checked(args.rows, rows, 'rows'), this.timed(args.callOptions, options));
-    return written(submitted, { advice: 'Submit the same rows again: their ids keep them from being done twice.' });
+    return written(submitted, { advice: 'Submit the same rows again: their ids prevent duplicates.' });
   }
 
-  async createLedgers(ledgers: readonly LedgerInput[], options: CallOptions = {}): Promise<ItemOutcome[]> {
+  /** Creates ledgers. @example await client.createLedgers([{ code: 'USD', scale: 2 }]); */ async createLedgers(ledgers: readonly LedgerInput[], options: CallOptions = {}): Promise<ItemOutcome[]> {
     const ids = checked(args.ledgers, ledgers, 'ledgers').map(({ code }) => code);
     return written(this.calls.createLedgers(ledgers, this.timed(args.callOptions, options)), {
       ids,
@@ -298,7 +380,7 @@ export class LedgerClient {
     });
   }
 
-  async openAccounts(accounts: readonly AccountInput[], options: CallOptions = {}): Promise<OpenAccountOutcome[]> {
+  /** Opens accounts. @example await client.openAccounts([{ name: 'Alice', ledger: 'USD' }]); */ async openAccounts(accounts: readonly AccountInput[], options: CallOptions = {}): Promise<OpenAccountOutcome[]> {
     const ids = checked(args.accounts, accounts, 'accounts').map(({ name }) => name);
     return written(this.calls.openAccounts(accounts, this.timed(args.callOptions, options)), {
       ids,
@@ -306,7 +388,12 @@ export class LedgerClient {
     });
   }
 
-  /** Closes and reopens accounts, and changes their limits. */
+  /**
+   * Closes or reopens accounts, or changes their balance limits.
+   *
+   * @example
+   * await client.updateAccounts([{ account: 'Bob', maxBalance: '100' }]);
+   */
   async updateAccounts(changes: readonly AccountChange[], options: CallOptions = {}): Promise<ItemOutcome[]> {
     const ids = checked(args.accountChanges, changes, 'changes').map(
       ({ account, handle }) => account ?? String(handle),
@@ -317,14 +404,20 @@ export class LedgerClient {
     });
   }
 
-  async account(
+  /** Returns an account and its balance. @example const { account, balance } = await client.account('Alice'); */ async account(
     name: string,
     options: ReadOptions = {},
   ): Promise<{ readonly account: AccountView; readonly balance: BalanceView; readonly position: ReadPosition }> {
     return this.calls.account(checked(args.name, name, 'name'), this.timed(args.callOptions, options));
   }
 
-  /** The current balance or, with `at`, a past one. */
+  /**
+   * Returns an account's current balance or, with `at`, a past balance.
+   *
+   * @example
+   * const { posted, available } = await client.balance('Bob');
+   * const earlier = await client.balance('Bob', { at: { offset: 100 } });
+   */
   async balance(
     name: string,
     options: BalanceOptions = {},
@@ -332,7 +425,12 @@ export class LedgerClient {
     return this.calls.balance(checked(args.name, name, 'name'), this.timed(args.balanceOptions, options));
   }
 
-  /** Balances that all reflect one state. An account that doesn't exist has an empty `ledger`. */
+  /**
+   * Returns several balances, all from the same state. An account that doesn't exist has an empty `ledger`.
+   *
+   * @example
+   * const { balances } = await client.balances(['Alice', 'Bob']);
+   */
   async balances(
     names: readonly string[],
     options: ReadOptions = {},
@@ -340,7 +438,12 @@ export class LedgerClient {
     return this.calls.balances(checked(args.names, names, 'names'), this.timed(args.callOptions, options));
   }
 
-  /** Rejects with NOT_FOUND if no transfer has this id. */
+  /**
+   * Looks up a transfer by id. Rejects with NOT_FOUND if there is none.
+   *
+   * @example
+   * const { amountMoved, hold } = await client.getTransfer('order-7');
+   */
   async getTransfer(
     id: string,
     options: ReadOptions = {},
@@ -348,28 +451,49 @@ export class LedgerClient {
     return this.calls.getTransfer(checked(args.name, id, 'id'), this.timed(args.callOptions, options));
   }
 
-  /** A page of transfers; with `account`, of its statement. */
+  /**
+   * Returns one page of transfers or, with `account`, one page of that account's statement.
+   *
+   * @example
+   * const { transfers, nextPageToken } = await client.listTransfers({ account: 'Alice', newestFirst: true });
+   */
   async listTransfers(options: ListTransfersOptions = {}): Promise<TransferPage> {
     return this.calls.listTransfers(this.timed(args.listTransfersOptions, options));
   }
 
-  async listAccounts(options: ListOptions = {}): Promise<AccountPage> {
+  /** Returns one page of accounts. @example const { accounts } = await client.listAccounts({ ledger: 'USD' }); */ async listAccounts(options: ListOptions = {}): Promise<AccountPage> {
     return this.calls.listAccounts(this.timed(args.listOptions, options));
   }
 
-  /** Transfers between partitions of the ledger that are under way, as one partition knows them: oldest first, at most 1,000 of each side. */
+  /**
+   * Lists the cross-partition transfers in progress, as seen by one partition. Returns the oldest first, at most 1,000
+   * each for the payer's and the payee's side.
+   *
+   * @example
+   * for (const { id, side, status } of await client.sagas({ partition: 1 })) console.log(id, side, status);
+   */
   async sagas(options: SagaOptions = {}): Promise<readonly Saga[]> {
     return this.calls.sagas(this.timed(args.sagaOptions, options));
   }
 
-  /** A proof that a transfer is in the log. `verifyProof` checks it with the nodes' published keys. */
+  /**
+   * Returns a proof that a transfer is in the log. Check it with `verifyProof` and the nodes' published keys.
+   *
+   * @example
+   * const proof = await client.proof('order-1');
+   * verifyProof(proof, parseKeys(keys));
+   */
   async proof(id: string, options: ReadOptions = {}): Promise<TransferProof> {
     return this.calls.proof(checked(args.name, id, 'id'), this.timed(args.callOptions, options));
   }
 
   /**
-   * The proof that the log continues what an older head says of it, up to another head or, without one, to a new one.
-   * `verifyConsistency` checks it with the nodes' published keys.
+   * Returns a proof that the log at `newer` extends the log at `older`. Without `newer`, the server signs a new head.
+   * Check the proof with `verifyConsistency` and the nodes' published keys.
+   *
+   * @example
+   * const proof = await client.consistencyProof(savedHead);
+   * verifyConsistency(proof, parseKeys(keys));
    */
   async consistencyProof(older: SignedHead, newer?: SignedHead, options: ReadOptions = {}): Promise<ConsistencyProof> {
     const timed = this.timed(args.callOptions, options);
@@ -378,17 +502,26 @@ export class LedgerClient {
     return { older, newer: newer ?? (answer.newer as SignedHead), path: answer.path };
   }
 
-  /** The hashes that lead from a log of `from` entries to one of `to` (RFC 6962, 2.1.2), as witnesses want them. */
+  /**
+   * Returns the hashes that prove that the log of `to` entries extends the log of `from` entries (RFC 6962, 2.1.2), in
+   * the form that witnesses expect.
+   *
+   * @example
+   * const hashes = await client.consistencyPath(olderHead.size, newerHead.size);
+   */
   async consistencyPath(from: number, to: number, options: PathOptions = {}): Promise<readonly Buffer[]> {
     if (checked(args.offset, from, 'from') < 1 || checked(args.offset, to, 'to') < from) {
-      throw invalidArgument(`A log of ${from} entries, at least 1, grows to one of as many or more, not to ${to}.`);
+      throw invalidArgument(`"from" must be at least 1 and "to" at least "from", but they are ${from} and ${to}.`);
     }
     return (await this.calls.continuation(from, to, this.timed(args.pathOptions, options))).path;
   }
 
   /**
-   * Appends a value to the log, and resolves to its offset. If the outcome is unknown, the client only retries with `idempotencyKey`
-   * or `producer`, which prevent a repeat, or with `atLeastOnce`.
+   * Appends a value to the log and resolves to its offset. If the outcome is unknown, the client retries only with
+   * `idempotencyKey` or `producer`, which prevent duplicates, or with `atLeastOnce`.
+   *
+   * @example
+   * const offset = await client.produce('paid', { key: 'order-7', idempotencyKey: 'order-7-paid' });
    */
   async produce(value: Value, options: ProduceOptions = {}): Promise<number> {
     const timed = this.timed(args.produceOptions, options);
@@ -396,20 +529,35 @@ export class LedgerClient {
     return (await written(produce(this.caller, request, timed), LOOK_IN_LOG)).offset;
   }
 
-  /** Appends values in order, and yields their offsets. Throws at the first failure, without a retry. */
+  /**
+   * Appends values in order and yields their offsets. Throws at the first failure, without retrying.
+   *
+   * @example
+   * for await (const offset of client.produceStream(['first', 'second'])) console.log(offset);
+   */
   async *produceStream(values: Values<KeyedValue>): AsyncGenerator<number, void, undefined> {
     const places = produceStream(this.directory.forWrite(), values, this.usualLimits.timeoutMs, '');
     for await (const { offset } of places) yield offset;
   }
 
-  /** The record at an offset. Rejects with OUT_OF_RANGE if there is none. */
+  /**
+   * Returns the record at an offset. Rejects with OUT_OF_RANGE if there is none.
+   *
+   * @example
+   * const { type, value } = await client.consume(0);
+   */
   async consume(offset: number, options: CallOptions = {}): Promise<RecordView> {
     return consume(this.caller, checked(args.offset, offset, 'offset'), this.timed(args.callOptions, options));
   }
 
   /**
-   * All records from an offset on, or those that match a filter. Waits for more at the end of the log: leave the loop, abort `signal`
-   * or close the client to end it.
+   * Yields all records from an offset onward, or only those that match a filter. At the end of the log it waits for
+   * more. To stop, leave the loop, abort `signal` or close the client.
+   *
+   * @example
+   * for await (const record of client.consumeStream(0, { filter: { accounts: ['Bob'] } })) {
+   *   console.log(record.offset, decodeLedgerRecord(record.value));
+   * }
    */
   consumeStream(from: number, options: ConsumeOptions = {}): AsyncGenerator<RecordView, void, undefined> {
     const timed = this.timed(args.consumeOptions, options);
@@ -417,20 +565,37 @@ export class LedgerClient {
   }
 
   /**
-   * The balances of up to 1,000 accounts, now and after each change. A slow reader skips changes, but always gets the newest state.
-   * Leave the loop, abort `signal` or close the client to end it.
+   * Yields the current balances of up to 1,000 accounts, and then every change. A slow reader skips intermediate
+   * changes but always gets the latest state. To stop, leave the loop, abort `signal` or close the client.
+   *
+   * @example
+   * for await (const { balances } of client.watchBalances(['Alice', 'Bob'])) {
+   *   for (const { account, posted } of balances) console.log(account, posted);
+   * }
    */
   watchBalances(names: readonly string[], options: WatchOptions = {}): AsyncGenerator<BalanceChanges, void, undefined> {
     const timed = this.timed(args.callOptions, options);
     return balanceStream(checked(args.names, names, 'names'), this.following(timed), this.seen, timed);
   }
 
-  /** The first offset that the log still has, and the next one, according to the leader. */
+  /**
+   * Returns the first retained offset of the log and the next offset to be written, according to the leader.
+   *
+   * @example
+   * const { firstOffset, nextOffset } = await client.logRange();
+   */
   async logRange(options: CallOptions = {}): Promise<LogRange> {
     return logRange(this.caller, this.timed(args.callOptions, options));
   }
 
-  /** Produces to a stream, and consumes from it. Sends nothing yet. Without a name: the default stream, the log of the ledger. */
+  /**
+   * Returns an object for producing to and consuming from a stream, without contacting a server. Without a name, it
+   * refers to the default stream, which is the ledger's log.
+   *
+   * @example
+   * const orders = client.stream('orders');
+   * await orders.produce('paid', { key: 'order-7' });
+   */
   stream(name?: string): LogStream {
     return new LogStream(name === undefined ? '' : checked(args.name, name, 'name'), {
       caller: this.caller,
@@ -442,8 +607,11 @@ export class LedgerClient {
   }
 
   /**
-   * Creates a stream with 1 to 1,024 partitions, each with a log of its own. The same call again gets the same stream. The number
-   * of partitions never changes, because keys would move.
+   * Creates a stream with 1 to 1,024 partitions, each with its own log. Repeating the call returns the same stream. The
+   * number of partitions can never change, because keys would then map to different partitions.
+   *
+   * @example
+   * await client.createStream('orders', 4);
    */
   async createStream(name: string, partitions = 1, options: CallOptions = {}): Promise<StreamView> {
     const count = checked(args.partition, partitions, 'partitions');
@@ -451,28 +619,47 @@ export class LedgerClient {
     return written(createStream(this.caller, checked(args.name, name, 'name'), count, timed), { advice: SAY_AGAIN });
   }
 
-  /** The streams that the caller has a right to, by name. */
+  /**
+   * Lists the streams that the caller has permission to access, sorted by name.
+   *
+   * @example
+   * for (const { name, partitions } of await client.streams()) console.log(name, partitions);
+   */
   async streams(options: CallOptions = {}): Promise<StreamView[]> {
     return listStreams(this.caller, this.timed(args.callOptions, options));
   }
 
-  /** Where the partitions of a stream are, how far they go, and how far its consumers are. Without a name: of the default stream. */
+  /**
+   * Returns the nodes and offset range of each partition of a stream, and the positions of its consumers. Without a
+   * name, describes the default stream.
+   *
+   * @example
+   * const { partitions, positions } = await client.describeStream('orders');
+   */
   async describeStream(name?: string, options: CallOptions = {}): Promise<StreamDescription> {
     const known = name === undefined ? '' : checked(args.name, name, 'name');
     return describeStream(this.caller, known, this.timed(args.callOptions, options));
   }
 
-  /** Deletes a stream with all its records. */
+  /**
+   * Deletes a stream and all its records.
+   *
+   * @example
+   * await client.deleteStream('orders');
+   */
   async deleteStream(name: string, options: CallOptions = {}): Promise<void> {
     const call = deleteStream(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
-    return written(call, { advice: 'streams() shows whether it was.' });
+    return written(call, { advice: 'Call streams() to check whether it was deleted.' });
   }
 
   /**
-   * Posts the ledger's records to this URL as they come. Resolves to the secret that signs them, which can't be shown again.
+   * Creates a webhook that posts the ledger's records to a URL as they are written. Resolves to the secret that signs
+   * the requests, which cannot be retrieved later.
    *
    * @example
-   * const secret = await client.createWebhook('shop', 'https://shop.example/ledger', { filter: { accounts: ['Bob'] } });
+   * const secret = await client.createWebhook('shop', 'https://shop.example/ledger', {
+   *   filter: { accounts: ['Bob'] },
+   * });
    */
   async createWebhook(name: string, url: string, options: WebhookOptions & CallOptions = {}): Promise<string> {
     const { filter, from, ...limits } = this.timed(args.webhookOptions, options);
@@ -483,13 +670,19 @@ export class LedgerClient {
     return written(createWebhook(this.caller, asked, limits), LOOK_AT_WEBHOOKS);
   }
 
-  /** The webhooks, and how far they are. */
+  /**
+   * Lists the webhooks with their state and delivery progress.
+   *
+   * @example
+   * for (const { name, state, lag } of await client.webhooks()) console.log(name, state, lag);
+   */
   async webhooks(options: ListWebhooksOptions & CallOptions = {}): Promise<WebhookView[]> {
     return listWebhooks(this.caller, this.timed(args.listWebhooksOptions, options));
   }
 
   /**
-   * Gives a webhook a new secret, and resolves to it. Requests are signed with the earlier secrets, too, for `overlapMs`.
+   * Replaces a webhook's secret and resolves to the new one. For `overlapMs`, requests are also signed with the earlier
+   * secrets.
    *
    * @example
    * const secret = await client.rotateWebhookSecret('shop', { overlapMs: 3_600_000 });
@@ -497,20 +690,30 @@ export class LedgerClient {
   async rotateWebhookSecret(name: string, options: RotateSecretOptions & CallOptions = {}): Promise<string> {
     const timed = this.timed(args.rotateSecretOptions, options);
     const call = rotateWebhookSecret(this.caller, checked(args.name, name, 'name'), timed);
-    return written(call, { advice: 'Rotate again to get a secret that you know.' });
+    return written(call, { advice: 'Rotate the secret again to get one that you know.' });
   }
 
-  async deleteWebhook(name: string, options: CallOptions = {}): Promise<void> {
+  /** Deletes a webhook. @example await client.deleteWebhook('shop'); */ async deleteWebhook(name: string, options: CallOptions = {}): Promise<void> {
     const call = deleteWebhook(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
     return written(call, LOOK_AT_WEBHOOKS);
   }
 
-  /** Sends nothing until `resumeWebhook`. */
+  /**
+   * Stops a webhook's deliveries until `resumeWebhook` is called.
+   *
+   * @example
+   * await client.pauseWebhook('shop');
+   */
   async pauseWebhook(name: string, options: CallOptions = {}): Promise<void> {
     return this.setWebhook(name, true, options);
   }
 
-  /** Goes on where it was paused. */
+  /**
+   * Resumes a webhook's deliveries from where they were paused.
+   *
+   * @example
+   * await client.resumeWebhook('shop');
+   */
   async resumeWebhook(name: string, options: CallOptions = {}): Promise<void> {
     return this.setWebhook(name, false, options);
   }
@@ -520,11 +723,16 @@ export class LedgerClient {
     return written(pauseWebhook(this.caller, checked(args.name, name, 'name'), pauses, timed), { advice: SAY_AGAIN });
   }
 
-  async members(options: CallOptions = {}): Promise<MemberView[]> {
+  /** Lists the members of the cluster. @example const members = await client.members(); */ async members(options: CallOptions = {}): Promise<MemberView[]> {
     return members(this.caller, this.timed(args.callOptions, options));
   }
 
-  /** The status of every server. With `stateHash`, each reads all of its state. */
+  /**
+   * Returns the status of every server. With `stateHash`, each server reads its entire state to hash it.
+   *
+   * @example
+   * for (const { address, status, error } of await client.status()) console.log(address, status ?? error);
+   */
   async status(options: StatusOptions = {}): Promise<ServerStatus[]> {
     const { signal, stateHash = false, timeoutMs } = this.timed(args.statusOptions, options);
     const all = this.directory.refresh().then(() => status(this.directory, timeoutMs, stateHash));
@@ -532,21 +740,34 @@ export class LedgerClient {
   }
 
   /**
-   * One server's signed statement about its whole log, as far as it has applied it. Takes a name or an address; by default, the first
-   * of `addresses` is asked.
+   * Returns one server's signed head, which covers all log entries that it has applied. `server` is a name or an
+   * address, and defaults to the first of `addresses`.
+   *
+   * @example
+   * const { size, root } = await client.head('localhost:8300');
    */
   async head(server = '', options: HeadOptions = {}): Promise<SignedHead> {
     const { partition = 0, ...timed } = this.timed(args.pathOptions, options);
     return this.askOne(server, timed, (connection, timeoutMs) => signedHead(connection, partition, timeoutMs));
   }
 
-  /** The same as a checkpoint (c2sp.org/tlog-checkpoint), which public witnesses can sign. */
+  /**
+   * Like `head`, but in the checkpoint format (c2sp.org/tlog-checkpoint), which public witnesses can cosign.
+   *
+   * @example
+   * console.log(await client.checkpoint());
+   */
   async checkpoint(server = '', options: HeadOptions = {}): Promise<string> {
     const { partition = 0, ...timed } = this.timed(args.pathOptions, options);
     return this.askOne(server, timed, (connection, timeoutMs) => checkpoint(connection, partition, timeoutMs));
   }
 
-  /** Hands leadership to the named voter, or to one that the cluster chooses. Resolves to the new leader's name. */
+  /**
+   * Transfers leadership to the named voter, or to one that the cluster chooses. Resolves to the new leader's name.
+   *
+   * @example
+   * const leader = await client.transferLeadership('node-2');
+   */
   async transferLeadership(name = '', options: CallOptions = {}): Promise<string> {
     const call = transferLeadership(
       this.caller,
@@ -556,34 +777,61 @@ export class LedgerClient {
     return written(call, LOOK_AT_MEMBERS);
   }
 
-  /** Lets a removed node come back, or makes a learner a voter. Resolves once that is committed. */
+  /**
+   * Readmits a removed node, or promotes a learner to voter. Resolves once the change is committed.
+   *
+   * @example
+   * await client.addMember('node-4');
+   */
   async addMember(name: string, options: CallOptions = {}): Promise<void> {
     const call = addMember(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
     return written(call, LOOK_AT_MEMBERS);
   }
 
-  /** Makes an access key, and resolves to it. It can't be shown again. Rights are given to its name. */
+  /**
+   * Creates an access key and resolves to it. The key cannot be retrieved later. The access policy grants permissions
+   * to the key's name.
+   *
+   * @example
+   * const key = await client.createAccessKey('shop');
+   */
   async createAccessKey(name: string, options: CallOptions = {}): Promise<string> {
     const call = createAccessKey(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
     return written(call, LOOK_AT_KEYS);
   }
 
-  async accessKeys(options: CallOptions = {}): Promise<AccessKeyView[]> {
+  /** Lists the access keys, without their secrets. @example const keys = await client.accessKeys(); */ async accessKeys(options: CallOptions = {}): Promise<AccessKeyView[]> {
     return listAccessKeys(this.caller, this.timed(args.callOptions, options));
   }
 
-  /** Revokes an access key on all nodes. */
+  /**
+   * Revokes an access key on all nodes.
+   *
+   * @example
+   * await client.revokeAccessKey('shop');
+   */
   async revokeAccessKey(name: string, options: CallOptions = {}): Promise<void> {
     const call = revokeAccessKey(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
     return written(call, LOOK_AT_KEYS);
   }
 
-  /** Who may do what, as lines of a policy; empty where there is none. */
+  /**
+   * Returns the text of the access policy, or an empty string if none is set.
+   *
+   * @example
+   * console.log(await client.accessPolicy());
+   */
   async accessPolicy(options: CallOptions = {}): Promise<string> {
     return accessPolicy(this.caller, this.timed(args.callOptions, options));
   }
 
-  /** For all nodes, from now on. An empty one ends it: then whoever is authenticated may do everything. */
+  /**
+   * Replaces the access policy on all nodes. An empty string removes the policy, which gives every authenticated caller
+   * all permissions.
+   *
+   * @example
+   * await client.setAccessPolicy(readFileSync('policy.csv', 'utf8'));
+   */
   async setAccessPolicy(policy: string, options: CallOptions = {}): Promise<void> {
     const call = setAccessPolicy(
       this.caller,
@@ -593,26 +841,34 @@ export class LedgerClient {
     return written(call, { advice: SAY_AGAIN });
   }
 
-  /** Removes a member, whose process then ends. Resolves once that is committed. */
+  /**
+   * Removes a member, whose process then exits. Resolves once the change is committed.
+   *
+   * @example
+   * await client.removeMember('node-4');
+   */
   async removeMember(name: string, options: CallOptions = {}): Promise<void> {
     const call = removeMember(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
     return written(call, LOOK_AT_MEMBERS);
   }
 
   /**
-   * Makes one server take a snapshot. Takes a name or an address; the default is the first of `addresses`. Resolves to the index of the
-   * snapshot's last entry once it is durable.
+   * Makes one server take a snapshot. `server` is a name or an address, and defaults to the first of `addresses`.
+   * Resolves to the index of the snapshot's last entry once the snapshot is durable.
+   *
+   * @example
+   * const index = await client.takeSnapshot('node-1');
    */
   async takeSnapshot(server = '', options: CallOptions = {}): Promise<number> {
     const call = this.askOne(server, this.timed(args.callOptions, options), takeSnapshot).catch((error: unknown) => {
       throw error instanceof LedgerError && mayHaveHappened(error) ? unknownOutcome(error) : error;
     });
-    return written(call, { advice: 'A snapshot that was begun is finished in any case; status() shows it.' });
+    return written(call, { advice: 'A snapshot that has started runs to completion; check it with status().' });
   }
 
   /**
-   * Reads the rows of one server's projection with an SQL statement (docs/projection.md). The rows reflect this client's
-   * own writes. The timeout and `signal` cancel the statement in the database.
+   * Runs an SQL query on one server's projection (docs/projection.md). By default, the result reflects this client's
+   * own writes. The timeout and `signal` also cancel the statement in the database.
    *
    * @example
    * await client.sql('SELECT posted FROM account_balances WHERE account = $1', { parameters: ['Alice'] });
@@ -629,7 +885,7 @@ export class LedgerClient {
     return this.askOne(server, timed, (connection, timeoutMs) => readRows(connection, request, timeoutMs, signal));
   }
 
-  /** The token that gives SQL this consistency. */
+  /** Returns the consistency token that gives an SQL query the requested consistency. */
   private async tokenFor(consistency: ReadConsistency, { signal, timeoutMs }: CallLimits): Promise<string> {
     if (typeof consistency === 'object') return 'atLeast' in consistency ? consistency.atLeast : '';
     if (consistency !== 'linearizable') return consistency === 'stale' ? '' : this.seen.token;
@@ -637,22 +893,42 @@ export class LedgerClient {
     return page.position.token;
   }
 
-  /** The servers of the cluster, as last heard. */
+  /**
+   * Returns the servers of the cluster as of the last refresh, without making a call.
+   *
+   * @example
+   * const leader = client.servers().find((server) => server.isLeader);
+   */
   servers(): ServerView[] {
     return this.directory.servers();
   }
 
-  /** The id of this client's cluster. The client never sends anything to another one. */
+  /**
+   * The id of this client's cluster. The client never sends requests to any other cluster.
+   *
+   * @example
+   * const second = await LedgerClient.connect({ addresses, clusterId: client.clusterId });
+   */
   get clusterId(): string {
     return this.directory.clusterId;
   }
 
-  /** The token of the newest state that this client has seen; empty before the first. */
+  /**
+   * The consistency token of the newest state that this client has seen. Empty until the first response.
+   *
+   * @example
+   * await otherClient.balance('Bob', { consistency: { atLeast: client.newestToken } });
+   */
   get newestToken(): string {
     return this.seen.token;
   }
 
-  /** Refuses new calls, waits for the transfers in progress, and disconnects. */
+  /**
+   * Rejects new calls, waits for the transfers in flight, and disconnects.
+   *
+   * @example
+   * await client.close();
+   */
   close(): Promise<void> {
     this.closing ??= this.shutDown();
     return this.closing;
@@ -667,13 +943,13 @@ export class LedgerClient {
     this.directory.close();
   }
 
-  /** Checks the options, and adds the default time limit. */
+  /** Validates the options and adds the default timeout. */
   private timed<T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions): Timed<T> {
     const given = fieldsOf(shape, checked(shape, options as T, 'options'));
     return { ...this.usualLimits, ...given };
   }
 
-  /** Aborted by the caller's signal and by `close`. */
+  /** Returns a signal that is aborted by either the caller's signal or `close`. */
   private endOf({ signal }: CallOptions): AbortSignal {
     return signal ? AbortSignal.any([this.ending.signal, signal]) : this.ending.signal;
   }
@@ -683,7 +959,7 @@ export class LedgerClient {
     return { directory, environment, patienceMs: options.timeoutMs, signal: this.endOf(options) };
   }
 
-  /** Asks this one server, and no other if it fails. */
+  /** Calls one specific server, without failing over to another. */
   private async askOne<T>(name: string, { signal, timeoutMs }: CallLimits, attempt: Attempt<T>): Promise<T> {
     if (checked(args.text, name, 'server') !== '') await this.directory.refresh();
     return unlessAborted(attempt(this.directory.connectionTo(name), timeoutMs), signal);
@@ -704,17 +980,17 @@ function checkedAddresses(addresses: readonly string[]): readonly string[] {
   return addresses;
 }
 
-const SAY_AGAIN = 'Repeat the call: what was done is not done twice.';
+const SAY_AGAIN = 'It is safe to repeat the call: nothing is done twice.';
 const LOOK_IN_LOG: Repeat = {
-  advice: 'A value has no id: look whether it is in the log before you produce it again.',
+  advice: 'A value has no id: check whether it is in the log before you produce it again.',
 };
-const LOOK_AT_KEYS: Repeat = { advice: 'accessKeys() shows whether it was; revoke a key that nobody has seen.' };
+const LOOK_AT_KEYS: Repeat = { advice: 'Check with accessKeys(). If a key was created but you never received it, revoke it.' };
 const LOOK_AT_WEBHOOKS: Repeat = {
-  advice: 'webhooks() shows whether it was; delete one whose secret nobody has seen.',
+  advice: 'Check with webhooks(). If a webhook was created but you never received its secret, delete it.',
 };
-const LOOK_AT_MEMBERS: Repeat = { advice: 'members() shows whether it was.' };
+const LOOK_AT_MEMBERS: Repeat = { advice: 'Check the result with members().' };
 
-/** Adds advice to the error of a write on how to send it again. */
+/** Awaits a write. If it fails, adds advice to the error on how to retry it. */
 async function written<T>(call: Promise<T>, repeat: Repeat): Promise<T> {
   try {
     return await call;
@@ -724,8 +1000,8 @@ async function written<T>(call: Promise<T>, repeat: Repeat): Promise<T> {
 }
 
 /**
- * Adds the fields that a method sets. If the caller has set one to something else, that is a mistake, unless it comes from a
- * transfer that the client returned.
+ * Adds the fields that a convenience method such as `hold` sets. It is an error if the caller has set one of them to a
+ * different value, unless the object is a transfer that the client returned.
  */
 function madeBy(method: string, transfer: TransferInput, fixed: Partial<TransferInput>): TransferInput {
   const given = fieldsOf(args.transfer, checked(args.transfer, transfer, 'transfer'));

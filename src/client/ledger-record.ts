@@ -1,6 +1,6 @@
 /**
- * Decodes the ledger's own records (type 1) into plain objects for JSON: 64-bit integers and amounts are decimal strings,
- * bytes are base64. Source: proto/ledger/v1/record.proto.
+ * Decodes the ledger's own records (type 1) into plain objects suitable for JSON: 64-bit integers and amounts become
+ * decimal strings, and bytes become base64. The format is defined in proto/ledger/v1/record.proto.
  */
 import { type MessageTypeDefinition } from '@grpc/proto-loader';
 import { formatMinor, u128FromBytes } from '../ledger/commands/amounts';
@@ -65,23 +65,23 @@ interface WireOutcome {
 
 type PlainFields = Record<string, string | number | boolean>;
 
-/** Names are those of the published proto. Optional fields are left out if they are empty. */
+/** A decoded ledger record. Field names match the published proto, and empty optional fields are omitted. */
 export interface LedgerRecord {
   readonly command: (typeof COMMANDS)[number] | 'undecodable';
-  /** The request. */
+  /** The fields of the request. */
   readonly fields: Readonly<PlainFields>;
   /** The ledger's decision. Undefined if the record has none. */
   readonly outcome: Readonly<PlainFields> | undefined;
 }
 
-/** Empty for a plain transfer. */
+/** Fields that are empty for a plain transfer, and are omitted when empty. */
 const SELDOM = new Set([
   ...['timeout_ms', 'pending_id', 'pending_text_id', 'reverses', 'reverses_text_id', 'effective_time', 'imported_time'],
   ...['group_id', 'group_text_id', 'group_index', 'group_size'],
 ]);
 const IDS = new Set(['id', 'pending_id', 'reverses', 'group_id']);
 
-/** Throws if the bytes are not a ledger.v1.LogRecord. */
+/** Decodes a record of type 1. Throws if the bytes are not a ledger.v1.LogRecord. */
 export function decodeLedgerRecord(value: Buffer): LedgerRecord {
   const type = publishedPackage()['ledger.v1.LogRecord'] as unknown as MessageTypeDefinition<object, object>;
   const record = type.deserialize(value) as WireRecord;
@@ -94,7 +94,10 @@ export function decodeLedgerRecord(value: Buffer): LedgerRecord {
   return { command: 'undecodable', fields: { bytes: bytes.toString('base64') }, outcome };
 }
 
-/** The steps of a transfer between partitions contain the transfer. Its fields are given as those of any other. */
+/**
+ * The steps of a cross-partition transfer embed the transfer. Its fields are flattened, so that they look like those of
+ * any other transfer.
+ */
 function commandFields({ transfer, starts, result, ...fields }: WireFields): PlainFields {
   return {
     ...(transfer ? plainFields(transfer as WireFields) : {}),
@@ -110,14 +113,14 @@ function plainFields(fields: WireFields): PlainFields {
   for (const [name, value] of Object.entries(fields)) {
     const says = Buffer.isBuffer(value) ? bytesText(name, value) : value;
     if (typeof says !== 'string' && typeof says !== 'number' && typeof says !== 'boolean') continue;
-    // 0 is the first position in a group, not an empty value.
+    // Within a transaction, 0 is the index of the first transfer, not an empty value.
     const isSaid = says !== '' && says !== '0' && (says !== 0 || isGrouped);
     if (isSaid || !SELDOM.has(name)) plain[name] = says;
   }
   return plain;
 }
 
-/** Ids are UUIDs and amounts are integers in minor units. Other bytes belong to the user. */
+/** Formats ids as UUIDs and amounts as integers in minor units. Any other bytes are user data, and become base64. */
 function bytesText(name: string, value: Buffer): string {
   if (IDS.has(name) && value.length === 16) return formatUuid(value);
   if (name === 'amount_minor' && value.length === 16) return u128FromBytes(value).toString();

@@ -1,4 +1,4 @@
-/** Producing and consuming opaque values: log.v1.Log. */
+/** The calls of log.v1.Log that produce and consume opaque values. */
 import { type ClientDuplexStream } from '@grpc/grpc-js';
 import { clientDefinition } from '../proto/load';
 import { type ProduceRequestOut, type ProduceResponse } from '../proto/log-v1';
@@ -19,7 +19,7 @@ import {
 
 const LOG = clientDefinition('log.v1.Log');
 
-/** Values in flight on one ProduceStream. */
+/** Maximum number of values in flight on one ProduceStream. */
 const MAX_UNANSWERED = 8190;
 
 export type Values<V> = Iterable<Value | V> | AsyncIterable<Value | V>;
@@ -38,8 +38,9 @@ export async function produce(
 }
 
 /**
- * Yields the places of the values in order, each once it is committed. Throws a LedgerError at the first failure, whose
- * `details.acknowledged` is the number of values before it. Doesn't retry.
+ * Yields the partition and offset of each value, in order, once it is committed. At the first failure it throws a
+ * LedgerError, without retrying. The error's `details.acknowledged` is the number of values that were committed before
+ * it.
  */
 export async function* produceStream(
   connection: ServerConnection,
@@ -67,7 +68,7 @@ export async function* produceStream(
     stream.cancel();
     window.wake();
   }
-  // Errors of the caller's source of values are passed on as they are.
+  // An error thrown by the caller's iterable is passed on unchanged.
   if (window.failure !== undefined) throw window.failure;
   if (window.acknowledged < window.sent) throw howFar(streamError(undefined, connection), window);
 }
@@ -98,7 +99,7 @@ async function pump(
 
 function howFar(error: LedgerError, window: Window): LedgerError {
   const details = { ...error.details, acknowledged: String(window.acknowledged) };
-  // The server appends values one by one, and none after a failure.
+  // The server appends values one at a time and stops at the first failure.
   const unknown = window.sent > window.acknowledged && mayHaveHappened(error);
   const reason = unknown ? ClientReason.OUTCOME_UNKNOWN : error.reason;
   const message = `${error.message} ${window.acknowledged} values were acknowledged before.`;
@@ -113,19 +114,19 @@ export async function consume(caller: Caller, offset: number, limits: CallLimits
   return recordView(record);
 }
 
-/** The first offset that a log still has, and the next one, according to its leader. */
+/** Returns the first retained offset of a log and the next offset to be written, according to its leader. */
 export async function logRange(caller: Caller, limits: CallLimits, log: PartitionName = {}): Promise<LogRange> {
   try {
     await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
       server.unary(LOG.Consume, { ...log, offset: Number.MAX_SAFE_INTEGER }, time),
     );
   } catch (error) {
-    // No log is that long, and the error says how long it is.
+    // The read at the maximum offset always fails, and its error details contain the log's range.
     const details = error instanceof LedgerError && error.code === 'OUT_OF_RANGE' ? error.details : undefined;
     if (details?.['next_offset'] === undefined) throw error;
     return { firstOffset: Number(details['first_offset'] ?? 0), nextOffset: Number(details['next_offset']) };
   }
-  throw new LedgerError('INTERNAL', 'MALFORMED_ANSWER', 'The server found a record at the largest offset there is.');
+  throw new LedgerError('INTERNAL', 'MALFORMED_ANSWER', 'The server returned a record at the maximum offset.');
 }
 
 /** @param stream empty for the default stream */

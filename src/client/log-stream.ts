@@ -28,24 +28,24 @@ import {
 const LOG = clientDefinition('log.v1.Log');
 const MOST_RECORDS_AT_ONCE = 1_000;
 
-/** What a stream needs of its client. */
+/** The parts of LedgerClient that a LogStream needs. */
 export interface StreamClient {
   readonly caller: Caller;
-  /** Checks the options, and adds the default time limit. */
+  /** Validates the options and adds the default timeout. */
   timed<T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions): Timed<T>;
   following(options: Timed<CallOptions>): FollowOptions;
-  /** A server for a stream of writes. */
+  /** Chooses the server for a stream of writes. */
   forWrite(): ServerConnection;
-  /** Adds advice to the error of a write. */
+  /** Awaits a write. If it fails, adds retry advice to the error. */
   written<T>(call: Promise<T>): Promise<T>;
 }
 
 export interface ResetConsumerOptions extends CallOptions {
-  /** Default: all partitions. An offset needs it if the stream has several. */
+  /** Default: all partitions. Required when resetting to an offset in a stream with several partitions. */
   readonly partition?: number;
 }
 
-/** A named stream: a log in each of its partitions. */
+/** A named stream, which has one log per partition. */
 export class LogStream {
   constructor(
     readonly name: string,
@@ -53,8 +53,11 @@ export class LogStream {
   ) {}
 
   /**
-   * Appends a value, and resolves once it is committed. If the outcome is unknown, the client only retries with `idempotencyKey`
-   * or `producer`, which prevent a repeat, or with `atLeastOnce`.
+   * Appends a value and resolves once it is committed. If the outcome is unknown, the client retries only with
+   * `idempotencyKey` or `producer`, which prevent duplicates, or with `atLeastOnce`.
+   *
+   * @example
+   * const { partition, offset } = await client.stream('orders').produce('paid', { key: 'order-7' });
    */
   async produce(value: Value, options: StreamProduceOptions = {}): Promise<RecordPlace> {
     const timed = this.client.timed(args.streamProduceOptions, options);
@@ -63,8 +66,12 @@ export class LogStream {
   }
 
   /**
-   * Appends values, and yields their places in the same order. Each partition keeps the order, too. Throws at the first failure,
-   * without a retry.
+   * Appends values and yields their partitions and offsets in the same order. The order is also preserved within each
+   * partition. Throws at the first failure, without retrying.
+   *
+   * @example
+   * const values = [{ key: 'order-7', value: 'paid' }, { key: 'order-8', value: 'shipped' }];
+   * for await (const { offset } of client.stream('orders').produceAll(values)) console.log(offset);
    */
   produceAll(values: Values<StreamValue>): AsyncGenerator<RecordPlace, void, undefined> {
     const { timeoutMs } = this.client.timed(args.callOptions, {});
@@ -72,7 +79,11 @@ export class LogStream {
   }
 
   /**
-   * The records of one partition. Waits for more at its end: leave the loop, abort `signal` or close the client to end it.
+   * Yields the records of one partition. At the end of the partition it waits for more. To stop, leave the loop, abort
+   * `signal` or close the client.
+   *
+   * @example
+   * for await (const record of client.stream('orders').consume({ partition: 2, from: 0 })) console.log(record);
    */
   consume(options: StreamConsumeOptions = {}): AsyncGenerator<RecordView, void, undefined> {
     const timed = this.client.timed(args.streamConsumeOptions, options);
@@ -81,8 +92,12 @@ export class LogStream {
   }
 
   /**
-   * Takes part in a named consumer, whose members share the partitions. A record is done when the loop asks for the next one. The
-   * cluster keeps how far the consumer is; what was not done when a member left goes to another one, so a record may come twice.
+   * Joins a named consumer, whose members share the partitions. A record counts as processed when the loop asks for the
+   * next one. The cluster stores the consumer's positions. When a member leaves, its unprocessed records go to another
+   * member, so a record may be delivered twice.
+   *
+   * @example
+   * for await (const record of client.stream('orders').join('billing')) await bill(record.value);
    */
   join(consumer: string, options: JoinOptions = {}): AsyncGenerator<ConsumedRecord, void, undefined> {
     const timed = this.client.timed(args.joinOptions, options);
@@ -90,7 +105,13 @@ export class LogStream {
     return consumerStream(name, this.client.following(timed), timed.onAssigned);
   }
 
-  /** As `join`, with all records at once that have arrived, 1,000 at most. They are done when the loop asks for the next ones. */
+  /**
+   * Like `join`, but yields all records that have arrived as one batch of at most 1,000. They count as processed when
+   * the loop asks for the next batch.
+   *
+   * @example
+   * for await (const records of client.stream('orders').joinInBatches('search')) await index(records);
+   */
   joinInBatches(
     consumer: string,
     options: JoinOptions = {},
@@ -101,8 +122,8 @@ export class LogStream {
   }
 
   /**
-   * Moves a named consumer to the first record that is retained, to the next one that is written, or to an offset. Resolves to the
-   * new positions. Rejects with CONSUMER_ACTIVE while the consumer has members.
+   * Moves a named consumer to the first retained record, to the next record to be written, or to an offset. Resolves to
+   * the new positions. Rejects with CONSUMER_ACTIVE while the consumer has members.
    *
    * @example
    * await client.stream('orders').resetConsumer('billing', 'earliest');
@@ -127,7 +148,12 @@ export class LogStream {
     return positions.map(positionView);
   }
 
-  /** Removes the positions of a named consumer. Rejects with CONSUMER_ACTIVE while the consumer has members. */
+  /**
+   * Deletes the stored positions of a named consumer. Rejects with CONSUMER_ACTIVE while the consumer has members.
+   *
+   * @example
+   * await client.stream('orders').deleteConsumer('billing');
+   */
   async deleteConsumer(consumer: string, options: CallOptions = {}): Promise<void> {
     const limits = this.client.timed(args.callOptions, options);
     const request = { consumer: checked(args.name, consumer, 'consumer'), stream: this.name };
@@ -136,14 +162,19 @@ export class LogStream {
     );
   }
 
-  /** How far the log of a partition goes, according to its leader. */
+  /**
+   * Returns the first retained offset of a partition and the next offset to be written, according to its leader.
+   *
+   * @example
+   * const { firstOffset, nextOffset } = await client.stream('orders').range(2);
+   */
   async range(partition = 0, options: CallOptions = {}): Promise<LogRange> {
     const log = { stream: this.name, partition: checked(args.partition, partition, 'partition') };
     return logRange(this.client.caller, this.client.timed(args.callOptions, options), log);
   }
 }
 
-/** Can be repeated: the same request gets the same stream. */
+/** Idempotent: repeating the request returns the same stream. */
 export async function createStream(
   caller: Caller,
   name: string,
@@ -177,7 +208,7 @@ export async function describeStream(caller: Caller, name: string, limits: CallL
   };
 }
 
-/** Not retried: somebody may have created another stream of this name meanwhile. */
+/** Not retried, because another client may have created a new stream with the same name in the meantime. */
 export async function deleteStream(caller: Caller, name: string, limits: CallLimits): Promise<void> {
   await caller.call({ ...limits, target: 'leader', kind: 'once' }, (server, time) =>
     server.unary(LOG.DeleteStream, { name }, time),

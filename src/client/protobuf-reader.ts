@@ -1,10 +1,10 @@
 /**
- * Reads the fields of a Protocol Buffers message one by one, without making objects. Source: the encoding guide of Protocol
- * Buffers.
+ * Reads the fields of a Protocol Buffers message one at a time, without allocating objects. Follows the Protocol
+ * Buffers encoding guide.
  */
 const TWO_32 = 0x1_0000_0000;
 
-/** The bytes are not the expected message, so the server doesn't speak this protocol. */
+/** Thrown when the bytes are not the expected message, which means that the server uses a different protocol. */
 export class ProtobufFormatError extends Error {
   constructor(what: string) {
     super(`The server's answer cannot be decoded: ${what}.`);
@@ -13,8 +13,8 @@ export class ProtobufFormatError extends Error {
 }
 
 /**
- * Use: `while (reader.next()) switch (reader.field) { case 1: reader.uint() …; default: reader.skip(); }`; a nested message
- * is walked by `const end = reader.enter(); while (reader.next()) …; reader.leave(end)`.
+ * Usage: `while (reader.next()) switch (reader.field) { case 1: reader.uint() …; default: reader.skip(); }`.
+ * To read a nested message: `const end = reader.enter(); while (reader.next()) …; reader.leave(end)`.
  */
 export class ProtobufReader {
   /** Number of the current field. */
@@ -39,7 +39,7 @@ export class ProtobufReader {
     return true;
   }
 
-  /** An unsigned integer; exact up to 2^53. */
+  /** Reads an unsigned integer, which is exact up to 2^53. */
   uint(): number {
     let value = 0;
     let factor = 1;
@@ -52,7 +52,7 @@ export class ProtobufReader {
     throw new ProtobufFormatError('a number has more than ten bytes');
   }
 
-  /** A signed 64-bit integer without zigzag encoding; exact within ±2^53. */
+  /** Reads a signed 64-bit integer without zigzag encoding, which is exact within ±2^53. */
   int(): number {
     let low = 0;
     let high = 0;
@@ -73,7 +73,7 @@ export class ProtobufReader {
     return this.uint() !== 0;
   }
 
-  /** Text that can only be ASCII, such as names of results, amounts and tokens. */
+  /** Reads a string that is known to be ASCII, such as a result name, an amount or a consistency token. */
   ascii(): string {
     const start = this.lengthDelimited();
     return this.bytes.toString('latin1', start, this.at);
@@ -84,13 +84,16 @@ export class ProtobufReader {
     return this.bytes.toString('utf8', start, this.at);
   }
 
-  /** A view of the message's own bytes. */
+  /** Reads a bytes field as a view into the message, without copying. */
   blob(): Buffer {
     const start = this.lengthDelimited();
     return this.bytes.subarray(start, this.at);
   }
 
-  /** Reads the field and returns true if it is `ok`, the most frequent result. */
+  /**
+   * Fast path for the most common result: if the field is the string `ok`, consumes it and returns true. Otherwise
+   * consumes nothing.
+   */
   isOk(): boolean {
     const { bytes, at } = this;
     if (bytes[at] !== 2 || bytes[at + 1] !== 0x6f || bytes[at + 2] !== 0x6b) return false;

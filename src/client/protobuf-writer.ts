@@ -1,11 +1,14 @@
 /**
- * Writes Protocol Buffers into a reusable buffer, without making objects, for the request that carries every transfer. Source: the
- * encoding guide of Protocol Buffers.
+ * Writes Protocol Buffers into a reusable buffer without allocating objects. It is used for SubmitBatchRequest, which
+ * is on the hot path of every transfer. Follows the Protocol Buffers encoding guide.
  */
 const VARINT = 0;
 const LENGTH_DELIMITED = 2;
 const MAX_VARINT_BYTES = 10;
-/** Buffer.write is faster for longer text, but has the cost of a call into C++. */
+/**
+ * Strings up to this length are copied in JavaScript. Buffer.write is faster for longer strings, but has the overhead
+ * of a call into C++.
+ */
 const SHORT_TEXT = 64;
 
 export class ProtobufWriter {
@@ -25,17 +28,17 @@ export class ProtobufWriter {
     this.at = length;
   }
 
-  /** A copy of what was written. */
+  /** Returns a copy of the written bytes. */
   copy(): Buffer {
     return Buffer.from(this.bytes.subarray(0, this.at));
   }
 
-  /** The written bytes without a copy, for writers that aren't used again. */
+  /** Returns the written bytes without copying them. Use it only if the writer will not be reused. */
   view(): Buffer {
     return this.bytes.subarray(0, this.at);
   }
 
-  /** Writes an unsigned integer. proto3 leaves out 0. */
+  /** Writes an unsigned integer field. A value of 0 is omitted, as in proto3. */
   uintField(number: number, value: number | bigint): void {
     if (value === 0 || value === 0n) return;
     this.reserve(2 * MAX_VARINT_BYTES);
@@ -44,7 +47,7 @@ export class ProtobufWriter {
     else this.varint(Number(value));
   }
 
-  /** @param text without unpaired surrogates, which have no UTF-8 */
+  /** @param text must not contain unpaired surrogates, which cannot be encoded in UTF-8 */
   textField(number: number, text: string): void {
     if (text.length === 0) return;
     // A UTF-16 unit takes at most three bytes in UTF-8.
@@ -68,7 +71,7 @@ export class ProtobufWriter {
   beginMessage(number: number): number {
     this.reserve(2 * MAX_VARINT_BYTES);
     this.varint(number * 8 + LENGTH_DELIMITED);
-    // One byte is reserved for the length. If it takes more, the message is moved, which is rare.
+    // Reserve one byte for the length. In the rare case that it needs more, `endMessage` moves the message.
     return ++this.at;
   }
 

@@ -1,4 +1,4 @@
-/** Records of the log from an offset on: log.v1.Log.ConsumeStream. */
+/** Streams the records of a log from a given offset, using log.v1.Log.ConsumeStream. */
 import { clientDefinition } from '../proto/load';
 import { type ConsumeRequestOut, type Record } from '../proto/log-v1';
 import { LedgerError } from './errors';
@@ -7,10 +7,10 @@ import { type ConsumeOptions, type RecordFilter, type RecordView } from './types
 
 const LOG = clientDefinition('log.v1.Log');
 
-/** The wire's name of a log; by default it is that of the default stream. */
+/** The request fields that identify a log. If they are omitted, the default stream is used. */
 export type PartitionName = Pick<ConsumeRequestOut, 'stream' | 'partition'>;
 
-/** Without gaps. If a server is lost, continues at another one. */
+/** Yields records without gaps or duplicates. If the connection is lost, resumes on another server. */
 export function recordStream(
   from: number,
   follow: FollowOptions,
@@ -33,7 +33,7 @@ export function recordStream(
       if (view && (view.offset < next || (!filter && view.offset !== next))) throw misplaced(view.offset, next);
       if (view && view.offset >= until) return;
       const reached = filter ? Number(answer.next_offset) : next + 1;
-      // Servers without filters send everything, and don't report their progress.
+      // A server that is too old to support filters sends every record and does not report its progress.
       if (reached < next || (view && reached <= view.offset)) throw unfiltered();
       if (view) yield view;
       reach(reached);
@@ -57,7 +57,7 @@ function misplaced(offset: number, next: number): LedgerError {
 }
 
 function unfiltered(): LedgerError {
-  const message = 'The server does not say how far it has read: it is too old to filter records.';
+  const message = 'The server does not report its progress, so it is too old to filter records.';
   return new LedgerError('UNIMPLEMENTED', 'UNIMPLEMENTED', message);
 }
 

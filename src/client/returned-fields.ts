@@ -1,4 +1,7 @@
-/** The fields that the client adds to what it returns. They are ignored when such an object is passed back as an argument. */
+/**
+ * Recognizes the extra fields of objects that the client returns, so that they can be ignored when such an object is
+ * passed back as an argument.
+ */
 import {
   type AccountView,
   type ListedTransfer,
@@ -26,7 +29,10 @@ const OF_TRANSFERS: ReadonlySet<string> = new Set([
   'token',
   'transaction',
 ] satisfies (keyof ListedTransfer | keyof TransferOutcome | keyof TransactionOutcome | 'position')[]);
-/** On its own, one of these is more likely a request that the client would not honour, such as `hold: true`. */
+/**
+ * These fields alone don't mark an object as returned. They are more likely a mistaken request, such as `hold: true`,
+ * which must not be ignored.
+ */
 const AMBIGUOUS: ReadonlySet<string> = new Set(['hold', 'message', 'subject', 'timestamp', 'transaction']);
 
 const OF_ACCOUNTS: ReadonlySet<string> = new Set([
@@ -40,7 +46,7 @@ const OF_ACCOUNTS: ReadonlySet<string> = new Set([
   'userData',
 ] satisfies (keyof AccountView)[]);
 
-/** Whether it is a transfer or an outcome that the client returned, or a copy of one. */
+/** Returns true if the object is a transfer or outcome that the client returned, or a copy of one. */
 export function isReturnedTransfer(object: object): boolean {
   return Object.keys(object).some((name) => OF_TRANSFERS.has(name) && !AMBIGUOUS.has(name));
 }
@@ -49,12 +55,15 @@ export function isFieldOfReturnedTransfer(name: string, object: Fields): boolean
   return OF_TRANSFERS.has(name) && (object[name] === '' || isReturnedTransfer(object));
 }
 
-/** A void that the client returned, which has an empty `reverses`, shows the released amount. A request has none. */
+/**
+ * Returns the amount to send. A void request must have no amount, but a void that the client returned (recognized by
+ * its empty `reverses`) shows the released amount, which is dropped here.
+ */
 export function requestedAmount({ amount, kind, reverses }: TransferInput): string {
   return kind === 'void' && reverses === '' ? '' : (amount ?? '');
 }
 
-/** Whether it is an account that the client returned, or a copy of one. */
+/** Returns true if the object is an account that the client returned, or a copy of one. */
 export function isReturnedAccount(object: object): boolean {
   return 'openedAt' in object;
 }
@@ -63,7 +72,10 @@ export function isFieldOfReturnedAccount(name: string, object: Fields): boolean 
   return OF_ACCOUNTS.has(name) && (isReturnedAccount(object) || typeof object['handle'] === 'bigint');
 }
 
-/** A position, an outcome and a transfer all name a point in time by their offset. */
+/**
+ * Positions, outcomes and transfers can all be used as a point in time. Only their offset matters, so their other
+ * fields are ignored.
+ */
 export function isFieldBesideOffset(_name: string, object: Fields): boolean {
   return object['offset'] !== undefined && ('token' in object || 'timestamp' in object);
 }

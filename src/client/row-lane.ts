@@ -7,7 +7,7 @@ import { abortedError, closedError, invalidArgument, type LedgerError } from './
 import { WaitingRoom } from './waiting-room';
 import { type RowsOutcome } from './types';
 
-/** Milliseconds between checks for calls whose time is over. */
+/** Interval between checks for calls that have timed out. */
 const SWEEP = 50;
 
 interface RowLaneOptions {
@@ -19,19 +19,19 @@ interface RowLaneOptions {
   readonly onPosition: (token: string, offset: number) => void;
 }
 
-/** Sends packed rows, one batch for each call. Calls wait while the pipe is full. */
+/** Sends packed rows, one batch per call. Calls wait while the pipe is full. */
 export class RowLane {
   private readonly waiting: WaitingRoom;
   private stopSweeping: (() => void) | undefined;
   private closing = false;
-  /** Calls that were let in but have not sent yet. */
+  /** Number of calls that have left the wait queue but have not sent their batch yet. */
   private admitted = 0;
 
   constructor(private readonly options: RowLaneOptions) {
     this.waiting = new WaitingRoom(options.maxWaiting);
   }
 
-  /** Rejects with a LedgerError. `rows` must not be changed before the promise settles. */
+  /** Sends one batch. Rejects with a LedgerError. `rows` must not be modified until the promise settles. */
   async submit(rows: Uint8Array, limits: CallLimits): Promise<RowsOutcome> {
     const { signal, timeoutMs } = limits;
     if (this.closing) throw closedError();
@@ -48,7 +48,7 @@ export class RowLane {
     return sentUnlessAborted(this.send(rows, deadline, timeoutMs), signal);
   }
 
-  /** Call this when the pipe has room again. */
+  /** Admits waiting calls. Call this when the pipe has free capacity again. */
   letIn(): void {
     const count = Math.min(this.options.pipe.room - this.admitted, this.waiting.size);
     if (count <= 0) return;
@@ -56,7 +56,7 @@ export class RowLane {
     this.waiting.letIn(count);
   }
 
-  /** Refuses new calls. Resolves when all sent batches are settled. */
+  /** Rejects new and waiting calls. Resolves when all batches in flight have settled. */
   async drain(): Promise<void> {
     this.abandon();
     await this.options.pipe.drain();
@@ -95,6 +95,6 @@ function checkRows(rows: Uint8Array): void {
   if (Number.isInteger(count) && count >= 1 && count <= MAX_ROWS) return;
   throw invalidArgument(
     `Packed rows are 1 to ${MAX_ROWS} whole rows of ${PACKED_ROW_BYTES} bytes, not ${rows.length} bytes; ` +
-      'split what is longer.',
+      'split larger input into several calls.',
   );
 }

@@ -7,7 +7,7 @@ import { checked } from './shape';
 import { type PackableTransfer } from './types';
 import { uuidV7 } from './uuid-v7';
 
-/** Rows for `submitRows`, in the order given. */
+/** Packs transfers into rows for `submitRows`, in the given order. */
 export function packTransfers(transfers: readonly PackableTransfer[]): Buffer {
   checked(args.packableTransfers, transfers, 'transfers');
   const rows = Buffer.alloc(transfers.length * PACKED_ROW_BYTES);

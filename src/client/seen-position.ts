@@ -1,16 +1,17 @@
 import { mergedToken } from '../partitions/merged-token';
 
-/** Length of a token with one position, and of its part that is the same for all positions in a partition. */
+/** Length of a consistency token that has one position, and of its prefix that identifies the partition. */
 const ONE_POSITION = 27;
 const PARTITION = 5;
 
 /**
- * The newest state that this client has seen. In one partition, the answer with the highest offset is the newest and, among equal
- * offsets, the latest one. Offsets of two partitions don't compare, so there the newest position in each counts.
+ * Tracks the newest state that this client has seen. Within one partition, the response with the highest offset is the
+ * newest, and the later response wins a tie. Offsets of different partitions are not comparable, so the newest position
+ * of each partition is kept.
  */
 export class SeenPosition {
   private offset = -2;
-  /** Empty before the first answer. */
+  /** The consistency token of that state. Empty until the first response. */
   token = '';
 
   readonly see = (token: string, offset: number): void => {

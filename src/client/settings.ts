@@ -1,4 +1,4 @@
-/** Where a client gets its cluster and its credentials from, if the program does not say. */
+/** Reads a client's addresses and credentials from environment variables and named contexts. */
 import { type Context, contextsFile, type Environment, readContexts } from './contexts';
 import { type CredentialOptions } from './types';
 import { invalidArgument } from './errors';
@@ -19,23 +19,25 @@ export interface ClientSettings extends CredentialOptions {
 }
 
 export interface SettingsOptions {
-  /** Name of a context that `ledger context add` has made. Default: `LEDGER_CONTEXT`. */
+  /** Name of a context that was created with `ledger context add`. Default: `LEDGER_CONTEXT`. */
   readonly context?: string | undefined;
-  /** Default: that of the process. */
+  /** The environment variables to read. Default: `process.env`. */
   readonly environment?: Environment;
 }
 
 /**
- * The options for `LedgerClient.connect` from the environment (`LEDGER_ADDR`, `LEDGER_CA_FILE`, …) and a named context. A variable
- * takes precedence over the context. Throws a LedgerError (INVALID_ARGUMENT).
+ * Builds the options for `LedgerClient.connect` from environment variables (`LEDGER_ADDR`, `LEDGER_CA_FILE`, …) and a
+ * named context. A variable takes precedence over the context. Throws a LedgerError (INVALID_ARGUMENT) if a setting is
+ * invalid.
  *
- * @example const client = await LedgerClient.connect(clientSettings({ context: 'prod' }));
+ * @example
+ * const client = await LedgerClient.connect(clientSettings({ context: 'prod' }));
  */
 export function clientSettings(options: SettingsOptions = {}): ClientSettings {
   return settingsWith({}, options);
 }
 
-/** The same for a command, whose own options take precedence. */
+/** Like `clientSettings`, for a CLI command. The command's flags, in `given`, take precedence. */
 export function settingsWith(
   given: Context,
   { context: name, environment = process.env }: SettingsOptions,
@@ -90,7 +92,10 @@ function contextNamed(name: string | undefined, environment: Environment): Conte
   );
 }
 
-/** @param source where the text is from, for the message */
+/**
+ * Parses a comma-separated list of addresses.
+ * @param source where the text came from, for use in error messages
+ */
 export function addressesIn(source: string, text: string): readonly string[] {
   const addresses = text
     .split(',')

@@ -1,13 +1,13 @@
 /**
- * Checks arguments at run time. JavaScript programs have no types, and TypeScript allows additional fields in objects that are
- * passed as variables. Ignoring a misspelt field could move money in an unintended way.
+ * Validates arguments at run time. JavaScript callers have no type checks, and TypeScript allows extra fields in
+ * objects that are passed as variables. Ignoring a misspelled field could move money in an unintended way.
  *
- * A shape is a function that finds what is wrong with a value. Shapes are composed of smaller ones.
+ * A shape is a function that validates a value and returns the first problem. Shapes are composed of smaller shapes.
  */
 import { types } from 'node:util';
 import { invalidArgument } from './errors';
 
-/** What is wrong, and where in the value. The path is only built for invalid values. */
+/** A validation error and its location within the value. The path is built only for invalid values. */
 interface Misfit {
   readonly path: string;
   readonly says: string;
@@ -28,15 +28,22 @@ interface FieldOptions<T> {
   readonly required?: readonly (keyof T & string)[];
   /** Exactly one of these fields is mandatory. */
   readonly oneOf?: readonly (keyof T & string)[];
-  /** Advice for fields of other services, by `bareName`: the corresponding field of `T`, or a sentence. */
+  /**
+   * Hints for field names that other APIs use, keyed by `normalizeName`. Each value is the corresponding field of `T`,
+   * or a sentence of advice.
+   */
   readonly elsewhere?: Readonly<Record<string, string>>;
-  /** Whether a field that is not one of `T` is there because the client returned the object. Such a field is ignored. */
+  /**
+   * Returns true if an unknown field is present because the object was returned by the client. Such fields are ignored.
+   */
   readonly isReturned?: (name: string, object: Readonly<Record<string, unknown>>) => boolean;
   /** Whether null counts as missing, like undefined. */
   readonly isNullMissing?: boolean;
 }
 
-/** Returns the value if it is valid. Else throws a LedgerError (INVALID_ARGUMENT) with the path in `details.field`. */
+/**
+ * Returns the value if it is valid. Otherwise throws a LedgerError (INVALID_ARGUMENT) with the path in `details.field`.
+ */
 export function checked<T>(shape: Shape<T>, value: T, argument: string): T {
   const misfit = shape(value);
   if (misfit === undefined) return value;
@@ -44,13 +51,16 @@ export function checked<T>(shape: Shape<T>, value: T, argument: string): T {
   throw invalidArgument(`${field} ${misfit.says}`, { field });
 }
 
-/** A sentence about what is wrong; undefined for a valid value. */
+/** Returns the validation error message, or undefined if the value is valid. */
 export function misfitText<T>(shape: Shape<T>, value: T, argument: string): string | undefined {
   const misfit = shape(value);
   return misfit && `${argument}${misfit.path} ${misfit.says}`;
 }
 
-/** @param expected ends the sentence "… must be" */
+/**
+ * Creates a shape from a predicate.
+ * @param expected completes the sentence "… must be"
+ */
 export function plain<V>(expected: string, fits: (value: unknown) => boolean): Shape<V> {
   return (value) => (fits(value) ? undefined : { path: '', says: `must be ${expected}, not ${described(value)}.` });
 }
@@ -71,10 +81,10 @@ export function listOf<V>(item: Shape<V>): Shape<readonly V[]> {
 }
 
 /**
- * An object with these fields and no others. Undefined fields count as missing. Instances of classes may have other fields, unless
- * one looks like a misspelt field of this shape.
+ * Creates the shape of an object with these fields and no others. Undefined fields count as missing. Class instances
+ * may have other fields, unless one of them looks like a misspelling of a field of this shape.
  *
- * @param what with its article: `a transfer`
+ * @param label describes the object in error messages, with its article: `a transfer`
  */
 export function objectOf<T extends object>(
   what: string,
@@ -83,7 +93,8 @@ export function objectOf<T extends object>(
 ): ObjectShape<T> {
   const shapes = new Map<string, AnyShape>(Object.entries(fields));
   const advise = (name: string): Advice | undefined => adviceFor(name, [...shapes.keys()], elsewhere);
-  // Most objects of a program have the same fields in the same order, which this checks without a look-up.
+  // Cache the field order of the previous object. Most objects in a program have the same fields in the same order, so
+  // this saves a map lookup per field.
   const lastNames: string[] = [];
   const lastShapes: AnyShape[] = [];
 
@@ -95,7 +106,8 @@ export function objectOf<T extends object>(
       if (shape === undefined) {
         shape = shapes.get(name);
         if (shape === undefined) {
-          // Not the object's own field: some library has extended Object.prototype.
+          // Skip undefined fields, fields that the client itself returned, and fields that a library added to
+          // Object.prototype.
           if (object[name] === undefined || !Object.hasOwn(object, name) || isReturned?.(name, object)) continue;
           return { path: `.${name}`, says: `is not a field of ${what}.${advise(name)?.says ?? ''}` };
         }
@@ -110,7 +122,7 @@ export function objectOf<T extends object>(
   };
 
   const misfitOfInstance = (object: Readonly<Record<string, unknown>>): Misfit | undefined => {
-    // Accessors of the class are not found by a loop over the object.
+    // Loop over the shape's fields, because a loop over the object would miss the accessors of its class.
     for (const [name, shape] of shapes) {
       const misfit =
         object[name] === undefined || (object[name] === null && isNullMissing) ? undefined : shape(object[name]);
@@ -122,7 +134,8 @@ export function objectOf<T extends object>(
       if (advice === undefined || (advice.field !== undefined && object[advice.field] !== undefined)) continue;
       return { path: `.${name}`, says: `is not a field of ${what}.${advice.says}` };
     }
-    // For example a promise that was not awaited, a Map or a Date.
+    // An instance with none of the fields is the wrong kind of object, such as a promise that was not awaited, a Map or
+    // a Date.
     return [...shapes.keys()].some((name) => name in object) ? undefined : notAnObjectOf(what, object);
   };
 
@@ -139,7 +152,7 @@ export function objectOf<T extends object>(
   return Object.assign(shape, { names: Object.keys(fields) as (keyof T)[] });
 }
 
-/** A copy of the fields that are neither undefined nor null, accessors of a class included. */
+/** Copies the shape's fields that are neither undefined nor null, including those provided by class accessors. */
 export function fieldsOf<T extends object>({ names }: ObjectShape<T>, object: T): T {
   const found: Partial<T> = {};
   for (const name of names) if (object[name] !== undefined && object[name] !== null) found[name] = object[name];
@@ -154,7 +167,7 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Also true for objects of other realms: their Object.prototype has no prototype either. */
+/** Also returns true for plain objects from other realms, whose Object.prototype has no prototype either. */
 function isPlainObject(value: object): boolean {
   const prototype = Object.getPrototypeOf(value) as object | null;
   return prototype === Object.prototype || prototype === null || Object.getPrototypeOf(prototype) === null;
@@ -173,7 +186,7 @@ function described(value: unknown): string {
 }
 
 interface Advice {
-  /** Begins with a space. */
+  /** Text to append to the error message. It begins with a space. */
   readonly says: string;
   /** The field that was probably meant. */
   readonly field: string | undefined;
@@ -191,12 +204,15 @@ function adviceFor(
   return field === undefined ? undefined : { says: ` Did you mean ${field}?`, field };
 }
 
-/** `min_balance`, `MinBalance` and `minBalance` are the same bare name. */
+/** Normalizes a field name, so that `min_balance`, `MinBalance` and `minBalance` compare as equal. */
 function bareName(name: string): string {
   return name.replace(/[_-]/g, '').toLowerCase();
 }
 
-/** Equal except for one typo in every four letters, but not in the first letter, which usually makes it another word. */
+/**
+ * Allows one typo per four letters. The first letter must match, because a different one usually means a different
+ * word.
+ */
 function isMisspelling(written: string, meant: string): boolean {
   const allowed = Math.floor(meant.length / 4);
   if (written === meant) return true;
@@ -204,7 +220,10 @@ function isMisspelling(written: string, meant: string): boolean {
   return slips(written, meant) <= allowed;
 }
 
-/** Number of letters to add, drop, change or swap (optimal string alignment distance). */
+/**
+ * Returns the number of insertions, deletions, substitutions and swaps that turn `a` into `b` (optimal string alignment
+ * distance).
+ */
 function slips(a: string, b: string): number {
   const rows = [Array.from({ length: b.length + 1 }, (_, j) => j)];
   for (let i = 1; i <= a.length; i++) {

@@ -1,9 +1,9 @@
-/** Converts the parameters of an SQL statement to the text that Postgres reads. */
+/** Converts the parameters of an SQL statement to Postgres's text format. */
 import { types } from 'node:util';
 import { type SqlValue } from '../proto/cluster-v1';
 import { type SqlParameter } from './types';
 
-/** A number with a fraction is refused, because it may be an amount that has lost digits. */
+/** Rejects fractional numbers, because such a number may be an amount that has lost precision. */
 export function isSqlParameter(value: unknown): boolean {
   return Array.isArray(value) ? value.every(isScalar) : isScalar(value);
 }

@@ -1,6 +1,7 @@
 /**
- * Sends single transfers in batches. Each transfer is encoded into the open batch at once. The batch is sent at the end of this turn
- * of the event loop, or when there is room in flight. So a lone transfer isn't delayed, and a busy program fills its batches.
+ * Combines single transfers into batches. Each transfer is encoded into the open batch immediately. The batch is sent
+ * at the end of the current event loop iteration, or as soon as the pipe has capacity. A lone transfer is therefore not
+ * delayed, while a busy program fills its batches.
  */
 import * as args from './arguments';
 import { appendTraceparent, appendTransfer, beginTransferBatch, type BatchAnswer } from './batch-codec';
@@ -15,11 +16,14 @@ import { uuidV7 } from './uuid-v7';
 import { WaitingRoom } from './waiting-room';
 import { type TransferInput, type TransferOutcome } from './types';
 
-/** The server's limits are 8,190 items and 1 MiB in the log, where they take a little more space than here. */
+/**
+ * The server accepts 8,190 items and 1 MiB per batch. MAX_BYTES is lower because items take slightly more space in the
+ * log than in the request.
+ */
 const MAX_ITEMS = 8190;
 const MAX_BYTES = 768 * 1024;
 const MOST_TRACES = 16;
-/** Milliseconds between checks for transfers whose time is over. */
+/** Interval between checks for transfers that have timed out. */
 const SWEEP = 50;
 
 interface TransferLaneOptions {
@@ -28,11 +32,11 @@ interface TransferLaneOptions {
   readonly now: () => number;
   readonly timers: Timers;
   readonly nextSequence: () => number;
-  /** Maximum number of queued transfers. Further ones wait for room. */
+  /** Maximum number of transfers that are encoded but not yet sent. Further transfers wait for capacity. */
   readonly maxQueued: number;
-  /** Maximum number of transfers that wait for room. Further ones are refused. */
+  /** Maximum number of transfers that wait for capacity. Further transfers are rejected. */
   readonly maxWaiting: number;
-  /** Called with the token and last offset of a batch that is in the log. */
+  /** Called with the consistency token and the last offset of each committed batch. */
   readonly onPosition: (token: string, offset: number) => void;
 }
 
@@ -46,19 +50,19 @@ interface Pending {
 
 interface LaneBatch extends Batch {
   readonly items: readonly Pending[];
-  /** The earliest deadline of its transfers. The batch itself has the latest. */
+  /** The earliest deadline among the batch's transfers. The batch's own `deadline` is the latest. */
   readonly earliest: number;
 }
 
 export class TransferLane {
   private readonly writer = new ProtobufWriter(MAX_BYTES + 64 * 1024);
   private readonly outside: WaitingRoom;
-  /** Complete, but not sent yet. */
+  /** Batches that are closed but not yet sent. */
   private full: LaneBatch[] = [];
   private readonly sent = new Set<LaneBatch>();
   /** The transfers of the open batch, in order. */
   private items: Pending[] = [];
-  /** Traces that the open batch names. */
+  /** Number of trace contexts in the open batch. */
   private traces = 0;
   private sequence: number;
   private queued = 0;
@@ -71,7 +75,10 @@ export class TransferLane {
     this.sequence = this.begin();
   }
 
-  /** Rejects with a LedgerError that has the transfer's id. A refusal by the ledger is an outcome. */
+  /**
+   * Queues a transfer. A refusal by the ledger resolves as an outcome. Other failures reject with a LedgerError that
+   * has the transfer's id.
+   */
   submit(transfer: TransferInput, limits: CallLimits): Promise<TransferOutcome> {
     const span = startSpan('transfer');
     return span ? inSpan(span, this.take(transfer, limits, span.traceparent)) : this.take(transfer, limits);
@@ -90,7 +97,7 @@ export class TransferLane {
     return this.submitLater(id, transfer, deadline, { timeoutMs, signal }, traceparent);
   }
 
-  /** For transfers that have to wait for room or have a signal. */
+  /** The slow path, for transfers that must wait for capacity or have an abort signal. */
   private async submitLater(
     id: string,
     transfer: TransferInput,
@@ -102,7 +109,7 @@ export class TransferLane {
     try {
       if (this.closing) throw closedError();
       if (signal?.aborted) throw abortedError(signal);
-      // The caller may reuse the object while this transfer waits.
+      // Copy the transfer, because the caller may reuse the object while it waits.
       const { metadata, ...fields } = fieldsOf(args.transfer, transfer);
       const kept = metadata === undefined ? fields : { ...fields, metadata: Buffer.from(metadata) };
       if (this.queued >= this.options.maxQueued || this.outside.size > 0) {
@@ -115,15 +122,16 @@ export class TransferLane {
     }
   }
 
-  /** Call this when the pipe has room again. */
+  /** Schedules a flush. Call this when the pipe has free capacity again. */
   flushSoon(): void {
     if (this.flushing || this.queued + this.outside.size === 0) return;
     this.flushing = true;
-    // At the end of the turn, so that callers whose answers came together share a batch.
+    // Flush at the end of the event loop iteration, so that callers who got their responses together share the next
+    // batch.
     this.options.timers.soon(() => this.flush());
   }
 
-  /** Refuses new transfers. Resolves when all others are settled. */
+  /** Rejects new transfers and those waiting for capacity. Resolves when all other transfers have settled. */
   async drain(): Promise<void> {
     this.closing = true;
     this.outside.refuseAll(closedError());
@@ -166,7 +174,7 @@ export class TransferLane {
     });
   }
 
-  /** A batch names only some traces, because a server makes spans for each. */
+  /** Adds a trace context to the batch, up to a limit, because the server creates spans for each one. */
   private appendTrace(traceparent: string): void {
     if (this.traces >= MOST_TRACES) return;
     this.traces += 1;
@@ -235,7 +243,7 @@ export class TransferLane {
     }
     this.sent.delete(batch);
     const { token } = answer;
-    // Without a first offset, the batch is in no log, or in those of several partitions.
+    // There is no base offset if the batch was not logged, or was split across several partitions.
     this.options.onPosition(token, answer.baseOffset >= 0 ? answer.baseOffset + items.length - 1 : -1);
     for (let i = 0; i < items.length; i++) {
       const { result, message, offset, timestamp, replayed, amountMoved, amountHeld } = answer.items[i]!;
@@ -268,8 +276,9 @@ export class TransferLane {
   }
 
   /**
-   * Rejects transfers whose time is over while their batch continues. Their outcome is unknown. Those that share the deadline of the
-   * batch are rejected with it, since its error says more.
+   * Rejects transfers that time out before the rest of their batch. Their outcome is unknown, because the batch may
+   * still be applied. Transfers that share the batch's deadline fail with the batch instead, because its error is more
+   * informative.
    */
   private expireItems(batch: LaneBatch, now: number): void {
     if (batch.earliest > now) return;

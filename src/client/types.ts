@@ -3,21 +3,27 @@
  * are safe integers. The types for operators are in cluster-calls.ts.
  */
 
-/** What a client shows, and whom it trusts. Files are read again with each connection, so new ones need no restart. */
+/**
+ * The client's credentials and the certificate authority that it trusts. Files are reread for each new connection, so
+ * replacing them needs no restart.
+ */
 export interface CredentialOptions {
-  /** The authority of the servers, in PEM, or `system` for those that Node.js trusts. Turns TLS on. */
+  /**
+   * PEM file of the authority that signed the servers' certificates, or `system` for those that Node.js trusts. Enables
+   * TLS.
+   */
   readonly caFile?: string;
   /** The client's certificate and its private key, in PEM. */
   readonly certFile?: string;
   readonly keyFile?: string;
   /** An access key or a JWT, sent with each call. */
   readonly accessToken?: string;
-  /** A file with it. */
+  /** A file that contains the access token. */
   readonly accessTokenFile?: string;
 }
 
 export interface ClientOptions extends CredentialOptions {
-  /** Some servers of the cluster, as `host:port`. They name the others. */
+  /** Addresses of one or more servers, as `host:port`. The client discovers the other servers from them. */
   readonly addresses: readonly string[];
   /** Id of the cluster that the addresses belong to. Default: whichever cluster answers when the client connects. */
   readonly clusterId?: string;
@@ -27,11 +33,11 @@ export interface ClientOptions extends CredentialOptions {
   readonly attemptTimeoutMs?: number;
   /** Milliseconds between updates of the list of servers. Default 5,000. */
   readonly refreshIntervalMs?: number;
-  /** Batches of single transfers in flight. Default 4. */
+  /** Maximum number of batches of single transfers in flight. Default 4. */
   readonly transferBatchesInFlight?: number;
-  /** Batches of packed rows in flight. Default 8. */
+  /** Maximum number of batches of packed rows in flight. Default 8. */
   readonly rowBatchesInFlight?: number;
-  /** Single transfers that may wait to be sent before callers have to wait. Default 65,536. */
+  /** Maximum number of single transfers queued for sending. Beyond it, callers wait. Default 65,536. */
   readonly maxQueuedTransfers?: number;
 }
 
@@ -39,17 +45,26 @@ export interface ClientOptions extends CredentialOptions {
 export type UInt64 = number | bigint;
 
 export interface TransferInput {
-  /** A UUID in any spelling, or another text of 1 to 64 bytes. Default: a new UUIDv7, made before the first attempt. */
+  /**
+   * A UUID in any notation, or any other string of 1 to 64 bytes. Default: a new UUIDv7, generated before the first
+   * attempt.
+   */
   readonly id?: string;
-  /** The payer, either by name or by handle. Neither if it follows from another transfer. */
+  /**
+   * The payer, given either by name or by handle. It can be omitted when posting, voiding or reversing another
+   * transfer.
+   */
   readonly debitAccount?: string;
   readonly debitHandle?: UInt64;
-  /** The payee, in the same way. */
+  /** The payee, given in the same way as the payer. */
   readonly creditAccount?: string;
   readonly creditHandle?: UInt64;
-  /** A plain decimal, such as `"0.50"`. Default for posting and reversing: the whole amount. A void has none. */
+  /**
+   * A plain decimal, such as `"0.50"`. When posting or reversing, it defaults to the whole amount. A void has no
+   * amount.
+   */
   readonly amount?: string;
-  /** Required if the transfer may open an account. */
+  /** The ledger's code. Required if the transfer may open an account automatically. */
   readonly ledger?: string;
   readonly code?: number;
   readonly userData?: UInt64;
@@ -60,64 +75,72 @@ export interface TransferInput {
   readonly pendingId?: string;
   /** For a pending transfer: milliseconds after its timestamp until it expires. */
   readonly timeoutMs?: number;
-  /** Moves or holds what the payer has, up to the amount. */
+  /** If true, moves or holds as much as the payer has available, up to `amount`. */
   readonly balancing?: boolean;
   /** Id of the transfer that this one reverses. */
   readonly reverses?: string;
   /** The effective time, in microseconds since the Unix epoch. */
   readonly effectiveTime?: number;
-  /** For imported history: when it happened in the old books, in microseconds since the Unix epoch. */
+  /** For imported history: when the transfer happened in the previous system, in microseconds since the Unix epoch. */
   readonly importedTime?: number;
 }
 
 export type TransferKindName = 'plain' | 'pending' | 'post' | 'void';
 
-/** A transfer that refers to another one. Accounts, ledger and amount default to those of the other one. */
+/**
+ * A transfer that posts, voids or reverses an earlier one. Accounts, ledger and amount default to those of the earlier
+ * transfer.
+ */
 export type FollowingInput = Omit<TransferInput, 'kind' | 'pendingId' | 'reverses' | 'timeoutMs' | 'balancing'>;
 
 /** The outcome of one item of a write. */
 export interface ItemOutcome {
   /** `ok`, or the name of the refusal in lower snake case: `insufficient_funds`, … */
   readonly result: string;
-  /** A sentence for people; empty if the result is `ok`. */
+  /** A human-readable explanation. Empty if the result is `ok`. */
   readonly message: string;
-  /** Offset of the record in the log; for a repeat, of the first one. -1 if it was not logged, because the request was invalid. */
+  /**
+   * Offset of the record in the log, or of the original record for a duplicate. -1 if the request was invalid and
+   * therefore not logged.
+   */
   readonly offset: number;
-  /** Microseconds since the Unix epoch, on the leader's clock; for a repeat, of the first one. */
+  /** Microseconds since the Unix epoch, on the leader's clock. For a duplicate, the time of the original. */
   readonly timestamp: number;
-  /** It had been done or refused before, and this is the first outcome again. */
+  /**
+   * True if the request is a duplicate of one that was already applied or refused, and this is the original outcome.
+   */
   readonly replayed: boolean;
 }
 
 export interface TransferOutcome extends ItemOutcome {
   readonly id: string;
-  /** At the ledger's scale; empty if the ledger is unknown. */
+  /** The amount moved, at the ledger's scale. Empty if the ledger is unknown. */
   readonly amountMoved: string;
-  /** At the ledger's scale; empty if nothing was held. */
+  /** The amount held, at the ledger's scale. Empty if nothing was held. */
   readonly amountHeld: string;
-  /** With this token, a later read reflects this transfer. */
+  /** Consistency token. A later read that passes it reflects this transfer. */
   readonly token: string;
 }
 
-/** The outcome of a transaction: all of its transfers are done, or none. */
+/** The outcome of a transaction, whose transfers are either all applied or all refused. */
 export interface TransactionOutcome extends ItemOutcome {
   readonly id: string;
-  /** Index of the transfer that failed the transaction; undefined if it was done. */
+  /** Index of the transfer that caused the transaction to fail. Undefined if the transaction succeeded. */
   readonly failed: number | undefined;
-  /** In the order of the transfers. */
+  /** The outcome of each transfer, in request order. */
   readonly transfers: readonly TransferOutcome[];
   readonly token: string;
 }
 
-/** A row that was refused, or is a repeat. */
+/** A packed row that was refused or is a duplicate. */
 export interface RowNote {
   /** Index of the row in the batch. */
   readonly row: number;
-  /** Number of the result; `resultName` gives its name. */
+  /** Numeric result code. `resultName` returns its name. */
   readonly result: number;
-  /** This is the first outcome again. */
+  /** True if the row is a duplicate and this is the original outcome. */
   readonly replayed: boolean;
-  /** For a repeat, that of the first one. */
+  /** For a duplicate, the offset of the original row. */
   readonly offset: number;
 }
 
@@ -133,9 +156,9 @@ export interface RowsOutcome {
   readonly baseOffset: number;
   /** Microseconds since the Unix epoch. */
   readonly timestamp: number;
-  /** Rows that were refused, now or before. */
+  /** Rows that were refused, either now or when they were first submitted. */
   readonly refused: readonly RowNote[];
-  /** Rows that had already been done. */
+  /** Duplicates of rows that had already been applied. */
   readonly repeats: readonly RowNote[];
   /** How much the successful balancing rows moved or held, in minor units. */
   readonly amounts: readonly RowAmount[];
@@ -155,24 +178,27 @@ export interface TransferView {
   readonly offset: number;
   readonly timestamp: number;
   readonly result: string;
-  /** `expiry`, in lists only: a hold expired. It has no id. */
+  /** `expiry` appears only in lists. It marks the expiry of a hold, and has no id. */
   readonly kind: TransferKindName | 'expiry';
   readonly balancing: boolean;
-  /** The pending transfer that it posts or voids or whose hold expired, and the transfer that it reverses. Empty if there is none. */
+  /**
+   * Id of the hold that this transfer posts, voids or expires and, in `reverses`, id of the transfer that it reverses.
+   * Each is empty if it does not apply.
+   */
   readonly pendingId: string;
   readonly reverses: string;
-  /** The transfers that reverse it, in log order. */
+  /** Ids of the transfers that reverse this one, in log order. */
   readonly reversedBy: readonly string[];
-  /** Milliseconds; 0 for none. */
+  /** The hold's timeout in milliseconds, or 0 if there is none. */
   readonly timeoutMs: number;
   /** Microseconds since the Unix epoch; 0 if none was given. */
   readonly effectiveTime: number;
   readonly importedTime: number;
-  /** Id of its transaction; empty for none. */
+  /** Id of the transaction that contains this transfer. Empty if there is none. */
   readonly transaction: string;
-  /** Only for successful pending transfers. */
+  /** Present only for successful pending transfers. */
   readonly hold: HoldView | undefined;
-  /** Who asked for it; left out if nobody was authenticated. */
+  /** The authenticated caller that requested the transfer. Omitted if the caller was not authenticated. */
   readonly subject?: string;
 }
 
@@ -180,32 +206,37 @@ export interface TransferView {
 export interface HoldView {
   readonly amount: string;
   readonly status: 'pending' | 'posted' | 'voided' | 'expired';
-  /** Microseconds since the Unix epoch; 0 for never. From then on it can't be posted, even if its status is still `pending`. */
+  /**
+   * Expiry time in microseconds since the Unix epoch, or 0 for never. From then on the hold cannot be posted, even if
+   * its status is still `pending`.
+   */
   readonly expiresAt: number;
-  /** The transfer that posted or voided it; empty for none. */
+  /** Id of the transfer that posted or voided the hold. Empty if there is none. */
   readonly resolvedBy: string;
 }
 
-/** Transfers that are all done, in order, or none of them. */
+/** Transfers that are applied atomically and in order. */
 export interface TransactionInput {
-  /** Like the id of a transfer. Default: a new UUIDv7. */
+  /** Follows the same rules as a transfer id. Default: a new UUIDv7. */
   readonly id?: string;
-  /** 1 to 8,190, of any kind. */
+  /** 1 to 8,190 transfers of any kind. */
   readonly transfers: readonly TransferInput[];
 }
 
-/** 1 to 8,190 items. The accounts are opened before the transfers. */
+/** The 1 to 8,190 items of a dry run. The accounts are opened before the transfers are evaluated. */
 export interface DryRunInput {
   readonly accounts?: readonly AccountInput[];
-  /** Consecutive transfers with the same `transaction` are all done or none. */
+  /** Consecutive transfers with the same `transaction` succeed or fail together. */
   readonly transfers?: readonly (TransferInput & { readonly transaction?: string })[];
 }
 
-/** Like the outcomes of real calls, but what would be done now has offset -1 and timestamp 0. */
+/**
+ * The outcomes that real calls would have, except that items that would be newly logged have offset -1 and timestamp 0.
+ */
 export interface DryRunOutcome {
   readonly accounts: readonly ItemOutcome[];
   readonly transfers: readonly Omit<TransferOutcome, 'token'>[];
-  /** The balances afterwards of all accounts that the items name. */
+  /** The resulting balances of all accounts that the items refer to. */
   readonly balances: readonly BalanceView[];
   /** The state that the dry run is based on. */
   readonly position: ReadPosition;
@@ -223,7 +254,10 @@ export interface PackableTransfer {
   readonly userData?: bigint;
   /** Holds the amount until it is posted or voided. */
   readonly pending?: boolean;
-  /** Moves or holds what the payer has, up to the amount. `amounts` of the outcome says how much that was. */
+  /**
+   * Moves or holds as much as the payer has available, up to the amount. The outcome's `amounts` reports the actual
+   * amount.
+   */
   readonly balancing?: boolean;
 }
 
@@ -233,7 +267,10 @@ export interface LedgerInput {
   readonly scale: number;
   readonly autoOpen?: boolean;
   readonly rounding?: 'reject' | 'half_up';
-  /** Default limits of its accounts: a minimum of 0 and no maximum, unless given. `null` means no minimum. */
+  /**
+   * Default balance limits for the ledger's accounts. If omitted, the minimum is 0 and there is no maximum. `null`
+   * means no minimum.
+   */
   readonly defaultMinBalance?: string | null;
   readonly defaultMaxBalance?: string;
 }
@@ -241,21 +278,21 @@ export interface LedgerInput {
 export interface AccountInput {
   readonly name: string;
   readonly ledger: string;
-  /** Default: the ledger's. `null` means no minimum. */
+  /** Default: the ledger's `defaultMinBalance`. `null` means no minimum. */
   readonly minBalance?: string | null;
   readonly maxBalance?: string;
   readonly userData?: UInt64;
   readonly metadata?: Uint8Array;
-  /** For imported history: when it was opened in the old books, in microseconds since the Unix epoch. */
+  /** For imported history: when the account was opened in the previous system, in microseconds since the Unix epoch. */
   readonly importedTime?: number;
 }
 
-/** Changes to an account. What is left out stays as it is. */
+/** Changes to an account. Omitted fields stay unchanged. */
 export interface AccountChange {
-  /** Either the name or the handle. */
+  /** The account, given either by name or by handle. */
   readonly account?: string;
   readonly handle?: UInt64;
-  /** `null` means no limit, `'default'` the ledger's limit. */
+  /** `null` removes the limit, and `'default'` restores the ledger's default. */
   readonly minBalance?: string | null;
   readonly maxBalance?: string | null;
   /** `true` closes the account, `false` reopens it. */
@@ -263,17 +300,17 @@ export interface AccountChange {
 }
 
 export interface OpenAccountOutcome extends ItemOutcome {
-  /** For packed rows. 0n if the account was not opened. */
+  /** The account's handle, for use in packed rows. 0n if the account was not opened. */
   readonly handle: bigint;
 }
 
-/** What the answer to a read must reflect. */
+/** Which writes the response to a read must reflect. */
 export type ReadConsistency =
   /** Everything that was acknowledged before the read. This is the default. */
   | 'linearizable'
   /** Everything that this client has seen. */
   | 'at-least'
-  /** Whatever the server has. */
+  /** Whatever state the server currently has. */
   | 'stale'
   | { readonly atLeast: string }
   | { readonly maxStalenessMs: number };
@@ -281,21 +318,24 @@ export type ReadConsistency =
 export interface CallOptions {
   /** Milliseconds until the call gives up. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number;
-  /** Ends the call or the stream. A write that was sent may still be done; the error then has `outcomeUnknown`. */
+  /**
+   * Cancels the call or stream. A write that was already sent may still be applied, in which case the error has
+   * `outcomeUnknown`.
+   */
   readonly signal?: AbortSignal;
 }
 
-/** Options with a time limit. */
+/** Options in which the timeout has been filled in. */
 export type Timed<T extends CallOptions> = T & { readonly timeoutMs: number };
 
 export interface ReadOptions extends CallOptions {
   readonly consistency?: ReadConsistency;
 }
 
-/** The place in the log that an answer reflects. */
+/** The log position that a response reflects. */
 export interface ReadPosition {
   readonly token: string;
-  /** Offset of the last record that the answer reflects; -1 before the first. */
+  /** Offset of the last record that the response reflects, or -1 if the log is empty. */
   readonly offset: number;
 }
 
@@ -311,13 +351,13 @@ export interface AccountView {
   readonly metadata: Buffer;
   /** Microseconds since the Unix epoch. */
   readonly openedAt: number;
-  /** When it was opened in the old books; 0 unless it was imported. */
+  /** When the account was opened in the previous system, or 0 if it was not imported. */
   readonly importedTime: number;
 }
 
 export interface BalanceView {
   readonly account: string;
-  /** Empty if the account doesn't exist, when several were asked for. */
+  /** In a read of several balances, empty if the account doesn't exist. */
   readonly ledger: string;
   readonly debitsPosted: string;
   readonly creditsPosted: string;
@@ -326,11 +366,11 @@ export interface BalanceView {
   readonly posted: string;
   /** Undefined if the account has no minimum balance. */
   readonly available: string | undefined;
-  /** Counts the changes of this balance. */
+  /** Increases with each change of this balance. */
   readonly version: number;
 }
 
-/** What packed rows need of an account. */
+/** The account details needed to build packed rows. */
 export interface AccountHandle {
   /** As given in the request. */
   readonly name: string;
@@ -348,9 +388,9 @@ export interface RecordView {
   /** 0 for a producer's value. 1 for a ledger.v1.LogRecord, which `decodeLedgerRecord` decodes. */
   readonly type: number;
   readonly value: Buffer;
-  /** The key that it was produced with; left out if it has none. */
+  /** The key that the record was produced with. Omitted if it has none. */
   readonly key?: Buffer;
-  /** Who wrote it; left out if nobody was authenticated. */
+  /** The authenticated caller that wrote the record. Omitted if the caller was not authenticated. */
   readonly subject?: string;
 }
 
@@ -364,16 +404,19 @@ export interface ServerView {
 export interface ListOptions extends ReadOptions {
   /** Only accounts of this ledger. */
   readonly ledger?: string;
-  /** Only names that begin with this. A page may then be short and still have a next one. */
+  /**
+   * Only accounts whose names begin with this prefix. A page may then be shorter than `pageSize` even if more pages
+   * follow.
+   */
   readonly prefix?: string;
   /** 1 to 1,000. Default: 100. */
   readonly pageSize?: number;
-  /** `nextPageToken` of the page before. */
+  /** The `nextPageToken` of the previous page. */
   readonly pageToken?: string;
 }
 
 export interface HeadOptions extends CallOptions {
-  /** Of the ledger; default: 0. */
+  /** The ledger partition. Default: 0. */
   readonly partition?: number;
 }
 
@@ -382,33 +425,36 @@ export interface PathOptions extends ReadOptions, HeadOptions {}
 export interface SagaOptions extends ReadOptions {
   /** Default: 0. */
   readonly partition?: number;
-  /** Only those of the transfer with this id. */
+  /** Only the sagas of the transfer with this id. */
   readonly id?: string;
 }
 
-/** One side of a transfer between partitions of the ledger that is under way. */
+/** One side of a cross-partition transfer that is in progress. */
 export interface Saga {
   readonly side: 'payer' | 'payee';
-  /** The payer's partition, and the offset there of the record that began the transfer. */
+  /** The payer's partition and, in `start`, the offset of the record that started the transfer in that partition. */
   readonly from: number;
   readonly start: number;
   /**
-   * The payer's side is `trying` until the transfer is decided, then `posting` or `cancelling`. The payee's side is `held`, `refused`,
-   * `posted` or `cancelled`. A pending transfer that was accepted is `held`, and then what became of the hold: `posted`, `voided` or
-   * `expired`.
+   * The payer's side is `trying` until the transfer is decided, and then `posting` or `cancelling`. The payee's side is
+   * `held`, `refused`, `posted` or `cancelled`. An accepted pending transfer is `held`, and later takes the final
+   * status of its hold: `posted`, `voided` or `expired`.
    */
   readonly status: string;
-  /** Why it was refused or is cancelled; empty if it was not. */
+  /** Why the transfer was refused or cancelled. Empty otherwise. */
   readonly reason: string;
-  /** It was cancelled on the payee's side before it arrived there. */
+  /** True if the cancellation reached the payee's side before the transfer did. */
   readonly outOfOrder: boolean;
-  /** This and the next ones are empty on the payee's side once nothing is held. */
+  /** On the payee's side, this field and the next four are empty once nothing is held any more. */
   readonly id: string;
   readonly debitAccount: string;
   readonly creditAccount: string;
   readonly ledger: string;
   readonly amount: string;
-  /** Only on the payer's side: the payee's partition, when it began, in microseconds since the Unix epoch, and who asked for it. */
+  /**
+   * Set only on the payer's side: the payee's partition (`to`), the start time in microseconds since the Unix epoch
+   * (`startedAt`), and the authenticated caller (`subject`).
+   */
   readonly to: number;
   readonly startedAt: number;
   readonly subject: string;
@@ -421,36 +467,39 @@ export interface AccountPage {
   readonly position: ReadPosition;
 }
 
-/** Which time of a transfer counts: when the ledger recorded it, or its effective time. */
+/** Selects which time of a transfer is used: when the ledger recorded it (`posting`), or its effective time. */
 export type TimeBasis = 'posting' | 'effective';
 
-/** After the record at `offset`, or after everything up to and including `time`. */
+/** The state just after the record at `offset`, or after everything up to and including `time`. */
 export type PointInTime = { readonly offset: number } | { readonly time: number; readonly by?: TimeBasis };
 
 export interface BalanceOptions extends ReadOptions {
-  /** Asks for a past balance. Its `version` is 0. By effective time it has no pending amounts and no `available`. */
+  /**
+   * Requests a past balance, whose `version` is always 0. A balance by effective time has no pending amounts and no
+   * `available`.
+   */
   readonly at?: PointInTime;
 }
 
 export interface TransferFilter {
-  /** Only transfers from or to this account, with its balance after each. */
+  /** Only transfers from or to this account. Each is returned with the account's balance after it. */
   readonly account?: string;
   readonly side?: 'debit' | 'credit';
-  /** At most 1,000. */
+  /** Only transfers with these ids, at most 1,000. */
   readonly ids?: readonly string[];
   readonly ledger?: string;
   readonly kinds?: readonly (TransferView['kind'] | 'reversal')[];
   /** Names of results, or `any`. Default: `ok`. */
   readonly results?: readonly string[];
   readonly codes?: readonly number[];
-  /** Inclusive. */
+  /** The amount limits are inclusive. */
   readonly minAmount?: string;
   readonly maxAmount?: string;
-  /** Which time counts, also for the order. Default: `posting`. */
+  /** Which time is used for filtering and sorting. Default: `posting`. */
   readonly by?: TimeBasis;
-  /** Reverses the order. Each transfer still has the balance after it. */
+  /** Reverses the order. Each transfer still shows the balance after it was applied. */
   readonly newestFirst?: boolean;
-  /** `from` is inclusive, `to` exclusive. Offsets require the order of posting. */
+  /** The `from` limits are inclusive and the `to` limits exclusive. Offsets can only be used with posting order. */
   readonly fromOffset?: number;
   readonly toOffset?: number;
   readonly fromTime?: number;
@@ -460,11 +509,11 @@ export interface TransferFilter {
 export interface ListTransfersOptions extends TransferFilter, ReadOptions {
   /** 1 to 1,000. Default: 100. */
   readonly pageSize?: number;
-  /** `nextPageToken` of the page before, with the same filter. */
+  /** The `nextPageToken` of the previous page. The filter must be the same. */
   readonly pageToken?: string;
 }
 
-/** The effect of a transfer on the account of the list. */
+/** The effect of a transfer on the account whose statement is listed. */
 export interface StatementEntry {
   readonly side: 'debit' | 'credit';
   /** Signed change of the posted balance. */
@@ -476,31 +525,31 @@ export interface StatementEntry {
 }
 
 export interface ListedTransfer extends TransferView {
-  /** Only with `account`. */
+  /** Present only if the list was filtered by `account`. */
   readonly entry: StatementEntry | undefined;
 }
 
 export interface TransferPage {
   readonly transfers: readonly ListedTransfer[];
-  /** Empty on the last page. A page may be short or even empty and still have a next one. */
+  /** Empty on the last page. A page may be short or even empty although more pages follow. */
   readonly nextPageToken: string;
-  /** The same for all pages of a list. */
+  /** The position is the same for all pages of a list. */
   readonly position: ReadPosition;
-  /** Of a statement: the balances before and after the whole range. */
+  /** For a statement: the balances before and after the whole range. */
   readonly opening: BalanceView | undefined;
   readonly closing: BalanceView | undefined;
 }
 
 export type WatchOptions = ReadOptions;
 
-/** First all balances, later those that changed. */
+/** One update from `watchBalances`. The first update has all balances, and later ones only those that changed. */
 export interface BalanceChanges {
   /** An account that does not exist has an empty ledger. */
   readonly balances: readonly BalanceView[];
   readonly position: ReadPosition;
 }
 
-/** Text is sent as UTF-8. */
+/** The value or key of a record. Strings are sent as UTF-8. */
 export type Value = Uint8Array | string;
 
 export interface KeyedValue {
@@ -513,31 +562,31 @@ export interface KeyedValue {
 }
 
 export interface StreamValue extends KeyedValue {
-  /** Default: the key chooses it, as `partitionOfKey` does. Values without a key are spread evenly. */
+  /** By default, the partition is chosen from the key with `partitionOfKey`. Values without a key are spread evenly. */
   readonly partition?: number | undefined;
 }
 
 export interface RecordPlace {
   readonly partition: number;
   readonly offset: number;
-  /** The record was there before, since it has an idempotency key or a producer. */
+  /** True if the idempotency key or producer sequence identified the record as a duplicate, so nothing was appended. */
   readonly replayed: boolean;
 }
 
-/** Where a record stands among those that a producer writes to one partition. */
+/** Identifies a record by its position among those that one producer writes to one partition. */
 export interface ProducerSequence {
-  /** A random number, not 0, which the producer keeps. */
+  /** A random non-zero number that identifies the producer. The producer must keep using the same one. */
   readonly id: UInt64;
-  /** Whoever takes over an id raises it, and shuts out the producer before. Default: 0. */
+  /** A producer that takes over an id increases the epoch, which fences off the previous producer. Default: 0. */
   readonly epoch?: number;
-  /** 0, 1, 2, … */
+  /** The record's sequence number: 0, 1, 2, … */
   readonly sequence: number;
 }
 
 /** A partition that this member of a consumer reads. */
 export interface AssignedPartition {
   readonly partition: number;
-  /** The first offset that it gets. */
+  /** The first offset that this member will receive. */
   readonly nextOffset: number;
 }
 
@@ -545,18 +594,18 @@ export interface ConsumedRecord extends RecordView {
   readonly partition: number;
 }
 
-/** How far a named consumer is in one partition. */
+/** The position of a named consumer in one partition. */
 export interface ConsumerPosition {
   readonly consumer: string;
   readonly partition: number;
-  /** Everything before this offset is done. */
+  /** All records before this offset have been processed. */
   readonly nextOffset: number;
-  /** Records that are not done. */
+  /** Number of records that have not been processed yet. */
   readonly lag: number;
 }
 
 export interface LogRange {
-  /** The first offset that the log still has. */
+  /** The first offset that the log still retains. */
   readonly firstOffset: number;
   /** The offset that the next record will have. */
   readonly nextOffset: number;
@@ -564,7 +613,7 @@ export interface LogRange {
 
 export interface StreamView {
   readonly name: string;
-  /** How many it has. They are numbered from 0. */
+  /** Number of partitions. They are numbered from 0. */
   readonly partitions: number;
   /** Microseconds since the Unix epoch. */
   readonly createdAt: number;
@@ -577,15 +626,15 @@ export interface StreamDescription extends Omit<StreamView, 'partitions'> {
 
 export interface PartitionView extends LogRange {
   readonly partition: number;
-  /** Number of its Raft group. */
+  /** Number of the partition's Raft group. */
   readonly group: number;
   /** Name of the leading node; empty if unknown. */
   readonly leader: string;
-  /** Names of the nodes that hold it. */
+  /** Names of the nodes that have a replica of the partition. */
   readonly members: readonly string[];
 }
 
-/** A record matches if it matches one item of each given list. */
+/** A record matches the filter if it matches at least one item in every list that is given. */
 export interface RecordFilter {
   /** 0 for producers' values, 1 for the ledger's records. */
   readonly types?: readonly number[];
@@ -593,7 +642,10 @@ export interface RecordFilter {
   readonly commands?: readonly string[];
   /** Codes of ledgers. */
   readonly ledgers?: readonly string[];
-  /** Payer, payee, or the account that is opened or changed: by name or by handle. */
+  /**
+   * The payer, the payee, or the account being opened or changed. Give accounts by name here, or by handle in
+   * `handles`.
+   */
   readonly accounts?: readonly string[];
   readonly handles?: readonly UInt64[];
   /** `ok`, `insufficient_funds`, … */
@@ -601,30 +653,30 @@ export interface RecordFilter {
 }
 
 export interface ConsumeOptions extends CallOptions {
-  /** Only matching records. The servers leave out the others. */
+  /** Only matching records. The filter is applied on the server. */
   readonly filter?: RecordFilter;
-  /** Ends before this offset, without waiting for a record there. */
+  /** Ends the stream before this offset, without waiting for a record at that offset. */
   readonly until?: number;
-  /** Called with the offset to continue from, also while nothing matches the filter. */
+  /** Called with the offset to resume from, even while no records match the filter. */
   readonly onProgress?: (nextOffset: number) => void;
 }
 
 export interface ProduceOptions extends CallOptions {
-  /** Retries even if the value may already be in the log. It may then be there twice. */
+  /** Retries even if the value may already be in the log, which can create a duplicate. */
   readonly atLeastOnce?: boolean;
-  /** Says what the value is about, such as an order. At most 1,024 bytes. */
+  /** Identifies what the value is about, such as an order. At most 1,024 bytes. */
   readonly key?: Value;
   /**
-   * Your own id for this record, of at most 64 bytes, which the partition remembers for a day: a repeat appends nothing. So the
-   * client retries if the outcome is unknown.
+   * Your own id for this record, at most 64 bytes. The partition remembers it for a day and does not append duplicates,
+   * so the client can retry if the outcome is unknown.
    */
   readonly idempotencyKey?: string;
-  /** The same for a producer of many records. */
+  /** Prevents duplicates like `idempotencyKey`, but with sequence numbers, which suits a producer of many records. */
   readonly producer?: ProducerSequence;
 }
 
 export interface StreamProduceOptions extends ProduceOptions {
-  /** Default: the key chooses it, as `partitionOfKey` does. Values without a key are spread evenly. */
+  /** By default, the partition is chosen from the key with `partitionOfKey`. Values without a key are spread evenly. */
   readonly partition?: number;
 }
 
@@ -636,12 +688,12 @@ export interface StreamConsumeOptions extends ConsumeOptions {
 }
 
 export interface JoinOptions extends CallOptions {
-  /** Called with all partitions that this member reads from now on. */
+  /** Called with the full list of this member's partitions whenever the assignment changes. */
   readonly onAssigned?: (partitions: readonly AssignedPartition[]) => void;
 }
 
 export interface StatusOptions extends CallOptions {
-  /** Also asks for a hash of the state, for which each server reads all of it. */
+  /** Also requests a hash of the state. Each server must read its entire state to compute it. */
   readonly stateHash?: boolean;
 }
 
@@ -653,8 +705,8 @@ export interface SqlOptions extends CallOptions {
   /** The values of `$1`, `$2`, …, at most 1,000. */
   readonly parameters?: readonly SqlParameter[];
   /**
-   * Waits until the rows reflect the answer with this token. Default: everything that this client has written or read.
-   * With an empty token, the rows are read as they are.
+   * Waits until the projection has reached this consistency token. Default: everything that this client has written or
+   * read. With an empty token, the query does not wait.
    */
   readonly token?: string;
 }

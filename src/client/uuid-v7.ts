@@ -8,7 +8,7 @@ const POOL_BYTES = 4096;
 const RANDOM_BYTES = 10;
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
 
-/** Fetches random bytes for hundreds of ids with one system call. */
+/** A pool of random bytes, so that one system call serves hundreds of ids. */
 const pool = Buffer.alloc(POOL_BYTES);
 let used = POOL_BYTES;
 

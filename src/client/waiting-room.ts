@@ -8,21 +8,24 @@ interface Waiting {
   readonly refuse: (error: LedgerError) => void;
 }
 
-/** The client's back pressure: a queue of callers that wait until there is room. */
+/** The client's backpressure: a queue of callers that wait for capacity. */
 export class WaitingRoom {
   private callers: Waiting[] = [];
 
-  /** @param places number of callers that may wait. Further ones are refused with BACKLOG_FULL */
+  /** @param maxWaiting maximum number of waiting callers. Further callers are rejected with BACKLOG_FULL */
   constructor(private readonly places: number) {}
 
   get size(): number {
     return this.callers.length;
   }
 
-  /** Resolves when there is room. Rejects with a LedgerError if the caller is refused or aborted, or its time is over. */
+  /**
+   * Resolves when the caller is admitted. Rejects with a LedgerError if the queue is full or closed, or the call is
+   * aborted or times out.
+   */
   wait(deadline: number, { timeoutMs, signal }: CallLimits): Promise<void> {
     if (this.callers.length >= this.places) {
-      const message = `${this.places} calls already wait for room; wait for answers before making more.`;
+      const message = `${this.places} calls are already queued; await some of them before making more.`;
       return Promise.reject(new LedgerError('RESOURCE_EXHAUSTED', ClientReason.BACKLOG_FULL, message));
     }
     return new Promise((resolve, reject) => {
@@ -53,7 +56,7 @@ export class WaitingRoom {
     for (const caller of this.callers.splice(0, count)) caller.enter();
   }
 
-  /** Rejects callers whose time is over. Nothing of theirs was sent. */
+  /** Rejects the callers that have timed out. Their requests were never sent. */
   expire(now: number): void {
     if (!this.callers.some((caller) => caller.deadline <= now)) return;
     const late = this.callers.filter((caller) => caller.deadline <= now);

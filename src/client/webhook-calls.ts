@@ -1,4 +1,4 @@
-/** Webhooks: log.v1.Log. */
+/** The webhook calls of log.v1.Log. */
 import { redactUrl } from '../platform/redact';
 import { type Webhook } from '../proto/log-v1';
 import { clientDefinition } from '../proto/load';
@@ -10,32 +10,32 @@ const LOG = clientDefinition('log.v1.Log');
 
 export interface WebhookView {
   readonly name: string;
-  /** The parts that may be credentials are `***`, unless `fullUrls` was asked for. */
+  /** Parts of the URL that may be credentials are replaced by `***`, unless `fullUrls` was set. */
   readonly url: string;
-  /** Undefined for all records. */
+  /** Undefined if the webhook receives all records. */
   readonly filter: RecordFilter | undefined;
   /** `active`, `failing` or `paused`. */
   readonly state: string;
-  /** Why it is not active. */
+  /** Why the webhook is not active. */
   readonly reason: string;
-  /** When it got its state, in microseconds since the Unix epoch. */
+  /** When the webhook entered its current state, in microseconds since the Unix epoch. */
   readonly since: number;
-  /** Everything before this offset is done, in partition 0 of the ledger. */
+  /** All records before this offset in ledger partition 0 have been processed. */
   readonly nextOffset: number;
-  /** The same for each partition of the ledger. */
+  /** The same offset for each partition of the ledger. */
   readonly nextOffsets: readonly number[];
-  /** Records that are not done, whether they fit the filter or not. */
+  /** Number of records not yet processed, including those that don't match the filter. */
   readonly lag: number;
   /** Microseconds since the Unix epoch. */
   readonly createdAt: number;
-  /** Empty if the caller was not authenticated. */
+  /** The subject that created the webhook. Empty if the caller was not authenticated. */
   readonly createdBy: string;
 }
 
 export interface WebhookOptions {
-  /** Only these records. */
+  /** Delivers only the records that match this filter. */
   readonly filter?: RecordFilter;
-  /** Offset of the first record, in each partition of the ledger. Default: the next one that is written. */
+  /** Offset of the first record to deliver, in each partition of the ledger. Default: the next record to be written. */
   readonly from?: number;
 }
 
@@ -44,7 +44,10 @@ export interface ListWebhooksOptions {
   readonly fullUrls?: boolean;
 }
 
-/** Not retried: the retry would be refused, and the first secret lost. @returns the secret */
+/**
+ * Returns the signing secret. The call is not retried, because the server would refuse the duplicate name and the first
+ * secret would be lost.
+ */
 export async function createWebhook(
   caller: Caller,
   { filter, ...asked }: { readonly name: string; readonly url: string } & WebhookOptions,
@@ -58,11 +61,11 @@ export async function createWebhook(
 }
 
 export interface RotateSecretOptions {
-  /** For how long requests are signed with the earlier secrets, too: 0 to 30 days. Default: one day. */
+  /** How long requests are also signed with the earlier secrets: 0 to 30 days. Default: one day. */
   readonly overlapMs?: number;
 }
 
-/** Not retried, since each call makes another secret. @returns the new secret */
+/** Returns the new secret. The call is not retried, because each call generates a different secret. */
 export async function rotateWebhookSecret(
   caller: Caller,
   name: string,
@@ -92,7 +95,7 @@ export async function deleteWebhook(caller: Caller, name: string, limits: CallLi
   );
 }
 
-/** @param pauses false: it goes on */
+/** @param isPaused true to pause the webhook, false to resume it */
 export async function pauseWebhook(caller: Caller, name: string, pauses: boolean, limits: CallLimits): Promise<void> {
   await caller.call({ ...limits, target: 'leader', kind: 'idempotent' }, (server, time) =>
     server.unary(pauses ? LOG.PauseWebhook : LOG.ResumeWebhook, { name }, time),

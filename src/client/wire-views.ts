@@ -29,12 +29,14 @@ import {
 
 export type ConsistencyOut = Partial<wire.Consistency<Int64>>;
 
-/** @param newestToken token of the newest state that this client has seen; empty before the first */
+/**
+ * @param newestToken consistency token of the newest state that this client has seen; empty until the first response
+ */
 export function consistencyOut(consistency: ReadConsistency | undefined, newestToken: string): ConsistencyOut {
   if (consistency === undefined || consistency === 'linearizable') return { level: ConsistencyLevel.LINEARIZABLE };
   if (consistency === 'stale') return { level: ConsistencyLevel.STALE };
   if (consistency === 'at-least') {
-    // Before the first answer any state will do, but `AT_LEAST` requires a token.
+    // Until the first response any state is recent enough, and `AT_LEAST` cannot be used without a consistency token.
     if (newestToken === '') return { level: ConsistencyLevel.STALE };
     return { level: ConsistencyLevel.AT_LEAST, token: newestToken };
   }
@@ -57,7 +59,7 @@ export function ledgerOut(ledger: LedgerInput): Partial<wire.LedgerSpec> {
 
 export function accountSpecOut(account: AccountInput): wire.AccountSpecOut {
   const { name, ledger, maxBalance, userData = 0, metadata, importedTime = 0 } = account;
-  // In an account that the client returned, undefined means no minimum and not the ledger's.
+  // In an account that the client returned, undefined means "no minimum" rather than "the ledger's default".
   const { minBalance = isReturnedAccount(account) ? null : undefined } = account;
   return {
     ...{ name, ledger, user_data: String(userData), no_min_balance: minBalance === null },
@@ -88,7 +90,7 @@ function textOf(limit: string | null | undefined): string {
   return changeOf(limit) === wire.LimitChange.SET ? (limit ?? '') : '';
 }
 
-/** @param group id of its transaction */
+/** @param group id of the transaction that contains the transfer, or empty if there is none */
 export function transferOut(id: string, transfer: TransferInput, group: string): wire.TransferOut {
   return {
     ...{ id, group, debit_account: transfer.debitAccount ?? '', credit_account: transfer.creditAccount ?? '' },
@@ -106,7 +108,7 @@ export function transferOut(id: string, transfer: TransferInput, group: string):
   };
 }
 
-/** @param ids of the transfers, as they were sent */
+/** @param ids the ids of the transfers, in the order in which they were sent */
 export function transactionOutcome(
   response: wire.CreateTransfersResponse,
   id: string,
@@ -154,11 +156,14 @@ export function balanceView(balance: wire.Balance | null): BalanceView {
   };
 }
 
-/** Empty if the account doesn't exist, or the server is too old to send handles here. */
+/**
+ * Returns a list with the account's handle, or an empty list if the account doesn't exist or the server is too old to
+ * include handles in balances.
+ */
 export function accountHandle(balance: wire.Balance, name: string): AccountHandle[] {
   const handle = BigInt(balance.handle ?? 0);
   if (handle === 0n) return [];
-  // Amounts always have all decimal places.
+  // The scale can be derived from the balance, because amounts are always formatted with all their decimal places.
   const scale = balance.posted.includes('.') ? balance.posted.length - 1 - balance.posted.indexOf('.') : 0;
   return [{ name, handle, ledger: balance.ledger, scale }];
 }

@@ -24,9 +24,9 @@ afterAll(async () => {
 const pay = { debitAccount: 'Alice', creditAccount: 'Bob', amount: '1' };
 const list = (transfer) => client.transfers([pay, pay, transfer]);
 
-/** What is wrong, the field that is named, and words of the message. */
+/** Each case has an invalid call, the field that the error names, and part of the expected message. */
 const REFUSED = [
-  // A field that is passed over is another transfer than the one that was meant.
+  // Unknown fields. Ignoring one would make a different transfer than the caller intended.
   [() => client.transfer({ ...pay, pending: true }), 'transfer.pending', 'hold()'],
   [() => client.transfer({ ...pay, idempotencyKey: 'k' }), 'transfer.idempotencyKey', 'Did you mean id?'],
   [() => client.transfer({ ...pay, request_id: 'k' }), 'transfer.request_id', 'Did you mean id?'],
@@ -55,7 +55,7 @@ const REFUSED = [
   [() => client.listAccounts({ limit: 5 }), 'options.limit', 'not a field'],
   [() => client.produce('x', { idempotent: true }), 'options.idempotent', 'not a field'],
   [() => LedgerClient.connect({ addresses: ['a:1'], timeoutMS: 5 }), 'options.timeoutMS', 'Did you mean timeoutMs?'],
-  // Text is text, and what names something is not empty.
+  // Text fields must be strings, and ids and names must not be empty.
   [() => client.transfer({ ...pay, amount: 10 }), 'transfer.amount', 'must be text, such as "0.50"'],
   [() => client.transaction({ transfers: [{ ...pay, amount: 2 ** 53 }] }), 'transaction.transfers[0].amount', 'text'],
   [() => client.transfer({ ...pay, id: 7 }), 'transfer.id', 'not the number 7'],
@@ -88,7 +88,7 @@ const REFUSED = [
   [() => client.balance('Bob', { consistency: {} }), 'options.consistency', 'exactly one of'],
   [() => client.balance('Bob', { at: { offset: 1, time: 1 } }), 'options.at', 'exactly one of'],
   [() => client.consume('5'), 'offset', 'whole number'],
-  // Not the object that was meant.
+  // The wrong kind of object.
   [() => client.post('held', Promise.resolve({ amount: '1' })), 'transfer', 'an object of class Promise'],
   [() => client.transfers(pay), 'transfers', 'must be a list'],
   [() => client.transfers([pay, undefined]), 'transfers[1]', 'not undefined'],
@@ -190,7 +190,7 @@ describe('what typed programs pass is taken', () => {
     expect(await client.transfer(new Payment())).toMatchObject({ ...done, amountMoved: '1.50' });
     expect(await client.hold(new Payment())).toMatchObject({ ...done, amountHeld: '1.50' });
     expect(await client.transaction({ transfers: [new Payment()] })).toMatchObject(done);
-    // But not what reads like a field that it leaves out.
+    // An extra field is rejected if it looks like a misspelling of a field that the object lacks.
     class Refund {
       ammount = '1';
     }

@@ -70,7 +70,7 @@ describe('the request of a batch of transfers', () => {
             ...{ kind: ['plain', 'pending', 'post', 'void'].indexOf(one.kind), pending_id: one.pendingId },
             ...{ timeout_ms: String(one.timeoutMs), balancing: one.balancing, reverses: one.reverses },
             ...{ effective_time: String(one.effectiveTime), imported_time: String(one.importedTime) },
-            // A group travels in a call of its own.
+            // Transactions are sent in a separate call, so transfers in a batch never belong to one.
             group: '',
           })),
         );

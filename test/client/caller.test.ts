@@ -8,7 +8,7 @@ import { ClusterOfDoors } from './cluster-of-doors';
 let cluster: ClusterOfDoors;
 let directory: Directory;
 let caller: Caller;
-/** The caller's clock, in milliseconds; it moves only while a try is unanswered. */
+/** The caller's clock, in milliseconds. It advances only while an attempt is waiting for a response. */
 let time = 0;
 
 beforeEach(async () => {
@@ -27,7 +27,7 @@ afterEach(async () => {
 
 const noLeader = (): LedgerError => new ErrorOfCalls('UNAVAILABLE', 'NO_LEADER', 'No leader is known.');
 
-/** A try that lasts until its time is over. */
+/** An attempt that gets no response and times out. */
 async function unanswered(timeoutMs: number): Promise<never> {
   time += timeoutMs;
   throw new ErrorOfCalls('DEADLINE_EXCEEDED', ClientReason.DEADLINE, 'Not answered in time.');

@@ -1,6 +1,6 @@
 /**
- * Several real gRPC servers over one state in memory: to a client it is a cluster whose nodes are always of one mind. Tests
- * make one the leader, cut one off, or make it refuse, and see what the client does.
+ * Several real gRPC servers that share one in-memory state. To a client, they look like a cluster whose nodes always
+ * agree. Tests change the leader, disconnect a server or make it reject calls, and observe how the client reacts.
  */
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -12,11 +12,13 @@ import { type Admission } from '../../src/security/admission';
 import { withoutRights } from '../support/doors';
 import { SingleNodePort } from '../support/single-node-port';
 
-/** One of the doors: its own name and its own moods, everything else from the shared state. */
+/**
+ * One server of the cluster. It has its own name and failure hooks, and takes everything else from the shared state.
+ */
 export class DoorOfMany {
-  /** Asked before a write is taken: throw to refuse, wait to hold it up. */
+  /** Called before a write is accepted. Throw to reject the write, or return a promise to delay it. */
   beforeWrite: () => Promise<void> | void = () => undefined;
-  /** Asked when a write is in the log and before it is answered. */
+  /** Called after a write is in the log and before its response is sent. */
   beforeAnswer: () => Promise<void> | void = () => undefined;
   beforeRead: () => Promise<void> | void = () => undefined;
   writes = 0;
@@ -42,7 +44,7 @@ export class DoorOfMany {
       socket.once('close', () => this.sockets.delete(socket));
       this.grpc?.injectConnection(socket);
     });
-    // One that the system gives to nobody else while this door is away.
+    // Use a port that the operating system will not give to another process while this server is down.
     this.address ||= `127.0.0.1:${(await freePorts(1))[0]}`;
     const port = Number(this.address.split(':')[1]);
     await once(listener.listen(port, '127.0.0.1'), 'listening');
@@ -50,14 +52,14 @@ export class DoorOfMany {
     this.grpc.setServing(true);
   }
 
-  /** As a crash: connections break without a word; `listen` brings it back at the same address. */
+  /** Simulates a crash: connections break without notice. `listen` restarts the server at the same address. */
   async die(): Promise<void> {
     for (const socket of this.sockets) socket.destroy();
     await new Promise((resolve) => this.listener?.close(resolve));
     await this.grpc?.close(0);
   }
 
-  /** As a clean stop. */
+  /** Shuts the server down gracefully. */
   async stop(): Promise<void> {
     await this.grpc?.close(1_000);
     await this.die();
@@ -117,12 +119,14 @@ export class ClusterOfDoors {
   readonly doors: DoorOfMany[] = [];
   readonly unforeseen: unknown[] = [];
   leader: string | undefined = 'node-1';
-  /** What the cluster tells clients that a door's address is, where that is not the one it listens on. */
+  /**
+   * The address that the cluster advertises for a server, if it differs from the address that the server listens on.
+   */
   readonly advertised = new Map<string, string>();
-  /** Names of doors that the cluster does not name to clients. */
+  /** Names of the servers that the cluster omits from its server list. */
   readonly hidden = new Set<string>();
 
-  /** Asked with every call at every door. */
+  /** Authenticates and authorizes every call on every server. */
   admission: Admission = withoutRights();
 
   static async start(count: number, admissionTo?: (shared: SingleNodePort) => Admission): Promise<ClusterOfDoors> {
@@ -145,7 +149,7 @@ export class ClusterOfDoors {
     return this.doors[i]!;
   }
 
-  /** A client of all doors, with time for a slow machine where nothing else is said. */
+  /** Connects a client to all servers. The default timeouts are generous enough for a slow machine. */
   connect(options: Partial<ClientOptions> = {}): Promise<LedgerClient> {
     return LedgerClient.connect({ addresses: this.addresses, timeoutMs: 60_000, ...options });
   }
@@ -169,7 +173,7 @@ export function noLeader(): NodeError {
   return new NodeError('UNAVAILABLE', 'NO_LEADER', 'No leader is known.', { retryAfterMs: 1_000 });
 }
 
-/** Polls until `condition` holds; fails when the time is up. */
+/** Polls until `condition` is true, and fails after the timeout. */
 export async function eventually(what: string, condition: () => boolean, timeoutMs = 100_000): Promise<void> {
   const deadline = performance.now() + timeoutMs;
   while (!condition()) {

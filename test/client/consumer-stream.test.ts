@@ -1,7 +1,10 @@
 import { type AssignedPartition, type ConsumedRecord, type LedgerClient, type LogStream } from '../../src/client';
 import { ClusterOfDoors, eventually } from './cluster-of-doors';
 
-/** After this, a consumer without members can get its partitions at once; see SESSION_MILLIS. */
+/**
+ * The session timeout of consumers. After it has passed, a consumer without members is assigned its partitions
+ * immediately.
+ */
 const SESSION = 10_000;
 
 let cluster: ClusterOfDoors;
@@ -25,7 +28,7 @@ async function produce(...values: string[]): Promise<void> {
   for (const value of values) await orders.produce(value, { partition: 0 });
 }
 
-/** Leaves the consumer after so many records, having done them. */
+/** Processes `count` records and then leaves the consumer. */
 async function take(count: number): Promise<string[]> {
   const end = new AbortController();
   const values: string[] = [];
@@ -51,7 +54,7 @@ test('a consumer goes on where it was', async () => {
 test('a record that was not done comes again', async () => {
   await produce('a', 'b');
   for await (const { value } of orders.join('billing')) {
-    // Left in the middle of the second record.
+    // Leave while the second record is still being processed.
     if (String(value) === 'b') break;
   }
   cluster.shared.ahead += SESSION;
@@ -81,7 +84,7 @@ test('another server takes over when that of a member is lost', async () => {
     'it to be done',
     () => cluster.shared.ledger.catalog.consumer('billing', 'orders')?.offsets[0] === 1,
   );
-  // Members prefer those who don't lead.
+  // Members prefer to connect to followers.
   await cluster.door(1).die();
   cluster.shared.ahead += SESSION;
   await produce('b');

@@ -1,4 +1,6 @@
-/** What the client says of writes that have no answer: whether anything may have been done, and how to send them again. */
+/**
+ * Tests how the client reports writes that get no response: whether they may have been applied, and how to retry them.
+ */
 import { packTransfers } from '../../src/client';
 import { NodeError } from '../../src/group/node-port';
 import { ClusterOfDoors, eventually } from './cluster-of-doors';
@@ -27,7 +29,9 @@ const errorOf = (call) =>
     (error) => error,
   );
 
-/** The leader does the write and dies before it answers; the next one refuses for a reason that no other try would change. */
+/**
+ * The leader applies the write and crashes before responding. The next leader rejects the retry with a permanent error.
+ */
 function loseAnswerAndRefuse() {
   cluster.door(0).beforeAnswer = () => {
     cluster.leader = 'node-2';
@@ -89,7 +93,7 @@ test('an answer that says that the server failed in the middle leaves the outcom
 test('nothing happened: what nobody took, with the id to send it again', async () => {
   for (const door of cluster.doors) {
     door.beforeWrite = () => {
-      // Longer than the caller waits: its time ends between two tries, and not while one is under way.
+      // The retry delay exceeds the caller's timeout, so the call times out between attempts rather than during one.
       throw new NodeError('RESOURCE_EXHAUSTED', 'OVERLOADED', 'Too much waits.', { retryAfterMs: 60_000 });
     };
   }
@@ -102,7 +106,7 @@ describe('a list', () => {
     const small = await cluster.connect({ transferBatchesInFlight: 1 });
     let batches = 0;
     cluster.door(0).beforeWrite = () => {
-      // The second batch and all behind it.
+      // Reject the second batch and all later ones.
       if (++batches > 1) throw new NodeError('FAILED_PRECONDITION', 'NOT_NOW', 'Refused.');
     };
     const list = Array.from({ length: 10_000 }, () => pay);

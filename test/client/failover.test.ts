@@ -106,7 +106,7 @@ describe('the deadline', () => {
     const refusal = { code: 'RESOURCE_EXHAUSTED', reason: 'OVERLOADED' } as const;
     for (const door of cluster.doors) {
       door.beforeWrite = () => {
-        // Longer than the caller waits: its time ends between two tries, and not while one is under way.
+        // The retry delay exceeds the caller's timeout, so the call times out between attempts rather than during one.
         throw new NodeError(refusal.code, refusal.reason, 'Too much waits.', { retryAfterMs: 60_000 });
       };
     }
@@ -136,7 +136,7 @@ describe('the deadline', () => {
     const stuck = promiseWithKey();
     for (const door of cluster.doors) door.beforeRead = () => stuck.promise;
     const read = client.balance('A', { timeoutMs: 200 });
-    // Of the server's answer that it has none yet and the end of the time, either may come first.
+    // The server's "not available yet" error races with the timeout, so either code is correct.
     await expect(read.catch((error: LedgerError) => error.code)).resolves.toMatch(/^(UNAVAILABLE|DEADLINE_EXCEEDED)$/);
     stuck.open();
   });

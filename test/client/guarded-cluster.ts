@@ -7,7 +7,7 @@ import { Policy } from '../../src/security/rights/policy';
 import { Rights } from '../../src/security/rights/rights';
 import { ClusterOfDoors } from './cluster-of-doors';
 
-/** `root` and `leaver` may do everything, `nobody` nothing. */
+/** `root` and `leaver` have all permissions, and `nobody` has none. */
 export type Subject = 'root' | 'leaver' | 'nobody';
 
 export interface GuardedCluster {
@@ -16,7 +16,9 @@ export interface GuardedCluster {
   readonly keys: Readonly<Record<Subject, string>>;
 }
 
-/** Doors that let nobody in without an access key, made as the first keys of a real cluster are. */
+/**
+ * Starts servers that require an access key. The keys are created in the same way as the first keys of a real cluster.
+ */
 export async function guardedCluster(moreLines: readonly string[] = []): Promise<GuardedCluster> {
   const policy: { rights?: Rights } = {};
   const doors = await ClusterOfDoors.start(1, (shared) => {

@@ -110,9 +110,9 @@ test('what would be another transfer on the wire is refused before it leaves', a
     { ...pay, amount: '10' },
     { ...pay, amount: '1' },
   ];
-  // Without an id of the whole they would be done one by one.
+  // With an empty transaction id, the transfers would be applied independently.
   await expect(client.transaction({ id: '', transfers })).rejects.toMatchObject(invalid);
-  // As a program without types may say it: not a payment that is done at once.
+  // A JavaScript caller can misspell the kind. The hold must not turn into an immediate payment.
   const held = { ...pay, amount: '1', kind: 'PENDING' as 'pending' };
   await expect(client.transfer(held)).rejects.toMatchObject(invalid);
   await expect(client.transaction({ transfers: [held] })).rejects.toMatchObject(invalid);

@@ -74,7 +74,8 @@ describe('produce', () => {
   test('goes to another server where the leader is gone before anything was sent', async () => {
     await cluster.door(0).die();
     cluster.leader = 'node-2';
-    // Until the loss of a connection is heard of, what is written to it may be on its way.
+    // Let the client notice the lost connection first. Until it does, anything written to the connection has an unknown
+    // outcome.
     await client.status();
     expect(await client.produce('x')).toBe(0);
   });

@@ -1,4 +1,4 @@
-/** Addresses that answer for another cluster than the one that the client belongs to. */
+/** Tests addresses at which a node of a different cluster responds. */
 import { LedgerClient } from '../../src/client';
 import { ClusterOfDoors, eventually } from './cluster-of-doors';
 
@@ -22,7 +22,7 @@ afterEach(async () => {
   await Promise.all([home.close(), other.close()]);
 });
 
-/** Another process of another cluster listens where one of this cluster did. */
+/** Replaces a server of this cluster with a server of another cluster at the same address. */
 async function replace(door) {
   await door.die();
   const [stranger] = other.doors;
@@ -53,7 +53,7 @@ test('a client that is connected writes nothing to a cluster that takes over an 
   await Promise.all(writers);
   expect(home.shared.posted('B')).toBe(`${done}.00`);
   expect([other.door(0).writes, other.door(0).reads]).toEqual([0, 0]);
-  // Said once, and shown by status() for as long as it is so.
+  // The client warns once, and status() reports the problem for as long as it lasts.
   const said = expect.stringContaining(`${home.door(0).address} belongs to cluster ffff`);
   expect(warned.mock.calls).toEqual([[said, { type: 'LedgerClientWarning', code: 'OTHER_CLUSTER' }]]);
   const shown = (await client.status()).find(({ address }) => address === home.door(0).address);
@@ -65,7 +65,8 @@ test('without any server of its own cluster a write fails, and certainly did not
   const client = await home.connect({ refreshIntervalMs: 20 });
   await Promise.all([home.door(1).die(), home.door(2).die()]);
   await replace(home.door(0));
-  // Until the loss of a connection is heard of, what is written to it may be on its way.
+  // Let the client notice the lost connection first. Until it does, anything written to the connection has an unknown
+  // outcome.
   await eventually('the client to notice', () => warned.mock.calls.length > 0);
   const refusal = await client.transfer(pay, { timeoutMs: 1_000 }).catch((error) => error);
   expect(refusal).toMatchObject({ code: 'UNAVAILABLE', outcomeUnknown: false });

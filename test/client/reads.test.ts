@@ -7,7 +7,7 @@ let client: LedgerClient;
 
 beforeEach(async () => {
   cluster = await ClusterOfDoors.start(3);
-  // Reads are counted: a slow answer is no reason to ask another server.
+  // These tests count reads, so a slow response must not cause a retry on another server.
   client = await cluster.connect({ refreshIntervalMs: 50, attemptTimeoutMs: 60_000 });
   await client.transfer({ id: 't1', debitAccount: 'Alice', creditAccount: 'Bob', amount: '5', ledger: 'USD' });
 });

@@ -1,8 +1,8 @@
-/** The client against a cluster of real processes; needs `npm run build`. */
+/** Tests the client against a cluster of real processes. Requires `npm run build`. */
 import { LedgerClient, LedgerError, packTransfers } from '../../src/client';
 import { ClusterProcess } from '../support/cluster-process';
 
-/** Starting processes takes its time on a busy machine. */
+/** Starting processes can be slow on a busy machine. */
 const TEST_TIMEOUT = 240_000;
 const LEDGER = 'USD';
 
@@ -23,7 +23,7 @@ afterAll(async () => {
   await cluster.close();
 }, TEST_TIMEOUT);
 
-/** While no follower has everything yet, or a leader is being elected, nobody can take over. */
+/** Transfers leadership, with retries: it fails during an election, or while no follower has caught up. */
 async function handOver(): Promise<void> {
   for (;;) {
     try {
@@ -127,7 +127,7 @@ test(
     })();
     const follower = (await cluster.leader()) === 0 ? 1 : 0;
     for (const [i, value] of values.entries()) {
-      // Sent again where an election leaves it in doubt, and in the log once.
+      // The idempotency key lets the client retry after an election without creating a duplicate.
       await client.produce(value, { idempotencyKey: value });
       if (i === 20) await cluster.kill9(follower);
       if (i === 40) await cluster.restart(follower);

@@ -1,4 +1,4 @@
-/** What the client says to a program that a server doesn't let in. */
+/** Tests the errors that the client reports when a server rejects its credentials or permissions. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

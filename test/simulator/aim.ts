@@ -10,30 +10,30 @@ import type { NodeSettings } from './sim-world';
 import type { Trace } from './trace';
 import type { VirtualTime } from './virtual-time';
 
-/** What faults can be done to. */
+/** The parts of a simulation that faults can be injected into. */
 export interface FaultTargets {
   readonly time: VirtualTime;
   readonly trace: Trace;
   readonly counts: FaultCounts;
   readonly network: Network;
   readonly requests: Requests;
-  /** Machines that stand by included. */
+  /** All machines, including spares. */
   readonly nodes: readonly SimNode[];
   readonly damage: DamageLedger;
   readonly settings: NodeSettings;
-  /** Whether `node` is in a configuration that may be in force somewhere. */
+  /** Returns true if `node` is in a configuration that may still be in effect on some node. */
   isMember(node: SimNode): boolean;
   readonly records: RecordHistory;
-  /** How a client reaches the nodes. */
+  /** Returns the means by which the named client connects to the nodes. */
   connections(name: string): ConnectionWorld;
-  /** Something happened that must not: the run ends. */
+  /** Ends the run because an invariant was violated. */
   fail(error: unknown): void;
 }
 
-/** What the phases after the random faults need. */
+/** The targets needed by the phases that follow the random faults. */
 export type PhaseTargets = Pick<FaultTargets, 'nodes' | 'network' | 'counts' | 'trace'>;
 
-/** Chooses who is hit, and says so. */
+/** Base class of the fault injectors. It chooses the nodes to affect and records each fault. */
 export class Aim {
   constructor(
     protected readonly targets: FaultTargets,
@@ -52,18 +52,18 @@ export class Aim {
     return this.targets.nodes.filter((node) => node.life);
   }
 
-  /** Those of group 0. */
+  /** Returns the machines that believe they lead group 0. */
   protected leaders(): SimNode[] {
     return this.up.filter((node) => node.running?.replica.isLeader);
   }
 
-  /** One of the Raft groups, and the machines that take themselves for its leader. */
+  /** Picks a Raft group, and returns it with the machines that believe they are its leader. */
   protected anyGroup(): { readonly group: number; readonly leaders: SimNode[] } {
     const group = this.random.below(this.targets.nodes[0]!.members.length);
     return { group, leaders: this.up.filter(({ members }) => members[group]!.running?.replica.isLeader) };
   }
 
-  /** A leader more often than its share, since most goes wrong there. */
+  /** Picks a node, with a bias toward leaders because most bugs involve the leader. */
   protected victim(): SimNode | undefined {
     const { leaders } = this.anyGroup();
     return leaders.length > 0 && this.random.chance(0.4) ? this.any(leaders) : this.any(this.up);

@@ -3,15 +3,15 @@ import { Aim } from './aim';
 import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
-/** Whether a machine is to fail right before this operation on its disk. */
+/** Returns true if the machine should crash just before this disk operation. */
 type Moment = (operation: FileOperation, path: string, node: SimNode) => boolean;
 
 const SEGMENT = /\.log$/;
 const PATIENCE_MILLIS = 3_000;
 
 /**
- * Failures at the moments at which they hurt, which chance alone seldom hits: between a write and its sync, between two
- * changes of names, in the middle of an installation. The program is back at once, before the others have noticed.
+ * Crashes at critical moments that random timing rarely hits: between a write and its sync, between two renames, or
+ * during a snapshot installation. The process restarts immediately, before the other nodes notice.
  */
 export class Ambushes extends Aim {
   private active = true;
@@ -26,7 +26,7 @@ export class Ambushes extends Aim {
     if (node) this.layAt(node, this.drawMoment());
   }
 
-  /** While it puts a snapshot of the leader in the place of its state and its log. */
+  /** Crashes the node while it replaces its state and log with the leader's snapshot. */
   layAtInstallation(node: SimNode): void {
     let countdown = 1 + this.random.below(16);
     this.layAt(node, (operation, _path, { running }) => {
@@ -36,7 +36,7 @@ export class Ambushes extends Aim {
     });
   }
 
-  /** Between the removals of two segments of its log. */
+  /** Crashes the node between the removal of two log segments. */
   layAtRemoval(node: SimNode): void {
     this.layAt(node, (operation, path) => operation === 'unlink' && SEGMENT.test(path) && this.random.chance(0.4));
   }
@@ -59,7 +59,7 @@ export class Ambushes extends Aim {
     });
   }
 
-  /** A machine that stays away so long that the others go on without it, and it needs a snapshot when it is back. */
+  /** Keeps a machine down until the others have moved so far ahead that it needs a snapshot when it returns. */
   stayAway(): void {
     const { nodes, time } = this.targets;
     if (nodes.some(({ awayUntil }) => awayUntil > time.now)) return;
@@ -73,7 +73,7 @@ export class Ambushes extends Aim {
   private drawMoment(): Moment {
     let countdown = 1 + this.random.below(200);
     const unsynced: Moment = (operation, path) => operation === 'datasync' && SEGMENT.test(path);
-    // The log is written all the time, so most of what hurts happens there.
+    // The log is written constantly, so most of the critical moments involve it.
     const moments: readonly Moment[] = [
       unsynced,
       unsynced,
@@ -94,7 +94,7 @@ export class Ambushes extends Aim {
       this.bootSoon(node);
       return;
     }
-    // What the killed process has written is there for the next one to see, and then it is gone.
+    // The next process can read the killed process's unsynced writes, which are then lost.
     node.kill();
     const again = (): void => {
       node.losePower('nothing');

@@ -2,7 +2,10 @@ import type { CoreStatus, Message } from '../../src/raft/core';
 import type { GroupMember } from './group-member';
 import { violated } from './violation';
 
-/** What a leader believes of its followers is what they have told it in its own term (dissertation 3.5). */
+/**
+ * Checks that a leader's view of its followers' progress is based only on their responses in its own term (dissertation
+ * 3.5).
+ */
 export class AnswerChecks {
   /** The highest index that one node has acknowledged to another in a term. */
   private readonly acknowledged = new Map<string, number>();
@@ -13,7 +16,7 @@ export class AnswerChecks {
     if (message.index > (this.acknowledged.get(key) ?? 0)) this.acknowledged.set(key, message.index);
   }
 
-  /** Looks at a node after something happened in it. */
+  /** Checks a node after an event has occurred on it. */
   look({ name }: GroupMember, status: CoreStatus): void {
     if (status.role !== 'leader') return;
     for (const { id, match } of status.peers) {

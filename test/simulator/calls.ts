@@ -4,12 +4,12 @@ import type { Network } from './network';
 import type { ProcessLife } from './process-life';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
 
-/** Somebody who answers calls, while there is such a process. */
+/** A process that handles calls for as long as it is alive. */
 export interface Callee {
   readonly life: ProcessLife;
   readonly name: string;
   readonly id: NodeId;
-  /** Throws a CallError if there is none. */
+  /** Returns the handler of a method. Throws a CallError if there is none. */
   readonly handlerOf: (group: number, method: number) => CallHandler;
 }
 
@@ -19,7 +19,7 @@ export interface Caller {
   readonly id: NodeId;
 }
 
-/** Whom a call is for: whoever is there, or nobody but the node with that id. */
+/** The target of a call: either any node at the address, or only the node with the given id. */
 export interface Called {
   readonly address: string;
   readonly id: NodeId | undefined;
@@ -34,7 +34,7 @@ interface CallHead {
 
 const REFUSED_MICROS = 300;
 
-/** Calls between nodes as the peer transport makes them: each at most once, and with a deadline. */
+/** Simulates calls between nodes with the semantics of the peer transport: at most once, and with a deadline. */
 export class Calls {
   constructor(
     private readonly time: VirtualTime,
@@ -61,7 +61,7 @@ export class Calls {
         const callee = this.calleeFor(to);
         if (!callee) return;
         const back = (settle: () => void): void => {
-          // A process that ended itself in this very step says nothing any more.
+          // A process that exited during this step sends no response.
           if (callee.life.isAlive) this.network.transmit(machine, name, () => life.run(() => finish(settle)), true);
         };
         callee.life.run(() => {
@@ -108,7 +108,9 @@ function refused(): CallError {
   return new CallError('UNAVAILABLE', 'PEER_UNREACHABLE', 'the connection was refused', { sent: false });
 }
 
-/** A failure of the peer's own as the caller sees it; anything but a CallError is a fault of the program. */
+/**
+ * Converts a peer's error to the form that the caller sees. Any error other than a CallError is a bug in the server.
+ */
 function remote(error: unknown): CallError {
   const { code, reason, message } =
     error instanceof CallError

@@ -4,7 +4,7 @@ import { MILLISECOND, SECOND } from './virtual-time';
 
 const SETTLED = 5 * SECOND;
 
-/** A group without work, in the moment in which its leader begins to rest. */
+/** Returns an idle group at the moment when its leader becomes quiescent. */
 async function restingGroup() {
   const sim = new Simulation({ seed: 1, nodes: 3, seconds: 1 });
   await sim.format();
@@ -18,7 +18,7 @@ async function restingGroup() {
   return { sim, life: life!, replica, name, wake };
 }
 
-/** The leader hears nobody from now on. */
+/** Cuts all links to the leader, so that it receives nothing from now on. */
 function cutOff({ nodes, network }: Simulation, leader: string) {
   for (const { name } of nodes) if (name !== leader) network.cutLink(name, leader);
 }

@@ -8,21 +8,22 @@ interface Leadership {
   readonly replica: object;
   readonly term: number;
   readonly configurationIndex: number;
-  /** Microseconds in which it has counted ticks: none pass while it rests or its process is paused. */
+  /** Microseconds during which the leader has been ticking. Time spent quiescent or paused does not count. */
   awake: number;
-  /** `awake` when it began to lead, or last woke from a rest. */
+  /** The value of `awake` when the node became leader or last left the quiescent state. */
   since: number;
-  /** `awake` when each peer last answered in this term. */
+  /** For each peer, the value of `awake` at its last response in this term. */
   readonly heard: Map<NodeId, number>;
   lookedAt: number;
   rested: boolean;
 }
 
 /**
- * A leader that does not hear from a majority gives up (dissertation 6.2); in a joint configuration it has to hear from a
- * majority of both halves (4.3). Otherwise one that can send but not receive would keep everybody from electing another.
+ * Checks that a leader steps down if it does not hear from a majority (dissertation 6.2). In a joint configuration it
+ * must hear from a majority of both halves (4.3). Otherwise a leader that can send but not receive would prevent the
+ * election of another.
  *
- * The program looks once per least election timeout whether it has heard enough since the last look, so it may take two.
+ * The server checks its quorum once per minimum election timeout, so stepping down may take two timeouts.
  */
 export class CheckQuorum {
   private readonly leaders = new Map<GroupMember, Leadership>();
@@ -32,7 +33,7 @@ export class CheckQuorum {
     private readonly timing: NodeSettings['timing'],
   ) {}
 
-  /** A node has received a message. */
+  /** Records that a node has received a message. */
   received(node: GroupMember, { type, from, term }: Message): void {
     const leadership = this.leaders.get(node);
     if (leadership?.term !== term || (type !== 'appendResp' && type !== 'heartbeatResp')) return;
@@ -40,7 +41,7 @@ export class CheckQuorum {
     leadership.heard.set(from, leadership.awake);
   }
 
-  /** Looks at a node after something happened in it. */
+  /** Checks a node after an event has occurred on it. */
   look(node: GroupMember, status: CoreStatus): void {
     const replica = node.running?.replica;
     if (!replica || status.role !== 'leader') {
@@ -49,7 +50,7 @@ export class CheckQuorum {
     }
     const known = this.leadership(node, replica, status);
     this.countTime(known);
-    // Nobody says anything while the group rests.
+    // No messages are sent while the group is quiescent.
     if (replica.isResting || known.rested) known.since = known.awake;
     known.rested = replica.isResting;
     const { tickMillis, electionTicks } = this.timing;
@@ -65,7 +66,7 @@ export class CheckQuorum {
     }
   }
 
-  /** What is known of a leader. A new configuration gives it as much time as a new term. */
+  /** Returns the tracking state of a leader. A new configuration restarts its timeout, just as a new term does. */
   private leadership(node: GroupMember, replica: object, { term, configurationIndex }: CoreStatus): Leadership {
     const known = this.leaders.get(node);
     const isSameTerm = known?.replica === replica && known.term === term;
@@ -77,7 +78,7 @@ export class CheckQuorum {
     return next;
   }
 
-  /** A leader that neither rests nor is paused does something in every tick. */
+  /** Advances the leader's awake time. A leader that is neither quiescent nor paused is active in every tick. */
   private countTime(known: Leadership): void {
     const passed = this.now() - known.lookedAt;
     known.lookedAt += passed;

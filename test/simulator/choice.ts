@@ -31,16 +31,16 @@ Runs whole clusters of the real program on simulated machines, one a seed.
 
 const MOST_JOBS = 64;
 
-/** What the arguments ask for. */
+/** The options given on the command line. */
 export interface Choice {
   readonly seed: number;
   readonly seeds: number;
-  /** undefined: 3 for odd seeds, 5 for even ones. */
+  /** Number of nodes. If undefined, it is 3 for odd seeds and 5 for even ones. */
   readonly nodes: number | undefined;
-  /** undefined: it depends on the seed. */
+  /** Number of partitions. If undefined, it depends on the seed. */
   readonly partitions: number | undefined;
   readonly seconds: number;
-  /** Real time after which no further seed begins. */
+  /** Wall-clock time after which no further seed is started. */
   readonly minutes: number;
   readonly jobs: number;
   readonly keepGoing: boolean;
@@ -50,7 +50,10 @@ export interface Choice {
   readonly mutate: string | undefined;
 }
 
-/** Throws RangeError, or what parseArgs throws, where they make no sense; with an empty message where help is asked for. */
+/**
+ * Parses the command line. Throws a RangeError or a parseArgs error if it is invalid, and an error with an empty
+ * message for --help.
+ */
 export function chosen(argv: readonly string[]): Choice {
   const option = { type: 'string' } as const;
   const flag = { type: 'boolean' } as const;
@@ -86,7 +89,7 @@ export function chosen(argv: readonly string[]): Choice {
     without: [...kindsIn(values.without), ...kindsBesides(values.only)],
     shrink: values.shrink ?? false,
     trace: values.trace ?? false,
-    // The loader has put it in already (scripts/simulate.cjs).
+    // The loader has already applied the mutation (scripts/simulate.cjs).
     mutate: values.mutate,
   };
   const { seed, seeds, nodes, partitions = 1, minutes, seconds, jobs, trace } = choice;
@@ -102,17 +105,20 @@ export function chosen(argv: readonly string[]): Choice {
   return choice;
 }
 
-/** How many nodes the cluster of a seed has. */
+/** Returns the number of nodes in the cluster for a seed. */
 export function nodesOf(seed: number, { nodes }: Pick<Choice, 'nodes'>): number {
   return nodes ?? (seed % 2 === 1 ? 3 : 5);
 }
 
-/** How many partitions the ledger of a seed has. Twelve seeds in a row have every combination with 3 and 5 nodes. */
+/**
+ * Returns the number of ledger partitions for a seed. Any twelve consecutive seeds cover every combination with 3 and 5
+ * nodes.
+ */
 export function partitionsOf(seed: number, { partitions }: Pick<Choice, 'partitions'>): number {
   return partitions ?? [4, 1, 2, 1, 3, 1][Math.ceil(seed / 2) % 6]!;
 }
 
-/** The command that runs one seed again. */
+/** Returns the command that reruns one seed. */
 export function commandFor(seed: number, choice: Choice): string {
   const { seconds, without, mutate } = choice;
   const cluster = `--nodes ${nodesOf(seed, choice)} --partitions ${partitionsOf(seed, choice)}`;

@@ -7,7 +7,7 @@ import { checkAccount, type AccountOperation } from './linearizability';
 import { contentsOf } from './transfer-contents';
 import { violated } from './violation';
 
-/** One transfer as the client that asked for it knows it; it keeps its id over all attempts. */
+/** One transfer from its client's point of view. It keeps the same id across all attempts. */
 export interface TransferOperation {
   readonly id: string;
   readonly debit: string;
@@ -15,9 +15,9 @@ export interface TransferOperation {
   readonly amount: bigint;
   readonly called: number;
   answered: number;
-  /** Some attempt ended without an answer that says what became of it. */
+  /** True if some attempt ended with an unknown outcome. */
   doubtful: boolean;
-  /** The client gave up, and was told of every attempt that nothing of it happened. */
+  /** True if the client gave up and every attempt was reported as definitely not applied. */
   refused: boolean;
   outcome: Pick<OutcomeRow, 'result' | 'offset' | 'timestamp' | 'amountMoved'> | undefined;
 }
@@ -37,29 +37,29 @@ export interface HistoryReport {
   readonly undecidedAccounts: number;
 }
 
-/** Of all that clients did. */
+/** Totals over all clients of a run. */
 export interface RunReport extends HistoryReport {
-  /** Transfers that were done by the client that makes holds, groups and reversals. */
+  /** Number of transfers applied for the client that makes holds, transactions and reversals. */
   readonly kinds: number;
-  /** Transfers that were done by the clients of a ledger with several partitions. */
+  /** Number of transfers applied for the clients of a partitioned ledger. */
   readonly crossings: number;
 }
 
-/** All that clients asked for and were told, in the order in which it happened. */
+/** All client requests and their responses, in the order in which they happened. */
 export class ClientHistory {
   readonly transfers: TransferOperation[] = [];
-  /** Accounts whose history somebody else keeps. */
+  /** Accounts that are tracked by a different history. */
   readonly apart = new Set<string>();
   private readonly reads: ReadOperation[] = [];
   private readonly opened: string[] = [];
   private moments = 0;
-  /** For each group, the highest index that was acknowledged up to a time, ascending in both. */
+  /** For each group, the highest index acknowledged up to each point in time, in ascending order of both. */
   private readonly floors: { readonly at: number; readonly index: number }[][] = [];
 
   /** @param isPartitioned whether the ledger has several partitions */
   constructor(private readonly isPartitioned: boolean) {}
 
-  /** Calls and answers in one order. */
+  /** Returns the next logical timestamp, which puts all calls and responses in a total order. */
   moment(): number {
     this.moments += 1;
     return this.moments;
@@ -81,18 +81,18 @@ export class ClientHistory {
     this.opened.push(name);
   }
 
-  /** Something at `index` was acknowledged at `time`: later reads must not miss it. */
+  /** Records that the entry at `index` was acknowledged at `time`, so later reads must reflect it. */
   acknowledged(time: number, index: number, group = 0): void {
     const floors = (this.floors[group] ??= []);
     if (index > (floors.at(-1)?.index ?? 0)) floors.push({ at: time, index });
   }
 
-  /** The index that every state reflects which knows all that was acknowledged up to `time`. */
+  /** Returns the minimum index of any state that reflects everything acknowledged up to `time`. */
   floorAt(time: number, group = 0): number {
     return this.floors[group]?.findLast(({ at }) => at <= time)?.index ?? 0;
   }
 
-  /** Compares everything that clients were told with the state the cluster ended in. */
+  /** Compares all responses that clients received with the final state of the cluster. */
   check(reader: LedgerReader): HistoryReport {
     for (const name of this.opened) {
       if (!reader.account(name))
@@ -121,9 +121,10 @@ export class ClientHistory {
         if (!result) continue;
         const amount = side * transfer.amount;
         if (result.code === ResultCode.OK) balance += amount;
-        // A transfer between partitions holds its amount for a while, so another one can be refused at any posted balance.
+        // A cross-partition transfer holds its amount for a while, so another transfer can be refused at any posted
+        // balance.
         if (this.isPartitioned && result.code !== ResultCode.OK) continue;
-        // The offsets of different partitions say nothing about the order.
+        // Offsets in different partitions are not comparable, so use the time of the response instead.
         const placed = this.isPartitioned ? { ...result, offset: transfer.answered } : result;
         const operation = stepOf(transfer, placed, amount, { min: minBalance, max: maxBalance });
         if (operation) operations.push(operation);
@@ -155,7 +156,7 @@ function finalResult(reader: LedgerReader, id: string): Result | undefined {
   return view && { code: view.result, offset: view.offset };
 }
 
-/** An acknowledged outcome is there and has not changed; what was certainly refused has left no trace. */
+/** Checks that an acknowledged outcome is stored unchanged, and that a definitely rejected transfer left no trace. */
 function expectTold(reader: LedgerReader, { id, outcome, refused }: TransferOperation): void {
   const view = reader.transferById(normaliseId(id)!);
   if (!outcome) {
@@ -200,7 +201,7 @@ function stepOf(
   if (code === ResultCode.OK) {
     return { ...base, readOnly: false, step: (balance) => (breaks(balance) ? undefined : balance + amount) };
   }
-  // A refusal for want of money is a statement about the balance of the side that it names.
+  // A refusal due to a balance limit constrains the balance of the account whose limit it names.
   const named = amount < 0n ? ResultCode.INSUFFICIENT_FUNDS : ResultCode.EXCEEDS_MAX_BALANCE;
   if (code !== named) return undefined;
   return { ...base, readOnly: true, step: (balance) => (breaks(balance) ? balance : undefined) };

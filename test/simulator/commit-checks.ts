@@ -3,18 +3,18 @@ import type { SegmentedLog } from '../../src/log/segmented-log';
 import type { GroupMember } from './group-member';
 import { violated } from './violation';
 
-/** What one process believed when it was looked at last. */
+/** The state of one process when it was last checked. */
 interface Before {
   readonly replica: object;
   readonly commit: number;
   readonly configuration: Configuration;
-  /** Of its log, the last entry that was durable. */
+  /** The last durable entry of its log. */
   readonly durable: number;
 }
 
 /**
- * By which of these a commit may have been decided. A joint configuration is left when it is committed, so what is committed in
- * the moment in which it is left was committed by both of its halves (4.3).
+ * Returns the configurations under which a commit may have been decided. A joint configuration ends when it is
+ * committed, so entries committed at that same moment were committed by both of its halves (4.3).
  */
 function inForce(now: Configuration, before: Configuration | undefined): readonly Configuration[] {
   if (!before) return [now];
@@ -22,17 +22,17 @@ function inForce(now: Configuration, before: Configuration | undefined): readonl
 }
 
 /**
- * Whether what nodes believe to be durable and committed is so, seen on all disks at once: a majority that was miscounted is
- * found at once, and not only when the right nodes fail afterwards.
+ * Checks each node's durable and commit indexes against all disks. A miscounted majority is therefore detected
+ * immediately, and not only if the right nodes happen to fail later.
  */
 export class CommitChecks {
-  /** Of each node, the term of every entry that was durable there, by index, until it truncated it. */
+  /** For each node, the term of every entry that has been durable on it and not truncated since, by index. */
   private readonly durable = new Map<NodeId, number[]>();
-  /** The term of every entry that some node took for committed, by index. */
+  /** The term of every entry that some node considered committed, by index. */
   private readonly committed: number[] = [];
   private readonly before = new Map<GroupMember, Before>();
 
-  /** A node tells its leader what is on its disk. */
+  /** Called when a node reports its durable entries to its leader. */
   acknowledging(node: GroupMember): void {
     const { running } = node;
     if (!running) return;
@@ -40,7 +40,7 @@ export class CommitChecks {
     this.recordDurable(node.id, running.storage.log, before?.replica === running.replica ? before : undefined);
   }
 
-  /** Looks at a node after something happened in it. */
+  /** Checks a node after an event has occurred on it. */
   look(node: GroupMember, status: CoreStatus): void {
     const { running, name } = node;
     if (!running) return;
@@ -66,7 +66,7 @@ export class CommitChecks {
     this.before.set(node, { replica, commit, configuration, durable: log.durableIndex });
   }
 
-  /** The node takes the entries from `from` on up to its commit index for committed. */
+  /** Called when a node's commit index has advanced, so that it considers the entries from `from` onward committed. */
   private advanced(
     name: string,
     status: CoreStatus,
@@ -89,7 +89,10 @@ export class CommitChecks {
     }
   }
 
-  /** Section 3.6.2: committed by counting is an entry of the leader's own term, on the disks of a majority. */
+  /**
+   * Section 3.6.2: a leader may commit by counting replicas only an entry of its own term that is on the disks of a
+   * majority.
+   */
   private expectQuorum(
     name: string,
     index: number,
@@ -112,13 +115,16 @@ export class CommitChecks {
     });
   }
 
-  /** A process that truncates its log forgets; that a new one finds less than was durable, its disk has to answer for. */
+  /**
+   * Records a node's durable entries. Entries that a running process truncates are forgotten, but entries missing after
+   * a restart are not, because the disk should have kept them.
+   */
   private recordDurable(id: NodeId, log: SegmentedLog, before: Before | undefined): void {
     let terms = this.durable.get(id);
     if (!terms) this.durable.set(id, (terms = []));
     const end = log.durableIndex;
     if (before && end < before.durable && terms.length > end + 1) terms.length = end + 1;
-    // Downwards as far as something is new: where an index and a term are the same, all before them is.
+    // Walk backward until an entry is already known: if index and term match, all earlier entries match too.
     for (let index = end; index >= log.firstIndex && terms[index] !== log.termAt(index); index -= 1) {
       terms[index] = log.termAt(index)!;
     }

@@ -18,25 +18,28 @@ import { violated } from './violation';
 
 /** Checking all invariants of a state takes time in proportion to its transfers, so it is not done after every batch. */
 const INVARIANT_INTERVAL = 16;
-/** Hashing a state is costly, too. One that differs stays different, so it is found a few batches later. */
+/**
+ * Hashing a state is also expensive. A state that has diverged stays diverged, so it is still detected a few batches
+ * later.
+ */
 const STATE_INTERVAL = 4;
 
 export interface CommittedEntry {
   readonly term: number;
-  /** The term of the first node that knew it to be committed: it was committed in that term or before. */
+  /** The term of the first node that knew the entry was committed. It was committed in that term or an earlier one. */
   readonly knownIn: number;
   readonly hash: string;
-  /** Of the ledger's state once it was applied. */
+  /** Hash of the ledger's state after the entry was applied. */
   readonly state: string;
   readonly batch: Buffer;
   readonly outcomes: Buffer;
-  /** Of the first record; undefined where the batch has none. */
+  /** Offset of the first record, or undefined if the batch has no records. */
   readonly offset: number | undefined;
 }
 
 /**
- * What the cluster has committed, entry by entry, as the first node applied it. Every other node, every replay and every
- * snapshot has to agree with it (state machine safety), for ever.
+ * The committed entries of the cluster, each as the first node applied it. Every other node, every replay and every
+ * snapshot must always agree with this history (state machine safety).
  */
 export class CommittedHistory {
   readonly records = new RecordHistory();
@@ -47,7 +50,10 @@ export class CommittedHistory {
   private newest: LedgerMachine | undefined;
   applied = 0;
 
-  /** @param isPartition of a ledger with several partitions, whose steps the model of the rules does not know */
+  /**
+   * @param isPartition true for one partition of a partitioned ledger, whose cross-partition steps the reference model
+   * does not cover
+   */
   constructor(private readonly isPartition: boolean) {}
 
   get lastIndex(): number {
@@ -62,12 +68,17 @@ export class CommittedHistory {
     return this.entries.filter((entry) => entry !== undefined);
   }
 
-  /** The state of the node that was the first to apply the last entry. It stays readable after its process has ended. */
+  /**
+   * Returns the state of the node that first applied the last entry. It remains readable after that process has ended.
+   */
   newestState(): LedgerReader {
     return this.newest!.reader;
   }
 
-  /** A node has applied a batch, and `machine` is its state right after it. @returns whether it is the first */
+  /**
+   * Records that a node has applied a batch. `machine` is its state immediately afterward.
+   * @returns true if the node is the first to apply it
+   */
   take({ name, running }: GroupMember, batch: Buffer, outcomes: Buffer, machine: LedgerMachine): boolean {
     const header = readHeader(batch);
     const { index, term } = header;
@@ -102,7 +113,10 @@ export class CommittedHistory {
     return false;
   }
 
-  /** Every outcome has to be what a model decides that was written from the rules of money, not from the program. */
+  /**
+   * Checks every outcome against a reference model that was written from the documented rules, independently of the
+   * server.
+   */
   private judge(batch: Buffer, outcomes: Buffer, { reader, rulesVersion }: LedgerMachine): void {
     const { kind, time, baseOffset } = readHeader(batch);
     const commands = byTheRules(() => this.model.take(batch, outcomes, decidedAt(time, rulesVersion)));
@@ -111,21 +125,21 @@ export class CommittedHistory {
     if (kind === BatchKind.System) this.positions.committed(commands, reader);
   }
 
-  /** Balances and holds of the state that the cluster ended in are those of the model. */
+  /** Checks that the balances and holds in the cluster's final state match the reference model. */
   expectModel(reader: LedgerReader): void {
     byTheRules(() => this.model.expectState(reader));
   }
 
-  /** The state of a node that stands at `index`, however it came there. */
+  /** Checks the state of a node at `index`, however the node reached that index. */
   expectState(name: string, index: number, state: string): void {
     const known = this.entries[index];
     if (known && known.state !== state) violated('determinism', `${name} has another state at index ${index}`);
   }
 
   /**
-   * What a node has kept beside its log of what was decided about each record, for those who read records. Where its disk was
-   * damaged it has to say so, and to get it from a peer, as long as one holds the log so far back: those that got a snapshot do
-   * not, and outcomes are no part of it. Then it has to go on saying so.
+   * Checks the outcomes that a node stores next to its log for consumers. If its disk is corrupt, the node must report
+   * that and fetch the outcomes from a peer. Peers that were restored from a snapshot lack older outcomes, because
+   * snapshots don't include them. If no peer has them, the node must keep reporting the corruption.
    */
   async expectOutcomes(
     node: SimNode,
@@ -140,7 +154,7 @@ export class CommittedHistory {
       if (offset === undefined) continue;
       const read = async (): Promise<Buffer> => {
         const rows = await kept.read(offset, outcomes.length / OUTCOME_ROW_BYTES, [batch]);
-        // Zeros where there has to be an outcome: whoever reads records knows that, and asks the keeper to mend it.
+        // Zeros in place of an outcome mean that it is missing. A reader of records detects that and requests a repair.
         for (let at = 0; at < rows.length; at += OUTCOME_ROW_BYTES) {
           const isMissing = isOutcomeRowSet(outcomes, at) && !isOutcomeRowSet(rows, at);
           if (isMissing) throw kept.damageAt(offset + at / OUTCOME_ROW_BYTES);
@@ -150,7 +164,7 @@ export class CommittedHistory {
       const rows = await read().catch(async (error: unknown) => {
         if (!(error instanceof OutcomeDamageError) || !damage.wasHurt(node)) throw error;
         if (await kept.repair(error)) return read();
-        // Until its next start it cannot say which batch that is.
+        // Until its next start, the node cannot tell which batch is affected.
         if (await isDamagedAt(storage.log, index)) return undefined;
         const isHeld = peers.some(({ running }) => running !== undefined && running.storage.log.firstIndex <= index);
         if (isHeld) violated('outcomes are kept', `${node.name} gets no outcomes of ${index} from its peers`);

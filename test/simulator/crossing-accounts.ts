@@ -4,16 +4,16 @@ import { createLedger, openAccount } from '../ledger/ledger-under-test';
 
 const ACCOUNTS_PER_PARTITION = 3;
 
-/** The names of the accounts that CrossingClient uses in one partition. */
+/** The names of the accounts that CrossTransferClient uses in one partition. */
 export interface PartitionAccounts {
-  /** May go below zero. */
+  /** This account may have a negative balance. */
   readonly bank: string;
-  /** The second one has a maximum balance. */
+  /** The second customer has a maximum balance. */
   readonly customers: readonly string[];
-  /** In the ledger EUR, which opens them with their first transfer. */
+  /** These accounts are in the EUR ledger, which opens them automatically on their first transfer. */
   readonly euroPayer: string;
   readonly euroPayee: string;
-  /** Never opened. */
+  /** An account that is never opened. */
   readonly missing: string;
 }
 
@@ -45,7 +45,7 @@ export function openingsOf({ bank, customers }: PartitionAccounts): readonly Com
   return [openAccount(bank, { min: 'none' }), ...limited];
 }
 
-/** The first name with this role whose hash leads to the partition. */
+/** Returns the first name for this role that hashes to the given partition. */
 function nameIn(partition: number, partitions: number, role: string): string {
   for (let suffix = 0; ; suffix += 1) {
     const name = `p${partition}-${role}-${suffix}`;

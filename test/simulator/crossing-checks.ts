@@ -3,15 +3,15 @@ import { CROSSING_LEDGERS } from './crossing-accounts';
 import { balanceOf } from './crossing-history';
 import { violated } from './violation';
 
-/** Whether no partition has a transfer that it still has to take through its steps. */
+/** Returns true if no partition has a cross-partition transfer in progress. */
 export function areSettled(partitions: readonly LedgerReader[]): boolean {
   return partitions.every((reader) => reader.crossingStarts().length === 0);
 }
 
 /**
- * Once all transfers have ended, what one partition has sent to another one, or holds for it, is what the other one has
- * received or holds.
- * @param which says in messages which partitions these are
+ * Checks, after all transfers have finished, that the amounts which one partition has sent to or holds for another
+ * match the other partition's records.
+ * @param which describes the partitions in error messages
  */
 export function expectPartitionsAgree(partitions: readonly LedgerReader[], which: string): void {
   for (const [number, reader] of partitions.entries()) {

@@ -14,7 +14,7 @@ import { MILLISECOND } from './virtual-time';
 
 const MAX_DEADLINE_MS = 1_500;
 const MAX_HOLD_MS = 2_000;
-/** While there are faults, a request is left for the end after this many attempts. */
+/** While faults are being injected, a request is deferred to the end of the run after this many attempts. */
 const MAX_ATTEMPTS = 6;
 
 export interface CrossingWorld {
@@ -25,7 +25,7 @@ export interface CrossingWorld {
   readonly history: CrossingHistory;
 }
 
-/** A program that makes transfers, holds, posts, voids, reversals and linked groups, most of them between partitions. */
+/** A client that makes transfers, holds, posts, voids, reversals and transactions, most of them across partitions. */
 export class CrossingClient {
   private ids = 0;
 
@@ -48,7 +48,10 @@ export class CrossingClient {
     }
   }
 
-  /** Repeats a request until it has a result. @returns false if it has none after `attempts` */
+  /**
+   * Retries a request until it has a result.
+   * @returns false if it still has none after `attempts`
+   */
   async submit(request: CrossingRequest, attempts: number): Promise<boolean> {
     const commands = request.payments.map(({ command }) => command);
     for (let left = attempts; left > 0; left -= 1) {
@@ -65,7 +68,10 @@ export class CrossingClient {
     return false;
   }
 
-  /** Submits commands once, at any node that is in service. @returns undefined without an answer */
+  /**
+   * Submits commands once, to any node that is in service.
+   * @returns undefined if there was no response
+   */
   async attempt(commands: readonly Command[]): Promise<PartitionedAnswer['outcomes'] | undefined> {
     const node = this.pick(this.world.nodes.filter(({ duty }) => duty !== 'spare'));
     const deadlineMs = 20 + this.random.below(MAX_DEADLINE_MS);
@@ -75,14 +81,14 @@ export class CrossingClient {
     return attempt.kind === 'answer' ? attempt.value.outcomes : undefined;
   }
 
-  /** @returns whether the payments are known to be done */
+  /** @returns true if the payments are known to have been applied */
   private async make(payments: readonly Payment[]): Promise<boolean> {
     const request = this.world.history.add(payments);
     await this.submit(request, MAX_ATTEMPTS);
     return isDone(request.reply);
   }
 
-  /** Makes a payment or a hold, and then several requests at once that compete to end it or to take it back. */
+  /** Makes a payment or a hold, followed by several concurrent requests that compete to resolve or reverse it. */
   private async payAndFollow(isHold: boolean): Promise<void> {
     const from = this.anyPartition();
     const payment = this.drawPayment(from, this.payeePartition(from), isHold);
@@ -91,7 +97,10 @@ export class CrossingClient {
     await Promise.all(following.map((one) => this.make([one])));
   }
 
-  /** Payers in two partitions who use one id at the same moment are both served, and the payee must tell them apart. */
+  /**
+   * Two payers in different partitions use the same id at the same time. Both must succeed, and the payee's partition
+   * must tell them apart.
+   */
   private async useOneIdTwice(): Promise<void> {
     const { length } = this.world.accounts;
     const from = this.anyPartition();
@@ -173,7 +182,7 @@ export function isRow(outcome: Outcome): outcome is OutcomeRow {
   return 'result' in outcome;
 }
 
-/** Both results ask the client to repeat the request. */
+/** Both of these results tell the client to retry the request. */
 function isUndecided(outcome: Outcome): boolean {
   const { TRANSFER_UNDER_WAY, PARTITION_UNAVAILABLE } = ResultCode;
   return isRow(outcome) && (outcome.result === TRANSFER_UNDER_WAY || outcome.result === PARTITION_UNAVAILABLE);

@@ -15,7 +15,7 @@ export interface Payment {
 /** The outcomes of a request, or 'not logged' if a node refused it before it reached a log. */
 export type Reply = readonly OutcomeRow[] | 'not logged';
 
-/** One transfer, or a linked group, that a client repeats with the same ids. */
+/** One transfer or transaction, which a client retries with the same ids. */
 export interface CrossingRequest {
   readonly payments: readonly Payment[];
   /** The last reply that had a result for every transfer. */
@@ -27,15 +27,15 @@ interface Totals {
   debits: bigint;
 }
 
-/** What clients have asked of a ledger with several partitions, and what they were told. */
+/** The requests that clients have sent to a partitioned ledger, and the replies that they received. */
 export class CrossingHistory {
   readonly requests: CrossingRequest[] = [];
   /** What each account has paid and received, according to the replies. */
   private readonly totals = new Map<string, Totals>();
-  /** Transfers that were done. */
+  /** Number of transfers that were applied. */
   done = 0;
 
-  /** @param newest the state of the whole ledger, with everything that any node has applied */
+  /** @param newest returns the state of the whole ledger, including everything that any node has applied */
   constructor(
     private readonly newest: () => LedgerReader,
     accounts: readonly string[],
@@ -60,7 +60,7 @@ export class CrossingHistory {
     for (const [i, payment] of payments.entries()) this.count(payment, reply[i]!.amountMoved);
   }
 
-  /** Every account has paid and received what the replies say, and nothing else. */
+  /** Checks that every account has paid and received exactly what the replies say. */
   expectBalances(reader: LedgerReader): void {
     for (const [name, { credits, debits }] of this.totals) {
       const { creditsPosted, debitsPosted } = balanceOf(reader, name);
@@ -72,7 +72,7 @@ export class CrossingHistory {
     }
   }
 
-  /** A transfer is acknowledged only when both accounts show it. */
+  /** Adds a transfer to the totals. It may be acknowledged only once both accounts reflect it. */
   private count({ id, payer, payee }: Payment, moved: bigint): void {
     this.done += 1;
     const [paying, paid] = [this.totals.get(payer), this.totals.get(payee)];
@@ -91,7 +91,10 @@ export function isDone(reply: Reply | undefined): boolean {
   return typeof reply === 'object' && reply.every(({ result }) => result === ResultCode.OK);
 }
 
-/** Whether every repeat must get this reply. A linked group that was refused may be decided again, so that is not final. */
+/**
+ * Returns true if every retry must get this same reply. A refused transaction may be evaluated again, so its reply is
+ * not final.
+ */
 function isFinal(reply: Reply): reply is readonly OutcomeRow[] {
   return typeof reply === 'object' && (isDone(reply) || (reply.length === 1 && burnsId(reply[0]!.result)));
 }
@@ -105,7 +108,7 @@ function expectPlausible(payments: readonly Payment[], rows: readonly OutcomeRow
   const done = rows.filter(({ result }) => result === ResultCode.OK).length;
   if (done > 0 && done < rows.length) violated('all or nothing', `the group of ${payments[0]!.id} is ${shown(rows)}`);
   for (const [i, { id, command }] of payments.entries()) {
-    // These results belong to posts and voids, and to the steps between partitions.
+    // These results apply only to posts, voids and the steps of cross-partition transfers.
     const name = resultName(rows[i]!.result);
     if (command.kind === 'transfer' && name.startsWith('pending_')) violated('results', `transfer ${id} is ${name}`);
     const asked = done > 0 ? exactAmountOf(command) : undefined;
@@ -114,7 +117,7 @@ function expectPlausible(payments: readonly Payment[], rows: readonly OutcomeRow
   }
 }
 
-/** What a command must move if it is done. Undefined if that depends on the state. */
+/** Returns the amount that a command must move if it succeeds, or undefined if that depends on the state. */
 function exactAmountOf(command: Command): bigint | undefined {
   if (command.kind !== 'transfer' && command.kind !== 'refer') return undefined;
   if (command.kind === 'transfer' && (command.flags & TransferFlag.PENDING) !== 0) return 0n;
@@ -130,7 +133,7 @@ function shown(reply: Reply): string {
 
 const NOTHING = { posted: 0n, creditsPosted: 0n, debitsPosted: 0n, creditsPending: 0n, debitsPending: 0n };
 
-/** Zeros for an account that does not exist. */
+/** Returns an account's balance, or zeros if the account does not exist. */
 export function balanceOf(reader: LedgerReader, name: string): Pick<BalanceView, keyof typeof NOTHING> {
   const account = reader.account(name);
   return (account && reader.balance(account.handle)) ?? NOTHING;

@@ -1,25 +1,28 @@
 import type { Configuration } from '../../src/raft/core';
 import type { SimNode } from './sim-node';
 
-/** A byte of a file that is not what it should be. */
+/** A corrupted byte in a file. */
 export interface WrongByte {
   readonly path: string;
   readonly position: number;
   readonly value: number;
 }
 
-/** The program sets such a file aside when it finds damage, and then ends: only its next start does without the file. */
+/**
+ * The server quarantines such a file when it detects corruption, and then exits. Only the next start runs without the
+ * file.
+ */
 const ROWS_FILE = /\.rows$/;
 
 interface Harm {
-  /** For each group, the index up to which everything may have been on its disk. */
+  /** For each group, the highest index that may have been on the machine's disk. */
   readonly upTo: readonly number[];
   readonly wrong: readonly WrongByte[];
 }
 
 /**
- * Which machines lack what they once had. As long as no more of them do than a majority can spare, every committed entry
- * is whole on enough disks; a run that broke this would blame the program for what nothing could save.
+ * Tracks which machines have lost data. As long as a majority is intact, every committed entry survives on enough
+ * disks. A run that damaged more machines would blame the server for a loss that no algorithm could prevent.
  */
 export class DamageLedger {
   private readonly hurt = new Map<SimNode, Harm>();
@@ -28,7 +31,7 @@ export class DamageLedger {
   constructor(
     private readonly world: {
       readonly nodes: readonly SimNode[];
-      /** Every configuration that may be in force somewhere, in any group. */
+      /** Returns every configuration that may be in effect on some node, in any group. */
       readonly configurations: () => readonly Configuration[];
     },
   ) {}
@@ -46,7 +49,7 @@ export class DamageLedger {
     return this.hurt.has(node);
   }
 
-  /** Whether `node` may lose something now. */
+  /** Returns true if `node` can lose data now without endangering a majority. */
   mayHurt(node: SimNode): boolean {
     const { nodes, configurations } = this.world;
     this.look();
@@ -54,7 +57,10 @@ export class DamageLedger {
     return this.hurt.has(node) || this.hurt.size + 1 <= Math.min(...configurations().map(spare));
   }
 
-  /** To be called before anything is taken from it. @param wrong what is found on its disk until it is mended */
+  /**
+   * Must be called before any of the node's data is destroyed.
+   * @param wrong the corrupted bytes that stay on its disk until they are repaired
+   */
   hurts(node: SimNode, wrong: readonly WrongByte[] = []): void {
     this.everHurt.add(node);
     const before = this.hurt.get(node);
@@ -65,7 +71,9 @@ export class DamageLedger {
     this.hurt.set(node, { upTo, wrong: [...(before?.wrong ?? []), ...wrong] });
   }
 
-  /** A process has opened a group, so it does not depend on the files of the group that are gone by now. */
+  /**
+   * Called when a process has opened a group. From then on it no longer depends on group files that have been removed.
+   */
   opened(node: SimNode, group: number): void {
     const harm = this.hurt.get(node);
     if (!harm) return;
@@ -75,7 +83,7 @@ export class DamageLedger {
     this.hurt.set(node, { ...harm, wrong });
   }
 
-  /** Strikes off those that have everything again. */
+  /** Removes the machines that have fully recovered. */
   private look(): void {
     for (const [node, harm] of this.hurt) if (this.isBack(node, harm)) this.hurt.delete(node);
   }
@@ -86,7 +94,7 @@ export class DamageLedger {
       if (!running || running.replica.appliedIndex < upTo[group]! || running.replica.status().mayHaveLost) return false;
     }
     if (wrong.some((byte) => ROWS_FILE.test(byte.path) || isOnDisk(node, byte))) return false;
-    // A node may learn late that it is no member any more, but not that it is one again.
+    // A node may learn late that it was removed, but it cannot become a member again without knowing.
     return this.world.configurations().every(({ voters, servers }) => {
       const namesakes = servers.filter(({ name }) => name === node.name);
       return voters.includes(node.id) && namesakes.length === 1;
@@ -98,7 +106,7 @@ function isOnDisk({ disk }: SimNode, { path, position, value }: WrongByte): bool
   return disk.find(path)?.byteAt(position) === value;
 }
 
-/** So many voters can be done without. */
+/** Returns the number of voters whose loss the configuration can tolerate. */
 function spare({ voters, votersOutgoing }: Configuration): number {
   const halves = votersOutgoing.length > 0 ? [voters, votersOutgoing] : [voters];
   return Math.min(...halves.map(({ length }) => Math.floor((length - 1) / 2)));

@@ -6,12 +6,12 @@ import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
 const SEGMENT = /\.log$/;
-/** About one flush. */
+/** Roughly the size of one flush. */
 const END_BYTES = 400;
 
-/** What goes wrong on a disk that says nothing: what was safe is not what it was. */
+/** Silent disk corruption: data that was durable changes without any error being reported. */
 export class DiskFaults extends Aim {
-  /** Bits flip in any file, of a machine that runs or of one that does not. */
+  /** Flips bits in any file of a running or stopped machine. */
   rot(): void {
     const node = this.mayBeHurt();
     const path = node && this.any(node.disk.paths());
@@ -28,12 +28,12 @@ export class DiskFaults extends Aim {
     this.report(node.name, node.life ? 'bits flipped while it runs' : 'bits flipped at rest');
   }
 
-  /** The machine stops, and the last that it wrote to its log is not what it was: nothing durable is behind it to show that. */
+  /** Stops a machine and corrupts its last log write, so that no later durable entry reveals the corruption. */
   rotAtTheEnd(): void {
     const node = this.mayBeHurt();
     if (!node) return;
     node.losePower(this.random);
-    // A process that had nothing to lose any more has lost its disk by this.
+    // The machine may have no segment left, if ending its process has already cost it its disk.
     const path = node.disk.paths().findLast((name) => SEGMENT.test(name));
     const inode = path === undefined ? undefined : node.disk.find(path);
     if (path === undefined || !inode) return;
@@ -52,7 +52,7 @@ export class DiskFaults extends Aim {
     });
   }
 
-  /** The next write to a segment goes to another place, of the same file or of another. */
+  /** Misdirects the next segment write to another position, in the same file or a different one. */
   misdirect(): void {
     const node = this.mayBeHurt();
     if (!node?.life) return;
@@ -80,7 +80,7 @@ export class DiskFaults extends Aim {
     );
     this.report(node.name, 'write misdirected');
     node.lastWriteLost = true;
-    // What is written to the log after it proves that something is missing.
+    // Later writes to the log reveal that this write is missing.
     node.disk.astray = ({ path }) => {
       if (SEGMENT.test(path)) {
         node.lastWriteLost = false;

@@ -1,15 +1,15 @@
 import type { SeededRandom } from '../support/seeded-random';
 import type { ClientHistory, TransferOperation } from './client-history';
 
-/** The account that money comes from; it may go below zero. */
+/** The account that funds the others. It may have a negative balance. */
 export const BANK = 'bank';
 /** Accounts between which large amounts move. */
 export const RICH_ACCOUNTS: readonly string[] = Array.from({ length: 8 }, (_, at) => `rich-${at + 1}`);
 
-/** Around here sums stop being exact in floating-point numbers. */
+/** Near this magnitude, floating-point sums stop being exact. */
 const LARGE = 2 ** 50;
 
-/** Money from one account to another, now and then from the bank, and now and then much of it. */
+/** Draws a random transfer between two accounts. Some come from the bank, and some have large amounts. */
 export function drawTransfer(
   random: SeededRandom,
   accounts: readonly string[],

@@ -16,7 +16,7 @@ import { SlowLookUp } from './slow-look-up';
 import type { SimClient } from './sim-client';
 import { MILLISECOND } from './virtual-time';
 
-/** What happens at random while a run has faults. */
+/** The faults that are injected at random during the fault phase. */
 const RANDOM_KINDS = [
   'partition',
   'isolated-leader',
@@ -59,28 +59,30 @@ const RANDOM_KINDS = [
 ] as const;
 type RandomKind = (typeof RANDOM_KINDS)[number];
 
-/** What a run can be told to leave out; the last three are phases of their own, after the others. */
+/**
+ * All kinds of faults that a run can be told to skip. The last three are separate phases that follow the random faults.
+ */
 export const FAULT_KINDS = [...RANDOM_KINDS, 'half-connected', 'overslept', 'leaderless'] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
-/** These write to one log directly, without the routing that a ledger with several partitions needs. */
+/** These faults write directly to one log, without the routing that a partitioned ledger needs. */
 const NEED_ONE_PARTITION: readonly FaultKind[] = ['overtaken', 'late-word', 'slow-look-up', 'lagging-reader'];
 
-/** The kinds of faults that make no sense with this number of partitions. */
+/** Returns the kinds of faults that do not apply to this number of partitions. */
 export function kindsNotFor(partitions: number): readonly FaultKind[] {
   return partitions > 1 ? NEED_ONE_PARTITION : ['late-steps'];
 }
 
 type Action = readonly [weight: number, action: () => unknown];
 
-/** Of the processes that ended because they were too old, so many are started with a newer program. */
+/** Probability that a process which exited because its version was too old is restarted with a newer version. */
 const UPGRADES = 0.3;
 
-/** Breaks one thing after the other, and mends some of them, until it is told to heal everything. */
+/** Injects one fault after another, and repairs some of them, until `heal` is called. */
 export class FaultPlan extends Aim {
   private active = false;
   private readonly actions: readonly Action[];
-  /** Milliseconds between two faults, at most. */
+  /** Maximum time between two faults, in milliseconds. */
   private readonly pauseMillis: number;
   private readonly orders: MembershipOrders;
   private readonly network: NetworkFaults;
@@ -110,7 +112,7 @@ export class FaultPlan extends Aim {
     this.actions = this.drawMix();
   }
 
-  /** @param client makes one of this name, for what has to be written in a special situation */
+  /** @param client creates a client with the given name, for faults that need to make their own writes */
   start(client: (name: string) => SimClient): void {
     this.active = true;
     this.overtaken = new Overtaken(this.targets, this.random, this.ambushes, client('patient'));
@@ -122,7 +124,7 @@ export class FaultPlan extends Aim {
     this.next();
   }
 
-  /** Mends everything, starts everyone: from here on the cluster has no excuse. */
+  /** Repairs all faults and starts all nodes. From here on, the cluster must recover. */
   heal(): void {
     this.targets.trace.add('world', 'heals');
     this.active = false;
@@ -140,7 +142,7 @@ export class FaultPlan extends Aim {
     return [seesaw, jointSplit, overtaken, lateWord, slowLookUp, laggingReader].filter((scene) => scene !== undefined);
   }
 
-  /** Each run has its own mix: some have no partitions, others nothing else. */
+  /** Draws this run's mix of faults. Some runs have no network partitions, and others have nothing else. */
   private drawMix(): Action[] {
     const { orders, network, machines, ambushes, seesaw, jointSplit } = this;
     const disks = new DiskFaults(this.targets, this.random);
@@ -197,7 +199,9 @@ export class FaultPlan extends Aim {
     return [...drawn, ...mending];
   }
 
-  /** As an operator's service manager: a late consequence of a broken disk may end a process yet. */
+  /**
+   * Restarts processes, as a service manager would, because an earlier disk fault may still cause a process to exit.
+   */
   private supervise(): void {
     for (const node of this.inService) if (!node.life) this.orders.start(node, 1);
     this.targets.time.after(100 * MILLISECOND, () => this.supervise());

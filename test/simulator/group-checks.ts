@@ -20,7 +20,7 @@ export class GroupChecks {
     this.quorum = new CheckQuorum(() => world.time.now, world.settings.timing);
   }
 
-  /** Every configuration that may be in force on some node. */
+  /** Returns every configuration that may be in effect on some node. */
   configurations(): Configuration[] {
     return this.membership.inForceAbove(this.committed.lastIndex);
   }

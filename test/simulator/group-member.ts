@@ -2,13 +2,13 @@ import type { GroupStorage } from '../../src/group/group-storage';
 import type { NodeId } from '../../src/raft/core';
 import type { Replica } from '../../src/raft/replica/replica';
 
-/** What a process holds of a Raft group that it has opened. */
+/** The objects that a process has for a Raft group that it has opened. */
 export interface OpenGroup {
   readonly storage: GroupStorage;
   readonly replica: Replica;
 }
 
-/** One machine's part in one Raft group, across all of its processes and disks. */
+/** One machine's membership in one Raft group, which persists across restarts and disk replacements. */
 export class GroupMember {
   readonly name: string;
   /** Undefined while no process has the group open. */
@@ -26,7 +26,7 @@ export class GroupMember {
   }
 }
 
-/** The trace calls a machine `n1` in group 0, and `n1/2` in group 2. */
+/** Returns a machine's name in the trace, such as `n1` in group 0 and `n1/2` in group 2. */
 export function nameInGroup(name: string, group: number): string {
   return group === 0 ? name : `${name}/${group}`;
 }

@@ -3,18 +3,21 @@ import type { PhaseTargets } from './aim';
 import type { SimNode } from './sim-node';
 import { violated } from './violation';
 
-/** Seconds: for elections after the links are cut; and how long nothing may change then. */
+/**
+ * The time allowed for elections after the links are cut, and the time for which the leader must then remain stable.
+ */
 export const SETTLING_SECONDS = 2;
 export const STEADY_SECONDS = 2;
 
 /**
- * A minority whose links work in one direction only or to some peers only, for good. Those who hear each other have to
- * settle on a leader and keep it: neither a leader that hears nobody nor a node that hears no leader may disturb them
- * (sections 4.2.3, 6.2 and 9.6 of the dissertation; Cloudflare lost its control plane to such a switch in 2020).
+ * Gives a minority of nodes links that permanently work in only one direction, or to only some peers. The
+ * well-connected majority must elect a leader and keep it. Neither a leader that receives nothing nor a node that
+ * cannot hear the leader may disrupt it (dissertation 4.2.3, 6.2 and 9.6). A faulty switch of this kind took down
+ * Cloudflare's control plane in 2020.
  */
 export class HalfConnected {
   private readonly core: readonly SimNode[];
-  /** A leader whom a majority hears, and who hears it, keeps its place from the first moment on. */
+  /** True if the leader has two-way links to a majority, in which case it must remain leader throughout. */
   private readonly leaderInCore: boolean;
   private settledTerm: number;
 
@@ -35,10 +38,10 @@ export class HalfConnected {
     }
   }
 
-  /** @returns what the node does not hear or is not heard by, as a clause */
+  /** @returns a clause that describes which of the node's links were cut */
   private cutLinks(node: SimNode, leader: SimNode | undefined, random: SeededRandom): string {
     const { network, nodes } = this.targets;
-    // Who does not hear the leader and is heard by all others is the one that could depose it.
+    // The most disruptive case is a node that cannot hear the leader but can reach all the others.
     const mode = node !== leader && random.chance(0.5) ? 3 : random.below(3);
     for (const peer of nodes) {
       if (peer === node) continue;

@@ -3,18 +3,18 @@ import { Scene } from './scene';
 import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
-/** Who plays which part. */
+/** The role of each node in this scene. */
 interface Cast {
   readonly leader: SimNode;
-  /** The new half of the joint configuration, which is less than a majority of the old one. */
+  /** The new half of the joint configuration, which is less than a majority of the old half. */
   readonly chosen: readonly SimNode[];
-  /** Those of the old half only. */
+  /** The nodes that are only in the old half. */
   readonly outgoing: readonly SimNode[];
 }
 
 /**
- * A joint configuration whose halves do not hear each other (dissertation 4.3): those who are to vote from now on can neither
- * commit nor elect without a majority of those who voted before, however well they hear each other.
+ * Partitions the two halves of a joint configuration from each other (dissertation 4.3). The new voters must not be
+ * able to commit or elect a leader without a majority of the old voters, even though they can all reach each other.
  */
 export class JointSplit extends Scene {
   protected prepare(): (() => Promise<void>) | undefined {
@@ -39,26 +39,26 @@ export class JointSplit extends Scene {
     if (replica.changeConfiguration({ type: 'setVoters', voters }) !== undefined) return;
     this.report(leader.name, 'joint configuration split');
     this.split([chosen, outgoing]);
-    // What the leader of the other half sends still arrives, and no answer comes back.
+    // If the leader is in the other half, its messages still arrive, but the responses are lost.
     if (!chosen.includes(leader)) for (const node of chosen) this.targets.network.openLink(leader.name, node.name);
     const joint = (node: SimNode): boolean => isJointFor(node, voters);
     await this.until(() => chosen.every(joint));
     trace.add('world', `only these know who votes from now on: ${chosen.map(({ name }) => name).join(' ')}`);
     this.split([chosen, outgoing]);
     await this.pause(this.random.below(20 * MILLISECOND));
-    // One that is not killed has to see for itself that it leads only one half.
+    // A leader that is not killed must detect by itself that it reaches only one half.
     if (chosen.includes(leader) && leader.life && this.random.chance(0.5)) {
       leader.kill();
       leader.boot();
     }
-    // Nobody is elected, so this waits as long as it may.
+    // No leader can be elected, so this wait is expected to time out.
     await this.until(() =>
       chosen.some(({ running }) => running?.replica.isLeader && running.replica.status().term > term),
     );
   }
 }
 
-/** Its log has the joint configuration, on its disk. */
+/** Returns true if the node has the joint configuration in its log on disk. */
 function isJointFor({ running }: SimNode, voters: readonly NodeId[]): boolean {
   const status = running?.replica.status();
   if (!status || status.configuration.votersOutgoing.length === 0) return false;

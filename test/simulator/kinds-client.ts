@@ -11,16 +11,18 @@ import type { SimClient } from './sim-client';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
 import { violated } from './violation';
 
-/** Nobody else moves money of these, so that what they come to can be told apart. */
+/** No other client uses these accounts, so their balances can be checked in isolation. */
 export const KINDS_BANK = 'kinds-bank';
 const ACCOUNTS = ['kinds-1', 'kinds-2', 'kinds-3'] as const;
 export const KINDS_ACCOUNTS: readonly string[] = [KINDS_BANK, ...ACCOUNTS];
-/** A transfer that was made lately is what others refer to; now and then one that is not there. */
+/**
+ * Posts, voids and reversals refer to one of this many recent transfers, or occasionally to one that does not exist.
+ */
 const RECENT = 30;
 const MOST_TIMEOUT_MILLIS = 2_000;
 const OPENING_TRIES = 10;
 
-/** A program that makes holds, posts and voids them, reverses, links transfers, and closes accounts and opens them again. */
+/** A client that makes, posts and voids holds, makes reversals and transactions, and closes and reopens accounts. */
 export class KindsClient {
   readonly history = new KindsHistory();
   private ids = 0;
@@ -35,7 +37,7 @@ export class KindsClient {
     for (const name of KINDS_ACCOUNTS) {
       const minimum = name === KINDS_BANK ? undefined : 0n;
       let opened = false;
-      // Whom it asks may be a machine that was never started; opening once more is answered as the first time.
+      // The chosen machine may never have been started, so retry. Opening an account again returns the original result.
       for (let left = OPENING_TRIES; !opened && left > 0; left -= 1) {
         opened = await this.writer.openAccount(name, minimum, undefined, false);
       }
@@ -44,7 +46,7 @@ export class KindsClient {
     return true;
   }
 
-  /** Works until told to stop; what it has begun then, it brings to an end. */
+  /** Runs until `stopped` returns true, and finishes the operation in progress. */
   async run(stopped: () => boolean): Promise<void> {
     while (!stopped()) {
       await this.time.sleep(this.random.below(80 * MILLISECOND));
@@ -57,7 +59,10 @@ export class KindsClient {
     }
   }
 
-  /** Asks for more than an account has, and then for more of it back than was moved, in parts. */
+  /**
+   * Makes a balancing transfer that exceeds the account's balance, and then tries to reverse more than it moved, in
+   * several parts.
+   */
   private async refundInParts(): Promise<void> {
     const debit = this.account();
     const asked = 2_000 + this.random.below(4_000);
@@ -91,7 +96,10 @@ export class KindsClient {
     return operations;
   }
 
-  /** What was done, or refused for good, is answered as the first time, also a member of a group that is asked for alone. */
+  /**
+   * Resends a transfer with a final outcome, which must return the original result. This also applies to one transfer
+   * of a transaction that is resent alone.
+   */
   private async repeat(): Promise<void> {
     const old = this.history.operations[this.random.below(this.history.operations.length)];
     if (!old?.outcome || !(old.outcome.result === ResultCode.OK || burnsId(old.outcome.result))) return;
@@ -130,7 +138,7 @@ export class KindsClient {
     return { ...reversalOf(this.earlier(action)), action, amount: part, ...rest };
   }
 
-  /** What one may refer to: a hold that was made lately, or something that moved; or what was never there. */
+  /** Picks an id to refer to: a recent hold, a recent transfer that moved money, or an id that never existed. */
   private earlier(action: 'post' | 'void' | 'reverse'): TransferItem['id'] {
     const lately = this.history.operations
       .slice(-RECENT)
@@ -139,7 +147,9 @@ export class KindsClient {
     return found?.command.id ?? textId('kinds-never');
   }
 
-  /** Closes an account or opens it again, or moves one of its limits, which what it has may forbid. */
+  /**
+   * Closes or reopens an account, or changes one of its limits. The current balance may cause the change to be refused.
+   */
   private drawChange(): Command {
     const account = { name: this.account() };
     const nothing = { min: undefined, max: undefined, closed: undefined };

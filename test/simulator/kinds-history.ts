@@ -5,17 +5,20 @@ import { ResultCode, burnsId, resultName } from '../../src/ledger/commands/resul
 import type { TransferItem } from '../../src/api/transfer-item';
 import { violated } from './violation';
 
-/** One transfer, of whatever kind, as the client that asked for it knows it. */
+/** One transfer of any kind, from its client's point of view. */
 export interface KindsOperation {
   readonly command: TransferItem;
-  /** Some attempt ended without an answer that says what became of it. */
+  /** True if some attempt ended with an unknown outcome. */
   doubtful: boolean;
-  /** The client gave up, and was told of every attempt that nothing of it happened. */
+  /** True if the client gave up and every attempt was reported as definitely not applied. */
   refused: boolean;
   outcome: OutcomeRow | undefined;
 }
 
-/** What a client that makes holds, groups and reversals asked for and was told, between accounts that nobody else touches. */
+/**
+ * The requests and responses of the client that makes holds, transactions and reversals. No other client uses its
+ * accounts.
+ */
 export class KindsHistory {
   readonly operations: KindsOperation[] = [];
 
@@ -25,7 +28,10 @@ export class KindsHistory {
     return operation;
   }
 
-  /** Compares all of it with the state that the cluster ended in. @returns how many were done */
+  /**
+   * Compares the history with the final state of the cluster.
+   * @returns the number of transfers that were applied
+   */
   check(reader: LedgerReader, accounts: readonly string[]): number {
     const views = new Map<string, TransferView>();
     for (const operation of this.operations) {
@@ -58,7 +64,7 @@ export class KindsHistory {
   }
 }
 
-/** An acknowledged outcome is there and has not changed; what was certainly refused has left no trace. */
+/** Checks that an acknowledged outcome is stored unchanged, and that a definitely rejected transfer left no trace. */
 function expectTold({ command, outcome, refused }: KindsOperation, view: TransferView | undefined): void {
   const id = formatId(command.id);
   if (!outcome) {
@@ -74,7 +80,7 @@ function expectTold({ command, outcome, refused }: KindsOperation, view: Transfe
   if (told !== is) violated('outcomes never change', `${id} was acknowledged as ${told}, and is ${is}`);
 }
 
-/** A hold ends once: by the transfer that it names, or by its time. */
+/** Checks that a hold is resolved only once, either by the transfer that it names or by expiry. */
 function expectResolved({ id, hold }: TransferView, views: ReadonlyMap<string, TransferView>): void {
   if (!hold) return;
   const resolving = [...views.values()].filter(({ kind, refersTo }) => refersTo === id && kind !== 'reversal');
@@ -100,7 +106,7 @@ function expectReversed({ id, moved, reversedBy }: TransferView, views: Readonly
   }
 }
 
-/** An account has what its transfers moved, and what is held of it is what its holds hold. */
+/** Checks that an account's posted totals match its transfers, and that its pending totals match its open holds. */
 function expectSums(reader: LedgerReader, name: string, views: readonly TransferView[]): void {
   const account = reader.account(name);
   const balance = account && reader.balance(account.handle);

@@ -15,13 +15,13 @@ const HEAD_START = 50 * MILLISECOND;
 
 interface Cast {
   readonly leader: SimNode;
-  /** Does not hear the leader, and gets old records from its peers. */
+  /** The node that is cut off from the leader and fetches old records from its peers. */
   readonly lagging: SimNode;
 }
 
 /**
- * A consumer asks a node that is behind for the records of an account that is new. The node has dropped the part of the log
- * where the stream begins, so it gets records from a peer whose state is newer than its own.
+ * A consumer asks a lagging node for the records of a newly opened account. The node has already discarded the part of
+ * the log where the stream starts, so it fetches records from a peer whose state is newer than its own.
  */
 export class LaggingReader extends Scene {
   private accounts = 0;
@@ -74,7 +74,7 @@ interface Read {
   hasFailed: boolean;
 }
 
-/** Notes what comes; the stream may fail as any other call. */
+/** Collects the records that arrive. The stream may fail, like any other call. */
 function follow(stream: ClientReadableStream<ConsumeResponse>, from: number, until: number): Read {
   const read: Read = { next: from, offsets: [], hasFailed: false };
   stream.on('data', ({ record, next_offset }: ConsumeResponse) => {

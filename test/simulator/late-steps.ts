@@ -18,7 +18,7 @@ export type StepPort = Pick<GroupPort, 'submit' | 'ledger'>;
 export class LateSteps extends Aim {
   private active = false;
   private chance = 0;
-  /** Until then, the steps for a partition are lost or held back. */
+  /** For each partition, the time until which its steps are dropped or delayed. */
   private readonly silentUntil = new Map<number, number>();
 
   start(): void {
@@ -30,14 +30,14 @@ export class LateSteps extends Aim {
     this.active = false;
   }
 
-  /** For a while, no step reaches one of the partitions in time. */
+  /** Drops or delays all steps for one of the partitions for a while. */
   silenceOne(): void {
     const { group: partition } = this.anyGroup();
     this.silentUntil.set(partition, this.targets.time.now + this.random.below(MAX_DURATION_MICROS));
     this.report(`partition ${partition}`, 'steps of transfers held back');
   }
 
-  /** The port through which a process sends steps to a partition. */
+  /** Wraps the port through which a process sends steps to a partition. */
   around(port: StepPort, partition: number, life: ProcessLife): StepPort {
     const submit = async (request: SubmitRequest, deadlineMs: number): Promise<Committed> => {
       const { time } = this.targets;

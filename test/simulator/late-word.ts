@@ -5,26 +5,27 @@ import type { SimClient } from './sim-client';
 import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
-/** Of 5: those who elect the next leader have to be a majority without the two that are set apart. */
+/** Five voters are needed, so that the next leader has a majority without the two isolated nodes. */
 const FEWEST_VOTERS = 5;
 const PROPOSALS = 3;
 const PATIENCE_MILLIS = 500;
-/** Of rounds of reads that are not answered, the next one begins after so long. */
+/** If a round of reads gets no response, the next round starts after this delay. */
 const ROUND_MILLIS = 150;
 const READERS = 3;
 
-/** Who plays which part. */
+/** The role of each node in this scene. */
 interface Cast {
-  /** Answers, and is deposed before its answers arrive. */
+  /** The leader that responds, and is deposed before its responses arrive. */
   readonly first: SimNode;
-  /** Asks, and is another process when the answers arrive. */
+  /** The follower that sends the requests, and has been restarted by the time the responses arrive. */
   readonly reader: SimNode;
   readonly others: readonly SimNode[];
 }
 
 /**
- * A leader confirms rounds of reads to a follower, over a link that is so slow that the answers arrive when the leader is deposed,
- * more is committed, and the follower has been started again and asks anew. What was true then is stale now.
+ * A leader confirms a follower's read rounds over a very slow link. By the time the confirmations arrive, the leader
+ * has been deposed, more entries have been committed, and the follower has restarted and sent new requests. It must not
+ * accept the stale confirmations.
  */
 export class LateWord extends Scene {
   constructor(
@@ -79,7 +80,7 @@ export class LateWord extends Scene {
     await this.pause(Math.max(0, asked + slow + 3 * ROUND_MILLIS * MILLISECOND - time.now));
   }
 
-  /** What they are told is held against the history; whether they are is not for this play to say. */
+  /** Starts a read. Any response is checked against the history, but this scene does not require one. */
   private read(node: SimNode): void {
     for (let at = 0; at < READERS; at += 1) void this.client.readBalance(node);
   }

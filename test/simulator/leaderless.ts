@@ -4,14 +4,17 @@ import type { SimNode } from './sim-node';
 
 /** Long enough for a client's first calls to reach the followers, and too short for an election. */
 export const UNHEARD_SECONDS = 0.12;
-/** A node waits `deadlineMs` for a leader before it refuses. The client gives up in the pause after that refusal. */
+/**
+ * A node waits `deadlineMs` for a leader before it rejects a write. With this timeout, the client gives up during the
+ * backoff that follows.
+ */
 export const OUTAGE_TIMEOUT_MILLIS = DEFAULT_LIMITS.deadlineMs + 400;
 export const LEADERLESS_SECONDS = OUTAGE_TIMEOUT_MILLIS / 1_000 + 0.5;
 
 /**
- * The leader sends writes to its followers and dies before it hears their answers. Then no node hears another for
- * longer than a client waits. The client's second attempt is refused, yet the next leader commits the first one.
- * So the client has to report an unknown outcome. Random faults seldom last that long.
+ * The leader sends writes to its followers and crashes before their responses arrive. All links are then cut for longer
+ * than the client's timeout. The client's second attempt is rejected, but the next leader commits the first attempt, so
+ * the client must report an unknown outcome. Random faults rarely last this long.
  */
 export class Leaderless {
   private readonly leader: SimNode;
@@ -25,7 +28,9 @@ export class Leaderless {
     counts.add('no leader for a whole timeout');
   }
 
-  /** While it lives, the leader keeps the client waiting, and there is no second attempt. */
+  /**
+   * The leader must be killed, because otherwise it would keep the client waiting and there would be no second attempt.
+   */
   killLeaderAndCutLinks(): void {
     const { nodes, network, trace } = this.targets;
     for (const from of nodes) for (const to of nodes) if (from !== to) network.cutLink(from.name, to.name);

@@ -32,7 +32,10 @@ export function connectLibrary(
   });
 }
 
-/** A program that uses the real client library, many calls at a time. Its library finds leaders, batches and asks again by itself. */
+/**
+ * A client that makes many concurrent calls through the real client library, which handles leader discovery, batching
+ * and retries.
+ */
 export class LibraryClient {
   private ids = 0;
 
@@ -43,7 +46,7 @@ export class LibraryClient {
     private readonly client: LedgerClient,
   ) {}
 
-  /** Works until told to stop; what it has begun then, it brings to an end. */
+  /** Runs until `stopped` returns true, and finishes the operations in progress. */
   async run(stopped: () => boolean): Promise<void> {
     while (!stopped()) {
       await this.world.requests.time.sleep(this.random.below(80 * MILLISECOND));
@@ -80,7 +83,7 @@ export class LibraryClient {
     trace.add(this.name, `${id} ${answer.result} at offset ${answer.offset}`);
   }
 
-  /** A linearizable read of one balance, wherever the library asks for it. */
+  /** Makes a linearizable read of one balance, on whichever node the library chooses. */
   private async readBalance(): Promise<void> {
     const { history, accounts, requests, trace, clusterId } = this.world;
     const account = accounts[this.random.below(accounts.length)]!;
@@ -97,7 +100,7 @@ export class LibraryClient {
     trace.add(this.name, `read ${account} = ${posted}`);
   }
 
-  /** With what it has seen so far, any node shows what it was told. */
+  /** Checks that any node reflects this client's own writes when given its consistency token. */
   private async readOwnWrite(): Promise<void> {
     const { transfers } = this.world.history;
     const written = transfers.findLast(
@@ -114,7 +117,7 @@ export class LibraryClient {
     }
   }
 
-  /** undefined where the library gave up. */
+  /** Returns undefined if the library gave up. */
   private async answered<T>(
     call: Promise<T>,
     gaveUp: (error: LedgerError) => void = () => undefined,
@@ -129,7 +132,9 @@ export class LibraryClient {
     }
   }
 
-  /** A node that has restarted says GROUP_NOT_FOUND for a partition until it has applied the entry that names the partition. */
+  /**
+   * A restarted node returns GROUP_NOT_FOUND for a partition until it has applied the entry that creates the partition.
+   */
   private isTemporary({ code, reason }: LedgerError): boolean {
     return GIVEN_UP.has(code) || (this.world.partitions > 1 && reason === 'GROUP_NOT_FOUND');
   }

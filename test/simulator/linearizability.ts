@@ -1,24 +1,24 @@
 /**
- * Whether what clients saw of one account could have happened one after the other, each operation at some moment between
- * its call and its answer (Herlihy and Wing 1990). The search is that of Wing and Gong (1993) with the memory of Lowe
- * (2017), as in Porcupine; accounts are checked one by one.
+ * Checks that the operations on one account are linearizable: that they could have happened sequentially, each at some
+ * moment between its call and its response (Herlihy and Wing 1990). The search is that of Wing and Gong (1993) with the
+ * memoization of Lowe (2017), as in Porcupine. Each account is checked separately.
  */
 export interface AccountOperation {
-  /** Moments in one order for all: call, and answer (Infinity: none came). */
+  /** Logical timestamps of the call and of the response (Infinity if there was no response). */
   readonly called: number;
   readonly answered: number;
-  /** The balance after it, or undefined where it cannot have happened at this balance. */
+  /** Returns the balance after the operation, or undefined if the operation is impossible at this balance. */
   readonly step: (balance: bigint) => bigint | undefined;
-  /** It leaves every balance as it is. */
+  /** True if the operation never changes the balance. */
   readonly readOnly: boolean;
-  /** Where it probably took its place: it only decides what is tried first. */
+  /** The operation's likely position in the order. It only determines what the search tries first. */
   readonly hint: number;
   readonly text: string;
 }
 
 export type Verdict =
   | { readonly kind: 'linearizable' }
-  /** `stuck`: the operations of which none could come next, where the search came furthest. */
+  /** `stuck` lists the operations, none of which could come next, at the furthest point that the search reached. */
   | { readonly kind: 'impossible'; readonly stuck: readonly string[]; readonly balance: bigint }
   | { readonly kind: 'undecided' };
 
@@ -31,7 +31,7 @@ export function checkAccount(operations: readonly AccountOperation[], maxSteps =
 interface Choice {
   readonly operation: number;
   readonly balanceBefore: bigint;
-  /** What else could have come here, still to be tried. */
+  /** The alternatives at this point that have not been tried yet. */
   readonly others: number[];
 }
 
@@ -41,7 +41,7 @@ class Search {
   private readonly path: Choice[] = [];
   private readonly visited = new Set<string>();
   private balance = 0n;
-  /** All operations before this one are done. */
+  /** All operations before this index have been linearized. */
   private low = 0;
   private furthest: { readonly done: number; readonly stuck: readonly string[]; readonly balance: bigint } | undefined;
 
@@ -68,19 +68,22 @@ class Search {
     return { kind: 'undecided' };
   }
 
-  /** What can come next, best first; nothing where all of it was tried before from the same place. */
+  /**
+   * Returns the operations that can come next, most likely first. Returns none if this state has already been explored.
+   */
   private possible(): number[] {
     const candidates = this.candidates();
     const possible = candidates.filter((at) => this.operations[at]!.step(this.balance) !== undefined);
     if (possible.length === 0) this.remember(candidates);
     if (this.wasHere()) return [];
-    // What changes nothing and can come now may as well come now: nobody else is held up by it.
+    // A read-only operation that is possible now can be taken without branching, because it cannot block any other
+    // operation.
     const free = possible.find((at) => this.operations[at]!.readOnly);
     if (free !== undefined) return [free];
     return possible.sort((a, b) => this.operations[a]!.hint - this.operations[b]!.hint);
   }
 
-  /** Not done, and called before anything that is not done was answered. */
+  /** Returns the remaining operations that were called before any remaining operation got its response. */
   private candidates(): number[] {
     let firstAnswer = Infinity;
     const found: number[] = [];
@@ -101,7 +104,10 @@ class Search {
     while (this.done[this.low]) this.low += 1;
   }
 
-  /** Takes choices back until one has an alternative, and takes that. @returns false where there is none left */
+  /**
+   * Backtracks to the most recent choice that has an alternative, and takes it.
+   * @returns false if there is none
+   */
   private back(): boolean {
     for (let choice = this.path.pop(); choice; choice = this.path.pop()) {
       this.done[choice.operation] = false;

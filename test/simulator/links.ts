@@ -9,7 +9,7 @@ import { MILLISECOND, type VirtualTime } from './virtual-time';
 import { violated } from './violation';
 
 const LOOK_MICROS = 20 * MILLISECOND;
-/** A connection on which nothing arrives is given up after so long. */
+/** A connection is dropped if nothing arrives on it for this long. */
 const SILENT_MICROS = 500 * MILLISECOND;
 const RESET_CHANCE = 0.001;
 
@@ -21,8 +21,8 @@ interface Link {
 }
 
 /**
- * Which connections between processes stand, as each end sees it. Raft messages need none here, but a member rests only
- * while it has one to its leader.
+ * Tracks which connections between processes are up, as seen from each end. Simulated Raft messages need no connection,
+ * but a member may be quiescent only while it is connected to its leader.
  */
 export class Links {
   private readonly links = new Map<string, Link>();
@@ -78,7 +78,7 @@ export class Links {
     node.linkChanged(peerId);
   }
 
-  /** A member that rests although it can't hear its leader would never notice that there is none. */
+  /** A member that stayed quiescent while it cannot hear its leader would never notice that the leader is gone. */
   private expectAwake(node: SimNode, { name, running }: GroupMember): void {
     if (!node.running || !running || node.life?.isPaused) return;
     const { replica } = running;

@@ -8,11 +8,11 @@ const LONGEST_LOOK_UP = 600 * MILLISECOND;
 const MOST_ROOM_ON_FULL_DISK = 2 * 1024 * 1024;
 const LONGEST_FULL = 4 * SECOND;
 
-/** What goes wrong with a machine or its process, and what its operator may ask of it. */
+/** Faults of a machine or its process, and operator actions on it. */
 export class MachineFaults extends Aim {
   private active = true;
 
-  /** Clocks and disks are as they should be, and whoever was paused goes on. */
+  /** Restores all clocks and disks, and resumes paused processes. */
   heal(): void {
     this.active = false;
     for (const node of this.inService) {
@@ -26,7 +26,7 @@ export class MachineFaults extends Aim {
     }
   }
 
-  /** A crash and an immediate restart: the node is back before the others have a new leader, or in the middle of it. */
+  /** Crashes a node and restarts it immediately, so that it is back before or during the next election. */
   bounce(): void {
     const node = this.victim();
     if (!node) return;
@@ -56,7 +56,7 @@ export class MachineFaults extends Aim {
     for (const node of this.up) node.losePower(this.random.chance(0.5) ? 'nothing' : this.random);
   }
 
-  /** @param start how a process is started */
+  /** @param start starts a process on the node */
   restart(start: (node: SimNode) => void): void {
     const node = this.any(this.inService.filter(({ life, awayUntil }) => !life && awayUntil <= this.targets.time.now));
     if (node) start(node);
@@ -88,14 +88,14 @@ export class MachineFaults extends Aim {
     this.report(node.name, 'disk speed');
   }
 
-  /** Ids are looked up on a part of the disk that is slow, while the log goes on as ever. */
+  /** Slows down the disk reads for id lookups, while the log runs at normal speed. */
   slowLookUps(): void {
     const node = this.any(this.inService)!;
     node.lookUpMicros = this.random.chance(0.4) ? 0 : 1 + this.random.below(LONGEST_LOOK_UP);
     this.report(node.name, 'speed of look-ups');
   }
 
-  /** Now and then not a byte is left, mostly less than what a node holds back. */
+  /** Fills a disk, usually to below the node's reserve of free space, and sometimes completely. */
   fillDisk(): void {
     const node = this.any(this.inService);
     if (!node) return;
@@ -105,7 +105,7 @@ export class MachineFaults extends Aim {
     this.targets.time.after(this.random.below(LONGEST_FULL), () => (node.disk.capacityBytes = Infinity));
   }
 
-  /** Counted when it happens. */
+  /** Makes the next sync fail. The fault is counted only when the sync happens. */
   failSync(): void {
     const node = this.any(this.up);
     if (node) node.failNextSync = true;

@@ -9,8 +9,8 @@ export { serveSeeds } from './seed-workers';
 type Print = (text: string) => void;
 
 /**
- * Runs what the arguments ask for and says what it found.
- * @param script starts further processes, where several jobs are asked for
+ * Runs the simulations selected by the arguments and prints the results.
+ * @param script the script that starts worker processes if several jobs are requested
  * @returns the exit status
  */
 export async function main(argv: readonly string[], print: Print, script = ''): Promise<number> {

@@ -8,7 +8,7 @@ interface ConfigurationEntry {
   readonly configuration: Configuration;
 }
 
-/** How a leader stood when it was looked at last. */
+/** The state of a leader when it was last checked. */
 interface Led {
   readonly replica: object;
   readonly term: number;
@@ -16,14 +16,14 @@ interface Led {
   readonly configuration: Configuration;
 }
 
-/** The rules for changes of membership (dissertation 4.1 to 4.3, and the erratum of 2015), seen from outside all nodes. */
+/** Checks the rules for membership changes (dissertation 4.1 to 4.3, and the 2015 erratum) across all nodes. */
 export class MembershipChecks {
   /** Every configuration that was ever in a log, ascending by index. */
   private readonly entries: ConfigurationEntry[] = [];
   private readonly led = new Map<GroupMember, Led>();
   changes = 0;
 
-  /** A configuration was found in some log, or on its way to one. */
+  /** Records a configuration that was found in a log or is about to be appended to one. */
   note(index: number, term: number, configuration: Configuration): void {
     let at = this.entries.length;
     while (at > 0 && this.entries[at - 1]!.index > index) at -= 1;
@@ -34,7 +34,7 @@ export class MembershipChecks {
     this.changes += 1;
   }
 
-  /** Those that may be in force yet, when everything up to `committed` is decided. */
+  /** Returns the configurations that may still be in effect, given that all entries up to `committed` are decided. */
   inForceAbove(committed: number): Configuration[] {
     const last = this.entries.findLastIndex(({ index }) => index <= committed);
     return this.entries.slice(Math.max(0, last)).map(({ configuration }) => configuration);
@@ -53,11 +53,14 @@ export class MembershipChecks {
         this.led.set(node, { replica, term, index, configuration });
       }
     }
-    // While the end of the log is being replaced, the core is ahead of the disk.
+    // While the tail of the log is being replaced, the Raft core is ahead of the disk.
     if (storage.log.lastIndex === status.lastIndex && !status.installingSnapshot) this.expectNewest(node, status);
   }
 
-  /** The configuration in force is the newest in the log, committed or not, and none that is not there any more. */
+  /**
+   * Checks that a node uses the newest configuration in its log, committed or not, and never one that has been
+   * truncated.
+   */
   private expectNewest(node: GroupMember, { configuration, configurationIndex, lastIndex }: CoreStatus): void {
     const { log } = node.running!.storage;
     if (configurationIndex > lastIndex) {
@@ -67,7 +70,7 @@ export class MembershipChecks {
       );
     }
     const newest = this.entries.findLast(({ index, term }) => index <= lastIndex && log.termAt(index) === term);
-    // Index 0 stands for what a node begins with: the first configuration, or none.
+    // Index 0 stands for a node's initial state: the bootstrap configuration, or none.
     if (!newest || newest.index === 0) return;
     if (configurationIndex < newest.index) {
       violated(
@@ -94,7 +97,7 @@ export class MembershipChecks {
   }
 }
 
-/** What is wrong with two configurations that follow each other. */
+/** Returns the reason why a change between two consecutive configurations is illegal, or undefined if it is legal. */
 function changeFault(from: Configuration, to: Configuration): string | undefined {
   if (from.votersOutgoing.length > 0) {
     const left = to.votersOutgoing.length === 0 && to.voters.join() === from.voters.join();
@@ -112,7 +115,7 @@ function difference(these: readonly NodeId[], those: readonly NodeId[]): number 
   return these.filter((id) => !those.includes(id)).length;
 }
 
-/** Configurations are compared after every event, and rarely change. */
+/** Caches the text of each configuration, because configurations are compared after every event but rarely change. */
 const TEXTS = new WeakMap<Configuration, string>();
 
 function text(configuration: Configuration): string {

@@ -7,7 +7,7 @@ import { Simulation } from './simulation';
 const MACHINES = 5;
 const SECOND = 1_000_000;
 
-/** Machines of which the first leads, and does what it is asked for at once. */
+/** Creates fake machines. The first is the leader, and carries out every request immediately. */
 function cluster() {
   const sim = new Simulation({ seed: 1, nodes: MACHINES, seconds: 1 });
   const nodes = sim.nodes.slice(0, MACHINES);
@@ -55,7 +55,7 @@ describe('whoever orders that a machine is removed', () => {
     const undisturbed = await before.removeOne();
     let events = 0;
     for (; undisturbed.node.duty !== 'spare'; events += 1) await before.time.step();
-    // The same, up to the very event at which it is emptied.
+    // The same case, timed to the exact event at which the machine is wiped.
     const { members, isMember, until, removeOne, time } = cluster();
     const { node, server } = await removeOne();
     for (let event = 1; event < events; event += 1) await time.step();

@@ -13,22 +13,22 @@ const LONGEST_AFTERLIFE = 4 * SECOND;
 const LONGEST_DOUBT = 4 * SECOND;
 const LONGEST_ROLL_OUT = 8 * SECOND;
 
-/** What operators do about who belongs to the cluster, while everything else goes wrong as well. */
+/** Membership changes that operators request while the other faults are being injected. */
 export class MembershipOrders extends Aim {
   private active = true;
   private rolledOut = false;
 
-  /** No new orders; those that were given are carried out. */
+  /** Stops issuing new requests. Those already issued are still completed. */
   end(): void {
     for (const node of this.targets.nodes) {
       node.doubts.clear();
-      // A cluster may have gone on to newer rules meanwhile, and does not take in whoever does not know them.
+      // The cluster may have activated newer rules in the meantime, and does not admit a node that lacks them.
       if (node.duty === 'serving' && !this.targets.isMember(node)) this.install(node, NEW_RULES);
     }
     this.active = false;
   }
 
-  /** An empty machine is started, and told where the cluster is. */
+  /** Starts an empty machine and points it at the cluster. */
   join(): void {
     const node = this.any(this.targets.nodes.filter(({ duty }) => duty === 'spare'));
     if (!node) return;
@@ -37,7 +37,7 @@ export class MembershipOrders extends Aim {
     node.boot();
   }
 
-  /** A machine is taken out of the cluster for good; its process goes on for a while as if nothing had happened. */
+  /** Permanently removes a machine from the cluster. Its process keeps running for a while. */
   remove(): void {
     const { nodes, damage } = this.targets;
     const serving = nodes.filter(({ duty }) => duty === 'serving');
@@ -49,7 +49,7 @@ export class MembershipOrders extends Aim {
     this.press(node);
   }
 
-  /** The voters become others, at a stroke: through a joint configuration. */
+  /** Replaces the set of voters in one step, through a joint configuration. */
   setVoters(): void {
     const { nodes, damage } = this.targets;
     const leader = this.leader();
@@ -62,7 +62,9 @@ export class MembershipOrders extends Aim {
     if (refusal === undefined) this.report(leader.name, 'voters set at a stroke');
   }
 
-  /** One order after the other, without waiting until the one before is done: all that come too early have to be refused. */
+  /**
+   * Issues several changes without waiting for the previous one to finish. Those that come too early must be refused.
+   */
   rush(): void {
     let left = RUSHED_ORDERS;
     const next = (): void => {
@@ -75,7 +77,7 @@ export class MembershipOrders extends Aim {
     next();
   }
 
-  /** The machine comes back under its name, with nothing. */
+  /** Restarts a machine under the same name with an empty disk. */
   loseDisk(): void {
     const { nodes, damage } = this.targets;
     const node = this.any(nodes.filter(({ duty }) => duty === 'serving'));
@@ -85,7 +87,7 @@ export class MembershipOrders extends Aim {
     this.report(node.name, 'disk lost');
   }
 
-  /** Its peers find it at another address from its next start on. */
+  /** Changes a machine's address, effective from its next start. */
   move(): void {
     const node = this.any(this.targets.nodes.filter(({ life, duty }) => !life && duty !== 'spare'));
     if (!node) return;
@@ -94,7 +96,7 @@ export class MembershipOrders extends Aim {
     node.boot();
   }
 
-  /** Starts a process. One that was too old is replaced before, with that probability. */
+  /** Starts a process. If its version was too old, it is first upgraded with probability `upgrades`. */
   start(node: SimNode, upgrades: number): void {
     if (node.needsUpgrade && this.random.chance(upgrades)) {
       node.needsUpgrade = false;
@@ -103,7 +105,7 @@ export class MembershipOrders extends Aim {
     node.boot();
   }
 
-  /** First a newer program is rolled out, machine after machine; later one or the other gets the old one back, or the new. */
+  /** Rolls out a newer version one machine at a time. Later calls downgrade or upgrade individual machines. */
   upgrade(): void {
     const { nodes, time } = this.targets;
     if (this.rolledOut) {
@@ -122,7 +124,7 @@ export class MembershipOrders extends Aim {
     if (node.duty !== 'spare') node.boot();
   }
 
-  /** Gossip is wrong about who is gone. */
+  /** Makes gossip wrongly report a machine as failed. */
   doubt(): void {
     const node = this.any(this.targets.nodes)!;
     const other = this.any(this.targets.nodes)!;
@@ -133,8 +135,9 @@ export class MembershipOrders extends Aim {
   }
 
   /**
-   * Asks whoever leads, again and again, until it is done. The machine says farewell once it is out of the leader's
-   * configuration, not before: while it may be needed, the others have to find it.
+   * Keeps asking the current leader to remove the node until it succeeds. The machine announces its departure only
+   * after it has left the leader's configuration, because the others must be able to find it while they may still need
+   * it.
    */
   private press(node: SimNode): void {
     const { time, trace } = this.targets;
@@ -154,8 +157,8 @@ export class MembershipOrders extends Aim {
   }
 
   /**
-   * A leader that has not heard of the farewell takes it in again, and one that asked it just before it was emptied does so
-   * afterwards: whoever orders a removal has to see that it stays removed.
+   * Makes sure that a removed node stays removed. A leader that missed its departure, or that contacted it just before
+   * it was wiped, may add it again.
    */
   private keepOut(node: SimNode): void {
     if (node.duty !== 'removed' && node.duty !== 'spare') return;
@@ -165,7 +168,7 @@ export class MembershipOrders extends Aim {
     } else this.targets.time.after(PRESS_MICROS, () => this.keepOut(node));
   }
 
-  /** Not while a leader has taken it in again: then it is asked to leave once more before. */
+  /** Retires a removed machine. If a leader has added it again, it is first removed once more. */
   private retire(node: SimNode): void {
     if (!this.active || node.duty !== 'removed' || this.targets.isMember(node)) return;
     node.loseDisk();

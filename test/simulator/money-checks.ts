@@ -3,7 +3,7 @@ import { violated } from './violation';
 
 const ALL = 1_000_000;
 
-/** The rules of money that hold at every offset, added up from what readers see. */
+/** Checks the accounting invariants that must hold at every offset, using only what readers can see. */
 export function expectBalanced(name: string, index: number, reader: LedgerReader): void {
   const posted = new Map<string, bigint>();
   const held = new Map<string, bigint>();

@@ -3,11 +3,11 @@ import { drawWeather, FAIR_WEATHER } from './network';
 import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
-/** What goes wrong between machines. */
+/** Faults of the network between machines. */
 export class NetworkFaults extends Aim {
   private active = true;
 
-  /** Everything arrives again, soon and once. */
+  /** Restores the network, so that every message arrives promptly and exactly once. */
   heal(): void {
     this.active = false;
     this.targets.network.mend();
@@ -39,7 +39,7 @@ export class NetworkFaults extends Aim {
     this.report(leader.name, 'leader isolated');
   }
 
-  /** The leader keeps fewer than it needs: what it is asked to write reaches some logs and is committed nowhere. */
+  /** Leaves the leader connected to less than a majority, so that its writes reach some logs but are not committed. */
   strandLeader(): void {
     const { network } = this.targets;
     const nodes = this.inService;
@@ -53,7 +53,7 @@ export class NetworkFaults extends Aim {
       for (const other of nodes) if (kept.has(one) !== kept.has(other)) network.cutLink(one.name, other.name);
     }
     this.report(leader.name, 'leader stranded');
-    // Long enough for an election on the other side, or not.
+    // The delay may or may not be long enough for an election on the other side.
     this.targets.time.after(this.random.below(800 * MILLISECOND), () => this.active && network.mend());
   }
 

@@ -4,9 +4,9 @@ import type { FaultCounts } from './fault-counts';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
 
 export interface NetworkWeather {
-  /** Microseconds, lowest and highest of the usual delay. */
+  /** Minimum and maximum of the normal delay, in microseconds. */
   readonly delay: readonly [number, number];
-  /** Chances per message: lost, delivered twice, delayed by up to `lateMicros` more so that others overtake it. */
+  /** Probabilities that a message is lost, duplicated, or delayed by up to `lateMicros` so that others overtake it. */
   readonly loss: number;
   readonly duplication: number;
   readonly late: number;
@@ -21,10 +21,16 @@ export const FAIR_WEATHER: NetworkWeather = {
   lateMicros: 0,
 };
 
-/** What carries messages between machines, by name: each link in each direction can be cut or slow on its own. */
+/**
+ * Carries messages between machines, identified by name. Each direction of each link can be cut or slowed
+ * independently.
+ */
 export class Network {
   weather: NetworkWeather = FAIR_WEATHER;
-  /** Set once the faults are healed. A link that is broken after that would be blamed on the program, so nobody may. */
+  /**
+   * Set once the faults are healed. No link may be broken after that, because the failure would be blamed on the
+   * server.
+   */
   isHealed = false;
   private readonly cut = new Set<string>();
   private readonly slow = new Map<string, number>();
@@ -40,18 +46,18 @@ export class Network {
     this.cut.add(linkOf(from, to));
   }
 
-  /** One that was cut works again. */
+  /** Restores a link that was cut. */
   openLink(from: string, to: string): void {
     this.cut.delete(linkOf(from, to));
   }
 
-  /** A link that takes so many microseconds more. */
+  /** Adds `micros` of delay to a link. */
   slowLink(from: string, to: string, micros: number): void {
     this.expectFaults(from, to);
     this.slow.set(linkOf(from, to), micros);
   }
 
-  /** All links work again. */
+  /** Restores all links. */
   mend(): void {
     this.cut.clear();
     this.slow.clear();
@@ -65,7 +71,7 @@ export class Network {
     return !this.cut.has(linkOf(from, to));
   }
 
-  /** Delivers once, several times or never. `once`: never several times, as on one connection. */
+  /** Delivers a message once, several times or never. With `once` it is never duplicated, as on a single connection. */
   transmit(from: string, to: string, deliver: () => void, once = false): void {
     if (!this.passes(from, to)) return;
     const { random, weather } = this;
@@ -97,7 +103,7 @@ function linkOf(from: string, to: string): string {
   return `${from}>${to}`;
 }
 
-/** Weather for a run's bad times: some runs are calm, some are wild. */
+/** Draws the network conditions for the fault phase, which are mild in some runs and severe in others. */
 export function drawWeather(random: SeededRandom): NetworkWeather {
   return {
     delay: [50, 200 + random.below(4 * MILLISECOND)],
@@ -108,7 +114,7 @@ export function drawWeather(random: SeededRandom): NetworkWeather {
   };
 }
 
-/** One line that says what a message is. */
+/** Describes a message in one line. */
 export function describeMessage(message: Message): string {
   const head = `${message.type} term ${message.term}`;
   switch (message.type) {

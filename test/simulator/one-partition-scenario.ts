@@ -22,14 +22,19 @@ const LIBRARY_CLIENTS = 2;
 const PRODUCERS = 2;
 const MEMBERS = 3;
 const FIRST_ACCOUNTS = 5;
-/** A client that does not know where the leader is asks nodes that cannot tell. */
+/**
+ * Several attempts are needed, because a client that does not know the leader may ask nodes that don't know it either.
+ */
 const MOST_TRIES = 20;
 const PROPOSAL_MILLIS = 500;
 const KINDS_CHANCE = 0.4;
 
-/** A run of a ledger with one partition, with producers and consumers of records beside the clients that move money. */
+/**
+ * A run with a single ledger partition, in which record producers and consumers work alongside the clients that move
+ * money.
+ */
 export class OnePartitionScenario extends Scenario {
-  /** In some runs there is a client that makes holds, groups and reversals, too. */
+  /** Some runs also have a client that makes holds, transactions and reversals. */
   private kinds: KindsClient | undefined;
 
   protected override work(stopped: () => boolean): readonly Promise<void>[] {
@@ -59,7 +64,7 @@ export class OnePartitionScenario extends Scenario {
     return Promise.resolve({ ...sim.history.check(reader), kinds, crossings: 0 });
   }
 
-  /** Programs that produce records they can tell apart, and the members of a consumer that share a stream. */
+  /** Starts producers of distinguishable records, and the members of a consumer that share a stream. */
   private useStreams(stopped: () => boolean): readonly Promise<void>[] {
     const { sim } = this;
     const { nodes, requests, trace, committed } = sim;
@@ -75,7 +80,10 @@ export class OnePartitionScenario extends Scenario {
     return [...producers, ...members];
   }
 
-  /** When the others have left or died, one member gets all partitions, each where the last one stopped. */
+  /**
+   * Checks that, after the other members have left or crashed, one member gets all partitions and resumes each at the
+   * right offset.
+   */
   private consumeAlone(): Promise<boolean> {
     const { nodes, requests, trace, committed } = this.sim;
     const world = { nodes: this.serving, requests, trace, positions: committed.positions };
@@ -92,12 +100,15 @@ export class OnePartitionScenario extends Scenario {
     if (client) await new RecordConsumer(world, name, sim.random(`library ${name}`), client).run(stopped);
   }
 
-  /** For the calm phases. Whom it asks may be a machine that stands by, several times in a row: that refuses nothing. */
+  /**
+   * Creates a client that never gives up, for the phases without faults. It may pick a spare machine several times in a
+   * row, which is not a refusal.
+   */
   private patientClient(name: string): SimClient {
     return new SimClient(this.world, name, this.sim.random(`client ${name}`), 0);
   }
 
-  /** A ledger, and some accounts to begin with. */
+  /** Creates a ledger and the initial accounts. */
   protected override async prepare(): Promise<void> {
     const { sim } = this;
     await this.finish('first ledger', SETUP_SECONDS, this.createLedger());
@@ -134,7 +145,7 @@ export class OnePartitionScenario extends Scenario {
     return false;
   }
 
-  /** The healed cluster takes a write, and shows it at every node. */
+  /** Checks that the healed cluster accepts a write and that every node reflects it. */
   private async serve(): Promise<void> {
     const client = this.patientClient('last');
     await this.finish('write', RECOVERY_SECONDS, client.transfer(1));
@@ -163,7 +174,7 @@ export class OnePartitionScenario extends Scenario {
     };
     await this.finish('write', RECOVERY_SECONDS, write());
     overslept.goOn();
-    // What it says is held against the history. It may also say nothing.
+    // Any response is checked against the history, but a response is not required.
     await this.finish(
       'read',
       RECOVERY_SECONDS,
@@ -194,10 +205,10 @@ export class OnePartitionScenario extends Scenario {
     await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
   }
 
-  /** A majority that hears each other keeps a leader and takes writes, whatever else is cut. */
+  /** Checks that a connected majority keeps its leader and accepts writes, whichever other links are cut. */
   private async bearHalfConnected(): Promise<void> {
     const { sim } = this;
-    // The last consumer still writes for a moment. A node that missed that could not win, whatever the others do.
+    // Let the last consumer finish writing. A node that missed those writes could never win an election.
     await this.pass(PEACE_SECONDS);
     await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
     sim.network.isHealed = false;

@@ -9,9 +9,9 @@ export function leaderThatRests(nodes: readonly SimNode[]): SimNode | undefined 
 }
 
 /**
- * A leader whose group rests is paused, and what the others say to it comes late, so they elect another one. When it goes on, it
- * believes for a while that it leads a group where nothing has happened. Only a majority can tell it otherwise, so it has to ask one
- * before it answers a read.
+ * The leader of a quiescent group is paused and messages to it are delayed, so the others elect a new leader. When it
+ * resumes, it believes for a while that it still leads an unchanged group. It must therefore confirm its leadership
+ * with a majority before it answers a read.
  */
 export class Overslept {
   constructor(

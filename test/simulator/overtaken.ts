@@ -11,16 +11,17 @@ const PATIENCE_MILLIS = 4_000;
 const RECORDS_AT_ONCE = 20;
 const MOST_BATCHES = 60;
 
-/** Who plays which part. */
+/** The role of each node in this scene. */
 interface Cast {
-  /** Leads, and is overtaken. */
+  /** The first leader, which is later replaced. */
   readonly first: SimNode;
   readonly others: readonly SimNode[];
 }
 
 /**
- * A leader sends and does not hear the answers. What it has proposed is committed by the next one, which then goes on so far that
- * it drops that part of its log: when the first one is back, it gets a snapshot that covers what its clients wait for.
+ * A leader can send but cannot receive. The next leader commits its proposals, and then advances so far that it
+ * discards that part of its log. When the first leader reconnects, it receives a snapshot that covers the writes its
+ * clients are waiting for.
  */
 export class Overtaken extends Scene {
   constructor(
@@ -68,7 +69,7 @@ export class Overtaken extends Scene {
     await this.resultOf(Promise.all(proposed));
   }
 
-  /** Writes, and takes snapshots, until the log of `second` begins behind `last`. */
+  /** Writes and takes snapshots until the log of `second` starts after index `last`. */
   private async dropLog(second: SimNode, others: readonly SimNode[], last: number): Promise<boolean> {
     for (let batches = 0; batches < MOST_BATCHES; batches += 1) {
       if ((second.running?.storage.log.firstIndex ?? 0) > last + 1) return true;

@@ -18,7 +18,10 @@ const CLIENTS = 5;
 const LIBRARY_ACCOUNTS = ['a1', 'a2', 'a3', 'a4', 'a5'];
 const FUNDS = 1_000n;
 const SETUP_ATTEMPTS = 20;
-/** Longer than the network delays a message. Until then, a request that was refused may still arrive again and be done. */
+/**
+ * Longer than the maximum network delay. Within this time, a duplicate of a rejected request may still arrive and be
+ * applied.
+ */
 const LATE_MESSAGE_SECONDS = 3.5;
 const RESTORES = 3;
 
@@ -65,7 +68,7 @@ export class PartitionedScenario extends Scenario {
     return [...clients, this.useLibrary('l1', stopped)];
   }
 
-  /** Every request gets a result in the end, and every transfer ends in all of its partitions. */
+  /** Checks that every request eventually gets a result, and that every transfer completes in all of its partitions. */
   protected override async recover(): Promise<void> {
     const { sim } = this;
     await this.pass(LATE_MESSAGE_SECONDS);

@@ -2,10 +2,10 @@ import type { Command } from '../../src/ledger/commands/command-codec';
 import type { LedgerReader } from '../../src/ledger/reader';
 import { violated } from './violation';
 
-/** What the log says of the positions of named consumers, decided apart from the program. */
+/** Derives the positions of named consumers from the log, independently of the server's code. */
 export class PositionHistory {
   private readonly partitions = new Map<string, { epoch: number; offset: number }>();
-  /** Which member was told each epoch of a partition. */
+  /** The member that was assigned each epoch of a partition. */
   private readonly owners = new Map<string, string>();
 
   committed(commands: readonly (Command | undefined)[], reader: LedgerReader): void {
@@ -41,7 +41,7 @@ export class PositionHistory {
     return known;
   }
 
-  /** A member was told that it has a partition: nobody else ever was, in that epoch. */
+  /** Records that a member was assigned a partition, and checks that no other member had it in the same epoch. */
   told(member: string, partition: number, epoch: number): void {
     const key = `${partition} in epoch ${epoch}`;
     const owner = this.owners.get(key) ?? member;

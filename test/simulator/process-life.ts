@@ -2,12 +2,12 @@ import type { Clock, EventLog, Scheduler } from '../../src/platform/environment'
 import type { Trace } from './trace';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
 
-/** 2025-10-09, so that wall clocks look like wall clocks. */
+/** 2025-10-09, so that simulated wall clocks show realistic times. */
 const EPOCH_MICROS = 1_760_000_000_000_000;
 
 /**
- * One life of a process, from its start to its end. All that can make it do something goes through here: once it is killed
- * nothing does, wherever it was waiting; while it is paused everything waits.
+ * The lifetime of one process. Every event that can run its code passes through this class, so nothing runs after the
+ * process is killed, and everything is deferred while it is paused.
  */
 export class ProcessLife {
   private alive = true;
@@ -18,11 +18,11 @@ export class ProcessLife {
     private readonly time: VirtualTime,
     private readonly trace: Trace,
     private readonly machine: {
-      /** How far the wall clock is ahead. */
+      /** Returns how far the wall clock is ahead. */
       readonly skewMicros: () => number;
-      /** Told what the program logs. */
+      /** Called with each message that the server logs. */
       readonly logged: (message: string) => void;
-      /** Told whenever the process does something. */
+      /** Called whenever the process runs any code. */
       readonly ran: () => void;
     },
   ) {}
@@ -35,7 +35,7 @@ export class ProcessLife {
     return this.held !== undefined;
   }
 
-  /** Its promises never settle again; nobody is left to see it. */
+  /** Kills the process. Its pending promises never settle. */
   kill(): void {
     this.alive = false;
     this.held = undefined;
@@ -45,14 +45,14 @@ export class ProcessLife {
     this.held ??= [];
   }
 
-  /** What came meanwhile is done now, one after the other, and time has passed at a stroke. */
+  /** Resumes the process. The deferred events run in order, and the process sees a jump in time. */
   resume(): void {
     const held = this.held ?? [];
     this.held = undefined;
     for (const task of held) this.time.after(0, () => this.run(task));
   }
 
-  /** Runs `task` in this process: now, when it goes on, or never. */
+  /** Runs `task` in this process: immediately, after the process resumes, or never if it has been killed. */
   run(task: () => void): void {
     if (!this.alive) return;
     if (this.held) {
@@ -76,7 +76,7 @@ export class ProcessLife {
     monotonicMillis: () => this.time.now / MILLISECOND,
   };
 
-  /** In milliseconds, as the program counts time. */
+  /** Timers in milliseconds, the unit that the server uses. */
   readonly timers = {
     now: (): number => this.time.now / MILLISECOND,
     after: (millis: number, task: () => void): (() => void) => this.after(millis * MILLISECOND, task),
@@ -91,7 +91,7 @@ export class ProcessLife {
       let isStopped = false;
       const next = (): void => {
         cancel = this.after(millis * MILLISECOND, () => {
-          // A paused process holds back a timer that has fired, which cancelling no longer reaches.
+          // A timer that fired while the process was paused is already queued, so cancelling cannot remove it.
           if (isStopped) return;
           next();
           task();

@@ -2,12 +2,12 @@ import { iterateChunks, RecordType } from '../../src/log/chunk';
 import { decodeProducedRecord } from '../../src/log/produced-record';
 import { violated } from './violation';
 
-/** What producers wrote, in the order of the log: each record once, and those of a producer without gaps. */
+/** The produced records in log order. Each record must appear once, and each producer's sequence must have no gaps. */
 export class ProducedHistory {
   /** By offset. */
   private readonly values = new Map<number, string>();
   private readonly offsets = new Map<string, number>();
-  /** Of each producer, in each epoch. */
+  /** The next sequence number of each producer in each epoch. */
   private readonly next = new Map<string, number>();
 
   get count(): number {
@@ -38,7 +38,7 @@ export class ProducedHistory {
     this.next.set(name, expected + 1);
   }
 
-  /** A producer was told where its records are. */
+  /** Checks the offset that a producer received for its records. */
   expectAt(name: string, offset: number, values: readonly string[]): void {
     for (const [i, value] of values.entries()) {
       const found = this.values.get(offset + i);

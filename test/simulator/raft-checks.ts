@@ -8,39 +8,42 @@ import type { GroupMember } from './group-member';
 import type { MembershipChecks } from './membership-checks';
 import { violated } from './violation';
 
-/** What one process has shown so far; none of it may go back while the process lives. */
+/** The values observed so far in one process. None of them may decrease during its lifetime. */
 interface Seen {
   readonly replica: object;
   term: number;
   commit: number;
   applied: number;
-  /** While it leads: its term and the end of its log. */
+  /** While the process is the leader: its term and its last log index. */
   leads: { readonly term: number; lastIndex: number } | undefined;
 }
 
-/** What a process has found on its disk. */
+/** The state that a process recovered from its disk. */
 export interface Opened {
-  /** Of its log. */
+  /** The end of its log. */
   readonly end: LogPosition;
   readonly hardState: HardState;
-  /** It may have acknowledged entries up to here that are gone. */
+  /** The process may have acknowledged entries up to this position that it no longer has. */
   readonly mayHaveLost: LogPosition | undefined;
 }
 
 const HASH_AT = 128;
 const HASH_END = 160;
-/** Of the committed entries, so many of the newest are looked for in the log of every new leader. */
+/** Number of most recent committed entries that are checked in the log of every new leader. */
 const COMPARED_ENTRIES = 64;
 
-/** The safety properties of Raft (figure 3 of the paper), seen from outside all nodes. */
+/** Checks the safety properties of Raft (figure 3 of the paper) across all nodes. */
 export class RaftChecks {
   private readonly leaders = new Map<number, NodeId>();
   private readonly votes = new Map<string, NodeId>();
-  /** Of each voter, the newest vote that has left it, in a request of its own or in an answer. */
+  /** For each voter, the latest vote that it has sent, either in its own vote request or in a response. */
   private readonly told = new Map<NodeId, HardState>();
   private readonly entries = new Map<string, string>();
   private readonly seen = new Map<GroupMember, Seen>();
-  /** Up to where a node has told a leader that its log is durable; less where its end was replaced since. */
+  /**
+   * The position up to which each node has told a leader that its log is durable. It is lowered if the tail of the log
+   * is replaced.
+   */
   private readonly acknowledged = new Map<NodeId, { readonly index: number; readonly term: number | undefined }>();
   private readonly commits = new CommitChecks();
   private readonly answers = new AnswerChecks();
@@ -52,33 +55,34 @@ export class RaftChecks {
     private readonly nameOf: (id: NodeId) => string,
   ) {}
 
-  /** Whatever leaves a node has to agree with all that ever left any node. */
+  /** Checks that an outgoing message is consistent with all messages that any node has sent before. */
   sent(message: Message, sender: GroupMember | undefined): void {
     this.answers.sent(message);
-    // It may end in the same moment, and what it says now is heard all the same.
+    // Record this now, because the message is delivered even if the sender crashes in the same step.
     if (message.type === 'appendResp' && sender) this.commits.acknowledging(sender);
     if (message.type === 'voteResp' && !message.reject) this.tells(message.from, message.term, message.to);
     if (message.type === 'vote') this.tells(message.from, message.term, message.from);
     if (message.type === 'append') for (const entry of message.entries) this.entrySeen(entry);
     if (message.type === 'appendResp' && !message.reject) {
       const { from, index, term } = message;
-      // Said late, by a slow disk, to a leader of an earlier term: what it is about may have been replaced since.
+      // A slow disk may delay a response to the leader of an earlier term, and the entries may have been replaced
+      // since.
       const isLate = term < (sender?.running?.replica.status().term ?? term);
       if (!isLate && index > this.acknowledgedBy(from)) this.acknowledged.set(from, { index, term: undefined });
     }
   }
 
   /**
-   * A process has opened what its disk holds: `end` of the log, term and vote. Whatever it was told to forget, not what it has
-   * acknowledged, nor how it has voted.
-   * @param hurt its disk was made to lose something: that is not its fault, but it has to know
+   * Checks the log end, term and vote that a process has recovered from its disk. It must not have lost anything that
+   * it acknowledged, or forgotten its vote.
+   * @param hurt true if data loss was injected into its disk; the loss is then excused, but the process must detect it
    */
   opened(node: GroupMember, { end, hardState: { term, vote }, mayHaveLost }: Opened, hurt: boolean): void {
     const acknowledged = this.acknowledgedBy(node.id);
     if (hurt) {
       this.acknowledged.delete(node.id);
-      // Nothing was acknowledged in a term above the one on the disk. A log that a peer has mended with a committed entry of a
-      // later one ends above all of it: what was lost had been replaced elsewhere.
+      // Nothing was acknowledged in a term later than the one on disk. So if a peer has repaired the log with a
+      // committed entry of a later term, the lost entries had already been replaced elsewhere.
       const isReplaced = end.term > term;
       if (end.index < acknowledged && !mayHaveLost && !isReplaced)
         violated(
@@ -89,7 +93,8 @@ export class RaftChecks {
       violated('durability', `${node.name} has acknowledged entry ${acknowledged}, and its log ends at ${end.index}`);
     }
     const told = this.told.get(node.id);
-    // Entries of a term can be durable before the term itself is: then no vote was given in it.
+    // Entries of a term can become durable before the term itself does. In that case the node has not voted in that
+    // term.
     const known = end.term > term ? { term: end.term, vote: '' } : { term, vote };
     if (!told || known.term > told.term || (known.term === told.term && known.vote === told.vote)) return;
     const { name } = node;
@@ -99,12 +104,12 @@ export class RaftChecks {
     );
   }
 
-  /** A node has closed the group because it is no member any more. It may remove its log now. */
+  /** Called when a node has closed the group because it is no longer a member. It may now delete its log. */
   closed({ id }: GroupMember): void {
     this.acknowledged.delete(id);
   }
 
-  /** Looks at a node after something happened in it. */
+  /** Checks a node after an event has occurred on it. */
   look(node: GroupMember, status: CoreStatus): void {
     const { running } = node;
     if (!running) return;
@@ -122,7 +127,7 @@ export class RaftChecks {
     if (term < seen.term) violated('monotonic term', `${node.name} went from term ${seen.term} to ${term}`);
     if (commit < seen.commit) violated('monotonic commit', `${node.name} went from ${seen.commit} to ${commit}`);
     if (applied < seen.applied) violated('monotonic apply', `${node.name} went from ${seen.applied} to ${applied}`);
-    // While a snapshot is installed, the applied state is ahead of what the core has been told.
+    // During a snapshot installation, the applied state is ahead of the Raft core's commit index.
     if (applied > commit && !status.installingSnapshot) {
       violated('applied is committed', `${node.name} has applied ${applied} and committed ${commit}`);
     }
@@ -138,7 +143,7 @@ export class RaftChecks {
     return this.acknowledged.get(id)?.index ?? 0;
   }
 
-  /** What a later leader has replaced need not be there any more, and what takes its place may not be durable yet. */
+  /** Forgets acknowledged entries that a later leader has replaced. Their replacements may not be durable yet. */
   private forgetReplaced(id: NodeId, log: SegmentedLog): void {
     const last = this.acknowledged.get(id);
     if (!last || last.index < log.firstIndex) return;
@@ -169,8 +174,9 @@ export class RaftChecks {
   }
 
   /**
-   * Leader completeness: what was committed in an earlier term is in the log of every later leader. (Not of the leader of a
-   * term between that of an entry and that in which it was committed: a paused candidate may come to know its victory late.)
+   * Leader completeness: an entry committed in an earlier term is in the log of every later leader. This does not apply
+   * to a leader whose term lies between the entry's term and the term in which it was committed, because a paused
+   * candidate may learn of its victory late.
    */
   private expectComplete(node: GroupMember, term: number): void {
     const log = node.running!.storage.log;
@@ -186,7 +192,7 @@ export class RaftChecks {
     }
   }
 
-  /** More than half of the voters, in a joint configuration of either half, have voted for it in this very term. */
+  /** Checks that a majority of voters (of each half, in a joint configuration) voted for the leader in this term. */
   private expectElected(node: GroupMember, term: number): void {
     const { voters, votersOutgoing }: Configuration = node.running!.replica.status().configuration;
     for (const half of [voters, votersOutgoing]) {
@@ -213,7 +219,7 @@ export class RaftChecks {
     this.votes.set(key, candidate);
   }
 
-  /** Log matching: an index and a term name one batch, and its hash names all before it. */
+  /** Log matching: an index and a term identify one batch, and its hash identifies all earlier batches. */
   private entrySeen(entry: Entry): void {
     const key = `${entry.index}.${entry.term}`;
     if (entry.config) this.membership.note(entry.index, entry.term, entry.config);

@@ -5,23 +5,26 @@ import type { Trace } from './trace';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
 
 const LONGEST_STREAM_MILLIS = 1_500;
-/** How far back a stream begins at most, in records: some are on every node, some are gone from all of them. */
+/**
+ * Maximum distances, in records, between a stream's start and the end of the log. Recent records are on every node, and
+ * the oldest are on none.
+ */
 const MOST_BACK = [1, 20, 100, 400] as const;
 
-/** A node that fails says INTERNAL; why it did is looked at there. */
+/** The errors that a consumer tolerates. A failing node returns INTERNAL, and the cause is checked on that node. */
 const GIVEN_UP: ReadonlySet<string> = new Set(['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'OUT_OF_RANGE', 'INTERNAL']);
 
 export interface ConsumerWorld {
   readonly time: VirtualTime;
   readonly trace: Trace;
   readonly records: RecordHistory;
-  /** Names of accounts that are open, the newest last. */
+  /** Names of the open accounts, newest last. */
   readonly accounts: readonly string[];
 }
 
 /**
- * A program that follows the log through the real client library: from some offset on for a while, all of it or the records of
- * one account. Often of an account that was just opened, which a node that is behind does not know yet.
+ * A consumer that follows the log for a while from some offset, through the real client library. It reads either all
+ * records or those of one account, often a newly opened account that a lagging node does not know yet.
  */
 export class RecordConsumer {
   constructor(

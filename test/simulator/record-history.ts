@@ -4,26 +4,26 @@ import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../src/ledger/commands/o
 import type { LedgerReader } from '../../src/ledger/reader';
 import { violated } from './violation';
 
-/** What one reader got of a range of the log. */
+/** The records that one reader received from a range of the log. */
 export interface ReadRange {
   readonly from: number;
-  /** Everything before this offset has been looked at. */
+  /** All records before this offset have been scanned. */
   readonly next: number;
   readonly offsets: readonly number[];
 }
 
-/** The records of the log as their consumers have to see them, whichever node they ask. */
+/** The records of the log as consumers must see them, on whichever node they read. */
 export class RecordHistory {
   /** The accounts that each record names or changes, by offset. */
   private readonly accounts: (readonly string[])[] = [];
-  /** What was read at an offset first. */
+  /** The value that was first read at each offset. */
   private readonly values: string[] = [];
 
   get nextOffset(): number {
     return this.accounts.length;
   }
 
-  /** A batch that takes offsets was committed; `reader` is of the state right after it. */
+  /** Records a committed batch that occupies offsets. `reader` reads the state immediately after it. */
   committed(
     baseOffset: number,
     commands: readonly (Command | undefined)[],
@@ -41,7 +41,7 @@ export class RecordHistory {
     }
   }
 
-  /** A consumer was given a record: it is committed, and the same for everybody. */
+  /** Checks that a record delivered to a consumer is committed and is identical for all consumers. */
   read(name: string, { offset, term, timestamp, type, value }: RecordView): void {
     if (offset >= this.nextOffset) {
       violated('records are committed', `${name} was given record ${offset}; ${this.nextOffset} are committed`);
@@ -51,7 +51,9 @@ export class RecordHistory {
     if (before !== text) violated('records never change', `record ${offset} was ${before}, and ${name} got ${text}`);
   }
 
-  /** Of a range a consumer gets every record, or with a filter every one that concerns the account. */
+  /**
+   * Checks that a consumer received every record in a range or, with a filter, every record that involves the account.
+   */
   expectAll(name: string, { from, next, offsets }: ReadRange, account: string | undefined): void {
     const expected: number[] = [];
     for (let offset = from; offset < next; offset += 1) {

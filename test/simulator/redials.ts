@@ -9,9 +9,9 @@ const FIRST_WAIT = 50 * MILLISECOND;
 const MOST_DIALS = 6;
 
 /**
- * What the others notice of a process that was killed while its machine runs on: their connections break, they dial again,
- * and are refused, over and over, until somebody listens there. A machine without power, or one that is cut off, refuses
- * nothing.
+ * Simulates what peers observe when a process is killed but its machine stays up: their connections break, and every
+ * reconnect is refused until a new process listens. A machine that has lost power or is cut off does not refuse
+ * connections.
  */
 export class Redials {
   constructor(

@@ -3,15 +3,15 @@ import type { SeededRandom } from '../support/seeded-random';
 import type { Running, SimNode } from './sim-node';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
 
-/** What a client knows after one attempt: the answer; that nothing happened; or nothing at all. */
+/** The result of one attempt: a response, a definite rejection, or an unknown outcome. */
 export type Attempt<T> =
   | { readonly kind: 'answer'; readonly value: T }
   | { readonly kind: 'refused'; readonly reason: string }
   | { readonly kind: 'unknown' };
 
-/** Between clients and nodes: requests and answers take time and get lost. */
+/** The network between clients and nodes, which delays and loses requests and responses. */
 export class Requests {
-  /** Chance that a request or an answer is lost. */
+  /** Probability that a request or a response is lost. */
   loss = 0;
 
   constructor(
@@ -31,7 +31,7 @@ export class Requests {
           return;
         }
         life.run(() => {
-          // A process that ended itself in this very step says nothing any more.
+          // A process that exited during this step sends no response.
           work(running).then(
             (value) => life.isAlive && back({ kind: 'answer', value }),
             (error: unknown) => {

@@ -15,8 +15,9 @@ import { MILLISECOND, SECOND, VirtualTime } from './virtual-time';
 const SETTLING_MICROS = 10 * SECOND;
 
 /**
- * A restore neither makes nor loses money. This ends the log of each partition at a random place, as on a node that lags, cuts
- * the logs as a backup does, and lets the drivers of a new cluster finish the transfers that were in flight.
+ * Checks that a restore neither creates nor loses money. It truncates each partition's log at a random point, as on a
+ * lagging node, cuts the logs as a backup does, and lets the drivers of a new cluster finish the transfers that were in
+ * flight.
  * @param logs all committed batches of each partition
  */
 export async function expectRestorable(logs: readonly (readonly Buffer[])[], random: SeededRandom): Promise<void> {
@@ -51,7 +52,10 @@ function logOf(batches: readonly Buffer[]): PartitionLog {
   return { lastIndex: batches.length, nextOffset: last ? last.baseOffset + last.count : 0, following };
 }
 
-/** The state of a partition after a restore. It commits at once, since only the rules and the drivers matter here. */
+/**
+ * The state of a partition after a restore. It commits immediately, because only the rules and the drivers are tested
+ * here.
+ */
 class RestoredPartition implements CrossingPartition {
   readonly state = new LedgerState();
   private index: number;

@@ -9,7 +9,7 @@ import { violated } from './violation';
 
 const ALL = 1_000_000;
 
-/** The balances that the projection works out from the log of a partition are those of its state. */
+/** Checks that the balances that the projection derives from a partition's log match the partition's state. */
 export function expectProjectedBalances(
   partition: number,
   entries: readonly CommittedEntry[],
@@ -18,7 +18,7 @@ export function expectProjectedBalances(
   const accounts = new KnownAccounts();
   const known = { ledgers: new KnownLedgers(), accounts, crossings: new KnownCrossings() };
   const fold = new TransactionFold({ index: 0, offset: -1, hash: NO_HASH }, partition, known);
-  // Only records have outcomes that are stored beside the log.
+  // Only batches with records have outcomes stored next to the log.
   for (const { batch, outcomes, offset } of entries) fold.add(batch, offset === undefined ? Buffer.alloc(0) : outcomes);
   fold.end();
   for (const { name, handle, closed } of state.accountsFrom(1, ALL)) {

@@ -10,11 +10,17 @@ import type { Simulation } from './simulation';
 import { violated } from './violation';
 
 export const SETUP_SECONDS = 20;
-/** An election takes some tenths of a second; a snapshot and a long log have to travel as well. */
+/**
+ * Time allowed for recovery. An election takes a fraction of a second, but a snapshot and a long log may also have to
+ * be transferred.
+ */
 export const RECOVERY_SECONDS = 60;
 export const PEACE_SECONDS = 2;
 
-/** The course of a run: a calm start, a phase with faults in which nothing may go wrong, a healed one in which all must go right. */
+/**
+ * The phases of a run: setup without faults, a fault phase that checks safety, and a healed phase that also checks
+ * liveness.
+ */
 export abstract class Scenario {
   protected readonly world: ClientWorld;
 
@@ -49,10 +55,10 @@ export abstract class Scenario {
   /** Starts the clients that work while there are faults. */
   protected abstract work(stopped: () => boolean): readonly Promise<void>[];
 
-  /** What the healed cluster has to do. */
+  /** Checks that the healed cluster makes progress. */
   protected abstract recover(): Promise<void>;
 
-  /** Compares what the clients were told with the final state. */
+  /** Compares the responses that clients received with the final state. */
   protected abstract check(): Promise<RunReport>;
 
   protected async useLibrary(name: string, stopped: () => boolean): Promise<void> {
@@ -60,7 +66,7 @@ export abstract class Scenario {
     if (client) await new LibraryClient(this.world, name, this.sim.random(`library ${name}`), client).run(stopped);
   }
 
-  /** A program that cannot connect tries again, as one that its supervisor starts again. */
+  /** Connects a client, and retries after a failure as if a supervisor had restarted the program. */
   protected async connect(name: string, stopped: () => boolean, timeoutMs?: number): Promise<LedgerClient | undefined> {
     const connections = this.sim.connections(name);
     while (!stopped()) {
@@ -82,9 +88,12 @@ export abstract class Scenario {
     await this.sim.until('event', seconds + 1, () => this.sim.time.now >= end);
   }
 
-  /** With nothing broken there is no reason to elect: not for a node that was removed and does not know it, either. */
+  /**
+   * Checks that no election happens while there are no faults, not even because of a removed node that is unaware of
+   * its removal.
+   */
   private async expectPeace(): Promise<void> {
-    // The other groups hand their leadership to the members that should have it, which may take until now.
+    // Check only group 0, because the other groups may still be transferring leadership to their preferred members.
     const { raft } = this.sim.groups[0]!;
     const before = raft.elections;
     await this.pass(PEACE_SECONDS);
@@ -95,12 +104,18 @@ export abstract class Scenario {
     return this.sim.nodes.filter(({ duty }) => duty === 'serving');
   }
 
-  /** The node whose state is compared with the history. A disk that was hurt may hold a row that cannot be read any more. */
+  /**
+   * The node whose state is compared with the history. A node with a corrupted disk is unsuitable, because it may have
+   * unreadable rows.
+   */
   protected get judge(): SimNode {
     return this.serving.find((node) => !this.sim.damage.wasHurt(node)) ?? this.serving[0]!;
   }
 
-  /** Each group has one leader and the members that it should have, and these have applied its whole log, with the same state. */
+  /**
+   * Returns true if each group has one leader and the expected members, and all members have applied the whole log and
+   * have the same state.
+   */
   protected agree(): boolean {
     const { nodes, groups } = this.sim;
     if (nodes.some(({ duty }) => duty === 'leaving')) return false;
@@ -155,7 +170,7 @@ export abstract class Scenario {
   }
 }
 
-/** Exactly the machines that serve are members, and as many of them vote as may. */
+/** Returns true if the members are exactly the serving machines, and the maximum allowed number of them are voters. */
 function isComplete({ voters, votersOutgoing, servers }: Configuration, serving: readonly SimNode[]): boolean {
   const named = servers.map(({ name, id }) => `${name} ${id}`).sort();
   const wanted = serving.map(({ name, id }) => `${name} ${id}`).sort();

@@ -5,16 +5,17 @@ import { MILLISECOND } from './virtual-time';
 const STEP_MILLIS = 900;
 const POLL_MICROS = 100;
 
-/** Thrown into a scene that goes no further: a step took too long, or the faults have been healed. */
+/** Thrown to abort a scene, because a step timed out or the faults have been healed. */
 class SceneOver extends Error {
   override readonly name = 'SceneOver';
 }
 
 /**
- * A sequence of faults that chance alone hardly ever brings about. Each step waits until the cluster has reacted to the one before.
+ * A scripted sequence of faults that random injection would almost never produce. Each step waits until the cluster has
+ * reacted to the previous one.
  *
- * A scene waits only through `until`, `pause` and `resultOf`. All three end it once the faults are healed, so that nothing it
- * had planned breaks a cluster that is supposed to recover.
+ * A scene may wait only through `until`, `pause` and `resultOf`. All three abort it once the faults are healed, so that
+ * its remaining steps cannot break a cluster that is supposed to recover.
  */
 export abstract class Scene extends Aim {
   private running = false;
@@ -24,7 +25,7 @@ export abstract class Scene extends Aim {
     return this.running;
   }
 
-  /** Does nothing where the cluster is not in a state to begin with. */
+  /** Starts the scene, or does nothing if the cluster is not in a suitable state. */
   start(): void {
     if (this.running) return;
     const play = this.prepare();
@@ -36,26 +37,29 @@ export abstract class Scene extends Aim {
       })
       .finally(() => {
         this.restore();
-        // Healing has mended the links already; those that are cut by now were cut by somebody else.
+        // If the faults were healed, the links are already restored, and any that are cut now belong to a later phase.
         if (this.running) this.targets.network.mend();
         this.running = false;
       });
   }
 
-  /** Ends the scene at the step that it waits for now. */
+  /** Aborts the scene at the step that it is waiting in. */
   end(): void {
     this.running = false;
   }
 
-  /** Chooses the nodes for each part. @returns the scene, or undefined where the cluster is not ready for it */
+  /**
+   * Assigns nodes to the scene's roles.
+   * @returns the scene's script, or undefined if the cluster is not ready for it
+   */
   protected abstract prepare(): (() => Promise<void>) | undefined;
 
-  /** Undoes what the scene has changed besides links. */
+  /** Undoes the scene's changes other than those to links. */
   protected restore(): void {
     // Most scenes change nothing else.
   }
 
-  /** The only leader and all its voters, where every one of them is up. */
+  /** Returns the leader and its voters, provided that there is exactly one leader and all voters are up. */
   protected wholeCluster(): { readonly leader: SimNode; readonly voters: readonly SimNode[] } | undefined {
     const [leader, ...more] = this.leaders();
     if (!leader || more.length > 0) return undefined;
@@ -69,7 +73,7 @@ export abstract class Scene extends Aim {
     return running?.replica.status().role === 'leader';
   }
 
-  /** Nodes hear those of their own group, and nobody else. */
+  /** Partitions the network, so that each node can reach only the nodes in its own list. */
   protected split(groups: readonly (readonly SimNode[])[]): void {
     const { network } = this.targets;
     network.mend();
@@ -80,7 +84,7 @@ export abstract class Scene extends Aim {
     }
   }
 
-  /** Waits for `condition`; a scene in which it does not come true in time is over. */
+  /** Waits for `condition`, and aborts the scene if it does not become true in time. */
   protected async until(condition: () => boolean): Promise<void> {
     const deadline = this.targets.time.now + STEP_MILLIS * MILLISECOND;
     this.expectRunning();

@@ -1,7 +1,7 @@
 import { nodesOf, partitionsOf, type Choice } from './choice';
 import { Simulation, SimulationFailure, type SimulationReport } from './simulation';
 
-/** What a clean run did, as it travels between processes. */
+/** The report of a successful run, in a form that can be sent between processes. */
 export interface SeedReport extends Omit<SimulationReport, 'faults'> {
   readonly nodes: number;
   readonly partitions: number;
@@ -9,11 +9,11 @@ export interface SeedReport extends Omit<SimulationReport, 'faults'> {
 }
 
 export interface SeedFailure {
-  /** `Name: sentence` of what was found. */
+  /** The failure, in the form `Name: message`. */
   readonly message: string;
   readonly stack: string;
   readonly lastLines: readonly string[];
-  /** Simulated, until it was found. */
+  /** Simulated time until the failure. */
   readonly seconds: number;
 }
 
@@ -23,7 +23,7 @@ export type SeedResult =
 
 export type SeedChoice = Pick<Choice, 'nodes' | 'partitions' | 'seconds' | 'without'>;
 
-/** Runs one seed from its beginning to its end. */
+/** Runs one seed to completion. */
 export async function runSeed(
   seed: number,
   choice: SeedChoice,

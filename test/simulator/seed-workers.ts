@@ -2,15 +2,15 @@ import { fork, type ChildProcess } from 'node:child_process';
 import type { Choice } from './choice';
 import { runSeed, type SeedChoice, type SeedResult } from './seed-run';
 
-/** What a worker is asked for. */
+/** A request to a worker process. */
 export interface SeedRequest {
   readonly seed: number;
   readonly choice: SeedChoice;
 }
 
 /**
- * Runs the seeds of a choice in processes of their own, and gives what came of each in the order of the seeds: how many
- * processes there are, and which is faster, shows nowhere.
+ * Runs the selected seeds in worker processes and yields the results in seed order, so that the output does not depend
+ * on the number or speed of the workers.
  */
 export async function* inWorkers(choice: Choice, script: string): AsyncGenerator<SeedResult> {
   const { seed: first, seeds, jobs, nodes, partitions, seconds, without, mutate } = choice;
@@ -55,7 +55,7 @@ export async function* inWorkers(choice: Choice, script: string): AsyncGenerator
   }
 }
 
-/** The other side: answers what it is asked for, until its parent is gone. */
+/** The worker's side: serves requests until the parent process exits. */
 export function serveSeeds(): Promise<number> {
   return new Promise((resolve, reject) => {
     process.on('disconnect', () => resolve(0));

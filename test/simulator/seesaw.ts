@@ -5,18 +5,18 @@ import { SECOND } from './virtual-time';
 const STALLED_MICROS = 1.5 * SECOND;
 const USUAL_MICROS = 300;
 
-/** Who plays which part. */
+/** The role of each node in this scene. */
 interface Cast {
-  /** Leads first and third. */
+  /** The first and third leader. */
   readonly first: SimNode;
-  /** Gets what the leaders write, while its own disk has not written any of it yet. */
+  /** The follower that receives the leaders' entries while its disk has not finished writing any of them. */
   readonly torn: SimNode;
   readonly others: readonly SimNode[];
 }
 
 /**
- * Figure 3.7 of the dissertation, with a disk that is slow: two leaders by turns replace each other's uncommitted entries
- * in the log of one follower, so that the first entry comes back while the write of its first time is still under way.
+ * Figure 3.7 of the dissertation, with a slow disk. Two alternating leaders replace each other's uncommitted entries in
+ * one follower's log, so that the first entry is appended again while its original write is still in flight.
  */
 export class Seesaw extends Scene {
   private torn: SimNode | undefined;

@@ -5,7 +5,7 @@ import type { NodeSettings } from './sim-world';
 const TICK_MILLIS = 10;
 const KIB = 1024;
 
-/** Small bounds, so that a short run meets all of them: other ones in each run. */
+/** Draws different limits for each run, small enough that a short run reaches all of them. */
 export function drawSettings(random: SeededRandom): NodeSettings {
   const pick = <T>(values: readonly T[]): T => values[random.below(values.length)]!;
   return {
@@ -17,7 +17,8 @@ export function drawSettings(random: SeededRandom): NodeSettings {
       inflightMessages: pick([1, 4, 64]),
       inflightBytes: pick([KIB, 16 * KIB, 16 * KIB * KIB]),
       messageBytes: pick([512, 4 * KIB, 1024 * KIB]),
-      // Segments are of kilobytes here: what a node of a real size waits for shows.
+      // Segments are only kilobytes here, so scale this limit down too, to exercise the waiting that a full-size node
+      // does.
       catchUpBytes: 256 * KIB,
       uncommittedBytes: pick([KIB, 4 * KIB, 64 * KIB * KIB]),
     },

@@ -5,7 +5,7 @@ import { shrunk } from './shrink';
 
 const failure = { message: 'Violation: money: 3 cents are gone', stack: '', lastLines: [], seconds: 5 };
 
-/** A bug that shows from so many seconds on, where none of the needed kinds is left out. */
+/** A fake bug that appears in runs of at least `seconds`, provided that none of the `needed` fault kinds is skipped. */
 function bug(seconds: number, needed: readonly FaultKind[], message = failure.message) {
   return (seed: number, choice: SeedChoice): Promise<SeedResult> => {
     const shows = choice.seconds >= seconds && !needed.some((kind) => choice.without.includes(kind));

@@ -2,7 +2,7 @@ import type { Choice } from './choice';
 import { FAULT_KINDS } from './fault-plan';
 import { runSeed, type SeedFailure } from './seed-run';
 
-/** A smaller choice for the same seed, and what it finds. */
+/** Reduced options for the same seed, and the failure that they produce. */
 export interface Shrunk {
   readonly choice: Choice;
   readonly failure: SeedFailure;
@@ -10,8 +10,8 @@ export interface Shrunk {
 }
 
 /**
- * Looks for a shorter run with fewer kinds of faults in which the same property is violated. Each change makes another run
- * of the same seed, so not every path to the fault is left over; what is found fails, and is easier to read.
+ * Searches for a shorter run with fewer kinds of faults that violates the same property. Each change produces a
+ * different run of the same seed, so the result is not always minimal, but it does fail and is easier to read.
  */
 export async function shrunk(given: Choice, found: SeedFailure, run = runSeed): Promise<Shrunk> {
   let choice = given;
@@ -39,7 +39,7 @@ export async function shrunk(given: Choice, found: SeedFailure, run = runSeed): 
   return { choice, failure, runs };
 }
 
-/** `Violation: property` or the name of the error. */
+/** Returns `Violation: property`, or the name of the error. */
 function propertyOf({ message }: SeedFailure): string {
   const [name, property] = message.split(': ');
   return name === 'Violation' ? `${name}: ${property}` : name!;

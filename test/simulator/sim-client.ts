@@ -24,7 +24,7 @@ import { violated } from './violation';
 const LEDGER_RECORD = 1;
 const ATTEMPT_MILLIS = 1_500;
 const MOST_ATTEMPTS = 20;
-/** Of so many first transfers the rows have left memory once there are twice as many. */
+/** The rows of the first this many transfers have been evicted from memory once there are twice as many transfers. */
 const OLD_TRANSFERS = 150;
 const IMPATIENCE = 0.15;
 const NOTHING = Buffer.alloc(0);
@@ -36,12 +36,15 @@ export interface ClientWorld {
   readonly requests: Requests;
   readonly history: ClientHistory;
   readonly trace: Trace;
-  /** Names of accounts that are open, and their handles. */
+  /** The names of the open accounts, and their handles. */
   readonly accounts: string[];
   readonly handles: Map<string, number>;
 }
 
-/** A program that moves money: one request after the other, each at any node, the same id again where it has no answer. */
+/**
+ * A client that moves money. It sends one request at a time to any node, and retries with the same id if it gets no
+ * response.
+ */
 export class SimClient {
   private ids = 0;
   private token = '';
@@ -51,11 +54,13 @@ export class SimClient {
     private readonly world: ClientWorld,
     readonly name: string,
     private readonly random: SeededRandom,
-    /** How likely it is, after some attempts, that it gives up behind the next; 0 where nothing is broken and it has no reason. */
+    /**
+     * Probability of giving up after each further attempt, once several have failed. It is 0 in phases without faults.
+     */
     private readonly impatience = IMPATIENCE,
   ) {}
 
-  /** Works until told to stop; what it has begun then, it brings to an end. */
+  /** Runs until `stopped` returns true, and finishes the operation in progress. */
   async run(stopped: () => boolean): Promise<void> {
     while (!stopped()) {
       await this.world.requests.time.sleep(this.random.below(60 * MILLISECOND));
@@ -71,7 +76,10 @@ export class SimClient {
     }
   }
 
-  /** Moves money between random accounts, several times in one batch; resolves when the batch is answered or given up. */
+  /**
+   * Sends one batch of transfers between random accounts. Resolves when the batch gets a response or the client gives
+   * up.
+   */
   async transfer(count: number): Promise<boolean> {
     const hasUuids = this.random.chance(0.4);
     const operations = Array.from({ length: count }, () => this.drawTransfer(hasUuids));
@@ -79,8 +87,8 @@ export class SimClient {
   }
 
   /**
-   * Minor units.
-   * @param shared whether any client may move its money; else its history is somebody else's
+   * Opens an account with limits in minor units.
+   * @param shared true if any client may use the account; otherwise a different history tracks it
    */
   async openAccount(name: string, min: bigint | undefined, max: bigint | undefined, shared = true): Promise<boolean> {
     const limit = (value: bigint | undefined) =>
@@ -109,14 +117,14 @@ export class SimClient {
     return true;
   }
 
-  /** Pays an account out of the bank by a packed row, which names its parties by their handles alone. */
+  /** Pays an account from the bank with a packed row, which identifies the accounts only by handle. */
   async payByHandle(account: string): Promise<boolean> {
     this.ids += 1;
     const operation = this.world.history.call(uuidOf(`${this.name}-${this.ids}`), BANK, account, 1n);
     return this.submit([operation], true);
   }
 
-  /** A linearizable read of one balance at a node that may be the leader. */
+  /** Makes a linearizable read of one balance, by default on a node that is likely to be the leader. */
   async readBalance(node = this.likelyNode()): Promise<boolean> {
     const { history, requests, accounts } = this.world;
     const account = accounts[this.random.below(accounts.length)]!;
@@ -133,7 +141,9 @@ export class SimClient {
     return true;
   }
 
-  /** A read that is asked for while another one is under way at the same node must not share what that one is told. */
+  /**
+   * Checks that a read that starts while another is in flight on the same node does not reuse that read's older state.
+   */
   private async readAroundWrite(): Promise<void> {
     const node = this.random.chance(0.5) ? this.likelyNode() : this.anyNode();
     const first = this.readBalance(node);
@@ -173,8 +183,8 @@ export class SimClient {
   }
 
   /**
-   * Asks again for what was acknowledged long ago, as a client that crashed: the first answer has to come. Now and then with a
-   * single bit of the user data changed, which makes it another transfer under a known id.
+   * Resends a transfer that was acknowledged long ago, as a client would after a crash, and expects the original
+   * result. Sometimes it flips one bit of the user data, which makes it a different transfer with a known id.
    */
   private async repeat(): Promise<void> {
     const { transfers } = this.world.history;
@@ -193,12 +203,12 @@ export class SimClient {
     violated('idempotency', `${old.id} was ${resultName(old.outcome.result)}, and ${what} is ${resultName(result)}`);
   }
 
-  /** Whether something was acknowledged so long ago that its row may have left memory. */
+  /** True if some transfer was acknowledged so long ago that its row may have been evicted from memory. */
   get hasOldTransfer(): boolean {
     return this.oldTransfer() !== undefined;
   }
 
-  /** As `propose`, of a transfer that was acknowledged long ago: to know it again, nodes have to read their disks. */
+  /** Like `propose`, but resends an old transfer, so that nodes must read from disk to detect the duplicate. */
   async proposeAgain(node: SimNode, timeoutMs: number): Promise<boolean> {
     const chunk = encodeValues(LEDGER_RECORD, [encodeCommand(command(this.oldTransfer()!))]);
     const attempt = await this.world.requests.attempt(node, timeoutMs + 50, ({ replica }) =>
@@ -217,8 +227,9 @@ export class SimClient {
   }
 
   /**
-   * Some transfers in one batch, proposed by this node if it leads, with nobody on the way who would ask again: what it says
-   * of them is what its replica says. @returns whether it was answered
+   * Proposes one batch of transfers directly to this node's replica if it is the leader. No layer in between retries,
+   * so the result is exactly what the replica reports.
+   * @returns true if there was a response
    */
   async propose(node: SimNode, count: number, timeoutMs: number): Promise<boolean> {
     const operations = Array.from({ length: count }, () => this.drawTransfer());
@@ -242,7 +253,7 @@ export class SimClient {
     return true;
   }
 
-  /** Tries one node after the other, with the same bytes, until there is an answer. */
+  /** Sends the same bytes to one node after another until there is a response. */
   async write(commands: readonly Command[], inDoubt: () => void, packed = false): Promise<Committed | undefined> {
     const { requests, trace, history, clusterId } = this.world;
     const chunk = this.encode(commands, packed);
@@ -266,7 +277,7 @@ export class SimClient {
     return undefined;
   }
 
-  /** @param packed whether they go as packed rows, where all of them fit */
+  /** @param packed true to encode the commands as packed rows, if all of them fit that format */
   private encode(commands: readonly Command[], packed: boolean): Buffer {
     const rows = commands.map((one) => packedRow(one, this.world.handles));
     const allFit = rows.every((row) => row !== undefined);
@@ -274,7 +285,7 @@ export class SimClient {
     return encodeValues(LEDGER_RECORD, commands.map(encodeCommand));
   }
 
-  /** Read your writes: with the token of a write, any node shows it. */
+  /** Checks read-your-writes: given the consistency token of a write, any node must reflect that write. */
   private async readOwnWrite(): Promise<void> {
     const { written, token } = this;
     if (!written) return;
@@ -286,7 +297,10 @@ export class SimClient {
     });
   }
 
-  /** A bound counts from the call: whoever had to ask the leader first is as new as the call. */
+  /**
+   * Staleness is measured from the time of the call, so a node that had to ask the leader first is at least that
+   * recent.
+   */
   private async readStale(maxStalenessMs: number, node = this.anyNode()): Promise<void> {
     const { requests, history } = this.world;
     const floor = history.floorAt(requests.time.now - maxStalenessMs * MILLISECOND - 1);
@@ -312,7 +326,9 @@ export class SimClient {
     return this.pick(this.world.nodes)!;
   }
 
-  /** Often a node that takes itself for the leader, so that one that was cut off is asked for what it must not do. */
+  /**
+   * Often picks a node that believes it is the leader, so that deposed leaders get requests that they must not serve.
+   */
   private likelyNode(): SimNode {
     const leaders = this.world.nodes.filter(({ running }) => running?.replica.isLeader);
     return (this.random.chance(0.6) ? this.pick(leaders) : undefined) ?? this.anyNode();

@@ -19,16 +19,16 @@ export interface Served {
 export interface ConnectionWorld {
   readonly time: VirtualTime;
   readonly random: SeededRandom;
-  /** Chance that a connection breaks at something that is sent. */
+  /** Returns the probability that the connection breaks when a message is sent. */
   readonly loss: () => number;
   readonly servedAt: (address: string) => Served | undefined;
 }
 
 const WATCH_MICROS = 50 * MILLISECOND;
 
-/** In the place of the gRPC channel: bytes arrive in their order or not at all, and a process that ends breaks what it had. */
+/** Replaces the gRPC channel. Bytes arrive in order or not at all, and connections break when their process ends. */
 export class SimConnection implements ServerConnection {
-  /** The one that answers at an address is always of the same cluster. */
+  /** In a simulation, the server at an address always belongs to the same cluster, so no handshake is needed. */
   readonly isReady = true;
   private closed = false;
 
@@ -102,7 +102,7 @@ export class SimConnection implements ServerConnection {
   }
 }
 
-/** The client's side of a stream of answers to one request. */
+/** The client's side of a server stream. */
 class SimAnswers<Request, Response> extends Readable {
   private readonly wire: Wire;
   private server: SimServerStream | undefined;
@@ -126,7 +126,7 @@ class SimAnswers<Request, Response> extends Readable {
   }
 
   override _read(): void {
-    // Answers are pushed when they arrive.
+    // Responses are pushed when they arrive.
   }
 
   cancel(): void {
@@ -181,11 +181,11 @@ class SimClientStream extends EventEmitter implements BytesDuplex {
 
 interface WireEvents {
   answered(answer: Answer): void;
-  /** Nothing comes any more. */
+  /** Called when the call fails. No more messages follow. */
   broken(code: number, details: string): void;
 }
 
-/** One call's way to a process and back, in order. */
+/** Carries the messages of one call to a process and back, in order. */
 class Wire {
   private served: Served | undefined;
   private isOpen = true;
@@ -207,7 +207,7 @@ class Wire {
       const { life, door } = this.served;
       life.run(() =>
         work(door, (answer) => {
-          // A process that ended itself in this very step says nothing any more.
+          // A process that exited during this step sends no response.
           if (life.isAlive) this.travel('back', () => this.arrived(answer));
         }),
       );
@@ -244,7 +244,7 @@ class Wire {
     this.events.broken(status.UNAVAILABLE, details);
   }
 
-  /** The system closes the connections of a process that is gone. */
+  /** Breaks the call when the process ends, as the operating system would by closing its connections. */
   private watch({ life }: Served): void {
     if (!this.isOpen) return;
     if (life.isAlive) this.world.time.after(WATCH_MICROS, () => this.watch({ life } as Served));

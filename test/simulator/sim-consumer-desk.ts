@@ -6,7 +6,7 @@ import type { ProcessLife } from './process-life';
 import type { SimNode } from './sim-node';
 import type { SimTransport } from './sim-transport';
 
-/** The named consumers of a simulated process, put together as `src/node/consumers.ts` does it. */
+/** Creates the consumer coordinator of a simulated process, wired in the same way as in `src/node/consumers.ts`. */
 export function simConsumerDesk(
   { id: group, replica, machine: state }: GroupRuntime,
   machine: SimNode,
@@ -22,7 +22,8 @@ export function simConsumerDesk(
     now: timers.now,
     after: timers.after,
     signal: () => new ChangeSignal(timers.after),
-    // Leaders change more often than in real life, and nothing moves until a new one has heard everybody.
+    // A short timeout, because leaders change more often than in production and a new leader reassigns nothing until it
+    // has heard from all members.
     sessionMillis: 900,
     newName: () => machine.newId(),
   });

@@ -12,7 +12,7 @@ import { serverDefinition } from '../../src/proto/load';
 import { type Access, fullAccess } from '../../src/security/access';
 import { openAdmission } from '../../src/security/admission';
 
-/** What a node answers, as bytes: a message, or how a call ended. */
+/** A node's response: either an encoded message or the final status of the call. */
 export type Answer =
   | { readonly kind: 'leader'; readonly name: string }
   | { readonly kind: 'message'; readonly bytes: Buffer }
@@ -21,10 +21,13 @@ export type Answer =
 
 type Method = MethodDefinition<object, object>;
 
-/** All clients of a simulation are one caller. */
+/** All clients in a simulation share one caller identity. */
 const CALLER = 'simulated';
 
-/** The real services, reached without a socket: bytes in, bytes out, through the codecs of both sides. */
+/**
+ * Runs the real gRPC services without a socket. Requests and responses still pass through the codecs of both sides as
+ * bytes.
+ */
 export class SimDoor {
   private readonly methods = new Map<string, { readonly definition: Method; readonly handler: unknown }>();
 
@@ -49,7 +52,7 @@ export class SimDoor {
     (handler as (call: object, callback: typeof answered) => void)(call, answered);
   }
 
-  /** @returns the server's side of a stream in both directions */
+  /** @returns the server's side of a bidirectional stream */
   duplex(path: string, back: (answer: Answer) => void): SimServerStream {
     const { definition, handler } = this.methods.get(path)!;
     const stream = new SimServerStream(definition, back);
@@ -57,7 +60,7 @@ export class SimDoor {
     return stream;
   }
 
-  /** @returns the server's side of a stream of answers to one request */
+  /** @returns the server's side of a server stream */
   serverStream(path: string, request: Buffer, back: (answer: Answer) => void): SimServerStream {
     const { definition, handler } = this.methods.get(path)!;
     const stream = new SimServerStream(definition, back, definition.requestDeserialize(request));
@@ -73,7 +76,7 @@ export class SimDoor {
   }
 }
 
-/** As much of a ServerDuplexStream, or of a ServerWritableStream, as the services use. */
+/** Implements the parts of ServerDuplexStream and ServerWritableStream that the services use. */
 export class SimServerStream extends EventEmitter {
   readonly timeoutMs = Infinity;
   cancelled = false;
@@ -83,7 +86,7 @@ export class SimServerStream extends EventEmitter {
   constructor(
     private readonly definition: Method,
     private readonly back: (answer: Answer) => void,
-    /** Of a stream that has only one. */
+    /** The single request of a server stream. */
     readonly request?: object,
   ) {
     super();
@@ -94,13 +97,13 @@ export class SimServerStream extends EventEmitter {
     return CALLER;
   }
 
-  /** Bytes of the client have arrived. */
+  /** Delivers a message from the client. */
   arrive(bytes: Buffer): void {
     if (this.held) this.held.push(bytes);
     else this.emit('data', this.definition.requestDeserialize(bytes));
   }
 
-  /** The client has gone. */
+  /** Signals that the client has disconnected. */
   abandon(): void {
     this.cancelled = true;
     this.emit('cancelled');
@@ -131,7 +134,10 @@ export class SimServerStream extends EventEmitter {
   }
 }
 
-/** Deadlines count in virtual time: a timer of the door's own would be a real one, and keep a whole cluster in memory. */
+/**
+ * Measures deadlines in virtual time. The server's own timers would be real ones, and would keep a whole cluster in
+ * memory.
+ */
 class VirtualDoor extends Door {
   constructor(
     port: NodePort,
@@ -141,7 +147,7 @@ class VirtualDoor extends Door {
     super(port, DEFAULT_LIMITS, unforeseen, openAdmission({ clock: systemClock, log: { warn: () => undefined } }));
   }
 
-  /** There are no rights in a simulation. */
+  /** Simulations have no access control. */
   override accessOf(): Access {
     return fullAccess();
   }

@@ -13,7 +13,10 @@ interface Contact {
   readonly left: boolean;
 }
 
-/** Who is there, as one process has heard: late, only of those that it reaches, and wrongly where it was made to doubt. */
+/**
+ * One process's view of the live members. The view is delayed, covers only reachable peers, and can be made wrong by
+ * fault injection.
+ */
 export class SimGossip {
   private readonly contacts = new Map<SimNode, Contact>();
 

@@ -31,17 +31,17 @@ const MOST_WORK_MILLIS = 8_000;
 const CREATE = encodeCommand({ kind: 'create_stream', name: STREAM, partitions: PARTITIONS });
 const CREATION: SubmitRequest = { type: 1, kind: 'system', chunk: encodeValues(1, [CREATE]), count: 1, subject: '' };
 
-/** A membership, as long as the process lives that it is in. */
+/** A membership in the consumer, which lasts as long as the server process that holds it. */
 interface Joined {
   readonly life: ProcessLife;
   readonly membership: ConsumerMembership;
-  /** Each time it has another name. */
+  /** The member's name, which is different each time it joins. */
   readonly name: string;
 }
 
 /**
- * One of several programs that share the partitions of a stream. Their records are only counted: what counts is who has which
- * partition, and from where it goes on.
+ * One of several consumer members that share the partitions of a stream. Records are only counted, because the checks
+ * concern which member owns each partition and at which offset it resumes.
  */
 export class SimMember {
   private times = 0;
@@ -52,7 +52,7 @@ export class SimMember {
     private readonly random: SeededRandom,
   ) {}
 
-  /** Joins, works for a while and leaves, until told to stop. */
+  /** Repeatedly joins, works for a while and leaves, until `stopped` returns true. */
   async run(stopped: () => boolean): Promise<void> {
     const { time } = this.world.requests;
     while (!stopped()) {
@@ -61,12 +61,12 @@ export class SimMember {
       if (!joined) continue;
       const end = time.now + this.random.below(MOST_WORK_MILLIS) * MILLISECOND;
       await this.work(joined, () => stopped() || time.now > end);
-      // Its node notices that the connection is closed.
+      // The node notices that the connection has closed.
       joined.life.run(() => void joined.membership.leave());
     }
   }
 
-  /** Works until it has every partition. */
+  /** Works until this member owns every partition. */
   async haveAll(): Promise<boolean> {
     for (;;) {
       const joined = await this.join();
@@ -89,7 +89,7 @@ export class SimMember {
       }
       if (!storage.machine.reader.catalog.stream(STREAM)) await writes.submit(CREATION, JOIN_MILLIS);
       const membership = await consumers.join(CONSUMER, STREAM, JOIN_MILLIS);
-      // As for a call that was given up before it was answered.
+      // Leave again, as the server does when a call is cancelled before its response.
       if (isGivenUp) void membership.leave();
       joined = { life: node.life!, membership };
       return joined;
@@ -104,7 +104,7 @@ export class SimMember {
     return { ...attempt.value, name };
   }
 
-  /** Goes on until `done`, which is told how many partitions it has, or its node has ended. */
+  /** Works until `done`, called with the number of partitions owned, returns true, or until the node's process ends. */
   private async work({ life, membership, name }: Joined, done: (partitions: number) => boolean): Promise<void> {
     const { requests, positions, trace } = this.world;
     const { signal } = new AbortController();
@@ -121,7 +121,7 @@ export class SimMember {
           },
           () => (known = []),
         );
-        // What was done just before a partition was lost is often reported just after.
+        // Progress made just before a partition was revoked is often reported just after.
         for (const { partition, epoch } of lost) {
           membership.done(partition, (reached.get(`${partition} in epoch ${epoch}`) ?? 0) + MOST_RECORDS);
         }

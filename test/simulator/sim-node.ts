@@ -27,13 +27,16 @@ import type { SimDoor } from './sim-door';
 import { OLD_RULES } from './sim-rules';
 import { MILLISECOND } from './virtual-time';
 
-/** How repairs are counted, and the words by which the program logs them. A test holds that it still uses these words. */
+/**
+ * The counter for each kind of repair, and the text with which the server logs it. A test verifies that the server
+ * still uses this text.
+ */
 export const REPAIRS = [
   ['log repaired', 'was repaired'],
   ['log set aside', 'is set aside'],
   ['node starts over', 'starts over'],
 ] as const;
-/** Runs of old transfers, by which ids are looked up. */
+/** Matches the files of old transfers that are used for id lookups. */
 const ROWS_ON_DISK = /\/ids\//;
 const NAMES_A_FILE = /\/(node|db)(\/|:)/;
 
@@ -46,7 +49,7 @@ const DAMAGE = [
   StartupError,
 ] as const;
 
-/** What a running process holds. Its storage, replica and writes are those of group 0. */
+/** The objects of a running process. Its storage, replica and writes belong to group 0. */
 export interface Running extends OpenGroup {
   readonly first: GroupRuntime;
   /** Undefined if the ledger has one partition. */
@@ -58,51 +61,51 @@ export interface Running extends OpenGroup {
 }
 
 /**
- * What the operator has in mind for a machine. `spare`: stands by, empty. `serving`: is to be a member. `leaving`: is being
- * removed. `removed`: is no member any more, and runs on because nobody has stopped it.
+ * The operator's intended role for a machine. `spare`: empty and on standby. `serving`: should be a member. `leaving`:
+ * is being removed. `removed`: is no longer a member, but has not been stopped yet.
  */
 export type Duty = 'spare' | 'serving' | 'leaving' | 'removed';
 
-/** One machine: a disk, a clock, and at most one process of the real program, which can be killed at any moment. */
+/** One machine: a disk, a clock, and at most one process of the real server, which can be killed at any moment. */
 export class SimNode {
   disk = new FaultyFiles();
-  /** The id of its disk; empty while that holds nothing. */
+  /** The node id stored on the disk. Empty while the disk is blank. */
   id: NodeId = '';
-  /** What its process says it belongs to. */
+  /** The cluster id that the process reports. */
   clusterId = '';
   duty: Duty = 'spare';
-  /** What the program that is installed here knows. */
+  /** The rules versions that the installed server supports. */
   rules = OLD_RULES;
-  /** The program ended itself because it does not know the rules that hold. */
+  /** True if the server exited because it does not support the active rules version. */
   needsUpgrade = false;
-  /** Its gossip says that it is gone for good. */
+  /** True if the node announces through gossip that it has left permanently. */
   saysFarewell = false;
-  /** Of the address at which its peers find it. */
+  /** The port of the address at which peers reach the node. */
   port = 1;
-  /** Machines that its gossip wrongly holds for failed. */
+  /** Machines that this node's gossip wrongly considers failed. */
   readonly doubts = new Set<string>();
   /** Microseconds that this machine's wall clock is ahead. */
   skewMicros = 0;
-  /** Each operation on the disk takes up to so long, in microseconds. */
+  /** Maximum duration of a disk operation, in microseconds. */
   diskMicros = 300;
-  /** Each read of the rows of old transfers takes up to so much longer: applying waits for it, and nothing else does. */
+  /** Maximum extra delay when reading the rows of old transfers. It delays only the applying of entries. */
   lookUpMicros = 0;
-  /** The next sync fails, and with it everything that was not synced is gone. */
+  /** If true, the next sync fails and all unsynced data is lost. */
   failNextSync = false;
-  /** Asked before each operation on the disk; true: the machine has failed, and the operation never happens. */
+  /** Called before each disk operation. If it returns true, the machine has crashed and the operation never happens. */
   ambush: ((operation: FileOperation, path: string) => boolean) | undefined;
-  /** Nobody starts it before, unless everything is healed. */
+  /** The machine is not restarted before this time, unless all faults are healed. */
   awayUntil = 0;
-  /** The write to the log that was the last until now went astray: nothing on the disk shows that it was ever made. */
+  /** True if the most recent log write was misdirected, so that nothing on the disk shows that it happened. */
   lastWriteLost = false;
   life: ProcessLife | undefined;
   running: Running | undefined;
   transport: SimTransport | undefined;
-  /** Its part in each partition of the ledger. */
+  /** The machine's membership in each partition of the ledger. */
   readonly members: readonly GroupMember[];
   readonly random: SeededRandom;
   private bootedAt = 0;
-  /** Peers whose machines refused a connection, and to which there was none since. */
+  /** Peers whose machines refused a connection and have not accepted one since. */
   private readonly ended = new Set<NodeId>();
 
   constructor(
@@ -126,7 +129,7 @@ export class SimNode {
     return this.random.bytes(8).toString('hex');
   }
 
-  /** What its gossip says about it. */
+  /** Returns what the node announces about itself through gossip. */
   announcement(): { readonly tags: Tags; readonly incarnation: number } {
     const { id, name, rpcAddr, clusterId, bootedAt } = this;
     const role = clusterId === '' ? 'joining' : 'member';
@@ -142,13 +145,13 @@ export class SimNode {
     return { tags, incarnation: Math.floor(bootedAt / MILLISECOND) };
   }
 
-  /** Makes the data directory of a member of a new cluster, before any fault. */
+  /** Creates the data directory of a bootstrap member, before any faults are injected. */
   async format(configuration: Configuration): Promise<void> {
     this.duty = 'serving';
     await formatMember(this.world, this, configuration);
   }
 
-  /** Starts the process; it is up when `running` is set. */
+  /** Starts the process. It is up once `running` is set. */
   boot(): void {
     const { time, trace } = this.world;
     const life = new ProcessLife(this.name, time, trace, {
@@ -168,7 +171,7 @@ export class SimNode {
     });
   }
 
-  /** Ends the process. What it wrote stays in the system's memory, unsynced, for the next one to find. */
+  /** Kills the process. Its unsynced writes stay in the page cache, where the next process can read them. */
   kill(): void {
     if (this.life) this.world.processEnded(this);
     this.end();
@@ -180,20 +183,20 @@ export class SimNode {
     this.running = undefined;
     this.transport = undefined;
     for (const member of this.members) member.running = undefined;
-    // What this process still asks of the disk, in the very step in which it ends, is never done.
+    // Disk operations that the process requests during its final step never complete.
     this.disk.intercept = () => new Promise<never>(() => undefined);
     this.disk.astray = undefined;
     this.ambush = undefined;
     if (this.lastWriteLost) this.loseDisk();
   }
 
-  /** Ends the process and takes from the disk what was not synced, as far as `survival` says. */
+  /** Kills the process and discards unsynced data, except for the part that `survival` keeps. */
   losePower(survival: Survival): void {
     this.end();
     this.disk = this.disk.afterPowerLoss(survival);
   }
 
-  /** The machine of peer `gone` answers that nobody listens there. */
+  /** Called when the machine of peer `gone` refuses a connection. */
   refused(gone: NodeId): void {
     const { life } = this;
     this.ended.add(gone);
@@ -207,7 +210,7 @@ export class SimNode {
     return this.ended.has(peer);
   }
 
-  /** A connection to the peer stands, or does no longer. */
+  /** Called when the connection to a peer goes up or down. */
   linkChanged(peer: NodeId): void {
     const { life } = this;
     if (this.world.isLinked(this, peer)) this.ended.delete(peer);
@@ -217,7 +220,7 @@ export class SimNode {
     });
   }
 
-  /** Ends the process and puts an empty disk in the place of the one it had. */
+  /** Kills the process and replaces the disk with an empty one. */
   loseDisk(): void {
     this.lastWriteLost = false;
     this.kill();
@@ -239,13 +242,13 @@ export class SimNode {
     for (const [kind, words] of REPAIRS) {
       if (!message.includes(words)) continue;
       this.world.counts.add(kind);
-      // A crash leaves nothing that would have to be mended.
+      // A crash alone must never leave anything that needs repair.
       if (!this.world.isHurt(this))
         this.world.fail(new Violation('durability', `${this.name}, whose disk is whole, says: ${message}`));
     }
   }
 
-  /** One operation on the disk takes its time, and may fail. */
+  /** Simulates the delay and possible failure of one disk operation. */
   private async operation(
     life: ProcessLife,
     operation: FileOperation,
@@ -263,15 +266,18 @@ export class SimNode {
     throw new FileSystemError(operation, path, 'EIO');
   }
 
-  /** A call ended with an error that nobody expects: right where the disk failed or is damaged, and a bug anywhere else. */
+  /**
+   * Handles an unexpected error in a call. It is acceptable after a disk failure or corruption, and is a bug otherwise.
+   */
   unforeseen(error: unknown): void {
     this.world.trace.add(this.name, `answers with an internal error: ${String(error)}`);
     if (!isDiskFault(error) && !(this.world.isHurt(this) && isDamage(error))) this.world.fail(error);
   }
 
   /**
-   * The program could not open, create or place a group, and will try again. That helps after a failure of the disk. For damage
-   * or an outdated program, the operator has to do what a failed start would need.
+   * Called when the server could not open, create or place a group, and will retry. Retrying helps after a disk
+   * failure. After corruption or with an outdated version, the operator must take the same action as after a failed
+   * start.
    */
   groupFailed(life: ProcessLife, error: unknown): void {
     if (isDiskFault(error) || isDiskFullError(error)) return;
@@ -279,7 +285,9 @@ export class SimNode {
     this.fatal(life, error);
   }
 
-  /** The program ended itself: right where its disk failed, or is damaged, and a bug anywhere else. */
+  /**
+   * Handles a fatal exit of the server. It is acceptable after a disk failure or corruption, and is a bug otherwise.
+   */
   private fatal(life: ProcessLife, error: unknown): void {
     if (!life.isAlive || this.life !== life) return;
     this.world.trace.add(this.name, `ends itself: ${error instanceof Error ? error.message : String(error)}`);
@@ -294,15 +302,15 @@ export class SimNode {
   }
 
   /**
-   * Its supervisor starts it again, on a machine that runs on or on one that is switched off and on. In the first case it can
-   * read what the failed sync has forgotten, and another sync does not bring it to the disk.
+   * Restarts the process after a disk failure, with or without a reboot. Without one, the new process can still read
+   * the data that the failed sync dropped, and another sync does not make that data durable.
    */
   private endedByItsDisk(): void {
     if (this.random.chance(0.5)) this.losePower('nothing');
     else this.kill();
   }
 
-  /** A process that met damage is started again; where it does not even start, its operator puts in an empty disk. */
+  /** Restarts a process that detected corruption. If it cannot even start, the operator replaces the disk. */
   private endedByDamage(error: Error): void {
     if (!NAMES_A_FILE.test(error.message)) {
       this.world.fail(new Violation('damage is named', `${this.name} refuses, and names no file: ${error.message}`));
@@ -320,7 +328,7 @@ function isDiskFault(error: unknown): boolean {
   return isOrComesOf(error, (cause) => cause instanceof FileSystemError && cause.code === 'EIO');
 }
 
-/** A write into the log that does not fit is fatal, and so is a start that cannot make what it needs. */
+/** A full disk is fatal during a log write, and during startup if the required files cannot be created. */
 function isDiskFullError(error: unknown): boolean {
   return isOrComesOf(
     error,
@@ -331,17 +339,17 @@ function isDiskFullError(error: unknown): boolean {
   );
 }
 
-/** A program that is older than the rules that hold must stop, and not go by those that it knows. */
+/** A server that does not support the active rules version must stop rather than apply older rules. */
 function isAboutRules(error: unknown): boolean {
   return isOrComesOf(error, (cause) => cause instanceof RulesVersionError);
 }
 
-/** What the program says of a disk that does not hold what was written to it: with the file, for its operator. */
+/** Returns true for the errors with which the server reports corruption. They name the file for the operator. */
 function isDamage(error: unknown): error is Error {
   return isOrComesOf(error, (cause) => DAMAGE.some((kind) => cause instanceof kind));
 }
 
-/** Tells errors by their types and causes, never by their texts: those may be reworded at any time. */
+/** Classifies errors by their types and causes, never by their messages, which may be reworded at any time. */
 function isOrComesOf(error: unknown, test: (cause: Error) => boolean): boolean {
   return error instanceof Error && (test(error) || isOrComesOf(error.cause, test));
 }

@@ -31,13 +31,16 @@ import type { SimWorld } from './sim-world';
 import { MILLISECOND } from './virtual-time';
 
 const DATA_DIR = '/node';
-/** About as small as they can be, so that every simulated hour has some, of more sizes than one; no row stays in memory that is in one. */
+/**
+ * Nearly the smallest possible id runs, so that simulations create runs of several sizes. Rows are evicted from memory
+ * as soon as they are in a run.
+ */
 const SMALL_RUNS = { runRows: 128, keptRows: 0, runExtras: 3_000, keptExtras: 0 };
-/** Far less than the real 30 seconds, so that short runs cancel linked groups, too. */
+/** Much shorter than the real 30 seconds, so that short runs also cancel transactions. */
 const SILENCE_MS = 700;
 const EMPTY_READER = new LedgerState().reader;
 
-/** One process of the real program on a simulated machine, put together as `ledger-node.ts` does it. */
+/** One process of the real server on a simulated machine, wired in the same way as in `ledger-node.ts`. */
 export class SimProcess {
   readonly transport: SimTransport;
   private readonly gossip: SimGossip;
@@ -70,7 +73,7 @@ export class SimProcess {
     });
   }
 
-  /** Resolves when the node takes part; a node without a cluster waits for one to take it in. */
+  /** Resolves when the node is participating. A node without a cluster first waits to be admitted to one. */
   async start(): Promise<void> {
     const { machine, life, service, transport } = this;
     const data = await openData(machine.disk);
@@ -83,7 +86,7 @@ export class SimProcess {
     });
     const first = await GroupRuntime.open(optionsOf(FIRST_GROUP));
     this.first = first;
-    // With one partition, the other groups are those of streams, which are not simulated.
+    // With one partition, any other groups would belong to streams, which are not simulated.
     const others = ledgerGroups && this.otherGroups(first, data, optionsOf);
     this.others = others;
     others?.start();
@@ -156,7 +159,7 @@ export class SimProcess {
     };
   }
 
-  /** A replica with the small limits of this run, which reports what it does to the checks and to the trace. */
+  /** Creates a replica with this run's small limits, which reports its actions to the checks and the trace. */
   private observedReplica(options: ReplicaOptions, storage: GroupStorage): Replica {
     const { world } = this;
     const { listener, snapshots, limits } = options;
@@ -227,7 +230,9 @@ export class SimProcess {
     });
   }
 
-  /** For parts of the program that log an error and try again, which would hide the error from the simulation. */
+  /**
+   * Reports errors from components that only log them and retry, which would otherwise hide them from the simulation.
+   */
   private eventsReporting(report: (error: unknown) => void): EventLog {
     const { events } = this.life;
     return {
@@ -270,7 +275,7 @@ export class SimProcess {
   }
 }
 
-/** Makes the data directory of a member of a new cluster. */
+/** Creates the data directory of a bootstrap member. */
 export async function formatMember(world: SimWorld, machine: SimNode, configuration: Configuration): Promise<void> {
   const { clusterId, partitions } = world;
   const data = await openData(machine.disk);

@@ -17,18 +17,21 @@ export interface ProducerWorld {
 }
 
 const ATTEMPT_MILLIS = 1_000;
-/** As many calls as the program remembers of each producer. */
+/** Number of calls that the server remembers for each producer. */
 const REMEMBERED = 5;
 const MOST_RECORDS = 3;
-/** Nobody does anything wrong, so these are never to be told. */
+/** The simulated producers behave correctly, so they must never get these errors. */
 const WRONG = /^(PRODUCER|SEQUENCE|PARTLY)_/;
 
-/** A program that numbers its records, or gives each a key, and sends them until they are answered: often twice at once. */
+/**
+ * A producer that gives its records sequence numbers or idempotency keys, and resends them until it gets a response,
+ * often twice concurrently.
+ */
 export class SimProducer {
   private sequence = 0;
   private epoch = 1;
   private sent = 0;
-  /** The last calls that were answered, with their offsets. */
+  /** The most recent calls that got a response, with their offsets. */
   private answered: { readonly records: readonly ProducedRecord[]; readonly offset: number }[] = [];
 
   constructor(
@@ -38,7 +41,7 @@ export class SimProducer {
     private readonly random: SeededRandom,
   ) {}
 
-  /** Works until told to stop; what it has begun then, it brings to an end. */
+  /** Runs until `stopped` returns true, and finishes the operation in progress. */
   async run(stopped: () => boolean): Promise<void> {
     while (!stopped()) {
       await this.world.requests.time.sleep(this.random.below(100 * MILLISECOND));
@@ -49,7 +52,7 @@ export class SimProducer {
     }
   }
 
-  /** Takes its own id over, as a program that was started again. */
+  /** Takes over its own producer id with a new epoch, as a restarted program would. */
   private startAnew(): void {
     this.epoch += 1;
     this.sequence = 0;
@@ -60,7 +63,8 @@ export class SimProducer {
     const count = 1 + this.random.below(MOST_RECORDS);
     const records = Array.from({ length: count }, () => this.newRecord(isKeyed));
     const offset = await this.send(records);
-    // Records with keys are remembered however many come after them, but these are not counted.
+    // Records with idempotency keys don't count toward the server's limit of remembered calls, so they are not tracked
+    // here.
     if (!isKeyed) this.answered = [...this.answered, { records, offset }].slice(-REMEMBERED);
   }
 

@@ -5,8 +5,8 @@ import type { SimNode } from './sim-node';
 import type { SimWorld } from './sim-world';
 
 /**
- * Takes the place of PeerTransport in one process. The process cannot reach a peer whose address it does not know, and
- * another node may be at a known address by now.
+ * Replaces PeerTransport in one process. The process cannot reach a peer whose address it does not know, and a known
+ * address may now belong to a different node.
  */
 export class SimTransport {
   private readonly addresses = new Map<NodeId, string>();
@@ -44,7 +44,7 @@ export class SimTransport {
     this.world.closed(this.machine.members[group]!);
   }
 
-  /** Throws the CallError with which a node refuses a call that it has no handler for. */
+  /** Returns the handler of a method, or throws the CallError that a real node returns if it has none. */
   handlerOf(group: number, method: number): CallHandler {
     const handler = this.handlers.get(method) ?? this.groups.get(group)?.get(method);
     if (handler) return handler;

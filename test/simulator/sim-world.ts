@@ -12,7 +12,7 @@ import type { SimNode } from './sim-node';
 import type { Trace } from './trace';
 import type { VirtualTime } from './virtual-time';
 
-/** What a run draws once, for all its nodes. */
+/** Settings that are drawn once per run and shared by all nodes. */
 export interface NodeSettings {
   readonly timing: ReplicaTiming;
   readonly limits: ReplicaLimits;
@@ -29,35 +29,35 @@ export interface SimWorld {
   readonly trace: Trace;
   readonly calls: Calls;
   readonly network: Network;
-  /** Machines that stand by included. */
+  /** All machines, including spares. */
   readonly nodes: readonly SimNode[];
   readonly counts: FaultCounts;
   readonly settings: NodeSettings;
   readonly clusterId: string;
-  /** Of the ledger. Each one is a Raft group on all machines. */
+  /** Number of ledger partitions. Each is a Raft group on all machines. */
   readonly partitions: number;
   readonly lateSteps: LateSteps;
-  /** Nodes that did something in this step; they are checked at its end. */
+  /** Nodes that were active in this step. They are checked at the end of the step. */
   readonly touched: Set<SimNode>;
   nameOf(id: NodeId): string;
-  /** The machine has a disk with an identity. */
+  /** Called when the machine's disk has been given a node id. */
   named(node: SimNode): void;
-  /** To whoever is at `address`, if that is the one that the message is for. */
+  /** Sends a message to the node at `address`, provided that it is the intended recipient. */
   send(group: number, message: Message, address: string): void;
   /** Whether the node has a connection to this peer. */
   isLinked(node: SimNode, peer: NodeId): boolean;
-  /** A process has got a message. */
+  /** Called when a process has received a message. */
   received(member: GroupMember, message: Message): void;
-  /** The machine as a replica is to see it, so that every batch it applies is checked. */
+  /** Wraps the state machine for a replica, so that every applied batch is checked. */
   observed(member: GroupMember, machine: LedgerMachine): StateMachine;
-  /** A process has read its disk and is about to take part. */
+  /** Called when a process has recovered from its disk and is about to participate. */
   started(node: SimNode, member: GroupMember, storage: GroupStorage): void;
-  /** A process has closed a group of which it is no member any more. */
+  /** Called when a process has closed a group of which it is no longer a member. */
   closed(member: GroupMember): void;
-  /** A process was killed, and its machine runs on. */
+  /** Called when a process was killed but its machine stays up. */
   processEnded(node: SimNode): void;
-  /** Its disk was made to lose or change something, and it does not have everything again yet. */
+  /** Returns true if data on the node's disk was lost or corrupted, and the node has not fully recovered yet. */
   isHurt(node: SimNode): boolean;
-  /** Something happened that must not: the run ends. */
+  /** Ends the run because an invariant was violated. */
   fail(error: unknown): void;
 }

@@ -10,7 +10,7 @@ export interface CommandResult {
   readonly text: string;
 }
 
-/** Runs `./scripts/simulate` in a process of its own, where it is several times faster than in jest's sandbox. */
+/** Runs `./scripts/simulate` in a separate process, which is several times faster than running in jest's sandbox. */
 export async function simulate(...argv: readonly (string | number)[]): Promise<CommandResult> {
   const child = spawn(process.execPath, [SCRIPT, ...argv.map(String)], { stdio: ['ignore', 'pipe', 'pipe'] });
   const chunks: Buffer[] = [];
@@ -19,14 +19,14 @@ export async function simulate(...argv: readonly (string | number)[]): Promise<C
   return { status, text: Buffer.concat(chunks).toString('utf8') };
 }
 
-/** As `simulate`, but rejects with everything that was printed unless the command succeeds. */
+/** Like `simulate`, but rejects with the full output if the command fails. */
 export async function simulateCleanly(...argv: readonly (string | number)[]): Promise<string> {
   const { status, text } = await simulate(...argv);
   if (status !== 0) throw new Error(`./scripts/simulate ${argv.join(' ')} ended with status ${status}:\n${text}`);
   return text;
 }
 
-/** A total from the summary at the end of a run; 0 if it is not listed. */
+/** Returns a total from the summary at the end of a run, or 0 if it is not listed. */
 export function totalOf(text: string, what: string): number {
   return Number(new RegExp(`^  (\\d+) ${what}$`, 'm').exec(text)?.[1] ?? 0);
 }

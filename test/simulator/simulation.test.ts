@@ -38,7 +38,8 @@ describe('simulated clusters of 3 and 5 nodes, with 1 and 3 partitions', () => {
 describe('the command', () => {
   test('leaves out the kinds of faults that it is told to, and begins no seed after its time', async () => {
     const text = await simulateCleanly('--seeds', 9, '--minutes', 1e-9, '--seconds', 2, '--only', 'clock');
-    // A simulated cluster begins under the first rules, and its members know newer ones: that is no fault. Nor is rest.
+    // Activating newer rules is not a fault: a simulated cluster starts with the first version, and its members support
+    // later ones. Quiescence is not a fault either.
     const allowed = ['clock set', 'snapshot installed', 'rules switched on', 'member rests'];
     expect(faultsIn(text).filter((kind) => !allowed.includes(kind))).toEqual([]);
     expect(totalOf(text, 'seeds')).toBe(1);

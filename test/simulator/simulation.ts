@@ -34,13 +34,13 @@ import { violated } from './violation';
 export interface SimulationOptions {
   readonly seed: number;
   readonly nodes: number;
-  /** Of the ledger; 1 by default. */
+  /** Number of ledger partitions. Default: 1. */
   readonly partitions?: number;
   /** Length of the phase with faults, in simulated seconds. */
   readonly seconds: number;
-  /** Kinds of faults that are left out. */
+  /** Kinds of faults to skip. */
   readonly without?: readonly FaultKind[];
-  /** Gets every line of the trace. */
+  /** Called with every line of the trace. */
   readonly everyLine?: (line: string) => void;
 }
 
@@ -48,7 +48,7 @@ export interface SimulationReport {
   readonly seed: number;
   readonly hash: string;
   readonly events: number;
-  /** Simulated, to the end of the liveness phase. */
+  /** Simulated time until the end of the liveness phase. */
   readonly seconds: number;
   readonly faults: FaultCounts;
   readonly elections: number;
@@ -57,14 +57,14 @@ export interface SimulationReport {
   readonly history: RunReport;
 }
 
-/** A run that found something, with all that is needed to look at it. */
+/** The failure of a run, with everything needed to investigate it. */
 export class SimulationFailure extends Error {
   override readonly name = 'SimulationFailure';
 
   constructor(
     readonly seed: number,
     readonly lastLines: readonly string[],
-    /** Simulated, until then. */
+    /** Simulated time until the failure. */
     readonly seconds: number,
     cause: unknown,
   ) {
@@ -73,10 +73,10 @@ export class SimulationFailure extends Error {
 }
 
 const CLUSTER_ID = 'c0ffee00'.repeat(4);
-/** Machines that stand by, to join. */
+/** Number of standby machines that can join the cluster. */
 const SPARES = 2;
 
-/** A cluster of the real program on simulated machines, from one seed: the same seed, the same run. */
+/** A cluster of real servers on simulated machines. It is deterministic: the same seed always gives the same run. */
 export class Simulation implements SimWorld {
   readonly time = new VirtualTime();
   readonly trace: Trace;
@@ -84,7 +84,7 @@ export class Simulation implements SimWorld {
   readonly touched = new Set<SimNode>();
   readonly clusterId = CLUSTER_ID;
   readonly settings: NodeSettings;
-  /** Machines: those that the cluster begins with, and those that stand by. */
+  /** All machines: the initial members and the spares. */
   readonly nodes: readonly SimNode[];
   readonly network: Network;
   readonly calls: Calls;
@@ -93,7 +93,7 @@ export class Simulation implements SimWorld {
   private readonly links: Links;
   readonly partitions: number;
   readonly history: ClientHistory;
-  /** For each partition. */
+  /** The checks for each partition. */
   readonly groups: readonly GroupChecks[];
   /** Of group 0. */
   readonly committed: CommittedHistory;
@@ -150,7 +150,7 @@ export class Simulation implements SimWorld {
     }
   }
 
-  /** Lets events happen until `done`, or throws where that takes longer than `seconds`. */
+  /** Runs events until `done` returns true, and throws if that takes longer than `seconds`. */
   async until(what: string, seconds: number, done: () => boolean): Promise<void> {
     const deadline = this.time.now + seconds * 1_000_000;
     while (!done()) {
@@ -159,7 +159,9 @@ export class Simulation implements SimWorld {
     }
   }
 
-  /** Randomness of its own for each purpose, so that more of one changes nothing in the others. */
+  /**
+   * Returns a separate random generator for each purpose, so that extra draws for one purpose don't affect the others.
+   */
   random(purpose: string): SeededRandom {
     let state = this.options.seed >>> 0;
     for (const char of purpose) state = (Math.imul(state ^ char.charCodeAt(0), 0x01000193) + 0x9e3779b9) >>> 0;
@@ -170,7 +172,7 @@ export class Simulation implements SimWorld {
     return this.names.get(id) ?? (id === '' ? 'nobody' : id);
   }
 
-  /** Its first disk goes by its own name, later ones are numbered. */
+  /** A machine's first disk is named after the machine, and later disks are numbered. */
   named({ id, name }: SimNode): void {
     if (this.names.has(id)) return;
     const before = [...this.names.values()].filter((known) => known === name || known.startsWith(`${name}#`)).length;
@@ -185,7 +187,7 @@ export class Simulation implements SimWorld {
     return this.damage.isHurt(node);
   }
 
-  /** How a client reaches the nodes. */
+  /** Returns the means by which the named client connects to the nodes. */
   connections(name: string): ConnectionWorld {
     return {
       time: this.time,
@@ -209,10 +211,10 @@ export class Simulation implements SimWorld {
     this.network.transmit(this.machineOf(from), machineAt(address), () => {
       const node = this.nodes.find(({ rpcAddr }) => rpcAddr === address);
       if (node?.id !== to) return;
-      // It came over a connection that has ended with its process.
+      // Drop the message, because its connection closed when the sending process ended.
       if ('rest' in message && message.rest === true && sender?.life !== life) return;
       this.trace.add(names, text);
-      // Each delivery has bytes of its own, as from a socket.
+      // Each delivery gets its own copy of the bytes, as it would from a socket.
       const frame = { type: FrameType.message, group, body: Buffer.from(body) };
       node.receive(group, decodeMessage(frame, from, to));
     });
@@ -242,7 +244,7 @@ export class Simulation implements SimWorld {
   ): void {
     const { raft, committed, membership } = this.groups[member.group]!;
     const { index, configuration } = snapshotMeta;
-    // The first members of a group begin with a configuration that is in no log entry.
+    // The bootstrap members of a group start with a configuration that is not in any log entry.
     if (index === 0 && configuration.voters.length > 0) membership.note(0, 0, configuration);
     this.trace.add(
       member.name,
@@ -252,7 +254,7 @@ export class Simulation implements SimWorld {
     const end = { index: log.lastIndex, term: log.lastTerm };
     raft.opened(member, { end, hardState, mayHaveLost }, this.damage.isHurt(node));
     if (index > 0) committed.expectState(member.name, index, machine.hash());
-    // A crash alone must never look as if it could have taken something acknowledged.
+    // A crash alone must never make a node suspect that it lost acknowledged entries.
     if (mayHaveLost && !this.damage.isHurt(node))
       violated('durability', `${member.name} believes that it lost entry ${mayHaveLost.index}`);
   }
@@ -302,7 +304,7 @@ export class Simulation implements SimWorld {
     return { life, name, id, handlerOf: (group, method) => transport!.handlerOf(group, method) };
   }
 
-  /** Gives the first machines their data directories, and starts them. */
+  /** Creates the data directories of the initial machines and starts them. */
   async format(): Promise<void> {
     const first = this.nodes.slice(0, this.options.nodes);
     for (const node of first) {

@@ -5,7 +5,7 @@ import type { SimClient } from './sim-client';
 import type { SimNode } from './sim-node';
 import { MILLISECOND, SECOND } from './virtual-time';
 
-/** Of 5: the next leader needs a majority without the first leader and the follower that looks ids up. */
+/** Five voters are needed, so that the next leader has a majority without the first leader and the slow follower. */
 const FEWEST_VOTERS = 5;
 const PROPOSAL_MILLIS = 400;
 const LATE_ANSWER = 60 * MILLISECOND;
@@ -13,16 +13,17 @@ const LOOK_UP = 3 * SECOND;
 
 interface Cast {
   readonly first: SimNode;
-  /** Looks up the ids of a committed batch while what follows it in its log is replaced. */
+  /** The follower that looks up the ids of a committed batch while the following entries in its log are replaced. */
   readonly slow: SimNode;
-  /** Makes up a majority with the two, and answers late. */
+  /** The node that completes a majority with the other two, and responds late. */
   readonly third: SimNode;
   readonly others: readonly SimNode[];
 }
 
 /**
- * A follower holds a committed batch and an uncommitted one behind it. Before it can apply the first it has to read rows of old
- * transfers, which takes so long that meanwhile the next leader has replaced the second, and committed what took its place.
+ * A follower has a committed batch followed by an uncommitted one. To apply the first, it must read the rows of old
+ * transfers. That takes so long that the next leader replaces the second batch and commits the replacement in the
+ * meantime.
  */
 export class SlowLookUp extends Scene {
   private slow: SimNode | undefined;

@@ -3,7 +3,9 @@ import type { Replica } from '../../src/raft/replica/replica';
 import type { GroupMember } from './group-member';
 import { violated } from './violation';
 
-/** A snapshot takes the place of an older state, never of one that is as new (dissertation 5.3). Called when its installation begins. */
+/**
+ * Checks that a snapshot replaces only a strictly older state (dissertation 5.3). Called when its installation begins.
+ */
 export function expectNewer({ name }: GroupMember, { index }: SnapshotMeta, replica: Replica): void {
   const { commit } = replica.status();
   const known = Math.max(commit, replica.appliedIndex);

@@ -1,7 +1,7 @@
 import { FaultCounts } from './fault-counts';
 import type { SeedReport } from './seed-run';
 
-/** Totals over all seeds that were clean. */
+/** Totals over all seeds that passed. */
 export class Summary {
   private readonly faults = new FaultCounts();
   private readonly totals = new FaultCounts();

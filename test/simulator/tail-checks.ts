@@ -3,13 +3,14 @@ import type { CoreStatus } from '../../src/raft/core';
 import type { GroupMember } from './group-member';
 import { violated } from './violation';
 
-/** These pass whatever waits: they may be what brings a majority back. */
+/** These batches are exempt from the limit, because they may be needed to restore a majority. */
 const MADE_BY_THE_CORE: ReadonlySet<number> = new Set([BatchKind.NoOp, BatchKind.Configuration]);
 const ALL_BYTES = Number.MAX_SAFE_INTEGER;
 
 /**
- * What a leader has taken and not committed is bounded, so that one that is cut off does not grow without end. A single
- * batch may be larger than the bound when nothing else waits: otherwise it could never be written.
+ * Checks that a leader's uncommitted entries are bounded, so that the log of an isolated leader does not grow
+ * indefinitely. A single batch may exceed the limit if nothing else is uncommitted, because it could otherwise never be
+ * written.
  */
 export function expectBoundedTail({ name, running }: GroupMember, status: CoreStatus, mostBytes: number): void {
   if (status.role !== 'leader' || status.uncommittedBytes <= mostBytes) return;

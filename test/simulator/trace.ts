@@ -4,14 +4,14 @@ const KEPT = 60;
 /** Hashing many lines at once costs far less than hashing each. */
 const HASHED_CHARACTERS = 16_384;
 
-/** Everything that happened, as one line each: a digest of all, the text of the last ones. */
+/** Records every event as one line. It keeps a hash of all lines and the text of the most recent ones. */
 export class Trace {
   private readonly digest = createHash('sha256');
   private readonly last: string[] = [];
   private next = 0;
   private unhashed = '';
 
-  /** @param all gets every line, where somebody wants to read them all */
+  /** @param all if given, is called with every line */
   constructor(
     private readonly now: () => number,
     private readonly all: (line: string) => void = () => undefined,
@@ -29,7 +29,7 @@ export class Trace {
     this.all(line);
   }
 
-  /** SHA-256 of all lines so far: two runs with the same one did the same. */
+  /** Returns the SHA-256 of all lines so far. Two runs with the same hash behaved identically. */
   hash(): string {
     return this.digest.copy().update(this.unhashed).digest('hex');
   }

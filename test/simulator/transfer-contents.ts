@@ -10,8 +10,8 @@ export interface TransferContents {
 }
 
 /**
- * What a transfer carries besides money, derived from its id, so that it is the same each time that it is sent. A UUID has no
- * metadata: then the transfer fits a packed row.
+ * Derives a transfer's non-monetary fields from its id, so that they are the same on every attempt. A transfer with a
+ * UUID gets no metadata, so that it fits in a packed row.
  */
 export function contentsOf(id: string): TransferContents {
   const digest = createHash('sha256').update(id).digest();
@@ -21,7 +21,7 @@ export function contentsOf(id: string): TransferContents {
   return { userData, metadata: hasMetadata ? Buffer.alloc(bytes, `of ${id}; `) : NOTHING };
 }
 
-/** The same UUID for the same name. Its first word is neither all zeros nor all ones: such ids are reserved. */
+/** Derives a UUID from a name. Its first word is never all zeros or all ones, because such ids are reserved. */
 export function uuidOf(name: string): string {
   const hex = createHash('sha256').update(name).digest('hex');
   return ['a1' + hex.slice(2, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20, 32)].join('-');

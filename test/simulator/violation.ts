@@ -1,4 +1,4 @@
-/** Something that must always hold does not. */
+/** Thrown when an invariant is violated. */
 export class Violation extends Error {
   override readonly name = 'Violation';
 

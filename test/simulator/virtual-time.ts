@@ -4,24 +4,27 @@ export const SECOND = 1_000_000;
 
 interface ScheduledEvent {
   readonly at: number;
-  /** Events of the same moment happen in the order in which they were asked for. */
+  /** Events with the same time run in the order in which they were scheduled. */
   readonly order: number;
   readonly task: () => void;
   cancelled: boolean;
 }
 
 /**
- * The only clock and the only source of events in a simulation. Between two events all promises that can go on do go on:
- * one event and what follows from it at once are one step.
+ * The only clock and the only source of events in a simulation. All ready promises run between two events. One event
+ * and its immediate consequences form one step.
  */
 export class VirtualTime {
   now = 0;
-  /** Events that have happened. */
+  /** Number of events that have run. */
   events = 0;
   private readonly heap: ScheduledEvent[] = [];
   private orders = 0;
 
-  /** Runs `task` after `micros`. @returns how to prevent it */
+  /**
+   * Runs `task` after `micros`.
+   * @returns a function that cancels the task
+   */
   after(micros: number, task: () => void): () => void {
     const event = { at: this.now + Math.max(0, Math.round(micros)), order: this.orders++, task, cancelled: false };
     this.push(event);
@@ -34,14 +37,17 @@ export class VirtualTime {
     return new Promise((resolve) => this.after(micros, resolve));
   }
 
-  /** Makes the next event happen, and all that follows from it without another one. @returns false where there is none */
+  /**
+   * Runs the next event and all its immediate consequences.
+   * @returns false if there are no more events
+   */
   async step(): Promise<boolean> {
     for (let event = this.pop(); event; event = this.pop()) {
       if (event.cancelled) continue;
       this.now = event.at;
       this.events += 1;
       event.task();
-      // Node runs every promise that is ready before the next immediate, so this is the end of the step on any machine.
+      // Node runs every ready promise before the next immediate, so this reliably marks the end of the step.
       await new Promise((resolve) => setImmediate(resolve));
       return true;
     }

@@ -6,7 +6,7 @@ import { edited, EditError, editorFor, type Mutation } from './mutation';
 
 const root = resolve(__dirname, '../../..');
 
-/** Every source that the mutation changes, as the loader compiles it. */
+/** Returns every source file that the mutation changes, compiled as the loader compiles it. */
 function compiled(mutation: Mutation): string[] {
   const edit = editorFor(mutation, root);
   const files = new Set(mutation.edits.map(({ file }) => join(root, file)));

@@ -12,7 +12,7 @@ import { SNAPSHOT_MUTATIONS } from './snapshots';
 import { STREAM_MUTATIONS } from './streams';
 import { VOTE_MUTATIONS } from './votes';
 
-/** Every bug that the simulator has to find; `./scripts/simulate --all-planted-bugs` puts in one after the other. */
+/** Every bug that the simulator must find. `./scripts/simulate --all-planted-bugs` injects them one at a time. */
 export const ALL_MUTATIONS: readonly Mutation[] = [
   ...VOTE_MUTATIONS,
   ...COMMIT_MUTATIONS,
@@ -28,7 +28,7 @@ export const ALL_MUTATIONS: readonly Mutation[] = [
   ...CROSSING_MUTATIONS,
 ];
 
-/** @throws RangeError where there is none of this name */
+/** @throws RangeError if no mutation has this name */
 export function mutationNamed(name: string): Mutation {
   const found = ALL_MUTATIONS.find((mutation) => mutation.name === name);
   if (found) return found;
@@ -36,7 +36,7 @@ export function mutationNamed(name: string): Mutation {
   throw new RangeError(`There is no mutation "${name}". There are:\n  ${names}`);
 }
 
-/** Each mutation with what the program does then, and the rule it breaks or the system that shipped it. */
+/** Lists each mutation with its effect, and the rule that it breaks or the system that once shipped it. */
 export function mutationList(): string {
   return ALL_MUTATIONS.map(({ name, breaks, source }) => `${name}\n  ${breaks} (${source})\n`).join('');
 }

@@ -3,7 +3,7 @@ import type { Mutation } from './mutation';
 const WAITERS = 'src/raft/replica/proposal-waiters.ts';
 const RULES = 'src/ledger/rules/transfer-rules.ts';
 
-/** What clients are told, and what becomes of their money. */
+/** Bugs in the responses that clients receive and in the handling of their money. */
 export const CLIENT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'id-not-looked-for',

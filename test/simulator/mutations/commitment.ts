@@ -1,13 +1,19 @@
 import type { Edit, Mutation } from './mutation';
 
-/** The plain rule of the paper: after a refusal, probe further back than need be. Without it some bugs cannot be reached. */
+/**
+ * Uses the simple rule from the paper, which probes further back than necessary after a rejection. Some bugs are
+ * unreachable without it.
+ */
 export const PROBES_FURTHER_BACK: Edit = {
   file: 'src/raft/core/peer-responses.ts',
   original: `peer.rejected(m.index, hint);`,
   replacement: `peer.rejected(m.index, Math.max(0, hint - 4));`,
 };
 
-/** A refusal says nothing of what is durable, so another program need not wait for its disk with it, as this one does. */
+/**
+ * Sends rejections without waiting for the disk. That is legal, because a rejection promises nothing about durability,
+ * although this server does wait.
+ */
 const REFUSES_AT_ONCE: Edit = {
   file: 'src/raft/core/follower.ts',
   original: `  r.outbox.sendAfterSync({
@@ -24,7 +30,7 @@ const REFUSES_AT_ONCE: Edit = {
     reject: true,`,
 };
 
-/** Commitment: when an entry is safe, and who may say so. */
+/** Bugs in commitment: when an entry is safe, and which node may declare it so. */
 export const COMMIT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'earlier-term-committed-by-counting',

@@ -304,5 +304,5 @@ import { type Tables }`,
   },
 ];
 
-/** Transfers between the partitions of a ledger. */
+/** Bugs in cross-partition transfers. */
 export const CROSSING_MUTATIONS: readonly Mutation[] = BUGS.map((bug) => ({ runs: RUNS, ...bug }));

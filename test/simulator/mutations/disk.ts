@@ -10,7 +10,7 @@ const WRITES_NOTHING_AGAIN: Edit = {
   replacement: ``,
 };
 
-/** The disk: what is durable, in which order, and what an opening may believe. */
+/** Bugs in disk handling: what is durable, in which order, and what recovery may trust. */
 export const DISK_MUTATIONS: readonly Mutation[] = [
   {
     name: 'flush-without-a-sync',

@@ -3,7 +3,7 @@ import type { Mutation } from './mutation';
 const PROPOSALS = 'src/raft/core/proposals.ts';
 const QUORUM = 'src/raft/core/quorum.ts';
 
-/** Changes of membership: who counts, from when on, and what must not overlap. */
+/** Bugs in membership changes: which nodes count, from when, and which changes must not overlap. */
 export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [
   {
     name: 'configuration-taken-at-commit',

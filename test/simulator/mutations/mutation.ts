@@ -1,31 +1,34 @@
 import { join } from 'node:path';
 
-/** A change of one source: a fragment that must be there exactly once, and what takes its place. */
+/** A change to one source file: a fragment that must occur exactly once, and its replacement. */
 export interface Edit {
-  /** Relative to the repository. */
+  /** Path relative to the repository root. */
   readonly file: string;
   readonly original: string;
   readonly replacement: string;
 }
 
-/** A bug, put into the text of the sources while they are loaded: in `src/` and in a build there is nothing of it. */
+/** A bug that is injected into the source text at load time, so it never appears in `src/` or in a build. */
 export interface Mutation {
   readonly name: string;
-  /** The rule that it breaks (sections of Ongaro's dissertation), or a system that has shipped it. */
+  /** The rule that the bug breaks (as a section of Ongaro's dissertation), or a system that once shipped it. */
   readonly source: string;
-  /** What the program does then. */
+  /** How the server misbehaves with this bug. */
   readonly breaks: string;
   readonly edits: readonly Edit[];
-  /** Options of the runs that look for it. Without them, those have one partition and the usual length. */
+  /** Options for the runs that search for the bug. By default they have one partition and the usual length. */
   readonly runs?: readonly string[];
 }
 
-/** An edit that fits its source no longer: the source has moved on, and the mutation has to follow. */
+/** Thrown when an edit no longer matches its source file. The mutation must then be updated to match the source. */
 export class EditError extends Error {
   override readonly name = 'EditError';
 }
 
-/** @returns the text of a source with the edit made. @throws EditError unless the fragment is there exactly once */
+/**
+ * @returns the source text with the edit applied
+ * @throws EditError unless the fragment occurs exactly once
+ */
 export function edited(text: string, edit: Edit): string {
   const pieces = text.split(edit.original);
   if (pieces.length === 2) return pieces.join(edit.replacement);
@@ -34,7 +37,10 @@ export function edited(text: string, edit: Edit): string {
   );
 }
 
-/** What the loader does to each source: `mutation` in the files that it names, nothing in all others. */
+/**
+ * Returns the transformation that the loader applies to each source file. It changes only the files that `mutation`
+ * names.
+ */
 export function editorFor(mutation: Mutation, root: string): (path: string, text: string) => string {
   const edits = mutation.edits.map((edit) => ({ path: join(root, edit.file), edit }));
   return (path, text) =>

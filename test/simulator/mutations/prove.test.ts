@@ -13,7 +13,7 @@ async function output(...argv: string[]): Promise<{ status: number; text: string
   return { status, text: printed.join('') };
 }
 
-/** The hash of the commit, or the date in a copy of the sources without git. */
+/** Returns the commit hash, or the date if the sources are not in a git repository. */
 function sampleKey(): string {
   const { status, stdout } = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: __dirname, encoding: 'utf8' });
   return status === 0 ? stdout.trim() : new Date().toISOString().slice(0, 10);

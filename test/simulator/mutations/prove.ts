@@ -16,30 +16,36 @@ Puts known bugs into the sources, one after the other, and runs the simulator un
   --seeds COUNT             at most so many seeds for each bug (default 200)
 `;
 
-/** Nobody waits for a bug that makes the program run in circles. */
+/** Time limit for one search, in case a bug causes an infinite loop. */
 const MOST_MINUTES = 30;
-/** The end of what a run prints: enough for the sentence that says what was found. */
+/** How much of the end of a run's output is kept. It is enough for the message that describes the finding. */
 const KEPT_CHARACTERS = 65_536;
-/** A fragment that names what its source does not have breaks the program at once, and proves nothing of the simulator. */
+/**
+ * A replacement that refers to a name missing from its source file crashes the server immediately, which proves nothing
+ * about the simulator.
+ */
 const NO_PROGRAM = /^(ReferenceError|SyntaxError): /;
 
 const USUAL_RUNS = ['--partitions', '1'];
 
 interface Choice {
   readonly mutations: readonly Mutation[];
-  /** Whether a seed that finds a bug is run without the bug, too. The sample leaves that out to save time. */
+  /** Whether a seed that finds a bug is also run without the bug, as a control. The sample skips this to save time. */
   readonly hasControls: boolean;
   readonly jobs: number;
   readonly seed: number;
   readonly seeds: number;
 }
 
-/** What became of one bug. */
+/** The result of searching for one bug. */
 type Verdict =
   | { readonly kind: 'found'; readonly seed: number; readonly property: string }
   | { readonly kind: 'missed'; readonly why: string };
 
-/** Runs what the arguments ask for and prints a table. @returns the exit status: 0 where everything was found */
+/**
+ * Runs the searches selected by the arguments and prints a table.
+ * @returns the exit status, which is 0 if every bug was found
+ */
 export async function prove(argv: readonly string[], script: string, print: (text: string) => void): Promise<number> {
   let choice: Choice;
   try {
@@ -103,8 +109,8 @@ function chosen(argv: readonly string[]): Choice {
 }
 
 /**
- * A seed that fails anyway would seem to find every bug.
- * @param controls the runs without a bug so far, which most bugs share
+ * Verifies a finding with a control run, because a seed that fails anyway would appear to find every bug.
+ * @param controls cached results of runs without a bug, which most bugs share
  */
 async function controlled(
   verdict: Verdict,
@@ -119,7 +125,7 @@ async function controlled(
   return { kind: 'missed', why: `seed ${verdict.seed} fails without the bug, too` };
 }
 
-/** In a process of its own, since the sources are loaded once. */
+/** Runs the search in a separate process, because each process loads the sources only once. */
 function verdictOn(command: readonly string[], seed: number, seeds: number): Promise<Verdict> {
   const args = [...command, '--seed', String(seed), '--seeds', String(seeds)];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'], timeout: MOST_MINUTES * 60_000 });
@@ -135,7 +141,7 @@ function verdictOn(command: readonly string[], seed: number, seeds: number): Pro
   });
 }
 
-/** What a run says of itself: only a finding of the simulation counts, not a program that does not even start. */
+/** Derives the verdict from a run's output. Only a finding of the simulation counts, not a failure to start. */
 export function verdictIn(text: string, status: number | null, signal: string | null): Verdict {
   if (signal !== null) return { kind: 'missed', why: `it took more than ${MOST_MINUTES} minutes` };
   if (status === 0) return { kind: 'missed', why: 'every seed was clean' };
@@ -146,7 +152,7 @@ export function verdictIn(text: string, status: number | null, signal: string | 
   return { kind: 'found', seed: Number(seed), property: propertyIn(sentence!) };
 }
 
-/** The property that a violation names, or the program's own assertion. */
+/** Extracts the property that a violation names, or the server's own failed assertion. */
 function propertyIn(sentence: string): string {
   const [name, property] = sentence.split(': ');
   return name === 'Violation' ? property! : `its own ${name}`;

@@ -4,7 +4,7 @@ const READ_INDEX = 'src/raft/core/read-index.ts';
 const BARRIER = 'src/group/read-barrier.ts';
 const ROUNDS = 'src/raft/replica/read-rounds.ts';
 
-/** Reads: what may be shown, and when. */
+/** Bugs in reads: which state may be returned, and when. */
 export const READ_MUTATIONS: readonly Mutation[] = [
   {
     name: 'read-before-the-first-commit-of-the-term',

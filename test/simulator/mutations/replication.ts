@@ -3,7 +3,10 @@ import type { Mutation } from './mutation';
 
 const FOLLOWER = 'src/raft/core/follower.ts';
 
-/** Replication: how a follower's log becomes the leader's, and what the leader believes of it. */
+/**
+ * Bugs in replication: how a follower's log is brought in line with the leader's, and how the leader tracks its
+ * progress.
+ */
 export const REPLICATION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'truncate-at-every-append',

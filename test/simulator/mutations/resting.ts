@@ -2,7 +2,7 @@ import type { Mutation } from './mutation';
 
 const RESTING = 'src/raft/core/resting.ts';
 
-/** Groups that rest: who may, and what wakes them. */
+/** Bugs in quiescence: when a group may become quiescent, and what wakes it. */
 export const REST_MUTATIONS: readonly Mutation[] = [
   {
     name: 'rest-without-a-leader',

@@ -2,7 +2,7 @@ import type { Mutation } from './mutation';
 
 const JUDGEMENT = 'src/log/tail-judgement.ts';
 
-/** Damage: what a disk no longer holds as it was written. */
+/** Bugs in the handling of corrupt data on disk. */
 export const ROT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'torn-tail-taken-for-rot',

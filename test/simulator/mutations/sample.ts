@@ -3,8 +3,9 @@ import { createHash } from 'node:crypto';
 const SAMPLE_SIZE = 3;
 
 /**
- * Bugs that ordinary traffic shows, without a rare combination of faults. Whatever course a change to the program gives the
- * seeds, one of the first few finds each of them. Add no bug that is found only now and then: it would make CI fail by chance.
+ * Bugs that ordinary traffic exposes without a rare combination of faults. One of the first few seeds finds each of
+ * them, however a code change affects the runs. Don't add a bug that is found only occasionally, because it would make
+ * CI flaky.
  */
 export const FREQUENT_BUGS: readonly string[] = [
   'follower-acknowledges-before-the-sync',
@@ -29,7 +30,7 @@ export const FREQUENT_BUGS: readonly string[] = [
   'money-appears-in-a-partition',
 ];
 
-/** The same key gives the same bugs, and each bug is equally likely. */
+/** Picks a sample of bugs. The same key gives the same sample, and each bug is equally likely. */
 export function sampleFor(key: string): readonly string[] {
   const rankOf = (name: string): string => createHash('sha256').update(`${key} ${name}`).digest('hex');
   return FREQUENT_BUGS.toSorted((a, b) => (rankOf(a) < rankOf(b) ? -1 : 1)).slice(0, SAMPLE_SIZE);

@@ -4,8 +4,8 @@ const SNAPSHOTTER = 'src/raft/replica/snapshotter.ts';
 const WRITER = 'src/ledger/snapshot/snapshot-writer.ts';
 
 /**
- * A snapshot is handed over by whoever received it, once, and its sender waits for that: the same one never comes a second time.
- * A sender that repeats what may have got lost is harmless where the receiver looks at what it has.
+ * Makes the sender send a snapshot twice. The real sender waits for the receiver to take it, so duplicates never occur.
+ * A duplicate is harmless as long as the receiver compares it with its own state.
  */
 const SENDS_TWICE: Edit = {
   file: 'src/raft/replica/ready-loop.ts',
@@ -13,7 +13,7 @@ const SENDS_TWICE: Edit = {
   replacement: `this.options.snapshots.send(to, term).then(() => this.options.snapshots.send(to, term)).then((index) => {`,
 };
 
-/** Snapshots: which state they hold, what they take the place of, and when. */
+/** Bugs in snapshots: which state they contain, what they replace, and when. */
 export const SNAPSHOT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'snapshot-of-a-later-state',

@@ -2,7 +2,7 @@ import type { Mutation } from './mutation';
 
 const CHECK = 'src/group/producer-check.ts';
 
-/** Records that are produced again, and partitions that change hands. */
+/** Bugs in the deduplication of produced records and in the reassignment of partitions between consumers. */
 export const STREAM_MUTATIONS: readonly Mutation[] = [
   {
     name: 'repeats-under-way-not-recognised',

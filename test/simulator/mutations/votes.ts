@@ -2,7 +2,7 @@ import type { Mutation } from './mutation';
 
 const ELECTION = 'src/raft/core/election.ts';
 
-/** Elections: what a vote, a term and the log of a candidate are worth. */
+/** Bugs in elections: the handling of votes, terms and the candidate's log. */
 export const VOTE_MUTATIONS: readonly Mutation[] = [
   {
     name: 'vote-not-saved',
