@@ -1,4 +1,4 @@
-/** Turns whatever a command threw into one line for a person and an exit status. */
+/** Converts an error thrown by a command into a one-line message and an exit status. */
 import { AssertionError } from 'node:assert';
 import { debuglog, inspect, types } from 'node:util';
 import { ClientReason, LedgerError } from '../client/errors';
@@ -16,7 +16,10 @@ interface Failure {
   readonly exitCode: number;
 }
 
-/** These codes are UNAVAILABLE too, but come from a node that was reached: its rows are behind, or it keeps none. */
+/**
+ * Reasons that have the same gRPC codes as an unreachable cluster, but come from a node that did respond: it rejected
+ * the read, for example because its projection is lagging or disabled.
+ */
 const REFUSED_READS: ReadonlySet<string> = new Set([
   'NO_PROJECTION',
   'PROJECTION_BEHIND',
@@ -27,7 +30,7 @@ const REFUSED_READS: ReadonlySet<string> = new Set([
   'STALE_READ',
 ]);
 
-/** Shown with NODE_DEBUG=ledger. */
+/** Debug log, enabled with NODE_DEBUG=ledger. */
 const debug = debuglog('ledger');
 
 export function failureOf(error: unknown): Failure {
@@ -36,7 +39,10 @@ export function failureOf(error: unknown): Failure {
   return { line: redactSecrets(line), exitCode };
 }
 
-/** A message of the argument parser, which quotes what was typed. The value of a misspelt option may be a secret. */
+/**
+ * Redacts an error message of the argument parser. These messages quote the user's input, and the value of a misspelled
+ * option may be a secret.
+ */
 export function redactUsage(message: string): string {
   const unknownWithValue = /(unknown option '[^'=]*=)(?!(?:true|false|yes|no|on|off)').*'/;
   return redactSecrets(message.replace(unknownWithValue, `$1${REDACTED}'`));
@@ -62,12 +68,14 @@ function failureOfCall(error: LedgerError): Failure {
   };
 }
 
-/** How to send a write again without doing it twice. */
+/** Returns advice on how to retry a write without applying it twice. */
 export function repeatAdvice(id: string): string {
   return `To repeat it safely, run the same command with --id ${id}`;
 }
 
-/** Errors that no input should cause. All others have a message that was written for people. */
+/**
+ * Returns true for errors that no user input should be able to cause. All other errors have a message meant for users.
+ */
 function isBug(error: unknown): boolean {
   if (error instanceof InvariantViolation || error instanceof AssertionError) return true;
   if (!types.isNativeError(error)) return true;
@@ -77,5 +85,5 @@ function isBug(error: unknown): boolean {
 }
 
 function bugText(error: unknown): string {
-  return `internal error: ${errorText(error)}. This is a bug. Please report it, with what NODE_DEBUG=ledger adds to the output`;
+  return `internal error: ${errorText(error)}. This is a bug. Please report it, and include the output of a run with NODE_DEBUG=ledger`;
 }

@@ -13,7 +13,9 @@ import { onReaderGone, reportUncaughtErrors, writeFilesCompletely } from './proc
 
 const GOSSIP_KEY_BYTES = 32;
 
-/** By their first words. Each is loaded only when it is asked for, so that a node starts without them. */
+/**
+ * Subcommand loaders by command name. Each subcommand is loaded on demand, so that it does not slow down node startup.
+ */
 const COMMANDS: Readonly<Record<string, () => Promise<(program: Command) => void>>> = {
   certs: async () => (await import('./offline/certs-command.js')).addCertsCommand,
   verify: async () => (await import('./offline/verify-command.js')).addVerifyCommand,
@@ -35,15 +37,15 @@ async function addCommands(program: Command, words: readonly string[]): Promise<
 
 function buildProgram(): Command {
   const program = new Command('ledger-node')
-    .description('One node of a replicated ledger, in the foreground. See also: ledger --help')
+    .description('Run one node of a replicated ledger in the foreground. See also: ledger --help')
     .version(programVersion())
     .allowExcessArguments(false)
-    .helpCommand('help', 'print this')
-    // Options after a command belong to that command.
+    .helpCommand('help', 'print this help')
+    // Options that follow a subcommand belong to that subcommand.
     .enablePositionalOptions()
     .exitOverride()
     .configureOutput({ writeErr: () => undefined })
-    .option('--config-file <FILE>', 'YAML with the keys below, without dashes in front (LEDGER_NODE_CONFIG_FILE)');
+    .option('--config-file <FILE>', 'YAML file whose keys are the options below, without the leading dashes (LEDGER_NODE_CONFIG_FILE)');
   for (const option of OPTIONS) {
     const flags = option.kind === 'switch' ? `--${option.name}` : `--${option.name} <${option.placeholder ?? 'VALUE'}>`;
     const given = option.default === undefined ? '' : ` (default: ${option.default})`;
@@ -53,7 +55,7 @@ function buildProgram(): Command {
   program.addHelpText(
     'after',
     `\nEvery option can be an environment variable (${environmentName('node-name')} for --node-name) or a key of the configuration file;\n` +
-      'a flag wins over the environment, the environment over the file.',
+      'flags override environment variables, which override the file.',
   );
   program
     .command('keygen')
@@ -64,7 +66,7 @@ function buildProgram(): Command {
   return program;
 }
 
-/** The flags as written on the command line, by their own names. */
+/** Returns the flags given on the command line, keyed by their long names without the leading dashes. */
 function flagsOf(program: Command): RawOptions {
   const flags: Record<string, string | boolean> = {};
   for (const option of program.options) {
@@ -102,12 +104,13 @@ async function main(): Promise<void> {
   await addCommands(program, process.argv.slice(2));
   program.action(async () => {
     const config = configOf(program);
-    // Loaded here, so that refusals and other commands don't wait for it. import() would first scan the whole bundle for its
-    // exports, which takes longer than running it.
+    // Loaded lazily, so that usage errors and other commands don't pay for it. This uses require() because import()
+    // would first scan the whole bundle for its exports, which takes longer than running it.
     const { runNode } = createRequire(__filename)('../node/run.js') as typeof Run;
-    // Code that only loads modules is not worth optimising, and a changed V8 flag invalidates Node's own code cache.
+    // Call this only after loading: module loading code is not worth optimising, and changing a V8 flag invalidates
+    // Node's built-in code cache.
     optimiseEarly();
-    // A running node logs them.
+    // From here on, the running node reports uncaught errors in its own log.
     stopReporting();
     process.exitCode = await runNode(config);
   });

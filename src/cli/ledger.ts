@@ -5,7 +5,8 @@ import { onReaderGone, reportUncaughtErrors, writeFilesCompletely } from './proc
 const interrupted = new AbortController();
 let endsWithReader = true;
 
-// The first Ctrl-C ends streams and measurements, which then print what they have. The second one ends the process.
+// The first Ctrl-C stops streams and benchmarks, which then print their results so far. The second one ends the
+// process.
 process.once('SIGINT', () => interrupted.abort());
 
 reportUncaughtErrors('ledger');
@@ -14,7 +15,7 @@ onReaderGone(() => {
   if (endsWithReader) process.exit();
 });
 
-// Node.js would add its process id and advice about its own flags.
+// Replace the default warning handler, which adds the process id and advice about Node.js flags.
 process.removeAllListeners('warning');
 process.on('warning', ({ message }) => process.stderr.write(`ledger: warning: ${message}\n`));
 
@@ -25,7 +26,8 @@ async function main(): Promise<void> {
     stdout,
     stderr,
     environment,
-    // isTTY is undefined on a pipe, and picocolors detects colours itself unless it gets a boolean.
+    // isTTY is undefined on a pipe. Convert it, because picocolors does its own colour detection unless it gets a
+    // boolean.
     colors: Boolean(stdout.isTTY) && environment['NO_COLOR'] === undefined,
     signal: interrupted.signal,
     finishWithoutReader: () => {

@@ -1,11 +1,11 @@
-/** How both commands end as processes when something happens outside of their own calls. */
+/** Process-level error handling for both commands: uncaught errors and failures of stdout. */
 import { fstatSync, writeSync } from 'node:fs';
 import { reasonOf } from '../platform/error-text';
 import { failureOf } from './failure';
 
 /**
- * Reports errors that nothing caught as every other error, instead of with a stack trace.
- * @returns a function that leaves them to someone else
+ * Reports uncaught errors in one line like any other error, instead of with a stack trace.
+ * @returns a function that removes the handlers again
  */
 export function reportUncaughtErrors(program: string): () => void {
   const end = (error: unknown): void => {
@@ -22,8 +22,8 @@ export function reportUncaughtErrors(program: string): () => void {
 }
 
 /**
- * If stdout is a file, Node.js ignores that a nearly full disk takes only a part of a write, and the command would succeed with its
- * output cut off. This writes the rest, which then fails.
+ * If stdout is a file, Node.js ignores partial writes on a nearly full disk, so the command would succeed with
+ * truncated output. This function makes stdout write the remainder, so that the error is reported.
  */
 export function writeFilesCompletely(): void {
   const { stdout } = process;
@@ -38,7 +38,7 @@ export function writeFilesCompletely(): void {
   };
 }
 
-/** Calls `end` when the reader of the output has left, as in `ledger consume | head`. */
+/** Calls `end` when the reader closes stdout, as in `ledger consume | head`. */
 export function onReaderGone(end: () => void): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE') throw new Error(`the output cannot be written: ${reasonOf(error)}`, { cause: error });

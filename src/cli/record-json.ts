@@ -1,10 +1,10 @@
 import { isUtf8 } from 'node:buffer';
 import { decodeLedgerRecord } from '../client/ledger-record';
 
-/** Type of the ledger's records. */
+/** Record type of ledger records. */
 export const LEDGER_RECORD = 1;
 
-/** The JSON of a record's value, for all commands. */
+/** Returns the JSON form of a record's value, which is the same in all commands. */
 export function recordJson(type: number, value: Buffer, key?: Buffer): object {
   if (type === LEDGER_RECORD) return { record: decodeLedgerRecord(value) };
   return { ...(key && key.length > 0 && bytesJson('key', key)), ...bytesJson('value', value) };

@@ -16,7 +16,7 @@ describe('ledger-node that is wrongly used', () => {
   });
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-  /** One clear line on stderr, nothing on stdout, status 2. */
+  /** Runs the command and expects a usage error: one line on stderr, nothing on stdout, and exit status 2. */
   const refusalOf = async (line: string, env: Surroundings['env'] = {}): Promise<string> => {
     const args = line.split(' ').filter((word) => word !== '');
     const { code, stdout, stderr } = await runCommand(args, { cwd: folder, env });

@@ -41,7 +41,7 @@ describe('a ledger-node in the foreground', () => {
   const stopped = async (node: NodeCommand, signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> => {
     node.signal(signal);
     const { code } = await node.ended;
-    // A node that can't stop ends by its own time limit, and says that instead.
+    // A node that cannot stop cleanly exits after its shutdown timeout, and logs a different message.
     expect(node.lines().at(-1)).toMatchObject({ msg: 'stopped' });
     return code;
   };

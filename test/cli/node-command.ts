@@ -20,7 +20,7 @@ process.once('exit', () => {
   for (const child of running) child.kill('SIGKILL');
 });
 
-/** `ledger-node` as it was built, in a process of its own, with what it says. */
+/** Runs the built `ledger-node` in a separate process and captures its output. */
 export class NodeCommand {
   private stdout = '';
   private stderr = '';
@@ -47,7 +47,7 @@ export class NodeCommand {
     });
   }
 
-  /** Resolves when one of its log lines has this message; rejects when the process ends or the time is up before that. */
+  /** Resolves when the node logs this message. Rejects if the process exits or the timeout expires first. */
   async saying(message: string, timeoutMs = 60_000): Promise<Record<string, unknown>> {
     const until = performance.now() + timeoutMs;
     for (;;) {
@@ -60,7 +60,7 @@ export class NodeCommand {
     }
   }
 
-  /** Its log lines so far. */
+  /** Returns the log lines written so far. */
   lines(): Record<string, unknown>[] {
     return this.stderr
       .split('\n')

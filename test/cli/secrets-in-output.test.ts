@@ -1,4 +1,4 @@
-/** No output shows a secret unless it is asked for by name. */
+/** Checks that no output shows a secret unless an option explicitly requests it. */
 import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

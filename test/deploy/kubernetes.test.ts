@@ -34,7 +34,7 @@ test('the chart has a default and a schema for each value that its templates use
   const used = new Set([...templates.join('\n').matchAll(/\.Values\.(\w+)/g)].map(([, name]) => name));
   const { properties } = JSON.parse(read('deploy/helm/values.schema.json'));
   expect(new Set(Object.keys(parse(read('deploy/helm/values.yaml'))))).toEqual(used);
-  // Helm adds `global` to a chart that is part of another.
+  // Helm adds `global` to the values of a chart that is used as a subchart.
   expect(new Set(Object.keys(properties))).toEqual(new Set([...used, 'global']));
 });
 
@@ -87,7 +87,7 @@ describeWith('helm', 'the Helm chart', () => {
   });
 });
 
-/** Asks a pod by its IP address, as Prometheus does, with the client's files in place of the keys of the Secret. */
+/** Scrapes a pod by its IP address, as Prometheus does, using the client's files instead of the keys of the Secret. */
 async function scrape({ scheme, path, tlsConfig }, pods: Pods): Promise<number> {
   const { caFile, certFile, keyFile } = pods.access;
   const content = ({ key }) => readFileSync({ 'ca.crt': caFile, 'tls.crt': certFile, 'tls.key': keyFile }[key]);
@@ -105,7 +105,7 @@ beforeAll(() => void (folder = mkdtempSync(join(tmpdir(), 'ledger-chart-'))));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 describeWith('helm', 'the settings of the Helm chart', () => {
-  /** `--set` would give integers, but Helm reads the numbers of a file as floats. */
+  /** Uses a values file, because Helm parses the numbers in a file as floats, whereas `--set` would give integers. */
   function argsFor(values: string): string[] {
     writeFileSync(join(folder, 'values.yaml'), `insecure: true\n${values}`);
     const only = ['--show-only', 'templates/stateful-set.yaml'];

@@ -73,7 +73,7 @@ describeWith('prometheus', 'a Prometheus with the alerts and the dashboard', () 
       const found = (await ask('rules')).groups.flatMap((group) => group.rules);
       return found.length > 0 && found.every((rule) => Date.parse(rule.lastEvaluation) > scraped) && found;
     });
-    // While another program fills the disk this one is pending, for half an hour at least.
+    // If another program is filling the disk, this alert is pending for at least half an hour.
     const usual = (name, state) => (name === 'LedgerDiskFullWithinADay' && state === 'pending' ? 'inactive' : state);
     expect(rules.map(({ name, health, state }) => [name, health, usual(name, state)])).toEqual(
       alerts.map(({ alert }) => [alert, 'ok', 'inactive']),
@@ -96,7 +96,7 @@ describeWith('prometheus', 'a Prometheus with the alerts and the dashboard', () 
 
   test('notices a node that is gone', async () => {
     await node.stop();
-    // It fires after a minute; until then it is pending.
+    // The alert fires after a minute, and is pending until then.
     await until('the alert', async () => {
       const rules = (await ask('rules')).groups.flatMap((group) => group.rules);
       return rules.find(({ name }) => name === 'LedgerNodeIsDown').state !== 'inactive';

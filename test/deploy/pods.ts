@@ -18,7 +18,7 @@ interface StatefulSetSpec {
   };
 }
 
-/** The command of a container that copies keys, with local folders in place of its two volumes. */
+/** Returns the command of the container that copies keys, with local folders substituted for its two volumes. */
 export function copierCommand({ command }: Container, allKeys: string, ownKeys: string): [string, string[]] {
   mkdirSync(ownKeys, { recursive: true });
   const [program, ...args] = command;
@@ -27,10 +27,10 @@ export function copierCommand({ command }: Container, allKeys: string, ownKeys: 
   return [program, args.map(local)];
 }
 
-/** Ports of a container, in the order in which each pod gets its own ones. */
+/** Container ports, in the order in which each pod is assigned its local ports. */
 const PORTS = ['8300', '8301', '8000'];
 
-/** The processes of a StatefulSet, on this machine: each pod has ports of its own instead of a host name of its own. */
+/** Runs the processes of a StatefulSet on this machine. Each pod has its own ports instead of its own host name. */
 export class Pods {
   private readonly folder = mkdtempSync(join(tmpdir(), 'ledger-pods-'));
   private nodes: readonly NodeCommand[] = [];
@@ -61,7 +61,7 @@ export class Pods {
     }
   }
 
-  /** For a client with its certificate. */
+  /** Connection options for a client, including its certificate. */
   get access(): ClientOptions {
     const file = (name: string): string => join(this.folder, 'certs', 'clients', 'root', name);
     const files = {
@@ -84,7 +84,7 @@ export class Pods {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  /** As docs/deployment.md says. */
+  /** Creates the Secret as described in docs/deployment.md. */
   private async makeSecret(): Promise<void> {
     const certs = join(this.folder, 'certs');
     const hosts = this.names.map((name) => `${name}=127.0.0.1,pay-ledger-node.money`);

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { describeUnless, missingProgram } from '../support/optional-tests';
 
-/** Describes tests that need a program, which are skipped if it is not installed. */
+/** Declares tests that need an external program. They are skipped if it is not installed. */
 export function describeWith(program: string, what: string, tests: () => void): void {
   describeUnless(missingProgram(program), what, tests);
 }

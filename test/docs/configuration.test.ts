@@ -5,7 +5,7 @@ import { read } from './documents';
 
 const CONFIGURATION = read('docs/configuration.md');
 
-/** The cells of the table row in `text` that is about this flag. */
+/** Returns the cells of the table row in `text` that describes this flag. */
 function rowOf(flag: string, text: string): string[] | undefined {
   const rows = text.split('\n').map((line) => line.split('|').map((cell) => cell.trim()));
   return rows.find((cells) => cells[1]?.includes(`\`--${flag}\``))?.slice(1);

@@ -1,4 +1,4 @@
-// As much of curl as the documentation uses, for machines that have none.
+// Implements the subset of curl that the documentation uses, for machines without curl.
 import { request } from 'node:http';
 import { parseArgs } from 'node:util';
 

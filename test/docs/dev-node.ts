@@ -7,7 +7,7 @@ import { ROOT } from './documents';
 
 const START_DEADLINE = 100_000;
 
-/** `ledger-node --dev` on free ports; without its database, which no example asks. Build first (`npm run build`). */
+/** Runs `ledger-node --dev` on free ports, without its database, which no example needs. Requires `npm run build`. */
 export class DevNode {
   private constructor(
     private readonly child: ChildProcess,

@@ -3,7 +3,7 @@ import { join, relative, resolve, sep } from 'node:path';
 
 export const ROOT = resolve(__dirname, '..', '..');
 
-/** Every document that belongs to the product, by its path from the root. */
+/** Returns the paths of all product documents, relative to the repository root. */
 export function documents(): string[] {
   const top = readdirSync(ROOT).filter((name) => name.endsWith('.md'));
   const below = ['docs', 'examples', 'proto'].flatMap((folder) =>
@@ -23,10 +23,10 @@ export function read(path: string): string {
 }
 
 export interface Fence {
-  /** What stands behind the three backticks: `sh run`. */
+  /** The info string after the three backticks, such as `sh run`. */
   readonly info: string;
   readonly text: string;
-  /** Of the opening backticks, from 1. */
+  /** The 1-based line number of the opening backticks. */
   readonly line: number;
 }
 
@@ -45,12 +45,12 @@ export function fences(markdown: string): Fence[] {
   return found;
 }
 
-/** The document without its blocks of code: what looks like a link there is none. */
+/** Returns the document without its code blocks, because text that looks like a link inside one is not a link. */
 export function prose(markdown: string): string {
   return markdown.replace(/^```[\s\S]*?^```$/gm, '').replace(/`[^`\n]*`/g, '');
 }
 
-/** The anchors that its headings give, as GitHub makes them. */
+/** Returns the anchors that GitHub generates for the document's headings. */
 export function anchors(markdown: string): Set<string> {
   const found = new Set<string>();
   for (const [, heading = ''] of markdown.replace(/^```[\s\S]*?^```$/gm, '').matchAll(/^#{1,6} (.+)$/gm)) {

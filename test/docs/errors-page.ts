@@ -1,4 +1,7 @@
-/** The tables of docs/errors.md, made from what `ledger errors` knows; `node scripts/errors-page.cjs` writes them. */
+/**
+ * Generates the tables of docs/errors.md from the catalogue behind `ledger errors`. `node scripts/errors-page.cjs`
+ * writes them.
+ */
 import { explain, explainedNames, type Explanation } from '../../src/cli/ledger/errors/explain';
 import { REASON_SECTIONS } from '../../src/cli/ledger/errors/reasons';
 
@@ -14,7 +17,7 @@ const RESULTS: Readonly<Record<string, (result: Explanation) => boolean>> = {
   'Invalid requests': ({ grpc }) => grpc === 'INVALID_ARGUMENT',
 };
 
-/** @returns the page with its tables as they should be */
+/** @returns the page with up-to-date tables */
 export function withTables(page: string): string {
   return page.replace(TABLES, (_all, start: string, of: string, end: string) => {
     const tables = of === 'results' ? resultTables() : reasonTables();
@@ -45,7 +48,7 @@ function resultTables(): string[] {
 
 function reasonTables(): string[] {
   return Object.entries(REASON_SECTIONS).map(([title, reasons]) => {
-    // A name that is a result too has its row there.
+    // A reason that is also a result is listed only in the result tables.
     const own = Object.entries(reasons).filter(([name]) => explain(name)?.burnsId === undefined);
     return table(
       title,

@@ -5,7 +5,7 @@ import { withTables } from './errors-page';
 /** The columns of the narrowest table that explains names: name, gRPC, meaning, advice. */
 const COLUMNS = 4;
 
-/** name → cells of its row, from every table of the document that explains names. */
+/** Maps each name to the cells of its row, across all tables in the document that explain names. */
 function rows(): Map<string, string[]> {
   const found = new Map<string, string[]>();
   for (const line of read('docs/errors.md').split('\n')) {

@@ -7,11 +7,11 @@ const RUN_DEADLINE = 240_000;
 
 interface Example {
   readonly block: Fence;
-  /** What the block behind it says that it prints. */
+  /** The expected output, taken from the block that follows the example. */
   readonly output: string | undefined;
 }
 
-/** Blocks that are marked `sh run`, in order. */
+/** Returns the blocks marked `sh run`, in order. */
 function examples(path: string): Example[] {
   const all = fences(read(path));
   return all.flatMap((block, at) => {
@@ -20,7 +20,10 @@ function examples(path: string): Example[] {
   });
 }
 
-/** `…` alone on a line stands for any lines, within a line for any characters. */
+/**
+ * Builds a pattern from expected output. `…` on its own line matches any lines, and within a line it matches any
+ * characters.
+ */
 function pattern(output: string): RegExp {
   const lines = output.split('\n').map((line) => {
     if (line === '…') return '(?:.*\n)*?';
@@ -30,8 +33,8 @@ function pattern(output: string): RegExp {
 }
 
 /**
- * What a reader has and a test does not: the commands by name, at the addresses of the test's own node. A machine without
- * curl is asked by way of Node.
+ * Shell setup that gives the test what a reader has: the commands by name, pointed at the test's own node. On a machine
+ * without curl, a Node script replaces it.
  */
 function preparation(rpc: string): string {
   return [
@@ -68,7 +71,9 @@ afterAll(async () => {
   expect(await node.stop()).toBe(0);
 }, START_DEADLINE);
 
-/** The blocks of a page build upon each other and run in its order, except the independent programs of examples/. */
+/**
+ * The blocks of a page depend on each other and run in page order, except for the independent programs in examples/.
+ */
 const PAGES: readonly (readonly [string, Example[]])[] = [
   ...['README.md', 'docs/getting-started.md', 'examples/README.md', 'examples/distributed-payment/README.md'].map(
     (path) => [path, examples(path)] as const,

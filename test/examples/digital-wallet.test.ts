@@ -5,7 +5,8 @@ import { fences, read, ROOT } from '../docs/documents';
 test('the steps of the digital wallet print what the README says', () => {
   const [, output] = fences(read('examples/digital-wallet/README.md'));
   const printed = succeed(join(ROOT, 'examples', 'digital-wallet', 'run')).trim();
-  // Any node may have been the leader that was killed, and records of earlier transfers may come between.
+  // Normalize the output: any node may have been the killed leader, and records of earlier transfers may be
+  // interleaved.
   const usual = (text: string): string =>
     text.replace(/(the leader is killed:\n)[^]*?(?=\n\n|$)/, '$1 …').replace(/record \d+:/g, 'record …:');
   expect(usual(printed)).toBe(usual(output?.text ?? ''));

@@ -17,7 +17,10 @@ const SEED = testSeed('PAYMENT_SEED');
 const REPEAT = `PAYMENT_SEED=${SEED} PAYMENT_SECONDS=${SECONDS} npm test -- test/examples/distributed-payment`;
 const PARTITIONS = [0, 1];
 const ORIGINAL = { request_id: 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', from: 'Alice', amount: '0.50', to: 'Bob' };
-/** The server and a majority of the cluster may have been killed when a request begins, and on a slow machine again and again. */
+/**
+ * The timeout is long because the server and a majority of the cluster may be down when a request starts, repeatedly so
+ * on a slow machine.
+ */
 const PATIENCE = 300_000;
 
 describe('the distributed payment', () => {
@@ -45,10 +48,10 @@ describe('the distributed payment', () => {
 
   const post = (body) => fetch(url, { method: 'POST', body: typeof body === 'string' ? body : JSON.stringify(body) });
 
-  /** Sends a request until it is answered. */
+  /** Retries a request until it gets a response. */
   async function send(request) {
     for (const end = performance.now() + PATIENCE; ; await pause(50)) {
-      // One that found no cluster in its time has given up.
+      // Restart the server if it has exited because it could not reach the cluster in time.
       programs.keep('server');
       const response = await post(request).catch(() => undefined);
       if (response && response.status < 500) return response;
@@ -115,7 +118,7 @@ describe('the distributed payment', () => {
     for (const [i, node] of cluster.nodes.entries()) if (!node.isRunning) await cluster.restart(i);
   }
 
-  /** Pays again and again, says some requests twice, and some with another payee. */
+  /** Makes payments in a loop. Some requests are sent twice, and some are repeated with a different payee. */
   async function pay(payer, signal) {
     const accepted = [];
     for (let n = 1; !signal.aborted || accepted.length === 0; n++) {

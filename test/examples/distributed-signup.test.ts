@@ -22,7 +22,7 @@ test('prints what its README says', async () => {
   const ports = await freePorts(3);
   const [, output] = fences(read('examples/distributed-signup/README.md'));
   const printed = execFileSync(join(EXAMPLE, 'run'), [`-pgports=${ports.join(',')}`], { encoding: 'utf8' });
-  // The requests first: one may contain the number of a port.
+  // Replace the request ids first, because one of them may happen to contain a port number.
   const requests = printed.replace(/ \w{27} /g, ' … ');
   const usual = ports.reduce((text, port, at) => text.replaceAll(`${port}`, `${5433 + at}`), requests);
   expect(usual.trim()).toBe(output.text);
@@ -48,7 +48,7 @@ describe('while servers and nodes are killed', () => {
     await cluster?.close();
   });
 
-  /** Asks for names one after the other until `signal`, and returns the answers by name. */
+  /** Requests names one after another until `signal` is aborted, and returns the responses by name. */
   async function ask(person, signal) {
     const environment = { ...process.env, LEDGER_ADDR: cluster.addresses.join(','), EXAMPLE_TIMEOUT_MS: '120000' };
     const child = spawn(join(EXAMPLE, 'signup-ctl'), { env: environment, stdio: ['pipe', 'pipe', 'inherit'] });

@@ -2,12 +2,12 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 
-/** Programs of an example, each in a process of its own that can be killed and started again. */
+/** Runs the programs of an example, each in a separate process that can be killed and restarted. */
 export class KilledPrograms {
   private readonly running = new Map<string, ChildProcess>();
   private errors = '';
 
-  /** @param programs name, path and arguments of each */
+  /** @param programs the path and arguments of each program, by name */
   constructor(
     private readonly programs: Readonly<Record<string, readonly [string, ...string[]]>>,
     private readonly environment: Readonly<Record<string, string>>,
@@ -34,7 +34,7 @@ export class KilledPrograms {
     });
   }
 
-  /** Starts it unless it is running. */
+  /** Starts the program unless it is already running. */
   keep(name: string): void {
     if (!this.running.has(name)) this.start(name);
   }
@@ -46,7 +46,10 @@ export class KilledPrograms {
     await once(child, 'exit');
   }
 
-  /** Keeps all of them running until `signal`: one that gave up, because its cluster was away, is started again. */
+  /**
+   * Keeps all programs running until `signal` is aborted. A program that exits because its cluster was unreachable is
+   * restarted.
+   */
   async superviseUntil(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       for (const name of this.names) this.keep(name);
@@ -58,7 +61,7 @@ export class KilledPrograms {
     await Promise.all(this.names.map((name) => this.kill9(name)));
   }
 
-  /** Runs a program to its end. */
+  /** Runs a program to completion. */
   async finish(path: string, args: readonly string[]): Promise<void> {
     const child = spawn(path, args, {
       env: { ...process.env, ...this.environment },

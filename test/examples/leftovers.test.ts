@@ -1,4 +1,7 @@
-/** An example leaves no process behind, and what it has stored does not mislead it on a new cluster. */
+/**
+ * Checks that an example leaves no processes behind, and that its stored state does not cause wrong results on a new
+ * cluster.
+ */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -51,7 +54,7 @@ async function payOnce(client: LedgerClient, env: NodeJS.ProcessEnv): Promise<st
   return (await run(example('distributed-payment/accountantd'), ['-until-end', `-data=${folder}`], { env })).stdout;
 }
 
-/** Returns what a signup server with the stored state answers to the only request of the cluster. */
+/** Returns the response of a signup server with the stored state to the only request on the cluster. */
 async function signUp(client: LedgerClient, address: string, pgport: string, username: string): Promise<unknown> {
   for (const name of ['request', 'response']) await client.createStream(`account.signup_${name}`, 3);
   const request = JSON.stringify({ username, request_id: newKsuid() });

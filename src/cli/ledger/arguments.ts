@@ -1,13 +1,13 @@
-/** Parses arguments as people write them. Throws a UsageError that names the option. */
+/** Parsers for command-line values. On invalid input, each throws a UsageError that names the option. */
 import { type Point, readPoint, readTime, timeInsteadOfOffset } from '../../api/time-text';
 import { UsageError } from './terminal';
 
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 /**
- * `500ms`, `2s`, `1.5m`, `7d`; a bare number is milliseconds.
+ * Parses a duration such as `500ms`, `2s`, `1.5m` or `7d`. A number without a unit is in milliseconds.
  *
- * @param leastBare smaller numbers need a unit, since nobody means 30 ms by `30`
+ * @param minWithoutUnit smaller numbers require a unit, because a user who types `30` is unlikely to mean 30 ms
  */
 export function durationMs(name: string, value: string, leastBare = 1): number {
   if (/^\d+$/.test(value.trim()) && Number(value) > 0 && Number(value) < leastBare) {
@@ -28,7 +28,7 @@ export function wholeNumber(name: string, low: number, high: number): (value: st
   };
 }
 
-/** An unsigned 64-bit integer. */
+/** Returns a parser for unsigned 64-bit integers. */
 export function uint64(name: string): (value: string) => bigint {
   return (value) => {
     const number = /^\d{1,20}$/.test(value) ? BigInt(value) : -1n;
@@ -37,12 +37,12 @@ export function uint64(name: string): (value: string) => bigint {
   };
 }
 
-/** Converts a limit for the client, where null means none. The ledger checks the amount. */
+/** Converts a balance limit to the client's form, in which null means no limit. The server validates the amount. */
 export function limitOrNone(value: string | undefined): string | null | undefined {
   return value === 'none' ? null : value;
 }
 
-/** Parses an offset or a time. */
+/** Returns a parser for a log offset or a time. */
 export function point(name: string, end: 'from' | 'to' = 'to'): (value: string) => Point {
   return (value) => {
     const found = readPoint(value, end);
@@ -51,13 +51,13 @@ export function point(name: string, end: 'from' | 'to' = 'to'): (value: string) 
   };
 }
 
-/** Parses `--from` or `--to`. An empty value leaves that end open. */
+/** Returns a parser for `--from` or `--to`. An empty value leaves that end of the range open. */
 export function rangeEnd(end: 'from' | 'to'): (value: string) => Point | undefined {
   const read = point(`--${end}`, end);
   return (value) => (value === '' ? undefined : read(value));
 }
 
-/** Refuses `--from 20240531`, which would be read as an offset. */
+/** Rejects a date without separators, such as `--from 20240531`, which would otherwise be read as an offset. */
 export function refuseTimesAsOffsets(range: { readonly from?: Point; readonly to?: Point }, lastOffset: number): void {
   for (const end of ['from', 'to'] as const) {
     const meant = timeInsteadOfOffset(range[end], end, lastOffset);
@@ -68,7 +68,7 @@ export function refuseTimesAsOffsets(range: { readonly from?: Point; readonly to
   }
 }
 
-/** Parses a time into microseconds since the Unix epoch. */
+/** Returns a parser that converts a time to microseconds since the Unix epoch. */
 export function timeMicros(name: string): (value: string) => number {
   return (value) => {
     const micros = readTime(value);

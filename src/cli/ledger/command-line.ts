@@ -1,13 +1,13 @@
 export interface SplitLine {
   readonly words: string[];
-  /** What follows the semicolon that ends the command. */
+  /** The text after the semicolon that ends the command. */
   readonly rest: string;
 }
 
 /**
- * Splits the first command of a line into words as shells do: blanks separate them, quotes and backslashes keep them
- * together. A semicolon at the end of a word ends the command, and the word `#` begins a comment. Undefined if a quote
- * has no end yet.
+ * Splits the first command of a line into words as a shell does: whitespace separates words unless it is quoted or
+ * escaped with a backslash. A semicolon at the end of a word ends the command, and the word `#` starts a comment.
+ * Returns undefined if the line is incomplete (an unclosed quote or a trailing backslash).
  */
 export function splitCommand(line: string): SplitLine | undefined {
   const words: string[] = [];

@@ -1,8 +1,8 @@
 import { type Command, type Option } from 'commander';
 
 /**
- * What can come at the end of a command line: commands, options, or the values of an option.
- * @param words without the program's name; the last one is what has been typed of the next word, and may be empty
+ * Returns the possible completions at the end of a command line: commands, options, or the values of an option.
+ * @param words the words after the program name. The last one is the partly typed word, and may be empty.
  */
 export function completionsOf(program: Command, words: readonly string[]): string[] {
   const typed = words.at(-1) ?? '';
@@ -21,7 +21,7 @@ export function completionsOf(program: Command, words: readonly string[]): strin
   return [...new Set(found)].filter((word) => word.startsWith(typed)).sort();
 }
 
-/** The command that the scripts call. */
+/** Name of the hidden command that the completion scripts call. */
 export const COMPLETE = '__complete';
 
 function optionWithValue(commands: readonly Command[], word: string): Option | undefined {
@@ -29,7 +29,7 @@ function optionWithValue(commands: readonly Command[], word: string): Option | u
   return options.find(({ long, short, required }) => required && (long === word || short === word));
 }
 
-/** An option that names its values does so as `<table|json>`. */
+/** Returns the allowed values of an option whose placeholder lists them, such as `<table|json>`. */
 function valuesOf({ flags }: Option): string[] {
   const [, values = ''] = /<([a-z_]+(?:\|[a-z_]+)+)>/.exec(flags) ?? [];
   return values === '' ? [] : values.split('|');

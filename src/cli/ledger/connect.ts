@@ -1,4 +1,4 @@
-/** The options that say which cluster the command talks to, and as whom. */
+/** The options that select the cluster to connect to and the credentials to use. */
 import { type Command } from 'commander';
 import { type ClientSettings, DEFAULT_ADDRESS, settingsWith, VARIABLES } from '../../client/settings';
 import { type Context, type Environment } from '../../client/contexts';
@@ -17,20 +17,20 @@ export function addConnectOptions(program: Command): Command {
   return program
     .option(
       '--addr <host:port,...>',
-      `some servers of the cluster; the others are found through them (default: ${VARIABLES.addr}, the context, or ${DEFAULT_ADDRESS})`,
+      `addresses of one or more servers; the rest of the cluster is discovered from them (default: ${VARIABLES.addr}, the context, or ${DEFAULT_ADDRESS})`,
     )
-    .option('--context <name>', `a cluster that "ledger context add" has named (${VARIABLES.context})`)
-    .option('--ca <file|system>', `authority of the servers: turns TLS on (${VARIABLES.caFile})`)
-    .option('--cert <file>', `certificate to show (${VARIABLES.certFile})`)
-    .option('--key <file>', `its private key (${VARIABLES.keyFile})`)
+    .option('--context <name>', `use the connection settings saved by "ledger context add" (${VARIABLES.context})`)
+    .option('--ca <file|system>', `CA certificate of the servers; enables TLS (${VARIABLES.caFile})`)
+    .option('--cert <file>', `client certificate (${VARIABLES.certFile})`)
+    .option('--key <file>', `private key for --cert (${VARIABLES.keyFile})`)
     .option(
       '--access-token <token>',
-      `access key or JWT; other users of this machine may see it here (${VARIABLES.accessToken})`,
+      `access key or JWT; other users of this machine may see it in the process list (${VARIABLES.accessToken})`,
     )
-    .option('--access-token-file <file>', `the same from a file (${VARIABLES.accessTokenFile})`);
+    .option('--access-token-file <file>', `read the access key or JWT from a file (${VARIABLES.accessTokenFile})`);
 }
 
-/** What the options themselves say. */
+/** Returns only the settings given as command-line options, ignoring the environment and saved contexts. */
 export function givenIn({ accessToken, accessTokenFile, addr, ca, cert, key }: ConnectOptions): Context {
   return {
     ...(addr !== undefined && { addr }),
@@ -42,7 +42,7 @@ export function givenIn({ accessToken, accessTokenFile, addr, ca, cert, key }: C
   };
 }
 
-/** The options take precedence over the environment, and that over the context. */
+/** Merges the connection settings. Options override environment variables, which override the context. */
 export function settingsOf(options: ConnectOptions, environment: Environment): ClientSettings {
   return settingsWith(givenIn(options), { context: options.context, environment });
 }

@@ -1,4 +1,4 @@
-/** The options for the consistency of reads. */
+/** Command-line options that set the consistency of reads. */
 import { type Command } from 'commander';
 import { type ReadConsistency } from '../../client';
 import { durationMs } from './arguments';
@@ -16,8 +16,8 @@ export interface ConsistencyOptions {
 export function addConsistencyOptions(command: Command): Command {
   return command
     .option('--consistency <level>', LEVELS.join(', '), oneOf('--consistency', LEVELS), 'linearizable')
-    .option('--token <token>', 'with at-least: token of an earlier answer')
-    .option('--max-staleness <duration>', 'with stale: refuse older answers');
+    .option('--token <token>', 'with at-least: the consistency token of an earlier response')
+    .option('--max-staleness <duration>', 'with stale: fail if the data is older than this');
 }
 
 export function consistencyOf(options: ConsistencyOptions): ReadConsistency {
@@ -28,7 +28,7 @@ export function consistencyOf(options: ConsistencyOptions): ReadConsistency {
     throw new UsageError('--max-staleness goes with --consistency stale');
   }
   if (consistency === 'at-least') {
-    if (token === undefined) throw new UsageError('--consistency at-least needs the --token of an earlier answer');
+    if (token === undefined) throw new UsageError('--consistency at-least needs the --token of an earlier response');
     return { atLeast: token };
   }
   if (maxStaleness !== undefined) return { maxStalenessMs: durationMs('--max-staleness', maxStaleness) };

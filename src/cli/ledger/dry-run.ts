@@ -1,11 +1,14 @@
-/** What `--dry-run` prints. */
+/** Runs `--dry-run` requests and prints their results. */
 import { type DryRunInput, type DryRunOutcome } from '../../client';
 import { balanceJson } from './commands/accounts';
 import { type Cell, type Output } from './output';
 import { type Session } from './session';
 import { Refused } from './terminal';
 
-/** Prints the outcomes. If one would be refused, the command ends as it would without `--dry-run`. */
+/**
+ * Runs a dry run and prints the outcomes. If a transfer would be refused, the command fails just as it would without
+ * `--dry-run`.
+ */
 export async function tryOut(session: Session, items: DryRunInput): Promise<void> {
   const outcome = await session.withClient((client) => client.dryRun(items));
   const { transfers, balances, position } = outcome;
@@ -23,7 +26,10 @@ export async function tryOut(session: Session, items: DryRunInput): Promise<void
   if (refused) throw new Refused(refused.result, refused.message);
 }
 
-/** Prints the balances afterwards as a table. @param more number of accounts that are left out */
+/**
+ * Prints the resulting balances as a table.
+ * @param omitted number of accounts that are not shown
+ */
 export function printBalances(
   output: Output,
   { balances, position }: Pick<DryRunOutcome, 'balances' | 'position'>,

@@ -1,11 +1,11 @@
-/** Tells a member of a named consumer when everything is done that the stream had at the start. */
+/** Tells a member of a named consumer when all records that the stream had at the start have been consumed. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type AssignedPartition, type ConsumedRecord, type StreamDescription } from '../../client';
 
 const LOOK_AGAIN_MS = 1_000;
 
 export class GroupEnd {
-  /** Of this member's partitions. */
+  /** Next offset to read in each partition assigned to this member. */
   private readonly positions = new Map<number, number>();
   private readonly reached = new AbortController();
 
@@ -15,14 +15,14 @@ export class GroupEnd {
     private readonly describe: () => Promise<StreamDescription>,
   ) {}
 
-  /** The end is where the partitions end now. */
+  /** Creates a watcher whose end offsets are the current ends of the partitions. */
   static async find(group: string, describe: () => Promise<StreamDescription>): Promise<GroupEnd> {
     const { partitions } = await describe();
     const ends = partitions.map(({ nextOffset }) => nextOffset);
     return new GroupEnd(ends, group, describe);
   }
 
-  /** Aborted at the end. */
+  /** Signal that is aborted once the end offsets are reached. */
   get signal(): AbortSignal {
     return this.reached.signal;
   }
@@ -38,12 +38,15 @@ export class GroupEnd {
     this.check();
   }
 
-  /** The member reads no more. */
+  /** Call this when the member has stopped reading. */
   stop(): void {
     this.reached.abort();
   }
 
-  /** While others have all partitions, only the cluster knows how far they are. Resolves when the signal is aborted. */
+  /**
+   * Polls the cluster for the consumer's positions while this member has no partitions, because it cannot see the
+   * progress of other members itself. Resolves when the signal is aborted.
+   */
   async watch(signal: AbortSignal): Promise<void> {
     for (;;) {
       await pause(LOOK_AGAIN_MS, undefined, { signal }).catch(() => undefined);

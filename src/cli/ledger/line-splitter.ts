@@ -1,10 +1,10 @@
 import { UsageError } from './terminal';
 
 const LINE_FEED = 0x0a;
-/** No server takes a longer record, since messages have at most 4 MiB. */
+/** No server accepts a longer record, because messages are limited to 4 MiB. */
 const MAX_LINE_BYTES = 4 * 1024 * 1024;
 
-/** Splits a stream into lines without their line feeds. The last line needs none. */
+/** Splits a stream into lines and strips their line feeds. The last line does not need a line feed. */
 export async function* linesOf(stream: AsyncIterable<Buffer | string>): AsyncGenerator<Buffer, void, undefined> {
   let rest: Buffer = Buffer.alloc(0);
   for await (const part of stream) {

@@ -10,7 +10,7 @@ export type Cell = string | number | boolean | bigint | undefined;
 
 export type OutputFormat = 'table' | 'json' | 'csv';
 
-/** Prints results: tables and lines for people, one JSON document a line for programs, or CSV for spreadsheets. */
+/** Prints results as tables and text for users, one JSON document per line for programs, or CSV for spreadsheets. */
 export class Output {
   private readonly colors: ReturnType<typeof createColors>;
 
@@ -48,14 +48,14 @@ export class Output {
     this.line(trimmed(table));
   }
 
-  /** Prints a JSON document on one line in either mode. 64-bit integers become decimal strings. */
+  /** Prints a JSON document on one line, regardless of the output format. 64-bit integers become decimal strings. */
   document(value: object): void {
     this.line(json(value));
   }
 
   /**
-   * Prints a document with a list that may not fit into memory, and so is written page by page.
-   * @param rest fields after the list. Called at its end
+   * Prints a JSON document with a list that may not fit in memory, by writing it page by page.
+   * @param rest returns the fields that follow the list. It is called after the last page.
    */
   async longDocument(
     head: object,
@@ -75,7 +75,10 @@ export class Output {
     this.line(end === '}' ? ']}' : `],${end}`);
   }
 
-  /** Prints CSV page by page, at the pace of its reader. The header waits for the first page, so a refusal prints nothing. */
+  /**
+   * Prints CSV page by page, respecting backpressure. The header is written with the first page, so nothing is printed
+   * if the request fails.
+   */
   async longCsv(head: readonly string[], pages: AsyncIterable<readonly (readonly Cell[])[]>): Promise<void> {
     const { stdout } = this.terminal;
     let first = 0;
@@ -118,7 +121,10 @@ const BORDERS = [
   ...['left', 'left-mid', 'mid', 'mid-mid', 'right', 'right-mid'],
 ];
 
-/** What is missing is empty, and an empty text is quoted. What users have written becomes no formula of a spreadsheet. */
+/**
+ * Formats CSV lines. A missing value is an empty field, and an empty string is `""`. Values are escaped so that a
+ * spreadsheet does not run user-supplied text as a formula.
+ */
 export function csvLines(head: readonly string[], rows: readonly (readonly Cell[])[]): string[] {
   const cell = (value: Cell): string =>
     value === '' ? '""' : csvCell(escapeUnlessNumber(value === undefined ? '' : String(value)));

@@ -2,7 +2,7 @@
 const UNPRINTABLE = /[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/gu;
 const SHORT: Readonly<Record<string, string>> = { '\t': '\\t', '\n': '\\n', '\r': '\\r' };
 
-/** Shows such characters as escapes, so that a name that somebody chose cannot break a table or control the terminal. */
+/** Escapes unprintable characters, so that a user-supplied name cannot break a table or control the terminal. */
 export function printable(text: string): string {
   return text.replace(
     UNPRINTABLE,

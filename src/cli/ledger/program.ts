@@ -29,8 +29,9 @@ import { type Terminal } from './terminal';
 import { packageVersion } from './version';
 
 /**
- * Runs `ledger` with these arguments (without the names of the program).
- * @returns the exit status: 0 done, 1 refused by the ledger, 2 wrong usage, 3 no cluster reached
+ * Runs `ledger` with the given arguments, which don't include the program name.
+ * @returns the exit status: 0 for success, 1 if the ledger refused, 2 for a usage error, 3 if the cluster is
+ * unreachable
  */
 export async function runLedger(args: readonly string[], terminal: Terminal): Promise<number> {
   const program = buildProgram(terminal);
@@ -47,7 +48,7 @@ export async function runLedger(args: readonly string[], terminal: Terminal): Pr
 
 function buildProgram(terminal: Terminal): Command {
   const program = new Command('ledger')
-    .description('The client of a replicated ledger. See also: ledger-node --help')
+    .description('Command-line client for a replicated ledger. See also: ledger-node --help')
     .version(packageVersion())
     .allowExcessArguments(false)
     .exitOverride()
@@ -56,7 +57,7 @@ function buildProgram(terminal: Terminal): Command {
       // `runLedger` reports the error in one line.
       writeErr: () => undefined,
     })
-    .addHelpText('after', '\nExit status: 0 done, 1 refused by the ledger, 2 wrong usage, 3 no cluster reached.');
+    .addHelpText('after', '\nExit status: 0 success, 1 refused by the ledger, 2 usage error, 3 cluster unreachable.');
   addGlobalOptions(program);
   program.hook('preAction', (_, command) => refuseCsv(program, command));
   const session = (): Session => new Session(terminal, program);

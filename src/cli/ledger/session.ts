@@ -12,7 +12,7 @@ import { type Terminal, UsageError } from './terminal';
 const OUTPUTS: readonly OutputFormat[] = ['table', 'json', 'csv'];
 
 const SHOW_WAITING_MS = 1_000;
-/** Nobody wants a timeout below 0.1 s. */
+/** A `--timeout` value below this requires a unit, because a timeout under 0.1 s is almost certainly a mistake. */
 const LEAST_BARE_MS = 100;
 
 interface GlobalOptions extends ConnectOptions {
@@ -23,10 +23,10 @@ interface GlobalOptions extends ConnectOptions {
 
 /** One run of the command: its options, its output, and the cluster it talks to. */
 export class Session {
-  /** Tables, JSON or CSV. */
+  /** Prints results as tables, JSON or CSV. */
   readonly output: Output;
   readonly timeoutMs: number;
-  /** Seen by people only: on a terminal, and not with --quiet. */
+  /** Progress display. It is shown only on a terminal, and not with --quiet. */
   readonly progress: ProgressBar;
   private options: GlobalOptions;
 
@@ -41,14 +41,14 @@ export class Session {
     this.timeoutMs = durationMs('--timeout', options.timeout, LEAST_BARE_MS);
   }
 
-  /** The cluster and the credentials. */
+  /** The cluster addresses and the credentials. */
   get settings(): ClientSettings {
     return settingsOf(this.options, this.terminal.environment);
   }
 
   /**
-   * The value of `--key` if it belongs to no certificate: then `produce` means a record's key by it. Commander gives an option that
-   * the program has, too, to the program.
+   * Returns the value of `--key` as a record key for `produce`, unless `--cert` is given, in which case it is the
+   * private key. Commander assigns an option to the program if both the program and the subcommand define it.
    */
   takeRecordKey(): string | undefined {
     const { key, ...others } = this.options;
@@ -57,17 +57,20 @@ export class Session {
     return key;
   }
 
-  /** No progress, not even lines for programs. */
+  /** Whether to suppress all progress output, including the machine-readable lines. */
   get isQuiet(): boolean {
     return this.options.quiet;
   }
 
-  /** For commands that print as they go: shows how far they are, unless that is seen anyway. */
+  /**
+   * For commands that stream their output: shows how many items have been printed, unless the output itself is visible
+   * on the terminal.
+   */
   printed(count: number, what: string): void {
     if (!this.printsToTerminal) this.progress.say(`${count} ${what}`);
   }
 
-  /** Call this before printing while progress is shown. */
+  /** Clears the progress line. Call this before printing while progress is shown. */
   makeWay(): void {
     if (this.printsToTerminal) this.progress.clear();
   }
@@ -77,8 +80,9 @@ export class Session {
   }
 
   /**
-   * Connects, runs `work`, and disconnects. For work that prints as it goes, or shows itself how far it is.
-   * @param isBulk whether its calls are large. A busy node needs longer for those, and repeating them would only add load.
+   * Connects, runs `work`, and disconnects. Use this for work that streams its output or shows its own progress.
+   * @param isBulk whether the calls are large. Large calls get a longer attempt timeout, because a busy node needs more
+   * time for them and retries would only add load.
    */
   async connected<T>(work: (client: LedgerClient) => Promise<T>, { isBulk = false } = {}): Promise<T> {
     const { timeoutMs } = this;
@@ -98,17 +102,17 @@ export class Session {
     }
   }
 
-  /** `connected` for calls that print nothing meanwhile: a terminal shows that they are waited for. */
+  /** Like `connected`, for calls that print nothing while they run. A terminal shows a waiting indicator. */
   withClient<T>(work: (client: LedgerClient) => Promise<T>): Promise<T> {
     return this.whileWaiting('waiting for the answer', work);
   }
 
-  /** The same, and says what takes so long. */
+  /** Like `withClient`, with a custom label for the waiting indicator. */
   whileWaiting<T>(what: string, work: (client: LedgerClient) => Promise<T>): Promise<T> {
     return this.connected((client) => this.waiting(what, () => work(client)));
   }
 
-  /** Runs `work`, which prints nothing. After a second, a terminal shows `what`, and for how long. */
+  /** Runs `work`, which must not print anything. After one second, a terminal shows the label and the elapsed time. */
   async waiting<T>(what: string, work: () => Promise<T>): Promise<T> {
     const from = performance.now();
     const timer = setInterval(() => {
@@ -123,8 +127,8 @@ export class Session {
   }
 
   /**
-   * `withClient` for a write with an id. A sent write can't be cancelled. So the first Ctrl-C only says how to repeat it, for users
-   * who don't want to wait for the answer.
+   * Like `withClient`, for a write with an id. A write cannot be cancelled once it is sent, so the first Ctrl-C only
+   * explains how to retry it safely, for users who don't want to wait for the response.
    */
   async write<T>(id: string, work: (client: LedgerClient) => Promise<T>): Promise<T> {
     const { signal } = this.terminal;
@@ -141,7 +145,7 @@ export class Session {
   }
 }
 
-/** Commands that print a table or one record, and change nothing. */
+/** Commands that support CSV output: read-only commands that print a table or a single record. */
 const WITH_CSV = [
   ...[
     'account get',
@@ -167,7 +171,7 @@ const WITH_CSV = [
   ],
 ];
 
-/** Refuses --output csv before a command does anything that it could not print. */
+/** Rejects `--output csv` for a command that does not support it, before the command has any effect. */
 export function refuseCsv(program: Command, command: Command): void {
   if (program.opts<GlobalOptions>().output !== 'csv') return;
   const names = [];
@@ -176,20 +180,20 @@ export function refuseCsv(program: Command, command: Command): void {
   if (!WITH_CSV.includes(name)) throw new UsageError(`--output csv: not for "${name}"; use table or json`);
 }
 
-/** The options of every command. */
+/** Adds the options that all commands share. */
 export function addGlobalOptions(program: Command): Command {
   return addConnectOptions(program)
     .option(
       '--output <table|json|csv>',
-      'a table for people, json for programs, or csv for what can be read',
+      'output format; csv is available only for read-only commands',
       oneOf('--output', OUTPUTS),
       'table',
     )
-    .option('--timeout <duration>', 'give up after this long', '10s')
-    .option('--quiet', 'no progress on the terminal', false);
+    .option('--timeout <duration>', 'how long to wait for a response', '10s')
+    .option('--quiet', 'do not show progress', false);
 }
 
-/** Parses an option with fixed values. */
+/** Returns a parser for an option with a fixed set of values. */
 export function oneOf(name: string, values: readonly string[]): (value: string) => string {
   return (value) => {
     if (values.includes(value)) return value;

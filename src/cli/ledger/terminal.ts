@@ -1,28 +1,34 @@
 import { type Readable, type Writable } from 'node:stream';
 
-/** What the command reads from and writes to: the process's own streams, or those of a test. */
+/** The input and output of a command: the process's own streams, or those of a test. */
 export interface Terminal {
   readonly stdin: Readable;
   readonly stdout: Writable;
   readonly stderr: Writable;
   /** Environment variables. */
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Whether stdout takes colours. */
+  /** Whether stdout supports colours. */
   readonly colors: boolean;
-  /** Aborted by Ctrl-C. Streams and measurements then end with what they have. */
+  /** Aborted by Ctrl-C. Streams and benchmarks then stop and print their results so far. */
   readonly signal: AbortSignal;
-  /** For commands that write: `ledger produce - | head -1` still produces every line. */
+  /**
+   * Keeps the command running if stdout is closed. Commands that write use this, so that `ledger produce - | head -1`
+   * still produces every line.
+   */
   finishWithoutReader(): void;
-  /** In the shell: the consistency token of what its commands have seen so far, and how a command adds its own. */
+  /**
+   * Set in the shell: the consistency token that covers all earlier commands, and a function with which a command
+   * merges its own token into it.
+   */
   readonly seen?: { readonly token: string; see(token: string): void };
 }
 
-/** Wrong usage: exit status 2. */
+/** A usage error, which results in exit status 2. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
 
-/** The ledger refused: exit status 1. Thrown after the result has been printed. */
+/** A refusal by the ledger, which results in exit status 1. Thrown after the result has been printed. */
 export class Refused extends Error {
   override readonly name = 'Refused';
 
@@ -35,7 +41,7 @@ export class Refused extends Error {
   }
 }
 
-/** Ends a long list at Ctrl-C, with an exit status that says that it is incomplete. */
+/** Stops a long listing after Ctrl-C, with an exit status that shows that the output is incomplete. */
 export function refuseIfInterrupted({ signal }: Terminal): void {
   if (signal.aborted) throw new Refused('interrupted', 'the list is incomplete');
 }

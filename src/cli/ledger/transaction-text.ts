@@ -1,6 +1,6 @@
 /**
- * A transaction as people write it down: one JSON document `{"id", "transfers": […]}` as the HTTP interface takes it, or its
- * transfers alone, as a list or one a line (NDJSON). The names of the fields are those of docs/api-http.md.
+ * Parses a transaction written by a user. It is either one JSON document `{"id", "transfers": […]}`, as in the HTTP
+ * API, or just the transfers, as an array or one per line (NDJSON). Field names are those of docs/api-http.md.
  */
 import { type TransactionInput, type TransferInput } from '../../client';
 import { parseJsonText } from '../../api/json-text';
@@ -8,7 +8,7 @@ import { UsageError } from './terminal';
 
 type JsonObject = Readonly<Record<string, unknown>>;
 
-/** The client's names of JSON fields, by type. */
+/** Maps JSON field names to the client's field names, grouped by value type. */
 const TEXTS = {
   request_id: 'id',
   from: 'debitAccount',
@@ -29,7 +29,7 @@ const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
 
 interface OtherField {
   readonly what: string;
-  /** Undefined: it isn't that. */
+  /** Returns undefined if the value is invalid. */
   readonly read: (value: unknown) => Partial<TransferInput> | undefined;
 }
 const KINDS: readonly unknown[] = ['plain', 'pending', 'post', 'void'];
@@ -54,12 +54,12 @@ const OTHERS: Readonly<Record<string, OtherField>> = {
 };
 const FIELDS = [TEXTS, NUMBERS, OTHERS].flatMap((fields) => Object.keys(fields)).join(', ');
 
-/** A transaction, which may ask for a dry run itself. */
+/** A parsed transaction. The document itself may request a dry run. */
 export interface WrittenTransaction extends TransactionInput {
   readonly dryRun: boolean;
 }
 
-/** @param id id of the transaction; takes precedence over the one in the text */
+/** @param id the transaction id, which overrides the one in the text */
 export function readTransaction(text: string, id: string | undefined): WrittenTransaction {
   const whole = parsed(text) ?? linesOf(text);
   if (isObject(whole) && Array.isArray(whole['transfers'])) return documentOf(whole, whole['transfers'], id);
@@ -69,7 +69,7 @@ export function readTransaction(text: string, id: string | undefined): WrittenTr
   return { ...(id === undefined ? {} : { id }), transfers, dryRun: false };
 }
 
-/** The JSON that {@link readTransaction} reads as this transfer. */
+/** Serializes a transfer to the JSON that {@link readTransaction} accepts. */
 export function transferJson(transfer: TransferInput): object {
   const { balancing, kind, metadata, userData } = transfer;
   return {
@@ -81,7 +81,7 @@ export function transferJson(transfer: TransferInput): object {
   };
 }
 
-/** Accepts the same fields as HTTP. Ignoring `dry_run` would move money. */
+/** Accepts the same fields as the HTTP API, including `dry_run`: ignoring that field would move real money. */
 function documentOf(whole: JsonObject, transfers: readonly unknown[], id: string | undefined): WrittenTransaction {
   const strange = Object.keys(whole).find((name) => !OF_THE_WHOLE.includes(name));
   if (strange !== undefined) {
@@ -99,7 +99,10 @@ function documentOf(whole: JsonObject, transfers: readonly unknown[], id: string
   };
 }
 
-/** One transfer a line. A text whose first line isn't JSON by itself is a broken document. */
+/**
+ * Parses one transfer per line. If the first line is not valid JSON on its own, the text is reported as a malformed
+ * document.
+ */
 function linesOf(text: string): readonly object[] {
   const lines = [...text.split('\n').entries()].filter(([, line]) => line.trim() !== '');
   const [first = ''] = lines.map(([, line]) => line);
@@ -120,7 +123,7 @@ function brokenDocument(text: string): UsageError {
   return new UsageError('transaction: this is not a JSON object or list');
 }
 
-/** Undefined if the text is not JSON. */
+/** Returns undefined if the text is not JSON. */
 function parsed(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -133,7 +136,7 @@ function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Refuses unknown fields. Ignoring one could make a different transfer. */
+/** Rejects unknown fields, because ignoring one could result in a different transfer than intended. */
 function transferOf(value: unknown, where: string): TransferInput {
   if (!isObject(value)) throw new UsageError(`transaction: ${where} is not a JSON object`);
   return Object.assign(
@@ -147,7 +150,7 @@ function fieldOf(name: string, value: unknown, where: string): Partial<TransferI
   if (value === null) return {};
   if (Object.hasOwn(TEXTS, name)) {
     if (typeof value !== 'string') throw fault(name === 'amount' ? 'text, such as "0.50"' : 'text');
-    // Without the id of the other transfer, this would be a payment of its own.
+    // With an empty reference to the earlier transfer, this would become an independent payment.
     if (value === '' && (name === 'reverses' || name === 'pending_id')) throw fault('the id of a transfer');
     if (value === '' && name === 'amount') throw fault('a decimal, such as "0.50"');
     return { [TEXTS[name as keyof typeof TEXTS]]: value };

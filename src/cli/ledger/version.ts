@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The path is the same from src/cli/ledger and from dist/cli/ledger. */
+/** This relative path works both from src/cli/ledger and from dist/cli/ledger. */
 const PACKAGE = join(__dirname, '..', '..', '..', 'package.json');
 
 export function packageVersion(): string {

@@ -18,15 +18,15 @@ interface BackupOptions extends OutputOptions {
 export function addBackupCommand(program: Command): void {
   const command = program
     .command('backup')
-    .description('save everything that a node has to a file; the node can be running or stopped')
-    .requiredOption('--to <FILE>', 'a new file, or - for the standard output')
+    .description('save all data of a running or stopped node to a file')
+    .requiredOption('--to <FILE>', 'file to create, or - for stdout')
     .addOption(new Option('--addr <HOST:PORT>', 'the gRPC address of a running node').conflicts('dataDir'))
     .option('--data-dir <DIR>', 'the data directory of a stopped node');
   addOutputOptions(command).action((options: BackupOptions) => backup(options));
 }
 
 async function backup(options: BackupOptions): Promise<void> {
-  // The standard output takes the backup.
+  // If the backup is written to stdout, messages go to stderr.
   const printer = new Printer(options, options.to === STANDARD ? process.stderr : process.stdout);
   let done = 0;
   let expected = 0;

@@ -8,14 +8,16 @@ import { reasonOf } from '../../platform/error-text';
 import { StartupError } from '../../platform/startup-error';
 import { BackupReader, type BackupHeader } from '../../raft/backup';
 
-/** Stands for the standard input or output. */
+/** The file name that stands for stdin or stdout. */
 export const STANDARD = '-';
 const BEING_WRITTEN = '.part';
 const READ_BYTES = 1024 * 1024;
-/** The file contains all transfers. */
+/** Readable only by the owner, because a backup contains all transfers. */
 const FILE_MODE = 0o600;
 
-/** Writes a backup to the standard output or a file. The file only gets its name once it is complete and durable. */
+/**
+ * Writes a backup to stdout or to a file. The file is renamed to its final name only once it is complete and durable.
+ */
 export async function writeBackupTo(target: string, bytes: AsyncIterable<Buffer>): Promise<BackupHeader> {
   if (target === STANDARD) return writeToStdout(bytes);
   if (await new NodeFiles().exists(target)) {
@@ -26,7 +28,7 @@ export async function writeBackupTo(target: string, bytes: AsyncIterable<Buffer>
     const reason = error.code === 'ENOENT' ? `there is no folder ${dirname(target)}; make it first` : reasonOf(error);
     throw new StartupError(`backup: ${target} cannot be written: ${reason}`, 2);
   });
-  // Errors of file handles don't name the file.
+  // Add the file name, which errors from file handles don't include.
   const fail = (error: unknown): never => {
     throw new StartupError(`backup: ${target} cannot be written: ${reasonOf(error)}`, 1, { cause: error });
   };
@@ -44,11 +46,14 @@ export async function writeBackupTo(target: string, bytes: AsyncIterable<Buffer>
   }
 }
 
-/** A reader that leaves early has only a part of the backup. Other commands end with status 0 then; this one must not. */
+/**
+ * If the reader closes the pipe early, it has an incomplete backup. Other commands exit with status 0 in that case, but
+ * this one must fail.
+ */
 async function writeToStdout(bytes: AsyncIterable<Buffer>): Promise<BackupHeader> {
   const onError = ({ code }: NodeJS.ErrnoException): void => {
     if (code !== 'EPIPE') return;
-    process.stderr.write('ledger-node: backup: the reader of the output has left; what it has is not a whole backup\n');
+    process.stderr.write('ledger-node: backup: the output pipe was closed early, so the reader did not get a whole backup\n');
     process.exitCode = 1;
   };
   process.stdout.prependListener('error', onError);
@@ -59,7 +64,7 @@ async function writeToStdout(bytes: AsyncIterable<Buffer>): Promise<BackupHeader
   }
 }
 
-/** The bytes of a backup from a file, or from the standard input. */
+/** Yields the bytes of a backup from a file or from stdin. */
 export async function* backupBytes(
   source: string,
   onBytes: (bytes: number) => void,
@@ -79,7 +84,7 @@ export function unreadable(source: string, error: unknown): StartupError {
   return new StartupError(`--from ${source} cannot be read: ${reasonOf(error)}`, 2);
 }
 
-/** Reads the backup while it is written, to make sure that it can be restored. */
+/** Parses the backup while writing it, to verify that it can be restored. */
 async function verifiedOnTheWay(
   bytes: AsyncIterable<Buffer>,
   write: (piece: Buffer) => Promise<void>,

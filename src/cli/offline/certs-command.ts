@@ -12,25 +12,28 @@ interface CertsOptions {
   readonly json: boolean;
 }
 
-/** Names become folders; a common name has at most 64 characters. */
+/**
+ * Names are restricted because they become directory names, and because a certificate's common name is limited to 64
+ * characters.
+ */
 const NODE = /^([A-Za-z0-9][A-Za-z0-9._-]{0,62})(?:=(.+))?$/;
 const CLIENT = /^[A-Za-z0-9][A-Za-z0-9@._-]{0,63}$/;
 const HOST_NAME = /^(\*\.)?[A-Za-z0-9_][A-Za-z0-9._-]*$/;
 const MAX_DAYS = 3_650;
-/** Each setting stays on its line, and a name such as `no` is text for YAML 1.1 parsers too. */
+/** Keeps each setting on one line, and quotes names such as `no` so that YAML 1.1 parsers also read them as strings. */
 const YAML_STYLE = { lineWidth: 0, blockQuote: false, doubleQuotedAsJSON: true, compat: 'yaml-1.1' } as const;
 
 export function addCertsCommand(program: Command): void {
   const certs = program
     .command('certs')
-    .description('make the certificates of a small cluster, or new ones before the old ones expire');
+    .description('create certificates for a small cluster, or renew them before they expire');
   add(certs, 'node', '<NAME[=HOST,...]...>')
     .description(
-      'all that nodes need, each in a folder of its own. HOST: names and addresses by which clients reach the node',
+      'create the certificates and keys for nodes, one folder per node. HOST is a name or address that clients use to reach the node',
     )
     .action((nodes: string[], options: CertsOptions) => makeNodes(nodes, options));
   add(certs, 'client', '<NAME...>')
-    .description('certificates for people and services; rights are given to the name')
+    .description('create client certificates for people and services; the policy grants permissions to NAME')
     .action((clients: string[], options: CertsOptions) => makeClients(clients, options));
 }
 
@@ -38,9 +41,9 @@ function add(certs: Command, kind: string, names: string): Command {
   return certs
     .command(kind)
     .argument(names)
-    .option('--dir <DIR>', 'where the authorities and certificates are kept', 'certs')
-    .option('--days <N>', 'how long the certificates are valid', '365')
-    .option('--json', 'one JSON document a line', false);
+    .option('--dir <DIR>', 'directory for the CAs and certificates', 'certs')
+    .option('--days <N>', 'number of days that the certificates are valid', '365')
+    .option('--json', 'print one JSON document per line', false);
 }
 
 async function makeNodes(nodes: readonly string[], options: CertsOptions): Promise<void> {
@@ -61,7 +64,7 @@ async function makeNodes(nodes: readonly string[], options: CertsOptions): Promi
   for (const [index, { name, hosts }] of asked.entries()) {
     const { flags, folder: path } = await folder.addNode(name, hosts, days);
     const settings = stringify({ 'node-name': name, ...flags }, YAML_STYLE).trimEnd();
-    // Each node has a configuration file of its own, so each gets a YAML document of its own.
+    // Each node has its own configuration file, so each gets a separate YAML document.
     printer.say({ type: 'node', name, folder: path, flags }, index === 0 ? settings : `---\n${settings}`);
   }
 }
@@ -84,7 +87,7 @@ async function makeClients(clients: readonly string[], options: CertsOptions): P
   }
 }
 
-/** Quotes a path for a POSIX shell, if it needs that. */
+/** Quotes a path for a POSIX shell if necessary. */
 function shellWord(path: string): string {
   return /^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
 }
@@ -96,7 +99,7 @@ function daysOf(text: string): number {
 }
 
 async function open(path: string): Promise<CertificateFolder> {
-  // Loaded here, so that a node does not wait for it when it starts.
+  // Loaded lazily, so that it does not slow down node startup.
   const { CertificateFolder } = await import('../../security/certificate-folder.js');
   try {
     return await CertificateFolder.open(path);

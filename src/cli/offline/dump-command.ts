@@ -15,7 +15,7 @@ import { ProgressBar } from './progress-bar';
 
 const DAMAGED = 1;
 const KINDS = ['records', 'no-op', 'configuration', 'system', 'version'];
-/** Longer values are cut off, except in JSON. */
+/** Longer values are truncated, except in JSON output. */
 const MAX_VALUE_CHARACTERS = 200;
 const SECRET_FIELDS = ['secret', 'hash', 'bytes'];
 
@@ -31,15 +31,15 @@ export function addDumpCommand(program: Command): void {
     .command('dump')
     .description('print the log of a stopped node: every batch and record, with its outcome')
     .requiredOption('--data-dir <DIR>', 'the data directory')
-    .option('--from <OFFSET>', 'first offset', offsetOf, 0)
-    .option('--group <NUMBER>', 'Raft group: 0 has the ledger, others are partitions of streams', groupOf, 0)
+    .option('--from <OFFSET>', 'first offset to print', offsetOf, 0)
+    .option('--group <NUMBER>', 'Raft group to print: 0 is the ledger, and the others are further partitions or streams', groupOf, 0)
     .option('--show-secrets', 'also print the secrets and full URLs of webhooks, and the hashes of access keys', false);
   addOutputOptions(command).action((options: DumpCommandOptions) => dump(options));
 }
 
 async function dump({ dataDir, from, group, showSecrets, ...output }: DumpCommandOptions): Promise<void> {
   const printer = new Printer(output);
-  // Whoever sees the entries needs no progress.
+  // No progress is needed if the entries themselves are printed to the terminal.
   const bar = new ProgressBar(output.quiet === true || process.stdout.isTTY ? undefined : process.stderr);
   await withDirectory(dataDir, async () => {
     if (!(await new NodeFiles().exists(join(dataDir, 'groups', String(group))))) {
@@ -49,7 +49,7 @@ async function dump({ dataDir, from, group, showSecrets, ...output }: DumpComman
       print(printer, item, showSecrets);
       if (item.kind === 'entry') bar.say(`entry ${item.header.index}`);
       if (item.kind === 'damage') process.exitCode = DAMAGED;
-      // The reader of the output may be slower than the disk.
+      // Respect backpressure, because the reader of the output may be slower than the disk.
       if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain');
     }
   });
@@ -112,7 +112,10 @@ function printRecord(printer: Printer, item: DumpedRecord, showSecrets: boolean)
   printer.say(document, `  ${place.padStart(8)}  ${record ? ledgerText(record) : valueText(value)}`);
 }
 
-/** Only system records contain secrets. The bytes of one that cannot be decoded may contain them, too. */
+/**
+ * Redacts the secrets in a system record; no other records contain any. The raw bytes of an undecodable record may
+ * contain secrets too.
+ */
 function withoutSecrets(record: LedgerRecord): LedgerRecord {
   const fields = { ...record.fields };
   for (const name of SECRET_FIELDS) if (name in fields) fields[name] = REDACTED;
@@ -131,7 +134,7 @@ function ledgerText({ command, fields, outcome }: LedgerRecord): string {
   return `${command} ${pairs(fields)}${outcome ? `  →  ${pairs(outcome)}` : ''}`;
 }
 
-/** Leaves out empty fields, since most transfers use few. */
+/** Formats fields as `name=value`. Omits empty fields, because most transfers use only a few. */
 function pairs(fields: Readonly<Record<string, string | number | boolean>>): string {
   const said = Object.entries(fields).filter(([, value]) => value !== '' && value !== false && value !== '0');
   return said.map(([name, value]) => `${name}=${typeof value === 'string' ? JSON.stringify(value) : value}`).join(' ');

@@ -10,8 +10,8 @@ import type { BackupChunk } from '../../proto/cluster-v1';
 const CONNECT_MILLIS = 5_000;
 
 /**
- * Streams the backup of a running node. It has no deadline, since the time depends on the size of the log.
- * @throws StartupError if the node refuses or fails
+ * Streams the backup of a running node. There is no deadline, because the duration depends on the size of the log.
+ * @throws StartupError if the node rejects the request or fails
  */
 export async function* onlineBackup(
   address: string,
@@ -19,7 +19,7 @@ export async function* onlineBackup(
 ): AsyncGenerator<Buffer, void, undefined> {
   const events = {
     leaderNamed: () => undefined,
-    // Any cluster can be backed up.
+    // Accept any cluster id, since there is no expected cluster to compare it with.
     admit: () => undefined,
   };
   const connection = new Connection(address, events, credentialsFor(address));
@@ -42,7 +42,10 @@ export async function* onlineBackup(
   }
 }
 
-/** This command has no options for them: LEDGER_CA_FILE and its like, or LEDGER_CONTEXT, give them. */
+/**
+ * This command has no credential options, so they come from LEDGER_CA_FILE and related variables, or from
+ * LEDGER_CONTEXT.
+ */
 function credentialsFor(address: string): ClientCredentials {
   try {
     return new ClientCredentials(settingsWith({ addr: address }, {}));

@@ -5,18 +5,21 @@ import { ProgressBar } from './progress-bar';
 
 export interface OutputOptions {
   readonly json: boolean;
-  /** No progress on the terminal. */
+  /** Suppresses the progress bar. */
   readonly quiet?: boolean;
 }
 
-/** For commands that may take long. */
+/** Adds `--json` and `--quiet`, for commands that may take a long time. */
 export function addOutputOptions(command: Command): Command {
   return command
-    .option('--json', 'one JSON document a line', false)
-    .option('--quiet', 'no progress on the terminal', false);
+    .option('--json', 'print one JSON document per line', false)
+    .option('--quiet', 'do not show progress', false);
 }
 
-/** The output of offline commands: lines for people, or one JSON document a line for programs. Progress goes to stderr. */
+/**
+ * Prints the output of offline commands: text for users, or one JSON document per line for programs. Progress goes to
+ * stderr.
+ */
 export class Printer {
   private readonly bar: ProgressBar;
 
@@ -41,7 +44,10 @@ export class Printer {
     this.say({ type: kind, ...finding, kind: undefined }, `${kind}: ${file} at byte ${position}: ${what}${entries}`);
   }
 
-  /** @param document `type` says what it is. Undefined fields are left out */
+  /**
+   * Prints either `document` or `line`, depending on the output format.
+   * @param document its `type` field identifies the kind of document. Undefined fields are omitted.
+   */
   say(document: object, line: string): void {
     this.bar.clear();
     this.stdout.write(`${this.json ? JSON.stringify(document) : line}\n`);

@@ -1,7 +1,7 @@
 import type { Writable } from 'node:stream';
 
 const WIDTH = 30;
-/** Drawing takes longer than most steps that are counted. */
+/** Redraws are throttled, because drawing takes longer than most of the steps being counted. */
 const DRAW_EVERY_MILLIS = 100;
 const CLEAR_LINE = '\r\u001b[2K';
 
@@ -11,7 +11,7 @@ export class ProgressBar {
   private isDrawn = false;
 
   constructor(
-    /** Undefined if nobody wants to see it. */
+    /** Undefined if progress is disabled. */
     private readonly stream: (Writable & { readonly isTTY?: boolean }) | undefined,
     private readonly now: () => number = () => performance.now(),
   ) {}
@@ -21,12 +21,12 @@ export class ProgressBar {
     this.draw(() => line(done, total, what));
   }
 
-  /** Progress that is not counted in bytes. */
+  /** Shows a status text instead of a bar, for progress that is not measured in bytes. */
   say(what: string): void {
     this.draw(() => what);
   }
 
-  /** Clears the line for other text. */
+  /** Clears the line, so that other text can be printed. */
   clear(): void {
     if (!this.isDrawn) return;
     this.isDrawn = false;

@@ -12,12 +12,12 @@ interface RebuildOptions extends OutputOptions {
 export function addRebuildCommand(program: Command): void {
   const command = program
     .command('rebuild-projection')
-    .description('rebuild the rows of a stopped node from its log; the old rows stay until the new ones are complete')
+    .description('rebuild the SQL projection of a stopped node from its log; the old rows are kept until the new ones are complete')
     .requiredOption('--data-dir <DIR>', 'the data directory');
   addOutputOptions(addDatabaseOption(command)).action(async ({ dataDir, databaseUrl, ...output }: RebuildOptions) => {
     const printer = new Printer(output);
     const database = databaseOf(databaseUrl);
-    // Loaded here, so that a node does not wait for it when it starts.
+    // Loaded lazily, so that it does not slow down node startup.
     const { rebuildProjection } = await import('../../offline/projection.js');
     const begun = performance.now();
     const rebuilt = await withDirectory(dataDir, () =>

@@ -17,8 +17,8 @@ interface RecoverOptions extends OutputOptions {
 export function addRecoverCommand(program: Command): void {
   const command = program
     .command('recover')
-    .description('begin a new cluster with the data of one node, after a majority was lost for good')
-    .option('--force-new-cluster', 'confirm that this is what you want', false)
+    .description('start a new cluster from the data of one node, after a majority of the nodes was permanently lost')
+    .option('--force-new-cluster', 'required; confirms that you want to replace the old cluster', false)
     .requiredOption('--data-dir <DIR>', 'the data directory of the stopped node')
     .option('--yes', 'do not ask for confirmation', false);
   addOutputOptions(command).action((options: RecoverOptions) => run(options));
@@ -55,11 +55,11 @@ function warningFor({ nodeName, clusterId, configuration, lastIndex, nextOffset 
     .sort();
   return [
     `Node "${nodeName}" of cluster ${clusterId} has the log up to entry ${lastIndex}, next offset ${nextOffset}.`,
-    'Whatever the others acknowledged after that is LOST for ever, and what was under way here may count as done.',
+    'Writes that other nodes acknowledged after that are LOST for ever, and writes that were in flight on this node may be treated as committed.',
     others.length === 0
       ? 'It knows of no other members.'
-      : `The other members are shut out: ${others.join(', ')}. Never start their old directories again: if a majority of them comes back,` +
-        ' it goes on as the old cluster, and there are two ledgers.',
+      : `These members are excluded from the new cluster: ${others.join(', ')}. Never start their old directories again: if a majority of them comes back,` +
+        ' the old cluster resumes, and there will be two diverging ledgers.',
   ].join('\n');
 }
 

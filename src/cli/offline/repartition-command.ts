@@ -18,9 +18,9 @@ interface RepartitionOptions extends OutputOptions {
 export function addRepartitionCommand(program: Command): void {
   const command = program
     .command('repartition')
-    .description('make a new cluster from a backup, whose ledger has another number of partitions')
-    .requiredOption('--from <FILE>', 'the backup, or - for the standard input')
-    .requiredOption('--partitions <N>', `of the new ledger: 1 to ${MOST_POSITIONS}`)
+    .description('create a new cluster from a backup, with a different number of ledger partitions')
+    .requiredOption('--from <FILE>', 'backup file, or - for stdin')
+    .requiredOption('--partitions <N>', `number of partitions of the new ledger: 1 to ${MOST_POSITIONS}`)
     .requiredOption('--data-dir <DIR>', 'a new or empty directory')
     .option('--node-name <NAME>', 'name of the node (default: as in the backup)');
   addOutputOptions(command).action((options: RepartitionOptions) => run(options));
@@ -57,6 +57,6 @@ function reportLines({ ledgers, changedRefusals }: Repartitioned, partitions: nu
     ({ ledger, accounts, held, pending }) =>
       `${ledger}: ${accounts} accounts with ${held} together, ${pending} on hold: the same as in the backup`,
   );
-  const refusals = `${changedRefusals} refused transfers: whoever repeats them hears of another reason`;
+  const refusals = `${changedRefusals} refused transfers: retrying them now returns a different reason`;
   return [`${partitions} partitions, of which each sums to zero`, ...lines, ...(changedRefusals > 0 ? [refusals] : [])];
 }

@@ -17,8 +17,8 @@ interface RestoreOptions extends OutputOptions {
 export function addRestoreCommand(program: Command): void {
   const command = program
     .command('restore')
-    .description('make a data directory from a backup, for the first node of a new cluster')
-    .requiredOption('--from <FILE>', 'the backup, or - for the standard input')
+    .description('create a data directory from a backup, for the first node of a new cluster')
+    .requiredOption('--from <FILE>', 'backup file, or - for stdin')
     .requiredOption('--data-dir <DIR>', 'a new or empty directory')
     .option('--node-name <NAME>', 'name of the node (default: as in the backup)');
   addOutputOptions(command).action((options: RestoreOptions) => run(options));
@@ -50,7 +50,7 @@ async function run({ from, dataDir, nodeName, ...output }: RestoreOptions): Prom
 }
 
 export function newClusterLines({ nodeName, clusterId, verified }: Restored, dataDir: string): string[] {
-  // The embedded Postgres takes the rows of one partition only.
+  // The embedded Postgres supports only a ledger with one partition.
   const isPartitioned = verified.groups?.some(({ group }) => group < FIRST_STREAM_GROUP) === true;
   const flags = isPartitioned ? ' --database-url off' : '';
   return [
@@ -62,13 +62,13 @@ export function newClusterLines({ nodeName, clusterId, verified }: Restored, dat
   ];
 }
 
-/** A node of a larger cluster holds only some of the groups. */
+/** Lists the groups that are missing from the backup. In a larger cluster, each node holds only some of the groups. */
 function lostLines(groups: readonly number[]): string[] {
   if (groups.length === 0) return [];
   return [`LOST: ${groups.length} partitions of streams, which this node did not hold: groups ${groups.join(', ')}`];
 }
 
-/** 0 for the standard input, whose size nobody knows. */
+/** Returns the size of the backup file, or 0 for stdin, whose size is unknown. */
 export async function sizeOf(path: string): Promise<number> {
   if (path === STANDARD) return 0;
   try {

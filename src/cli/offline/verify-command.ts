@@ -16,7 +16,7 @@ interface VerifyArguments extends OutputOptions {
 export function addVerifyCommand(program: Command): void {
   const command = program
     .command('verify')
-    .description('check the data directory of a stopped node without changing it; exit 0 clean, 1 damaged')
+    .description('check the data directory of a stopped node without changing it; exits with 0 if it is intact and 1 if it is damaged')
     .requiredOption('--data-dir <DIR>', 'the data directory')
     .option('--projection', 'compare the rows in Postgres with the log instead', false);
   addOutputOptions(addDatabaseOption(command)).action((options: VerifyArguments) =>
@@ -54,7 +54,7 @@ async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments):
   const { accounts, comparedFrom, differences, found, index, transfers } = report;
   for (const what of differences) printer.say({ type: 'damage', what }, `damage: ${what}`);
   if (comparedFrom > 0) {
-    const what = `What this log has before offset ${comparedFrom} is gone or damaged: of the rows before it only the sums were compared, with the snapshot there.`;
+    const what = `The log before offset ${comparedFrom} is missing or damaged, so for earlier rows only the sums were compared with the snapshot at that offset.`;
     printer.say({ type: 'note', what }, `note: ${what}`);
   }
   const clean = found === 0;
@@ -82,7 +82,7 @@ function summaryOf(report: VerifyReport): string {
     ),
     damaged > 0
       ? `DAMAGED: ${damaged} faults`
-      : `clean${torn > 0 ? `, with ${torn} torn writes that a start mends` : ''}`,
+      : `clean${torn > 0 ? `, with ${torn} torn writes that are repaired at the next start` : ''}`,
   ];
   return lines.join('\n');
 }

@@ -46,7 +46,7 @@ test('a refusal is a refusal', async () => {
     transfers: [{ id: 't', result: 'insufficient_funds', offset: -1, replayed: false }],
     balances: [{ account: 'Alice', posted: '10.00' }, { account: 'Bob' }],
   });
-  // Its id is as free as before.
+  // The dry run did not use up the id.
   expect(await run('transfer Alice Bob 1 --id t')).toMatchObject({ exitCode: 0 });
 });
 

@@ -6,17 +6,21 @@ import { SHAPE_ERRORS } from '../../../src/ledger/commands/result-codes';
 import { ledger } from './run-command';
 
 const SOURCES = resolve(__dirname, '../../../src');
-/** Where a reason is given: after the canonical code of an error, or after the field of an invalid request. */
+/**
+ * Patterns that find error reasons in the source: after the canonical code of an error, or after the field name of an
+ * invalid request.
+ */
 const GIVEN = [
   /new (?:NodeError|Fault)\(\s*'[A-Z_]+',\s*'([A-Z_]+)'/g,
   /\binvalid\(\s*(?:'[^']*'|[\w.]+),\s*'([A-Z_]+)'/g,
   /\bnotFound\(\s*'([A-Z_]+)'/g,
-  // Of the client and the command: after a canonical code, alone, or as the result of a row or the code of an answer.
+  // Reasons from the client and the CLI: after a canonical code, on their own, or as a row's result or a response's
+  // code.
   /new LedgerError\(\s*'[A-Z_]+',\s*'([A-Z_]+)'/g,
   /new Refused\(\s*'([a-z_]+)'/g,
   /\b(?:result|code): '([a-z_]+)'/g,
 ];
-/** Values of such fields that are no names of results or reasons: zod's own code, a field that is named so, a label of a metric. */
+/** Matches that are not results or reasons: zod's own error code, a field named `code`, and a metric label. */
 const OTHER: ReadonlySet<string> = new Set(['custom', 'code', 'failed']);
 
 function reasonsIn(folder: string): Set<string> {
@@ -44,7 +48,7 @@ describe('ledger errors', () => {
     expect(own.filter((reason) => explain(reason) === undefined)).toEqual([]);
   });
 
-  // What grpc-js ends a call with by itself, with no word of a server of this product (docs of its HTTP status mapping).
+  // grpc-js produces these codes itself, without any ledger server involved (see its HTTP status mapping).
   test.each(['RESOURCE_EXHAUSTED', 'UNAUTHENTICATED', 'PERMISSION_DENIED', 'UNIMPLEMENTED'])(
     'explains %s, which the transport says alone',
     (code) => expect(explain(code)).toMatchObject({ grpc: code, burnsId: undefined }),

@@ -12,7 +12,7 @@ const LEDGERS: LedgerInput[] = [
   { code: 'JPY', scale: 0, autoOpen: true },
 ];
 const NAMES = ['=1+1', "'quoted", "'=x", 'Doe, "Jane"; Ltd', 'two\r\nlines', '#N/A', 'Total', '-5', '007', 'José 日本'];
-/** More than a page has. */
+/** More items than fit on one page. */
 const MANY = 1_050;
 
 let postgres: TestPostgres;

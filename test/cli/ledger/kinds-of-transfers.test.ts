@@ -40,7 +40,7 @@ describe('hold, post, void, lookup', () => {
       hold: { amount: '6.00', status: 'posted', expiresAt: anyNumber, resolvedBy: 'p' },
     });
     expect(await runJson('lookup p')).toMatchObject({ hold: null, token: anyText });
-    // Its own offset, and the one of the state that was looked at.
+    // The output has both the transfer's own offset and the offset of the state that was read.
     const { offset, token } = await runJson('transfer funds Alice 1 --id later');
     expect(await runJson('lookup later')).toMatchObject({ offset, asOf: { offset, token } });
     expect(await runJson('lookup seed')).toMatchObject({

@@ -4,7 +4,7 @@ import { csvFields } from '../../../src/cli/ledger/import/csv-fields';
 import { Output, type OutputFormat } from '../../../src/cli/ledger/output';
 import { unescapeFormula } from '../../../src/api/spreadsheet-text';
 
-/** A tab, a line break, the beginning of a colour, the end of the line in C1, and text from right to left. */
+/** Contains a tab, line breaks, an ANSI colour sequence, the C1 next-line character and a right-to-left override. */
 const NAME = 'a\tb\nc\r\nd\u001b[31me\u0085f\u202eg';
 
 async function printed(format: OutputFormat, print: (output: Output) => void): Promise<string> {

@@ -1,4 +1,4 @@
-/** The built command as a process of its own; needs `npm run build`. */
+/** Runs the built command as a separate process. Requires `npm run build`. */
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -72,7 +72,7 @@ test('produces every line although nobody reads the offsets', async () => {
 });
 
 test('says in one line that its output cannot be written', async () => {
-  // Writing to a file that is open for reading fails on every system, as a full disk does.
+  // Writing to a file that is open only for reading fails on every system, which simulates a full disk.
   const unwritable = openSync(__filename, 'r');
   const child = spawn(process.execPath, [PROGRAM, 'errors'], { stdio: ['ignore', unwritable, 'pipe'] });
   closeSync(unwritable);

@@ -11,7 +11,7 @@ afterAll(() => cluster.close());
 
 const CLEAR = '\r\u001b[2K';
 
-/** What a person sees on stderr while the output goes to a file. */
+/** Returns what a user sees on stderr while stdout is redirected to a file. */
 async function seen(words: readonly string[], input = '', status = 0): Promise<string> {
   const stderr = Object.assign(new PassThrough(), { isTTY: true });
   const exitCode = await runLedger(['--addr', cluster.addresses.join(','), ...words], {
@@ -43,7 +43,7 @@ test('a terminal shows for how long a command has waited', async () => {
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
   const address = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
   const shown = await seen(['--addr', address, '--timeout', '5s', 'members'], '', 3);
-  // A busy machine may miss a second.
+  // A busy machine may skip one of the once-per-second updates.
   expect(shown.replaceAll(CLEAR, '|')).toMatch(/^(\|connecting: [1-5] s)+\|ledger: no_cluster: /);
   for (const socket of sockets) socket.destroy();
   silent.close();

@@ -92,7 +92,7 @@ function messageIdTests(): void {
 function refusalTests(): void {
   test.each([
     ['max_msg_size', { max_msg_size: 1_024 }, 2_000],
-    // The value alone would fit.
+    // The value alone would fit, but not together with the headers.
     ['max_payload', {}, 8_190],
   ])('a record beyond %s is refused permanently', async (limit, config, bytes) => {
     await addStream(limit, config);

@@ -1,4 +1,4 @@
-/** Every command that calls a node, run by callers of every kind. The commands are those that `ledger --help` lists. */
+/** Runs every command that calls a node as every kind of caller. The list of commands comes from `ledger --help`. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -18,9 +18,9 @@ const FILES = {
   'checkpoint.txt': `log\n2\n${PUBLIC_KEY}\n\n— log AAAA\n`,
 };
 
-/** Commands that call no node. */
+/** Commands that don't call a node. */
 const LOCAL = [...['context add', 'context list', 'context remove', 'completion', 'errors', 'shell', 'verify-proof']];
-/** Commands for whoever has credentials. */
+/** Commands that any authenticated caller may run. */
 const FOR_ALL_KNOWN: Readonly<Record<string, string>> = {
   keys: '',
   members: '',
@@ -31,7 +31,7 @@ const FOR_ALL_KNOWN: Readonly<Record<string, string>> = {
   status: '',
   top: '--count 1',
 };
-/** Commands that need rights, with arguments. */
+/** Commands that require permissions, with their arguments. */
 const WITH_RIGHTS: Readonly<Record<string, string>> = {
   'account close': 'Alice',
   'account get': 'Alice',
@@ -91,7 +91,7 @@ const REFUSED =
 
 let cluster: GuardedCluster;
 let folder: string;
-/** Hangs up on everybody. */
+/** A fake broker that closes every connection immediately. */
 const broker = createServer((socket) => socket.destroy());
 
 beforeAll(async () => {
@@ -115,12 +115,12 @@ async function run(who: Subject | undefined, ...args: string[]): Promise<Command
   return ledger(['--addr', cluster.doors.addresses.join(','), ...args], {
     environment: token === undefined ? {} : { LEDGER_ACCESS_TOKEN: token },
     signal: ended.signal,
-    // Streams would go on.
+    // Abort after the first output, because streaming commands would otherwise never end.
     onOutput: () => ended.abort(),
   });
 }
 
-/** The commands below this one that do something, as its help lists them. */
+/** Returns the runnable subcommands of a command, as listed in its help. */
 async function commandsOf(...parents: string[]): Promise<string[]> {
   const { stdout } = await ledger([...parents, '--help']);
   const [, list] = stdout.split('\nCommands:\n');
@@ -136,7 +136,7 @@ test('every command is here', async () => {
 
 test.each(COMMANDS)('%s %s', async (command, values) => {
   const reasonFor = async (who?: Subject): Promise<unknown[]> => {
-    // An import leaves a file beside its own.
+    // Use a new directory for each run, because an import leaves a file next to its input.
     const own = mkdtempSync(join(folder, 'run-'));
     for (const [name, text] of Object.entries(FILES)) writeFileSync(join(own, name), text);
     const given = values.split(' ').filter((value) => value !== '');
@@ -144,7 +144,7 @@ test.each(COMMANDS)('%s %s', async (command, values) => {
     const args = given.map((value) => (value in FILES ? join(own, value) : value === 'BROKER' ? to : value));
     const { exitCode, stderr } = await run(who, ...command.split(' '), ...args);
     const reason = REFUSED.exec(stderr)?.[1];
-    // What one node in memory cannot do is refused with status 1, too.
+    // Status 1 is also accepted, because a single in-memory node refuses the operations that it does not support.
     return reason === undefined && exitCode <= 1 ? [] : [exitCode, reason ?? stderr];
   };
   expect(await reasonFor()).toEqual([1, 'credentials_required']);

@@ -13,11 +13,11 @@ export interface CommandOptions {
   readonly stdin?: string | Readable;
   readonly signal?: AbortSignal;
   readonly environment?: Readonly<Record<string, string>>;
-  /** Told of what is written to stdout, as it is written. */
+  /** Called with each piece of text as it is written to stdout. */
   readonly onOutput?: (text: string) => void;
 }
 
-/** Runs `ledger` in this process, with streams in the place of the terminal. */
+/** Runs `ledger` in this process, with in-memory streams instead of a terminal. */
 export async function ledger(args: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
   const { stdin = '', signal = new AbortController().signal, environment = {} } = options;
   const out = collector(options.onOutput);
@@ -49,7 +49,7 @@ function collector(onText?: (text: string) => void): { stream: PassThrough; text
   return { stream, text: () => Buffer.concat(parts).toString('utf8') };
 }
 
-/** jest's matchers, which have no type of their own, with the type of what they stand for. */
+/** Typed wrappers for jest's asymmetric matchers, which return `any`. */
 export const matching = (pattern: string | RegExp): string => expect.stringMatching(pattern) as string;
 export const anyNumber = expect.any(Number) as number;
 export const anyText = expect.any(String) as string;

@@ -26,7 +26,7 @@ afterAll(async () => {
   expect(cluster.unforeseen).toEqual([]);
 });
 
-/** Runs the text with a new account in the place of `@`. The address comes after the word `shell`. */
+/** Runs the script with `@` replaced by a new account. The address option is passed after the word `shell`. */
 async function shell(text: string, isTTY = false): Promise<CommandResult & { readonly posted: string }> {
   const name = `payee${++payees}`;
   await client.openAccounts([{ name, ledger: 'USD', minBalance: '0' }]);

@@ -1,4 +1,4 @@
-/** account close, reopen, limits. */
+/** The `account close`, `account reopen` and `account limits` commands. */
 import { type Command } from 'commander';
 import { type AccountChange } from '../../../client';
 import { type Session } from '../session';
@@ -9,11 +9,11 @@ interface LimitOptions {
   readonly maxBalance?: string;
 }
 
-/** @param account the command `account` */
+/** @param account the parent command, `ledger account` */
 export function addAccountChanges(account: Command, session: () => Session): void {
   account
     .command('close')
-    .description('refuse new debits and credits; holds can still be posted and voided')
+    .description('close accounts to new debits and credits; existing holds can still be posted and voided')
     .argument('<name...>')
     .action((names: string[]) => change(session(), names, { closed: true }));
   account
@@ -23,10 +23,10 @@ export function addAccountChanges(account: Command, session: () => Session): voi
     .action((names: string[]) => change(session(), names, { closed: false }));
   account
     .command('limits')
-    .description('change the limits of accounts')
+    .description('change the balance limits of accounts')
     .argument('<name...>')
-    .option('--min-balance <amount|none|default>', "minimum balance; default means the ledger's")
-    .option('--max-balance <amount|none|default>', "maximum balance; default means the ledger's")
+    .option('--min-balance <amount|none|default>', "minimum balance; 'default' uses the ledger's setting")
+    .option('--max-balance <amount|none|default>', "maximum balance; 'default' uses the ledger's setting")
     .action((names: string[], options: LimitOptions) => {
       const { minBalance, maxBalance } = options;
       if (minBalance === undefined && maxBalance === undefined) {

@@ -1,4 +1,4 @@
-/** create-ledger and account open, get, list. */
+/** The `create-ledger`, `account open`, `account get` and `account list` commands. */
 import { type Command } from 'commander';
 import {
   type AccountInput,
@@ -45,19 +45,19 @@ interface ListOptions extends ConsistencyOptions {
 export function addAccountCommands(program: Command, session: () => Session): void {
   program
     .command('create-ledger')
-    .description('create a ledger: an asset that accounts hold')
-    .argument('<code>', 'such as EUR')
+    .description('create a ledger, which represents one currency or other asset')
+    .argument('<code>', 'ledger code, such as EUR')
     .option('--scale <digits>', 'decimal places, 0 to 18', wholeNumber('--scale', 0, 18), 2)
-    .option('--auto-open', 'open accounts at first use', false)
-    .option('--rounding <rule>', 'reject or half_up', oneOf('--rounding', ['reject', 'half_up']), 'reject')
-    .option('--min-balance <amount|none>', 'default minimum of its accounts (default: 0)')
-    .option('--max-balance <amount>', 'default maximum of its accounts (default: none)')
+    .option('--auto-open', 'open accounts automatically on first use', false)
+    .option('--rounding <rule>', 'how to treat amounts with too many decimal places: reject or half_up', oneOf('--rounding', ['reject', 'half_up']), 'reject')
+    .option('--min-balance <amount|none>', 'default minimum balance of its accounts (default: 0)')
+    .option('--max-balance <amount>', 'default maximum balance of its accounts (default: none)')
     .action((code: string, options: LedgerOptions) => createLedger(session(), code, options));
   const account = program.command('account').description('open, show, list and change accounts');
   account
     .command('open')
     .description('open accounts')
-    .argument('<name...>', 'names, unique in the cluster')
+    .argument('<name...>', 'account names, which must be unique in the cluster')
     .option('--ledger <code>', 'the ledger of the accounts', 'USD')
     .option('--min-balance <amount|none>', "minimum balance (default: the ledger's)")
     .option('--max-balance <amount>', "maximum balance (default: the ledger's)")
@@ -65,17 +65,17 @@ export function addAccountCommands(program: Command, session: () => Session): vo
     .option('--metadata <text>', 'any text of at most 1,024 bytes')
     .option(
       '--imported-time <time>',
-      'for imported history: when it was opened in the old books',
+      'for imported history: when the account was opened in the previous system',
       timeMicros('--imported-time'),
     )
     .action((names: string[], options: OpenOptions) => openAccounts(session(), names, options));
-  addConsistencyOptions(account.command('get').description('an account with its balance').argument('<name>')).action(
+  addConsistencyOptions(account.command('get').description('show an account and its balance').argument('<name>')).action(
     (name: string, options: ConsistencyOptions) => getAccount(session(), name, options),
   );
-  addConsistencyOptions(account.command('list').description('accounts in the order of their opening'))
+  addConsistencyOptions(account.command('list').description('list accounts in the order they were opened'))
     .option('--ledger <code>', 'only accounts of this ledger')
-    .option('--prefix <text>', 'only names that begin with this')
-    .option('--limit <count>', 'accounts in a page (default: 100; CSV has all)', wholeNumber('--limit', 1, MAX_PAGE))
+    .option('--prefix <text>', 'only accounts whose names start with this text')
+    .option('--limit <count>', 'accounts per page (default: 100, or all for CSV output)', wholeNumber('--limit', 1, MAX_PAGE))
     .option('--page-token <token>', 'continue after the page that printed this token')
     .action((options: ListOptions) => listAccounts(session(), options));
   addAccountChanges(account, session);
@@ -176,7 +176,7 @@ function accountJson(account: AccountView): object {
   return { ...account, minBalance, maxBalance, metadata: metadata.toString('base64') };
 }
 
-/** The JSON of a balance in all commands. */
+/** Returns the JSON form of a balance, which is the same in all commands. */
 export function balanceJson(balance: BalanceView): object {
   return { ...balance, available: balance.available ?? null };
 }
@@ -196,7 +196,10 @@ function accountRows(account: AccountView): [string, Cell][] {
   ];
 }
 
-/** @param when past balances don't count changes; by effective time, nothing is pending or available */
+/**
+ * @param when which balance this is. Past balances have no change count, and balances by effective time also have no
+ * pending or available amounts.
+ */
 export function balanceRows(balance: BalanceView, when: 'now' | 'posting' | 'effective' = 'now'): [string, Cell][] {
   const hasLimit = when !== 'effective';
   return [

@@ -1,4 +1,4 @@
-/** bench: runs the load generator of scripts/bench against a running cluster. */
+/** The `bench` command: runs the load generator of scripts/bench against a running cluster. */
 import { type Command } from 'commander';
 import { runSuite, type SuiteStep, STEP_NAMES } from '../../../bench/load/suite';
 import { wholeNumber } from '../arguments';
@@ -14,9 +14,9 @@ interface BenchOptions {
 export function addBenchCommand(program: Command, session: () => Session): void {
   program
     .command('bench')
-    .description('measure a running cluster, using a ledger named BENCH')
+    .description('benchmark a running cluster, using a ledger named BENCH')
     .option('--seconds <n>', 'duration of each step', wholeNumber('--seconds', 1, 3600), 5)
-    .option('--accounts <n>', 'number of accounts that take part', wholeNumber('--accounts', 2, 1_000_000), 1_000)
+    .option('--accounts <n>', 'number of accounts to use', wholeNumber('--accounts', 2, 1_000_000), 1_000)
     .option('--only <step,...>', `steps to run: ${STEP_NAMES.join(', ')} (default: all)`)
     .action((options: BenchOptions) => bench(session(), options));
 }

@@ -1,4 +1,4 @@
-/** members, status, leader transfer, member add and remove, snapshot. */
+/** The `members`, `status`, `leader transfer`, `member add`, `member remove` and `snapshot` commands. */
 import { type Command } from 'commander';
 import { type ServerStatus } from '../../../client';
 import { type Cell } from '../output';
@@ -13,30 +13,30 @@ export function addClusterCommands(program: Command, session: () => Session): vo
     .command('status')
     .description('show the state of every node')
     .option('--state-hash', 'also show a hash of the whole state', false)
-    .option('--groups', 'show all Raft groups, and not only the one with the ledger', false)
+    .option('--groups', 'show all Raft groups, not only the first group of the ledger', false)
     .action((options: StatusOptions) => status(session(), options));
   program
     .command('leader')
-    .description('transfer leadership')
+    .description('manage leadership')
     .command('transfer')
-    .description('hand leadership to another node')
+    .description('transfer leadership to another node')
     .argument('[node]', 'name of a voter (default: the cluster chooses)')
     .action((node?: string) => transferLeadership(session(), node ?? ''));
   const member = program.command('member').description('add and remove members');
   member
     .command('add')
-    .description('let a removed node come back, or make a learner a voter')
-    .argument('<node>', 'its name')
+    .description('allow a removed node to rejoin, or promote a learner to voter')
+    .argument('<node>', 'node name')
     .action((node: string) => changeMember(session(), 'added', node));
   member
     .command('remove')
-    .description('remove a member, whose process then ends')
-    .argument('<node>', 'its name')
+    .description('remove a member from the cluster; its process then exits')
+    .argument('<node>', 'node name')
     .action((node: string) => changeMember(session(), 'removed', node));
   program
     .command('snapshot')
-    .description('make one node take a snapshot of each partition of the ledger now')
-    .argument('[node]', 'its name or address (default: the first of --addr)')
+    .description('take a snapshot of every ledger partition on one node now')
+    .argument('[node]', 'node name or address (default: the first address in --addr)')
     .action((node?: string) => snapshot(session(), node ?? ''));
 }
 
@@ -69,7 +69,7 @@ interface StatusOptions {
 
 async function status(session: Session, options: StatusOptions): Promise<void> {
   const { stateHash, groups } = options;
-  const servers = await session.whileWaiting('asking all nodes', (client) => client.status({ stateHash }));
+  const servers = await session.whileWaiting('querying all nodes', (client) => client.status({ stateHash }));
   const json = servers.map((server) =>
     server.status
       ? { address: server.address, ...server.status }
@@ -126,6 +126,6 @@ function mebibytes(bytes: number): string {
 }
 
 async function transferLeadership(session: Session, node: string): Promise<void> {
-  const leader = await session.whileWaiting('handing over', (client) => client.transferLeadership(node));
+  const leader = await session.whileWaiting('transferring leadership', (client) => client.transferLeadership(node));
   session.output.record({ leader }, [['leader', leader]]);
 }

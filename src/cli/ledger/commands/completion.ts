@@ -1,4 +1,4 @@
-/** completion: scripts that complete command lines in a shell. */
+/** The `completion` command: prints shell completion scripts. */
 import { type Command } from 'commander';
 import { COMPLETE, completionsOf, SCRIPTS } from '../completion';
 import { type Session } from '../session';
@@ -7,7 +7,7 @@ import { UsageError } from '../terminal';
 export function addCompletionCommands(program: Command, session: () => Session): void {
   program
     .command('completion')
-    .description('print a script that completes the command in your shell')
+    .description('print a tab completion script for your shell')
     .argument('<shell>', Object.keys(SCRIPTS).join(', '))
     .action((shell: string) => {
       const script = Object.hasOwn(SCRIPTS, shell) ? SCRIPTS[shell] : undefined;

@@ -1,4 +1,4 @@
-/** context add, list, remove: clusters by name. */
+/** The `context add`, `context list` and `context remove` commands. A context is a named set of connection settings. */
 import { resolve } from 'node:path';
 import { type Command } from 'commander';
 import { type Context, type Environment, readContexts, writeContexts } from '../../../client/contexts';
@@ -11,37 +11,37 @@ import { UsageError } from '../terminal';
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 
 export function addContextCommands(program: Command, session: () => Session): void {
-  const context = program.command('context').description('clusters by name, for --context and LEDGER_CONTEXT');
+  const context = program.command('context').description('manage named connection settings, for use with --context or LEDGER_CONTEXT');
   context
     .command('add')
-    .description('keep --addr, --ca, --cert, --key and the access token under a name; replaces what it had')
+    .description('save --addr, --ca, --cert, --key and the access token under a name, replacing any context of that name')
     .argument('<name>')
     .action((name: string) => add(session(), name, program.opts<ConnectOptions>()));
   context
     .command('list')
-    .description('the names and their servers')
+    .description('list the contexts and their servers')
     .action(() => list(session()));
   context
     .command('remove')
-    .description('forget a name')
+    .description('remove a context')
     .argument('<name>')
     .action((name: string) => remove(session(), name));
 }
 
 function add(session: Session, name: string, options: ConnectOptions): void {
-  if (!NAME.test(name)) throw new UsageError(`"${name}" is not a name: use 1 to 63 letters, digits, ".", "_" or "-"`);
+  if (!NAME.test(name)) throw new UsageError(`"${name}" is not a valid name: use 1 to 63 letters, digits, ".", "_" or "-"`);
   const given = givenIn(options);
-  if (given.addr === undefined) throw new UsageError(`--addr is missing: which servers does "${name}" have?`);
+  if (given.addr === undefined) throw new UsageError(`--addr is missing: give the server addresses for context "${name}"`);
   addressesIn('--addr', given.addr);
   const context = withFullPaths(given);
-  // Says what is wrong with the files now, not when they are needed.
+  // Load the credential files now, so that problems are reported here and not on first use.
   new ClientCredentials(context);
   const { environment } = session.terminal;
   writeContexts(environment, new Map([...readContexts(environment), [name, context]]));
   session.output.record({ added: name }, [['added', name]]);
 }
 
-/** The context is used from other folders, too. */
+/** Makes file paths absolute, because the context will also be used from other directories. */
 function withFullPaths(context: Context): Context {
   const full = (file: string): string => (file === 'system' ? file : resolve(file));
   return Object.fromEntries(

@@ -1,4 +1,4 @@
-/** errors: what the names of results and reasons mean. */
+/** The `errors` command: explains result names and error reasons. */
 import { type Command } from 'commander';
 import { explain, explainedNames, type Explanation } from '../errors/explain';
 import { type Session } from '../session';
@@ -7,7 +7,7 @@ import { UsageError } from '../terminal';
 export function addErrorsCommand(program: Command, session: () => Session): void {
   program
     .command('errors')
-    .description('what the name of a result or a reason means, and what to do')
+    .description('explain a result or an error reason, and what to do about it')
     .argument('[name]', 'such as insufficient_funds or OUTCOME_UNKNOWN (default: list all)')
     .action((name?: string) => (name === undefined ? list(session()) : one(session(), name)));
 }

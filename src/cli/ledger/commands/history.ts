@@ -1,4 +1,4 @@
-/** statement and transfers: questions about the past. */
+/** The `statement` and `transfers` commands, which query the transfer history. */
 import { type Command } from 'commander';
 import { type LedgerClient, type ListedTransfer, type ListTransfersOptions, type TransferPage } from '../../../client';
 import { csvBalance, csvEntry, csvHead } from '../../../api/statement-csv';
@@ -45,35 +45,35 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
   addRangeOptions(
     program
       .command('statement')
-      .description('the transfers of an account, with its balance before, between and after them')
+      .description('list the transfers of an account with its opening, running and closing balances')
       .argument('<name>'),
   ).action((name: string, options: RangeOptions) => statement(session(), name, options));
-  addRangeOptions(program.command('transfers').description('transfers that match filters, a page at a time'))
+  addRangeOptions(program.command('transfers').description('list transfers that match the filters, one page at a time'))
     .option('--account <name>', 'only transfers from or to this account')
     .option(
       '--side <debit|credit>',
-      'with --account: only what it pays, or only what it receives',
+      'with --account: only its outgoing (debit) or incoming (credit) transfers',
       oneOf('--side', SIDES),
     )
-    .option('--ledger <code>', 'only in this ledger')
-    .option('--id <id...>', 'only these ids')
-    .option('--kind <kind...>', 'plain, pending, post, void, reversal, expiry')
-    .option('--result <name...>', 'names of results, or any (default: ok)')
-    .option('--code <number...>', 'only these codes')
-    .option('--min-amount <decimal>', 'at least this amount')
-    .option('--max-amount <decimal>', 'at most this amount')
-    .option('--limit <n>', 'transfers in a page (default: 100; CSV has all)', wholeNumber('--limit', 1, PAGE))
-    .option('--page-token <token>', 'from the page before')
+    .option('--ledger <code>', 'only transfers in this ledger')
+    .option('--id <id...>', 'only transfers with these ids')
+    .option('--kind <kind...>', 'only these kinds: plain, pending, post, void, reversal, expiry')
+    .option('--result <name...>', 'only transfers with these results, or "any" (default: ok)')
+    .option('--code <number...>', 'only transfers with these codes')
+    .option('--min-amount <decimal>', 'only transfers of at least this amount')
+    .option('--max-amount <decimal>', 'only transfers of at most this amount')
+    .option('--limit <n>', 'transfers per page (default: 100, or all for CSV output)', wholeNumber('--limit', 1, PAGE))
+    .option('--page-token <token>', 'continue after the page that printed this token')
     .action((options: ListOptions) => transfers(session(), options));
 }
 
 function addRangeOptions(command: Command): Command {
   return addConsistencyOptions(command)
     .option('--from <time|offset>', 'start of the range', rangeEnd('from'))
-    .option('--to <time|offset>', 'end of the range, which is not part of it', rangeEnd('to'))
+    .option('--to <time|offset>', 'end of the range (exclusive)', rangeEnd('to'))
     .option(
       '--by <basis>',
-      `which time counts, also for the order: ${BASES.join(', ')}`,
+      `which time to filter and sort by: ${BASES.join(', ')}`,
       oneOf('--by', BASES),
       'posting',
     )
@@ -89,7 +89,7 @@ function rangeOf({ from, to, by, newestFirst }: RangeOptions): ListTransfersOpti
   };
 }
 
-/** All pages show the state of the first one. */
+/** Yields all pages of a query. Every page reflects the same ledger state as the first one. */
 async function* pagesOf(
   session: Session,
   client: LedgerClient,
@@ -100,7 +100,7 @@ async function* pagesOf(
   let transfers = 0;
   do {
     const list = () => client.listTransfers({ ...options, pageSize: PAGE, pageToken });
-    // Later pages come soon.
+    // Only the first page can take long, so only it gets a waiting indicator.
     const page = await (transfers === 0 ? session.waiting('waiting for the first page', list) : list());
     refuseTimesAsOffsets(range, page.position.offset);
     transfers += page.transfers.length;
@@ -158,7 +158,7 @@ function printStatement(
   if (!first) throw new Error('A statement has at least one page.');
   const { opening, closing, position } = first;
   const entries = pages.flatMap(({ transfers: found }) => found);
-  // The first column is the time that the rows are ordered by. The other one is only of interest where they differ.
+  // The first time column is the one the rows are ordered by. The second is shown only if the two times can differ.
   const byEffect = basisOf(by) === 'effective';
   const hasOwnTimes = byEffect || entries.some(({ effectiveTime }) => effectiveTime !== 0);
   const timesOf = ({ effectiveTime, timestamp }: ListedTransfer): string[] => {

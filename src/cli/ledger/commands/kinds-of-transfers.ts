@@ -1,4 +1,4 @@
-/** transfer, hold, post, void, reverse, and lookup, which shows a transfer. */
+/** The `transfer`, `hold`, `post`, `void`, `reverse` and `lookup` commands. */
 import { type Command } from 'commander';
 import { type TransferInput, type TransferView } from '../../../client';
 import { durationMs } from '../arguments';
@@ -17,7 +17,10 @@ import {
   type TransferOptions,
 } from './transfers';
 
-/** Nobody means a hold of less than a second. */
+/**
+ * An `--expires-in` value below this requires a unit, because a hold of less than a second is almost certainly a
+ * mistake.
+ */
 const LEAST_BARE_MS = 1000;
 
 interface HoldOptions extends TransferOptions {
@@ -34,7 +37,10 @@ export function addTransferCommands(program: Command, session: () => Session): v
   addBalanceCommand(program, session);
 }
 
-/** The commands that move money. Inside a transaction of the shell, `submit` collects their transfers. */
+/**
+ * Adds the commands that move money. Inside a transaction in the shell, `submit` collects the transfers instead of
+ * sending them.
+ */
 export function addTransferKinds(program: Command, submit: SendTransfer): void {
   const transfer = program
     .command('transfer')
@@ -52,7 +58,7 @@ export function addTransferKinds(program: Command, submit: SendTransfer): void {
     .argument('<to>', 'the account that is paid')
     .argument('<amount>', 'a decimal, such as 0.50');
   addTransferOptions(hold)
-    .option('--expires-in <duration>', 'release it after this time, such as 30m or 7d (default: never)')
+    .option('--expires-in <duration>', 'release the hold after this time, such as 30m or 7d (default: never)')
     .action((from: string, to: string, amount: string, options: HoldOptions) => {
       const { expiresIn } = options;
       const timeout =
@@ -63,7 +69,7 @@ export function addTransferKinds(program: Command, submit: SendTransfer): void {
     .command('post')
     .description('post a hold: move the amount, and release the rest')
     .argument('<hold>', 'id of the hold')
-    .argument('[amount]', 'part of the amount (default: all)');
+    .argument('[amount]', 'partial amount (default: the whole amount)');
   addCommonOptions(post).action((pendingId: string, amount: string | undefined, options: CommonOptions) =>
     submit({ ...commonInput(options), kind: 'post', pendingId: referredId(pendingId), ...part(amount) }, options),
   );
@@ -73,9 +79,9 @@ export function addTransferKinds(program: Command, submit: SendTransfer): void {
   );
   const reverse = program
     .command('reverse')
-    .description('send back what a transfer moved')
-    .argument('<transfer>', 'its id; for a posted hold, the id of the post')
-    .argument('[amount]', 'part of the amount (default: all)');
+    .description('reverse a transfer, fully or in part')
+    .argument('<transfer>', 'id of the transfer; for a posted hold, the id of the post')
+    .argument('[amount]', 'partial amount (default: the whole amount)');
   addCommonOptions(reverse).action((reverses: string, amount: string | undefined, options: CommonOptions) =>
     submit({ ...commonInput(options), reverses: referredId(reverses), ...part(amount) }, options),
   );
@@ -86,7 +92,10 @@ function referredId(id: string): string {
   return id;
 }
 
-/** An empty amount usually comes from a variable that is not set, and must not mean all of it. */
+/**
+ * Rejects an empty amount. It usually comes from an unset shell variable, and must not be taken to mean the whole
+ * amount.
+ */
 function part(amount: string | undefined): { readonly amount?: string } {
   if (amount === '') throw new UsageError('the amount is empty; leave it out to mean the whole amount');
   return amount === undefined ? {} : { amount };
@@ -95,7 +104,7 @@ function part(amount: string | undefined): { readonly amount?: string } {
 async function lookup(session: Session, id: string, options: ConsistencyOptions): Promise<void> {
   const consistency = consistencyOf(options);
   const found = await session.withClient((client) => client.getTransfer(id, { consistency }));
-  // The transfer has an offset of its own, so that of the answer goes into `asOf`.
+  // The transfer has its own `offset` field, so the position of the response is nested under `asOf`.
   const { position, ...transfer } = found;
   const { hold = null, metadata } = transfer;
   const { token } = position;

@@ -1,4 +1,4 @@
-/** policy get, set and remove: who may do what. */
+/** The `policy get`, `policy set` and `policy remove` commands, which manage the access policy. */
 import { readFile } from 'node:fs/promises';
 import { type Command } from 'commander';
 
@@ -6,19 +6,19 @@ import { type Session } from '../session';
 import { UsageError } from '../terminal';
 
 export function addPolicyCommands(program: Command, session: () => Session): void {
-  const policy = program.command('policy').description('who may do what, on every node');
+  const policy = program.command('policy').description('manage the access policy of the cluster');
   policy
     .command('get')
     .description('print the policy')
     .action(() => get(session()));
   policy
     .command('set')
-    .description('replace the policy; one that nobody could change again is refused')
-    .argument('<file>', 'with lines such as "p, root, *, admin"')
+    .description('replace the policy; a policy that would lock out all administrators is refused')
+    .argument('<file>', 'policy file, with lines such as "p, root, *, admin"')
     .action((file: string) => set(session(), file));
   policy
     .command('remove')
-    .description('end the policy: whoever is authenticated may do everything')
+    .description('remove the policy, which gives every authenticated caller all permissions')
     .action(() => remove(session()));
 }
 
@@ -26,7 +26,7 @@ async function get(session: Session): Promise<void> {
   const policy = await session.withClient((client) => client.accessPolicy());
   if (session.output.json) return session.output.document({ policy });
   if (policy === '') session.output.note('There is no policy.');
-  // As it was set, so that it can be changed and set again.
+  // Print the policy exactly as it was set, so that it can be edited and set again.
   else session.output.line(policy.replace(/\n$/, ''));
 }
 
@@ -34,7 +34,7 @@ async function set(session: Session, file: string): Promise<void> {
   const policy = await readFile(file, 'utf8').catch((error: unknown) => {
     throw new UsageError(`${file}: ${(error as Error).message}`);
   });
-  if (policy.trim() === '') throw new UsageError(`${file} is empty. To end the policy: ledger policy remove`);
+  if (policy.trim() === '') throw new UsageError(`${file} is empty. To remove the policy, run: ledger policy remove`);
   await session.withClient((client) => client.setAccessPolicy(policy));
   session.output.record({ set: true }, [['set', file]]);
 }

@@ -1,4 +1,4 @@
-/** proof, keys and verify-proof. */
+/** The `proof`, `keys` and `verify-proof` commands. */
 import { readFileSync } from 'node:fs';
 import { type Command } from 'commander';
 import { decodeJson } from '../../../api/json-text';
@@ -28,10 +28,10 @@ import { timeText } from '../output';
 import { type Session } from '../session';
 import { Refused, UsageError } from '../terminal';
 
-/** Each partition of the ledger has a log of its own, which is the Raft group with the same number. */
+/** Each ledger partition has its own log, kept by the Raft group with the same number. */
 const PARTITION = [
   '--partition <number>',
-  'of this partition of the ledger',
+  'ledger partition to use',
   wholeNumber('--partition', 0, 63),
   0,
 ] as const;
@@ -42,38 +42,38 @@ interface HeadFlags {
 }
 
 export function addProofCommands(program: Command, session: () => Session): void {
-  const proof = program.command('proof').description('prove what is in the log');
+  const proof = program.command('proof').description('create cryptographic proofs about the log');
   addConsistencyOptions(
     proof
       .command('transfer')
-      .description('print the proof that a transfer is in the log and what was decided of it, signed by a node')
-      .argument('<id>', 'its id'),
+      .description('print a proof, signed by a node, that a transfer and its result are in the log')
+      .argument('<id>', 'id of the transfer'),
   ).action((id: string, options: ConsistencyOptions) => prove(session(), id, options));
   proof
     .command('head')
-    .description('print what one node says of its whole log, signed by it; that of the first of --addr')
-    .option('--node <name>', 'ask this node')
+    .description('print the signed head (size and root hash) of the log on one node')
+    .option('--node <name>', 'node to query (default: the first address in --addr)')
     .option(...PARTITION)
     .action((options: HeadFlags) => head(session(), options));
   addConsistencyOptions(
     proof
       .command('consistency')
-      .description('print the proof that the log continues what an older head says of it')
-      .argument('<older>', 'file with what `ledger proof head` printed')
-      .argument('[newer]', 'file with a newer head; without it a node signs one'),
+      .description('print a proof that the log has only been appended to since an older head')
+      .argument('<older>', 'file with the output of `ledger proof head`')
+      .argument('[newer]', 'file with a newer head (default: a node signs its current head)'),
   ).action((older: string, newer: string | undefined, options: ConsistencyOptions) =>
     connect(session(), older, newer, options),
   );
   proof
     .command('checkpoint')
     .description('print the head as a checkpoint, a signed note that public witnesses can sign')
-    .option('--node <name>', 'ask this node')
+    .option('--node <name>', 'node to query (default: the first address in --addr)')
     .option(...PARTITION)
     .action((options: HeadFlags) => checkpoint(session(), options));
   proof
     .command('witness-request')
-    .description('print what a witness has to be sent to sign a checkpoint')
-    .argument('<checkpoint>', 'file with what `ledger proof checkpoint` printed')
+    .description('print the request that asks a witness to sign a checkpoint')
+    .argument('<checkpoint>', 'file with the output of `ledger proof checkpoint`')
     .option(
       '--old <size>',
       'size of the last checkpoint that the witness signed',
@@ -84,14 +84,14 @@ export function addProofCommands(program: Command, session: () => Session): void
     .action((file: string, options: { old: number; partition: number }) => askWitness(session(), file, options));
   program
     .command('keys')
-    .description('print the public keys of the nodes, which proofs are checked with')
+    .description('print the public keys of the nodes, which are needed to verify proofs')
     .option(...PARTITION)
     .action(({ partition }: { partition: number }) => keys(session(), partition));
   program
     .command('verify-proof')
-    .description('check a proof with published keys; asks no node')
-    .argument('<file>', 'what `ledger proof transfer` or `ledger proof consistency` printed')
-    .requiredOption('--keys <file>', 'what `ledger keys` printed')
+    .description('verify a proof offline against published keys')
+    .argument('<file>', 'file with the output of `ledger proof transfer` or `ledger proof consistency`')
+    .requiredOption('--keys <file>', 'file with the output of `ledger keys`')
     .action((file: string, options: { keys: string }) => verify(session(), file, options.keys));
 }
 
@@ -128,18 +128,21 @@ async function askWitness(
 ): Promise<void> {
   const note = text(file);
   const size = checked(() => checkpointSize(note));
-  // Any log continues an empty one, and itself.
+  // No proof is needed in these cases: every log is consistent with the empty log and with itself.
   const isTrivial = old === 0 || old === size;
   const path = isTrivial ? [] : await session.withClient((client) => client.consistencyPath(old, size, { partition }));
   session.output.bytes(Buffer.from(witnessRequest(old, path, note)));
 }
 
-/** Each node says its own key: of one that does not answer there is none. */
+/**
+ * Prints the public keys of the nodes. Each node reports only its own key, so the keys of unreachable nodes are
+ * missing.
+ */
 async function keys(session: Session, partition: number): Promise<void> {
   const servers = await session.withClient((client) => client.status());
   const answered = servers.flatMap(({ status }) => (status && status.publicKey !== '' ? [status] : []));
   const silent = servers.filter(({ status }) => status === undefined);
-  if (answered.length === 0) throw new Refused('no_node_key', 'No node has said its key.');
+  if (answered.length === 0) throw new Refused('no_node_key', 'No node returned a public key.');
   session.output.document({
     cluster: answered[0]!.clusterId,
     keys: answered.map(({ clusterId, nodeId, nodeName, publicKey }) => ({
@@ -149,7 +152,7 @@ async function keys(session: Session, partition: number): Promise<void> {
       verifierKey: verifierKey(originOf({ clusterId, group: partition }), Buffer.from(publicKey, 'base64')),
     })),
   });
-  for (const { address } of silent) session.output.note(`${address} does not answer: its key is missing`);
+  for (const { address } of silent) session.output.note(`${address} did not respond, so its key is missing`);
 }
 
 function verify(session: Session, file: string, keysFile: string): void {
@@ -209,7 +212,7 @@ function verifyTransfer(session: Session, proof: string, keys: PublishedKeys): v
   );
 }
 
-/** What `check` returns; a ProofError is the answer of the command. */
+/** Returns the result of `check`. Converts a ProofError into the command's `proof_invalid` refusal. */
 function checked<T>(check: () => T): T {
   try {
     return check();

@@ -1,4 +1,4 @@
-/** produce and consume. */
+/** The `produce` and `consume` commands. */
 import { type Command } from 'commander';
 import {
   type AssignedPartition,
@@ -25,7 +25,7 @@ interface ProduceFlags {
   readonly id?: string;
 }
 
-/** Where the records go. */
+/** Options that choose the partition of a record and deduplicate it. */
 interface Place {
   readonly partition?: number | undefined;
   readonly key?: string | undefined;
@@ -35,7 +35,7 @@ interface Place {
 interface ConsumeFlags {
   readonly stream?: string;
   readonly partition?: number;
-  /** Name of a consumer. */
+  /** Name of the consumer to join. */
   readonly group?: string;
   readonly from?: number;
   readonly follow: boolean;
@@ -46,7 +46,7 @@ interface ConsumeFlags {
   readonly type?: number;
 }
 
-/** An option that can be repeated. */
+/** Accumulates the values of a repeatable option. */
 function collected(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, value];
 }
@@ -58,30 +58,30 @@ export function addRecordCommands(program: Command, session: () => Session): voi
     .command('produce')
     .description('append a value, or each line of stdin, and print the offsets')
     .argument('[value]', 'the value (default, or "-": the lines of stdin)')
-    .option('--key <key>', 'what the records are about, such as an order (with --cert: its private key)')
+    .option('--key <key>', 'record key, such as an order id (with --cert, this is the private key file instead)')
     .option(
       '--id <id>',
-      'your own id of this record: within a day, the same command again appends nothing, and another value is refused',
+      'idempotency key: for one day, repeating the command appends nothing, and a different value is refused',
     )
-    .option('--stream <name>', 'to this stream (default: the log of the ledger)')
-    .option('--partition <number>', 'to this partition of it (default: by key, or in turns)', PARTITION)
+    .option('--stream <name>', 'stream to append to (default: the ledger log)')
+    .option('--partition <number>', 'partition to append to (default: chosen by key, or round-robin)', PARTITION)
     .action((value: string | undefined, options: ProduceFlags) => produce(session(), value, options));
   program
     .command('consume')
     .description('print records of the log; ledger records are printed as JSON')
-    .option('--stream <name>', 'of this stream (default: the log of the ledger)')
-    .option('--partition <number>', 'only this partition of it', PARTITION)
-    .option('--group <name>', 'share the partitions with others of this name, and go on where they were')
+    .option('--stream <name>', 'stream to read (default: the ledger log)')
+    .option('--partition <number>', 'read only this partition', PARTITION)
+    .option('--group <name>', 'join this named consumer: share the partitions with its other members and resume from its saved position')
     .option(
       '--from <offset>',
-      'first offset (default: the first that the log still has)',
+      'first offset (default: the oldest retained offset)',
       wholeNumber('--from', 0, 2 ** 53 - 1),
     )
-    .option('--follow', 'wait for more at the end, until Ctrl-C', false)
+    .option('--follow', 'keep waiting for new records until Ctrl-C', false)
     .option('--account <name>', 'only records about this account; can be repeated', collected)
     .option('--ledger <code>', 'only records of this ledger; can be repeated', collected)
     .option('--result <name>', 'only records with this result, such as ok; can be repeated', collected)
-    .option('--command <name>', 'only this command, such as transfer; can be repeated', collected)
+    .option('--command <name>', 'only records with this command, such as transfer; can be repeated', collected)
     .option(
       '--type <number>',
       'only records of this type: 0 for values, 1 for ledger records',
@@ -101,7 +101,7 @@ async function produce(session: Session, value: string | undefined, flags: Produ
   const key = session.takeRecordKey();
   const isOne = value !== undefined && value !== '-';
   if (id !== undefined && !isOne)
-    throw new UsageError('--id: give the value, too; lines of stdin would all have this id');
+    throw new UsageError('--id needs a value argument; with stdin, all lines would get the same id');
   const place = {
     ...(partition !== undefined && { partition }),
     ...(key !== undefined && { key }),
@@ -118,7 +118,7 @@ async function produce(session: Session, value: string | undefined, flags: Produ
     const stream = name === undefined ? undefined : client.stream(name);
     if (isOne) {
       const append = () => (stream ? stream.produce(value, place) : produceOne(client, value, place));
-      return print(await session.waiting('waiting for the answer', append));
+      return print(await session.waiting('waiting for the response', append));
     }
     const lines = placed(linesOf(terminal.stdin as AsyncIterable<Buffer | string>), place);
     if (stream) for await (const at of stream.produceAll(lines)) print(at);
@@ -148,7 +148,7 @@ async function consume(session: Session, options: ConsumeFlags): Promise<void> {
   });
 }
 
-/** Without --partition, the partitions one after the other; with --follow all at once. */
+/** Without --partition, reads the partitions one after another, or concurrently if --follow is given. */
 async function consumeNamed(session: Session, options: ConsumeFlags): Promise<void> {
   const { stream: name, follow } = options;
   const filter = filterOf(options);
@@ -193,14 +193,17 @@ async function consumePartition(
   }
 }
 
-/** Without --follow, up to where the partitions end now. */
+/**
+ * Reads as a member of a named consumer. Without --follow, stops at the end offsets that the partitions had at the
+ * start.
+ */
 async function consumeInGroup(session: Session, group: string, options: ConsumeFlags): Promise<void> {
   const { output, terminal } = session;
   const { stream: name, follow } = options;
   const other = (['partition', 'from', 'account', 'ledger', 'result', 'command', 'type'] as const).find(
     (flag) => options[flag] !== undefined,
   );
-  if (other) throw new UsageError(`--group: the cluster says what this member reads; leave out --${other}`);
+  if (other) throw new UsageError(`--group: the cluster decides what this member reads; leave out --${other}`);
   await session.connected(async (client) => {
     const end = follow ? undefined : await GroupEnd.find(group, () => client.describeStream(name));
     const signal = end ? AbortSignal.any([terminal.signal, end.signal]) : terminal.signal;
@@ -217,7 +220,7 @@ async function consumeInGroup(session: Session, group: string, options: ConsumeF
   });
 }
 
-/** Shows how far the log is read, also while a filter leaves everything out. */
+/** Returns options that report read progress, even while the filter matches no records. */
 function shownWhile(session: Session, from: number, options: ConsumeFlags): Pick<ConsumeOptions, 'onProgress'> {
   if (options.follow) return {};
   const isSparse = filterOf(options) !== undefined;
@@ -233,7 +236,7 @@ function needsStream(): UsageError {
   return new UsageError('--partition: name a --stream too; records go only to partition 0 of the default stream');
 }
 
-/** Undefined without filters. */
+/** Returns undefined if no filter option was given. */
 function filterOf({ account, ledger, result, command, type }: ConsumeFlags): RecordFilter | undefined {
   if ([account, ledger, result, command, type].every((given) => given === undefined)) return undefined;
   return {
@@ -245,7 +248,7 @@ function filterOf({ account, ledger, result, command, type }: ConsumeFlags): Rec
   };
 }
 
-/** The range of offsets. It has no end with --follow. */
+/** Returns the range of offsets to read. With --follow, the end is Infinity. */
 async function rangeOf(
   log: Pick<LedgerClient, 'logRange'>,
   options: { from?: number; follow: boolean },
@@ -255,7 +258,7 @@ async function rangeOf(
   return { from: options.from ?? firstOffset, end: options.follow ? Infinity : nextOffset };
 }
 
-/** @param partition of a named stream */
+/** @param partition the record's partition, if it was read from a named stream */
 function print(output: Output, record: RecordView, partition?: number): void {
   const { offset, term, timestamp, type, value, subject, key } = record;
   if (output.json) {

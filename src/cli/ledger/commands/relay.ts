@@ -1,4 +1,4 @@
-/** relay: sends the records of a stream to Kafka or NATS. */
+/** The `relay` command: forwards the records of a stream to Kafka or NATS. */
 import { readFileSync } from 'node:fs';
 import { type Command } from 'commander';
 import { withTrustAnchors } from '../../../security/trust-anchors';
@@ -26,22 +26,22 @@ interface RelayFlags {
 export function addRelayCommand(program: Command, session: () => Session): void {
   program
     .command('relay')
-    .description('send records to Kafka or NATS as they come, until Ctrl-C')
-    .option('--to <url>', `kafka://host:port,... or nats://host:port,... (${TO_VARIABLE}, which hides a password)`)
-    .option('--topic <name>', 'topic of Kafka')
-    .option('--subject <name>', 'subject of NATS, which a JetStream stream must take')
-    .requiredOption('--group <name>', 'named consumer that keeps how far the relay is; one for each destination')
-    .option('--stream <name>', 'of this stream (default: the log of the ledger)')
-    .option('--to-ca <file|system>', 'authority of the brokers: turns TLS on')
-    .option('--to-cert <file>', 'certificate to show to the brokers')
-    .option('--to-key <file>', 'its private key')
+    .description('forward records to Kafka or NATS continuously, until Ctrl-C')
+    .option('--to <url>', `kafka://host:port,... or nats://host:port,... (use ${TO_VARIABLE} instead if the URL has a password)`)
+    .option('--topic <name>', 'Kafka topic')
+    .option('--subject <name>', 'NATS subject, which must be bound to a JetStream stream')
+    .requiredOption('--group <name>', 'named consumer that stores the position of the relay; use a different one for each destination')
+    .option('--stream <name>', 'stream to forward (default: the ledger log)')
+    .option('--to-ca <file|system>', 'CA certificate of the brokers; enables TLS')
+    .option('--to-cert <file>', 'client certificate to present to the brokers')
+    .option('--to-key <file>', 'private key for --to-cert')
     .option(
       '--to-sasl <mechanism>',
-      `how Kafka checks the password: ${SASL.join(', ')}`,
+      `SASL mechanism for Kafka: ${SASL.join(', ')}`,
       oneOf('--to-sasl', SASL),
       SASL[0],
     )
-    .option('--to-credentials <file>', 'credentials file of NATS')
+    .option('--to-credentials <file>', 'NATS credentials file')
     .action((flags: RelayFlags) => run(session(), flags));
 }
 
@@ -53,7 +53,7 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
   const { progress } = session;
   let sent = 0;
   await session.connected(async (client) => {
-    // First of all, whether there is such a stream and the caller may read it.
+    // Before connecting to the broker, check that the stream exists and that the caller may read it.
     await client.stream(stream).range();
     const broker = await open();
     try {
@@ -79,17 +79,17 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
   output.record({ sent }, [['sent', sent]]);
 }
 
-/** Throws a UsageError if the options don't fit together. */
+/** Returns a function that connects to the broker. Throws a UsageError if the options are inconsistent. */
 function destinationOf(flags: RelayFlags, to: string | undefined): () => Promise<Broker> {
   const { topic, subject, toCa, toCert, toKey, toCredentials } = flags;
   const address = to === undefined ? undefined : parseBrokerAddress(to);
-  // The text may have a password, so it is not repeated.
+  // The URL may contain a password, so the message does not quote it.
   if (!address) throw new UsageError('--to: give kafka://host:port or nats://host:port, with commas between several');
   const [name, other] = address.kind === 'kafka' ? (['--topic', subject] as const) : (['--subject', topic] as const);
   const target = address.kind === 'kafka' ? topic : subject;
   if (target === undefined || other !== undefined)
     throw new UsageError(`--to: ${address.kind}:// needs ${name}, and only that`);
-  if ((toCert === undefined) !== (toKey === undefined)) throw new UsageError('--to-cert and --to-key belong together');
+  if ((toCert === undefined) !== (toKey === undefined)) throw new UsageError('--to-cert and --to-key must be given together');
   if (toCert !== undefined && toCa === undefined) throw new UsageError('--to-cert: needs --to-ca, which turns TLS on');
   if (address.kind === 'kafka' && toCredentials !== undefined)
     throw new UsageError('--to-credentials: only for nats://');
@@ -101,7 +101,7 @@ function destinationOf(flags: RelayFlags, to: string | undefined): () => Promise
     ...(toKey !== undefined && { key: contentOf('--to-key', toKey) }),
     ...(toCredentials !== undefined && { credentials: contentOf('--to-credentials', toCredentials) }),
   };
-  // The clients are loaded on demand, so that other commands start without them.
+  // The broker clients are loaded on demand, so that they don't slow down the startup of other commands.
   if (address.kind === 'kafka') return async () => (await import('../relay/kafka.js')).openKafka(settings, target);
   return async () => (await import('../relay/nats.js')).openNats(settings, { subject: target, group: flags.group });
 }

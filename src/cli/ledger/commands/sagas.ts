@@ -1,4 +1,4 @@
-/** saga list and show. */
+/** The `saga list` and `saga show` commands, which inspect cross-partition transfers. */
 import { type Command } from 'commander';
 import { type Saga } from '../../../client';
 import { wholeNumber } from '../arguments';
@@ -13,20 +13,20 @@ interface SagaCommandOptions {
 }
 
 export function addSagaCommands(program: Command, session: () => Session): void {
-  const saga = program.command('saga').description('transfers between partitions of the ledger that are under way');
-  withPartition(saga.command('list').description('as one partition knows them, oldest first')).action(
+  const saga = program.command('saga').description('inspect cross-partition transfers');
+  withPartition(saga.command('list').description('list the cross-partition transfers in progress on one partition, oldest first')).action(
     ({ partition }: SagaCommandOptions) => list(session(), partition),
   );
   saga
     .command('show')
-    .description('both sides of a transfer, also after it has ended')
-    .argument('<id>', 'its id')
+    .description('show both sides of a cross-partition transfer, even after it has finished')
+    .argument('<id>', 'id of the transfer')
     .action((id: string) => show(session(), id));
 }
 
 function withPartition(command: Command): Command {
   const range = wholeNumber('--partition', 0, MOST_PARTITIONS);
-  return command.option('--partition <number>', 'the partition that is asked', range, 0);
+  return command.option('--partition <number>', 'partition to query', range, 0);
 }
 
 async function list(session: Session, partition: number): Promise<void> {

@@ -1,4 +1,4 @@
-/** shell: one command after the other, with completion, history and transactions over several lines. */
+/** The `shell` command: an interactive prompt with completion, history and multi-line transactions. */
 import { createInterface, type Interface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { type Command } from 'commander';
@@ -14,13 +14,13 @@ import { Refused, type Terminal } from '../terminal';
 
 const NOT_COMMITTED = 'the transaction was not committed: nothing happened';
 
-/** Runs a command line of `ledger`, and resolves to its exit status. */
+/** Runs one `ledger` command line and resolves to its exit status. */
 type Run = (args: readonly string[], terminal: Terminal) => Promise<number>;
 
 export function addShellCommand(program: Command, terminal: Terminal, run: Run): void {
   program
     .command('shell')
-    .description('type one command after the other, or run a script from stdin; "help" explains more')
+    .description('start an interactive shell, or run a script from stdin; type "help" in it for details')
     .action(() => new Shell(program, terminal, run).run());
 }
 
@@ -30,7 +30,7 @@ class Shell {
   private readonly reader: StatementReader;
   private readonly interpreter: Interpreter;
   private command: AbortController | undefined;
-  /** Of everything that the commands have written or read, so that SQL shows it. */
+  /** Consistency token that covers all writes and reads of earlier commands, so that SQL queries see their effects. */
   private token = '';
   private isClosed = false;
 
@@ -48,7 +48,7 @@ class Shell {
     });
   }
 
-  /** A script ends at its first failure. */
+  /** Runs the shell until its input ends. A script stops at its first failure. */
   async run(): Promise<void> {
     let result: StepResult = 'done';
     while (result === 'done' || (result === 'failed' && this.isInteractive)) result = await this.step();
@@ -93,7 +93,8 @@ class Shell {
     });
     lines.on('line', (line) => history?.append(line));
     lines.once('close', () => (this.isClosed = true));
-    // Ctrl-C ends the command that runs, or forgets what was typed. A script ends altogether.
+    // Ctrl-C aborts the running command, or discards the current input if none is running. It stops a script
+    // completely.
     lines.on('SIGINT', () => {
       if (this.command) return this.command.abort();
       if (this.reader.discard()) this.interpreter.abort();
@@ -134,7 +135,7 @@ class Shell {
   }
 }
 
-/** The global options that the shell was started with, before or after its name. */
+/** Returns the global options that the shell was started with, whether they came before or after the word `shell`. */
 function givenOptions(program: Command): string[] {
   return program.options.flatMap((option) => {
     if (option.long === undefined || program.getOptionValueSource(option.attributeName()) !== 'cli') return [];

@@ -1,4 +1,4 @@
-/** signup: user names that are unique in the cluster. */
+/** The `signup` command: registers user names that are unique across the cluster. */
 import { type Command } from 'commander';
 import { type LedgerClient, newKsuid } from '../../../client';
 import { linesOf } from '../line-splitter';
@@ -14,10 +14,10 @@ interface SignupOptions {
 export function addSignupCommand(program: Command, session: () => Session): void {
   program
     .command('signup')
-    .description('open accounts for user names that nobody has yet')
+    .description('open an account for each user name that is still available')
     .argument('[name...]', 'the names (default: the lines of stdin)')
     .option('--ledger <code>', 'the ledger of the accounts', 'USD')
-    .option('--request-id <id>', 'ask again about a request whose answer was lost; for one name')
+    .option('--request-id <id>', 'retry a request whose response was lost; requires exactly one name')
     .action((names: string[], options: SignupOptions) => signUp(session(), names, options));
 }
 
@@ -41,7 +41,7 @@ async function* linesFrom({ terminal }: Session): AsyncGenerator<string> {
   for await (const line of linesOf(terminal.stdin)) yield line.toString('utf8');
 }
 
-/** The account keeps the id of the request that opened it, so the same request again gets the same answer. */
+/** The account stores the id of the request that opened it, so retrying the same request gives the same result. */
 async function signUpOne(
   { output }: Session,
   client: LedgerClient,

@@ -1,4 +1,4 @@
-/** sql: reads the rows of a node's projection. */
+/** The `sql` command: queries a node's projection. */
 import { type Command } from 'commander';
 import { wholeNumber } from '../arguments';
 import { csvLines } from '../output';
@@ -19,7 +19,7 @@ interface SqlArguments {
 export function addSqlCommand(program: Command, session: () => Session): void {
   program
     .command('sql')
-    .description('read the rows of a node with an SQL statement; see docs/projection.md')
+    .description('run a read-only SQL statement on the projection of a node; see docs/projection.md')
     .argument('[statement]', 'the statement (default, or "-": read it from stdin)')
     .option('--csv', 'the same as --output csv', false)
     .option(
@@ -31,8 +31,8 @@ export function addSqlCommand(program: Command, session: () => Session): void {
       ...before,
       value,
     ])
-    .option('--token <token>', 'wait until the rows reflect the answer with this token')
-    .option('--node <node>', 'name or address of the node (default: the first of --addr)')
+    .option('--token <token>', 'wait until the projection has caught up with this consistency token')
+    .option('--node <node>', 'name or address of the node (default: the first address in --addr)')
     .action((statement: string | undefined, options: SqlArguments) => sql(session(), statement ?? '-', options));
 }
 
@@ -48,7 +48,8 @@ async function sql(session: Session, given: string, options: SqlArguments): Prom
     server: node ?? '',
     signal: terminal.signal,
   };
-  // People end statements with a semicolon, as database shells require. The node takes one statement without it.
+  // Users end statements with a semicolon, as database shells require, but the node expects a single statement without
+  // one.
   const found = await session.whileWaiting('reading', (client) =>
     client.sql(statement.trim().replace(/;$/, ''), asked),
   );

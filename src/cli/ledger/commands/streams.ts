@@ -1,4 +1,4 @@
-/** stream create, list, describe, delete, reset-consumer and delete-consumer. */
+/** The `stream` subcommands: create, list, describe, delete, reset-consumer and delete-consumer. */
 import { type Command } from 'commander';
 import { type StreamDescription } from '../../../client';
 import { wholeNumber } from '../arguments';
@@ -16,38 +16,38 @@ interface ResetFlags extends ConsumerFlags {
 }
 
 export function addStreamCommands(program: Command, session: () => Session): void {
-  const stream = program.command('stream').description('logs of their own, each with one or more partitions');
+  const stream = program.command('stream').description('manage streams: separate logs, each with one or more partitions');
   stream
     .command('create')
-    .description('create a stream; the same command again changes nothing')
+    .description('create a stream; repeating the command has no effect')
     .argument('<name>', '1 to 128 letters, digits, ".", "_" and "-"')
     .option(
       '--partitions <number>',
-      'records with the same key share one; never changes',
+      'number of partitions, which cannot be changed later; records with the same key go to the same partition',
       wholeNumber('--partitions', 1, 1024),
       1,
     )
     .action((name: string, { partitions }: { partitions: number }) => create(session(), name, partitions));
   stream
     .command('list')
-    .description('the streams')
+    .description('list the streams')
     .action(() => list(session()));
   stream
     .command('describe')
-    .description('where the partitions of a stream are, how far they go, and how far its consumers are')
-    .argument('[name]', 'its name (default: the log of the ledger)')
+    .description('show the nodes and offsets of each partition of a stream, and the lag of its consumers')
+    .argument('[name]', 'stream name (default: the ledger log)')
     .action((name: string | undefined) => describe(session(), name));
   stream
     .command('delete')
     .description('delete a stream with all its records')
-    .argument('<name>', 'its name')
+    .argument('<name>', 'stream name')
     .action((name: string) => remove(session(), name));
   const ofConsumer = (name: string, description: string): Command =>
     stream
       .command(name)
       .description(description)
-      .argument('<consumer>', 'its name, as in consume --group')
-      .option('--stream <name>', 'in this stream (default: the log of the ledger)');
+      .argument('<consumer>', 'consumer name, as given to consume --group')
+      .option('--stream <name>', 'stream that the consumer reads (default: the ledger log)');
   ofConsumer('reset-consumer', 'reset a consumer that has no members, so that it reads records again or skips them')
     .requiredOption('--to <position>', 'earliest, latest, or the offset of the next record to read', resetTarget)
     .option('--partition <number>', 'only in this partition', wholeNumber('--partition', 0, 2 ** 32 - 1))
@@ -109,7 +109,7 @@ async function describe(session: Session, name: string | undefined): Promise<voi
   if (session.output.format === 'table') printConsumers(session.output, stream);
 }
 
-/** One line for each consumer. */
+/** Prints one line for each consumer of the stream. */
 function printConsumers(output: Output, { positions }: StreamDescription): void {
   const consumers = [...new Set(positions.map(({ consumer }) => consumer))];
   if (consumers.length === 0) return;

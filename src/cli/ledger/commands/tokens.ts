@@ -1,32 +1,32 @@
-/** token create, list and revoke: access keys. */
+/** The `token create`, `token list` and `token revoke` commands, which manage access keys. */
 import { type Command } from 'commander';
 import { timeText } from '../output';
 import { type Session } from '../session';
 
 export function addTokenCommands(program: Command, session: () => Session): void {
-  const token = program.command('token').description('access keys, for people and services without certificates');
+  const token = program.command('token').description('manage access keys, for people and services without certificates');
   token
     .command('create')
-    .description('make a key; it is shown only once')
-    .argument('<name>', 'whose key it is: the name that rights are given to')
+    .description('create an access key; it is shown only once')
+    .argument('<name>', 'owner of the key: the name that the policy grants permissions to')
     .action((name: string) => create(session(), name));
   token
     .command('list')
-    .description('the keys that are taken')
+    .description('list the valid access keys')
     .action(() => list(session()));
   token
     .command('revoke')
-    .description('end a key, at once and on every node')
-    .argument('<name>', 'its name')
+    .description('revoke an access key immediately on all nodes')
+    .argument('<name>', 'name of the key')
     .action((name: string) => revoke(session(), name));
 }
 
 async function create(session: Session, name: string): Promise<void> {
   const key = await session.withClient((client) => client.createAccessKey(name));
   if (session.output.json) return session.output.document({ name, key });
-  // Alone on stdout, so that it can go into a file.
+  // The key is the only output on stdout, so that it can be redirected to a file.
   session.output.line(key);
-  session.output.note('Keep it now: it is not shown again.');
+  session.output.note('Save this key now. It will not be shown again.');
 }
 
 async function list(session: Session): Promise<void> {

@@ -1,4 +1,4 @@
-/** top: the cluster as it is now, again and again. */
+/** The `top` command: shows the state of the cluster and refreshes it periodically. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Command } from 'commander';
 import { type LedgerClient, type ServerStatus } from '../../../client';
@@ -6,7 +6,7 @@ import { durationMs, wholeNumber } from '../arguments';
 import { type Cell } from '../output';
 import { type Session } from '../session';
 
-/** Cursor to the top left, then everything behind it is cleared. */
+/** ANSI sequence that moves the cursor to the top left and clears the screen. */
 const CLEAR = '\u001b[H\u001b[J';
 const LEAST_INTERVAL_MS = 100;
 const GIBIBYTE = 2 ** 30;
@@ -24,9 +24,9 @@ interface Sight {
 export function addTopCommand(program: Command, session: () => Session): void {
   program
     .command('top')
-    .description('show all nodes and what they do, until Ctrl-C')
-    .option('--interval <duration>', 'time between two looks', '1s')
-    .option('--count <n>', 'end after this number of looks', wholeNumber('--count', 1, 2 ** 31 - 1))
+    .description('show a live view of all nodes, until Ctrl-C')
+    .option('--interval <duration>', 'time between refreshes', '1s')
+    .option('--count <n>', 'exit after this many refreshes', wholeNumber('--count', 1, 2 ** 31 - 1))
     .action((options: TopOptions) => top(session(), options));
 }
 
@@ -47,7 +47,7 @@ async function top(session: Session, { interval, count = Infinity }: TopOptions)
   });
 }
 
-/** While no node answers, the screen says so, and goes on. */
+/** Returns an empty list if no node responds, so that the display reports this and keeps refreshing. */
 async function look(client: LedgerClient): Promise<readonly ServerStatus[]> {
   return client.status({ timeoutMs: 2_000 }).catch(() => []);
 }
@@ -72,7 +72,7 @@ function warningOf(nodes: number, silent: number): string {
   const left = nodes - silent;
   const majority = Math.floor(nodes / 2) + 1;
   if (left < majority) return '';
-  return left === majority ? '; one more, and writes stop' : '';
+  return left === majority ? '; writes stop if one more fails' : '';
 }
 
 function rowOf({ address, status, error }: ServerStatus, committed: number): Cell[] {
@@ -86,7 +86,7 @@ function rowOf({ address, status, error }: ServerStatus, committed: number): Cel
   ];
 }
 
-/** Records of the ledger's log since the look before. */
+/** Returns the records per second appended to the ledger log since the previous sample. */
 function rateOf(now: Sight, before: Sight | undefined): number | undefined {
   const newest = ({ servers }: Sight): number =>
     Math.max(-1, ...servers.map(({ status }) => status?.groups[0]?.nextOffset ?? -1));

@@ -1,4 +1,4 @@
-/** transaction: several transfers, all or none. */
+/** The `transaction` command: applies several transfers atomically. */
 import { readFile } from 'node:fs/promises';
 import { type Command } from 'commander';
 import { decodeJson } from '../../../api/json-text';
@@ -10,7 +10,7 @@ import { UsageError } from '../terminal';
 import { readTransaction } from '../transaction-text';
 import { refusalOf } from './transfers';
 
-/** The server takes 1 MiB, but the JSON text is longer than what is sent. */
+/** Limit on the JSON input. The server accepts 1 MiB, but JSON text is larger than the encoded request. */
 const MAX_BYTES = 8 * 1024 * 1024;
 
 interface TransactionOptions {
@@ -21,10 +21,10 @@ interface TransactionOptions {
 export function addTransactionCommand(program: Command, session: () => Session): void {
   program
     .command('transaction')
-    .description('make several transfers, all or none')
-    .argument('[file]', 'JSON {"id", "transfers": […]}, or its transfers alone; "-" or nothing: stdin')
-    .option('--id <id>', 'id of the transaction, which is done only once (default: the one in the file, or a new UUID)')
-    .option('--dry-run', 'show the result and the balances afterwards, but do nothing', false)
+    .description('apply several transfers atomically: all of them succeed, or none does')
+    .argument('[file]', 'JSON file with {"id", "transfers": […]} or just the array of transfers (default, or "-": stdin)')
+    .option('--id <id>', 'transaction id; each id is applied only once (default: the one in the file, or a new UUID)')
+    .option('--dry-run', 'show the result and the resulting balances without changing anything', false)
     .action((file: string | undefined, options: TransactionOptions) => transaction(session(), file, options));
 }
 

@@ -1,4 +1,4 @@
-/** balance, and what all kinds of transfers have in common. */
+/** The `balance` command, and the options and output shared by all kinds of transfers. */
 import { type Command } from 'commander';
 import {
   type FollowingInput,
@@ -18,7 +18,7 @@ import { balanceJson, balanceRows } from './accounts';
 
 export const BASES = ['posting', 'effective'] as const;
 
-/** Options of every kind of transfer. */
+/** Options shared by all kinds of transfers. */
 export interface CommonOptions {
   readonly id?: string;
   readonly code?: number;
@@ -29,7 +29,7 @@ export interface CommonOptions {
   readonly dryRun?: boolean;
 }
 
-/** Options of transfers that don't refer to another one. */
+/** Options of plain transfers and holds, which don't refer to an earlier transfer. */
 export interface TransferOptions extends CommonOptions {
   readonly ledger?: string;
   readonly balancing: boolean;
@@ -44,10 +44,10 @@ export function addBalanceCommand(program: Command, session: () => Session): voi
   addConsistencyOptions(
     program.command('balance').description('show the balance of an account, now or in the past').argument('<name>'),
   )
-    .option('--at <time|offset>', 'a past balance: after the record at an offset, or at a time', point('--at'))
+    .option('--at <time|offset>', 'show the balance at this time, or just after the record at this offset', point('--at'))
     .option(
       '--by <basis>',
-      `which time of transfers counts, with --at <time>: ${BASES.join(', ')}`,
+      `which transfer time --at <time> refers to: ${BASES.join(', ')}`,
       oneOf('--by', BASES),
       'posting',
     )
@@ -67,19 +67,19 @@ export function addCommonOptions(command: Command): Command {
     .option('--code <number>', 'any 32-bit number', wholeNumber('--code', 0, 2 ** 32 - 1))
     .option('--user-data <number>', 'any 64-bit number', uint64('--user-data'))
     .option('--metadata <text>', 'any text of at most 1,024 bytes')
-    .option('--effective-time <time>', 'when it took effect, if not now', timeMicros('--effective-time'))
+    .option('--effective-time <time>', 'when the transfer takes effect (default: now)', timeMicros('--effective-time'))
     .option(
       '--imported-time <time>',
-      'for imported history: when it happened in the old books',
+      'for imported history: when the transfer happened in the previous system',
       timeMicros('--imported-time'),
     )
-    .option('--dry-run', 'show the result and the balances afterwards, but do nothing', false);
+    .option('--dry-run', 'show the result and the resulting balances without changing anything', false);
 }
 
 export function addTransferOptions(command: Command): Command {
   return addCommonOptions(command)
-    .option('--ledger <code>', 'needed to open an account')
-    .option('--balancing', 'move what the payer has, up to the amount', false);
+    .option('--ledger <code>', 'ledger of the transfer; required if it opens an account automatically')
+    .option('--balancing', 'move as much as the payer has available, up to the amount', false);
 }
 
 export function commonInput(options: CommonOptions): FollowingInput {
@@ -125,7 +125,10 @@ export async function send(session: Session, transfer: TransferInput, { dryRun }
   if (result !== 'ok') throw refusalOf(outcome);
 }
 
-/** Some refusals are remembered: the same id always gets them again. */
+/**
+ * Converts an outcome to an error. The ledger remembers some refusals and returns them again for the same id, so the
+ * message of a replayed refusal advises a new id.
+ */
 export function refusalOf({ message, replayed, result }: ItemOutcome): Refused {
   return new Refused(
     result,
@@ -154,9 +157,12 @@ async function balance(session: Session, name: string, options: BalanceOptions):
   ]);
 }
 
-/** The current balance includes all transfers, also those with an effective time in the future. */
+/**
+ * Rejects `--by effective` without `--at <time>`. The current balance includes all transfers, even those with an
+ * effective time in the future, so the option would have no effect.
+ */
 function refuseBasisOfNoTime({ at, by }: BalanceOptions): void {
   if (basisOf(by) === 'posting' || (at !== undefined && 'time' in at)) return;
   const why = at === undefined ? '' : '; an offset has no effective time';
-  throw new UsageError(`balance: --by effective needs the --at <time> that it is asked for, such as 2024-05-31${why}`);
+  throw new UsageError(`balance: --by effective needs the --at <time> option, such as 2024-05-31${why}`);
 }

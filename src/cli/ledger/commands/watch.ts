@@ -1,4 +1,4 @@
-/** watch: prints balances whenever they change. */
+/** The `watch` command: prints balances whenever they change. */
 import { type Command } from 'commander';
 import { type BalanceChanges } from '../../../client';
 import { wholeNumber } from '../arguments';
@@ -18,7 +18,7 @@ export function addWatchCommand(program: Command, session: () => Session): void 
     .description('print balances now and after each change, until Ctrl-C')
     .argument('<name...>', 'the accounts');
   addConsistencyOptions(command)
-    .option('--count <n>', 'end after this number of answers', wholeNumber('--count', 1, 2 ** 31 - 1))
+    .option('--count <n>', 'exit after this many updates', wholeNumber('--count', 1, 2 ** 31 - 1))
     .action((names: string[], flags: WatchFlags) => {
       // A token implies --consistency at-least.
       const isImplied = flags.token !== undefined && command.getOptionValueSource('consistency') === 'default';
@@ -26,7 +26,7 @@ export function addWatchCommand(program: Command, session: () => Session): void 
     });
 }
 
-/** The consistency applies to the first answer. Later ones are newer. */
+/** The consistency options apply to the first response. Later responses are always newer than the first. */
 async function watch(session: Session, names: readonly string[], flags: WatchFlags): Promise<void> {
   const { output, terminal } = session;
   const consistency = consistencyOf(flags);

@@ -1,4 +1,4 @@
-/** webhook create, list, describe, pause, resume, rotate-secret and delete. */
+/** The `webhook` subcommands: create, list, describe, pause, resume, rotate-secret and delete. */
 import { type Command } from 'commander';
 import { type RecordFilter, type WebhookView } from '../../../client';
 import { durationMs, wholeNumber } from '../arguments';
@@ -23,44 +23,44 @@ interface ShowFlags {
 
 const FULL_URLS = 'also show the parts of URLs that may be credentials';
 
-/** An option that can be repeated. */
+/** Accumulates the values of a repeatable option. */
 function collected(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, value];
 }
 
 export function addWebhookCommands(program: Command, session: () => Session): void {
-  const webhook = program.command('webhook').description('URLs that records are posted to as they come');
+  const webhook = program.command('webhook').description('manage webhooks: URLs that new records are posted to');
   webhook
     .command('create')
-    .description('create a webhook, and print the secret that signs what it sends; it is shown only once')
+    .description('create a webhook and print its signing secret, which is shown only once')
     .argument('<name>', '1 to 100 letters, digits, ".", "_" and "-"')
-    .argument('<url>', 'where records go; the nodes must allow it with --webhook-allow')
+    .argument('<url>', 'URL to post records to; the nodes must allow it with --webhook-allow')
     .option('--account <name>', 'only records about this account; can be repeated', collected)
     .option('--ledger <code>', 'only records of this ledger; can be repeated', collected)
     .option('--result <name>', 'only records with this result, such as ok; can be repeated', collected)
     .option('--command <name>', 'only records with this command, such as transfer; can be repeated', collected)
-    .option('--from <offset>', 'first record (default: the next one)', wholeNumber('--from', 0, 2 ** 53 - 1))
+    .option('--from <offset>', 'offset of the first record to send (default: only new records)', wholeNumber('--from', 0, 2 ** 53 - 1))
     .action((name: string, url: string, flags: CreateFlags) => create(session(), name, url, flags));
   webhook
     .command('list')
-    .description('the webhooks, and how far they are')
+    .description('list the webhooks with their state and lag')
     .option('--full-urls', FULL_URLS, false)
     .action((flags: ShowFlags) => list(session(), flags));
   const one = (name: string, description: string): Command =>
-    webhook.command(name).description(description).argument('<name>', 'its name');
-  one('describe', 'one webhook, with the last error')
+    webhook.command(name).description(description).argument('<name>', 'webhook name');
+  one('describe', 'show a webhook, including its last error')
     .option('--full-urls', FULL_URLS, false)
     .action((name: string, flags: ShowFlags) => describe(session(), name, flags));
-  one('pause', 'send nothing until it is resumed').action((name: string) => change(session(), 'paused', name));
-  one('resume', 'go on where it was paused').action((name: string) => change(session(), 'resumed', name));
-  one('rotate-secret', 'give it a new secret, and print that; it is shown only once')
+  one('pause', 'stop deliveries until the webhook is resumed').action((name: string) => change(session(), 'paused', name));
+  one('resume', 'resume deliveries from where they were paused').action((name: string) => change(session(), 'resumed', name));
+  one('rotate-secret', 'replace the signing secret and print the new one, which is shown only once')
     .option(
       '--overlap <duration>',
-      'also sign with the old secret for so long; 0 ends it at once (default: 1d)',
+      'how long to keep signing with the old secret too; 0 stops immediately (default: 1d)',
       overlapOf,
     )
     .action((name: string, { overlap }: { overlap?: number }) => rotate(session(), name, overlap));
-  one('delete', 'delete it').action((name: string) => change(session(), 'deleted', name));
+  one('delete', 'delete a webhook').action((name: string) => change(session(), 'deleted', name));
 }
 
 async function create(session: Session, name: string, url: string, flags: CreateFlags): Promise<void> {
@@ -82,12 +82,12 @@ async function rotate(session: Session, name: string, overlapMs: number | undefi
 
 function printSecret(session: Session, name: string, secret: string): void {
   if (session.output.json) return session.output.document({ name, secret });
-  // Alone on stdout, so that it can go into a file.
+  // The secret is the only output on stdout, so that it can be redirected to a file.
   session.output.line(secret);
-  session.output.note('Keep it now: it is not shown again.');
+  session.output.note('Save this secret now. It will not be shown again.');
 }
 
-/** Undefined without filters. */
+/** Returns undefined if no filter option was given. */
 function filterOf({ account, ledger, result, command }: RecordFilterFlags): RecordFilter | undefined {
   if ([account, ledger, result, command].every((given) => given === undefined)) return undefined;
   return {

@@ -8,19 +8,22 @@ import {
 import { reasonByName, reasonNames } from './reasons';
 
 export interface Explanation {
-  /** Lower snake case; gRPC's `reason` is the same in upper case. */
+  /** Name in lower snake case. The `reason` of a gRPC error is the same name in upper case. */
   readonly name: string;
-  /** Undefined for what no call answers. */
+  /** Canonical gRPC code. Undefined for errors that are never returned by a gRPC call. */
   readonly grpc: string | undefined;
-  /** HTTP status of a result; undefined for reasons, which have that of their gRPC code. */
+  /** HTTP status of a ledger result. Undefined for error reasons, whose status follows from their gRPC code. */
   readonly http: number | undefined;
-  /** Whether the id stays bound to this refusal. Undefined for what is no result of the ledger. */
+  /**
+   * Whether the refusal uses up the id, so that every retry gets the same refusal. Undefined if this is not a ledger
+   * result.
+   */
   readonly burnsId: boolean | undefined;
   readonly meaning: string;
   readonly advice: string;
 }
 
-/** @param name in any case */
+/** @param name a result name or an error reason, in upper or lower case */
 export function explain(name: string): Explanation | undefined {
   const lower = name.toLowerCase();
   const result = resultInfoByName(lower);
@@ -29,7 +32,7 @@ export function explain(name: string): Explanation | undefined {
   return reason && { name: lower, http: undefined, burnsId: undefined, ...reason };
 }
 
-/** Every name that `explain` knows, results first. */
+/** Returns every name that `explain` knows, starting with the ledger results. */
 export function explainedNames(): string[] {
   const codes = Object.values(ResultCode).filter((code) => typeof code === 'number');
   const results = codes.map((code) => resultInfo(code).name);
@@ -39,15 +42,15 @@ export function explainedNames(): string[] {
 
 function ofResult(info: ResultInfo): Explanation {
   const { name, grpc, http, burns, message } = info;
-  const meaning = name === 'ok' ? 'Done, and durable on a majority of the nodes.' : message;
+  const meaning = name === 'ok' ? 'The request was applied and is durable on a majority of the nodes.' : message;
   return { name, grpc, http, burnsId: burns, meaning, advice: adviceOn(info) };
 }
 
 function adviceOn({ name, grpc, burns }: ResultInfo): string {
-  if (name === 'ok') return 'Nothing. `replayed` says that it had already been done.';
-  if (burns) return 'This id is spent: it always gets this refusal. Correct the cause and use a new id.';
-  if (name === 'id_expired') return 'Look the transfer up. If it was never done, use a new id.';
-  if (grpc === 'ALREADY_EXISTS') return 'Use a new id or name. Look this one up to see what it stands for.';
+  if (name === 'ok') return 'No action is needed. If `replayed` is set, an earlier request with this id had already been applied.';
+  if (burns) return 'This id is spent: every retry with it gets the same refusal. Correct the cause and use a new id.';
+  if (name === 'id_expired') return 'Look up the transfer. If it was never applied, send it with a new id.';
+  if (grpc === 'ALREADY_EXISTS') return 'Use a new id or name. Look up the existing one to see what it was used for.';
   if (grpc === 'INVALID_ARGUMENT') return 'Correct the request. The id is still free, and nothing was logged.';
-  return 'Correct the cause. The id is still free: the same request is decided again, and may then succeed.';
+  return 'Correct the cause. The id is still free: a retry of the same request is evaluated again and may succeed.';
 }

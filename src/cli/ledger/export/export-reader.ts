@@ -1,6 +1,7 @@
 /**
- * Rewrites the CSV of `ledger transfers` or `ledger account list` as NDJSON for the import. We know how these files are
- * written, so none of the import's guesses about other systems' tables (decimal marks, totals, quotes) may apply.
+ * Converts the CSV output of `ledger transfers` or `ledger account list` to NDJSON for the import. The format of these
+ * files is known, so the heuristics that the import uses for other systems' tables (decimal marks, totals, quotes) must
+ * not be applied.
  */
 import { createHash } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
@@ -15,21 +16,27 @@ import { ACCOUNT_EXPORT_COLUMNS, TRANSFER_EXPORT_COLUMNS } from './export-rows';
 type Row = Readonly<Record<string, string>>;
 
 const ACCOUNT_FIELDS = ['ledger', 'min_balance', 'max_balance', 'user_data', 'metadata', 'imported_time'];
-/** The other columns say what became of a transfer in the old ledger. */
+/** Columns to import. The excluded ones describe the transfer's outcome in the source ledger. */
 const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(
   (name) => !['offset', 'time', 'result', 'balancing_limit'].includes(name),
 );
 const IN_TRANSIT = /^in-transit:\d+:\d+:[\w.-]+$/;
-/** The rows of a transaction over several partitions are at most seconds apart. */
+/**
+ * Limit on remembered transaction ids. It is enough, because the rows of a multi-partition transaction are at most
+ * seconds apart.
+ */
 const MAX_REMEMBERED_TRANSACTIONS = 100_000;
 
-/** @returns the columns if the text begins with the header of an export */
+/** @returns the export's columns if the text starts with the header of an export, otherwise undefined */
 export function exportColumnsOf(head: string): readonly string[] | undefined {
   const header = /^\ufeff?([^\r\n]*)/.exec(head)?.[1];
   return [TRANSFER_EXPORT_COLUMNS, ACCOUNT_EXPORT_COLUMNS].find((columns) => columns.join(',') === header);
 }
 
-/** Every row keeps its line number, so that the import's messages name the lines of the export. */
+/**
+ * Writes the export to `path` as NDJSON. Every row keeps its line number, so that import errors refer to the right line
+ * of the export.
+ */
 export async function writeExportAsJson(
   columns: readonly string[],
   input: Readable,
@@ -75,7 +82,7 @@ class ExportConverter {
     return Object.fromEntries(this.columns.map((name, i) => [name, unescapeFormula(cells[i] ?? '')]));
   }
 
-  /** Undefined for a transfer that was refused. */
+  /** Converts a row to a transfer. Returns undefined if the transfer was refused in the source ledger. */
   private transferOf(row: Row, line: number): Row | undefined {
     const { kind, pending_id: hold = '', result = '', time = '' } = row;
     if (result === '') throw new UsageError(`import: line ${line} of the export has no result; write ok there`);
@@ -90,7 +97,10 @@ class ExportConverter {
     return picked({ ...row, transaction, kind: kind === 'reversal' ? 'plain' : (kind ?? '') }, TRANSFER_FIELDS);
   }
 
-  /** Other transfers can come between the rows of a transaction over several partitions. The later rows then go alone. */
+  /**
+   * Returns the transaction id to import a row with. Other transfers can be interleaved with the rows of a
+   * multi-partition transaction; the rows after such a gap are imported as standalone transfers.
+   */
   private transactionOf(id: string): string {
     const { endedTransactions: ended, transaction: previous } = this;
     if (id !== previous && previous !== '') {
@@ -102,7 +112,10 @@ class ExportConverter {
   }
 }
 
-/** Undefined for the accounts between partitions, which every cluster opens for itself. */
+/**
+ * Converts a row to an account. Returns undefined for in-transit accounts between partitions, which each cluster opens
+ * itself.
+ */
 function accountOf(row: Row): Row | undefined {
   const { account: name = '' } = row;
   return IN_TRANSIT.test(name) ? undefined : { name, ...picked(row, ACCOUNT_FIELDS) };
@@ -112,7 +125,10 @@ function picked(row: Row, names: readonly string[]): Row {
   return Object.fromEntries(Object.entries(row).filter(([name, text]) => text !== '' && names.includes(name)));
 }
 
-/** An expiry has no id. The void that stands for it gets the same one in every import. */
+/**
+ * An expiry has no id and is imported as a void. This derives the void's id from the hold, so that it is the same in
+ * every import.
+ */
 function expiryId(hold: string): string {
   return `expiry-${createHash('sha256').update(hold).digest('hex').slice(0, 32)}`;
 }

@@ -1,11 +1,11 @@
 /**
- * The CSV of `ledger transfers` and `ledger account list`. `ledger import` recognizes these files by their headers, and
- * scripts rely on the positions, so new columns go at the end.
+ * The CSV output of `ledger transfers` and `ledger account list`. `ledger import` recognizes these files by their
+ * headers, and scripts rely on the column positions, so add new columns at the end.
  */
 import { type AccountPage, type TransferView } from '../../../client';
 import { type Cell, timeText } from '../output';
 
-/** The columns that a table shows too. */
+/** The columns that also appear in table output. */
 export const TRANSFER_LIST_COLUMNS = ['offset', 'time', 'id', 'kind', 'from', 'to', 'amount', 'ledger', 'result'];
 export const ACCOUNT_LIST_COLUMNS = ['account', 'handle', 'ledger', 'posted', 'available'];
 
@@ -36,7 +36,10 @@ export function kindOf({ kind, reverses }: TransferView): string {
   return reverses === '' ? kind : 'reversal';
 }
 
-/** What a transfer moved or held, which for a balancing one is less than its `amount`. A refused one has only that. */
+/**
+ * Returns the amount that a transfer moved or held, which can be less than `amount` for a balancing transfer. For a
+ * refused transfer, returns the requested amount.
+ */
 function listedAmount({ amount, amountMoved, hold, kind, result }: TransferView): string | undefined {
   if (kind === 'void' || kind === 'expiry') return undefined;
   if (result !== 'ok') return amount || undefined;
@@ -51,7 +54,8 @@ export function transferListRow(transfer: TransferView): Cell[] {
 
 export function transferExportRow(transfer: TransferView): Cell[] {
   const { effectiveTime, hold, importedTime, timeoutMs } = transfer;
-  // A hold that has ended has a later row that ends it. With its timeout it could expire before that row is imported.
+  // If the hold has ended, a later row posts or voids it. Omit the timeout then, or the hold could expire before that
+  // row is imported.
   const hasEnded = hold !== undefined && hold.status !== 'pending';
   return [
     ...transferListRow(transfer),

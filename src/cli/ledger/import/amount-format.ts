@@ -1,4 +1,4 @@
-/** Reads the amounts of a CSV file, whose numbers may have a decimal comma, thousands separators or a currency. */
+/** Parses the amounts of a CSV file, which may have a decimal comma, thousands separators or a currency. */
 import { UsageError } from '../terminal';
 
 export type DecimalMark = 'point' | 'comma';
@@ -9,29 +9,35 @@ interface Seen {
 }
 
 const GROUP = `[ \\u00a0\\u202f'’]`;
-/** 1234, 1234.5, .5 and 5., where the point can't be a thousands separator. */
+/** Matches plain numbers such as `1234`, `1234.5`, `.5` and `5.`. */
 const PLAIN = /^(?:\d+|\d*\.\d+|\d+\.)$/;
-/** 1.500 or 1,500. */
+/** Matches numbers such as 1.500 or 1,500, whose separator could be a decimal mark or a thousands separator. */
 const EITHER = /^[1-9]\d{0,2}([.,])\d{3}$/;
 const POINT = new RegExp(`^(?:\\d{1,3}(?:(?:,\\d{2})*,\\d{3}|(?:${GROUP}\\d{3})+)|\\d*)(?:\\.\\d*)?$`);
-/** No number begins with a group of zeros, so 0.500 has a decimal point. */
+/**
+ * Matches numbers with a decimal comma. A thousands group never starts with zero, so 0.500 does not match: it has a
+ * decimal point.
+ */
 const COMMA = new RegExp(`^(?:[1-9]\\d{0,2}(?:(?:\\.\\d{3})+|(?:${GROUP}\\d{3})+)|\\d*)(?:,\\d*)?$`);
 const CURRENCY = /^(?:([A-Z]{3}|[$€£¥])\s*)?([\d.,\s'’]*\d[\d.,\s'’]*?)(?:\s*([A-Z]{3}|[$€£¥]))?$/;
 const SYMBOLS: Readonly<Record<string, string>> = { $: 'USD', '€': 'EUR', '£': 'GBP', '¥': 'JPY' };
 
-/** Minus signs as people, spreadsheets and typesetters write them. */
+/** Matches a leading or trailing minus sign, including the Unicode variants that spreadsheets and documents use. */
 const MINUS = /^[-\u2212\u2012\u2013]|[-\u2212\u2012\u2013]$/;
 const SIGN_BEHIND_CURRENCY = /^([A-Z]{3}|[$€£¥]) *([-\u2212])/;
 
 interface Signed {
   readonly isNegative: boolean;
-  /** Without the sign. */
+  /** The amount without its sign. */
   readonly text: string;
 }
 
 const EXPONENT = /(\d)([.,])(\d+)E\+?(\d{1,2})$/i;
 
-/** `1.23450E+03` is 1234.50. `1.23457E+09` stays: a spreadsheet has cut off digits. */
+/**
+ * Expands scientific notation: `1.23450E+03` becomes 1234.50. `1.23457E+09` is left unchanged, because a spreadsheet
+ * has dropped digits from it.
+ */
 function withoutExponent(given: string): string {
   return given.replace(EXPONENT, (whole, first: string, point: string, digits: string, exponent: string) => {
     const moved = Number(exponent);
@@ -39,7 +45,7 @@ function withoutExponent(given: string): string {
   });
 }
 
-/** Reads `-5`, `5-`, `(5)`, `$-5` and `+5`. */
+/** Separates the sign from an amount. Supports `-5`, `5-`, `(5)`, `$-5` and `+5`. */
 export function splitSign(given: string): Signed {
   const text = withoutExponent(given.trim()).replace(SIGN_BEHIND_CURRENCY, '$2$1');
   const inner = /^\((.+)\)$/.exec(text)?.[1];
@@ -48,7 +54,7 @@ export function splitSign(given: string): Signed {
   return { isNegative: false, text: text.startsWith('+') ? text.slice(1).trim() : text };
 }
 
-/** What tells the ledger of a row. */
+/** The fields of a row from which its ledger can be determined. */
 export interface AmountOwner {
   readonly account?: string | undefined;
   readonly ledger?: string | undefined;
@@ -56,19 +62,19 @@ export interface AmountOwner {
   readonly transfer?: string | undefined;
 }
 
-/** The ledger is asked about them in one call. */
+/** Maximum number of owners to record, so that they can all be looked up in one call. */
 const MAX_OWNERS = 1000;
 
 export interface Amount {
-  /** Plain decimal where the text is understood, else as it was: the ledger refuses it. */
+  /** A plain decimal if the input could be parsed. Otherwise the original text, which the ledger will refuse. */
   readonly text: string;
-  /** A code or symbol beside the number. */
+  /** The currency code or symbol next to the number. */
   readonly currency?: string;
 }
 
 /**
- * Learns from all amounts of the file how decimals are written, then reads them. `1.500` alone could be 1.5 or 1500; one `12.50`
- * elsewhere in the file settles it.
+ * Detects the decimal mark from all amounts in a file, then parses them. On its own, `1.500` could be 1.5 or 1500, but
+ * a single `12.50` elsewhere in the file resolves the ambiguity.
  */
 export class AmountFormat {
   private point: Seen | undefined;
@@ -92,20 +98,23 @@ export class AmountFormat {
     else if (POINT.test(text)) this.point ??= { line, text };
   }
 
-  /** Call this after the amounts of a row have been learned. */
+  /** Records the owner of a row that has an ambiguous amount. Call this after `learn` has seen the row's amounts. */
   noteOwner(line: number, owner: AmountOwner): void {
     if (line !== this.lastUnclearLine || this.owners.size >= MAX_OWNERS) return;
     this.owners.set(JSON.stringify(owner), owner);
   }
 
-  /** The rows with amounts such as `1.500`, if nothing else in the file says how to read them. */
+  /**
+   * The owners of rows with ambiguous amounts such as `1.500`. Empty if something else in the file determines the
+   * decimal mark.
+   */
   get ownersInDoubt(): readonly AmountOwner[] {
     return this.mark || this.point || this.comma || this.hasUnclearComma ? [] : [...this.owners.values()];
   }
 
   /**
-   * Throws a UsageError if the file can be read in two ways.
-   * @param implied what follows from the ledgers of `ownersInDoubt`
+   * Chooses the decimal mark. Throws a UsageError if the file is ambiguous.
+   * @param implied the mark implied by the ledgers of `ambiguousOwners`
    */
   decide(implied?: DecimalMark): void {
     this.mark ??= implied;
@@ -124,7 +133,7 @@ export class AmountFormat {
     this.mark = comma ? 'comma' : 'point';
   }
 
-  /** The option that decides about amounts which other rows of the file have made clear. */
+  /** The `--decimal` option that was inferred from other rows. Undefined if the file has no ambiguous amounts. */
   get settled(): string | undefined {
     return this.unclear && `--decimal ${this.mark ?? 'point'}`;
   }
@@ -143,7 +152,7 @@ export class AmountFormat {
     return currency === undefined ? { text } : { text, currency };
   }
 
-  /** The same with a minus in front of negative amounts. */
+  /** Like `read`, but accepts negative amounts and returns them with a leading minus sign. */
   readSigned(given: string): Amount {
     const { isNegative, text } = splitSign(given);
     const amount = this.read(text);
@@ -151,13 +160,15 @@ export class AmountFormat {
   }
 }
 
-/** `usd`, `EUR` and `$` as the code of a ledger. */
+/** Converts a currency such as `usd`, `EUR` or `$` to a ledger code. */
 export function currencyCode(text: string): string {
   const given = text.trim();
   return SYMBOLS[given] ?? (/^[a-z]{3}$/i.test(given) ? given.toUpperCase() : given);
 }
 
-/** `.5` and `5.`, as databases and spreadsheets print them, without changing what is plain already. */
+/**
+ * Normalizes `.5` and `5.`, which databases and spreadsheets produce, to `0.5` and `5`. Other numbers are unchanged.
+ */
 function tidy(text: string): string {
   const full = text.startsWith('.') ? `0${text}` : text;
   return full.endsWith('.') ? full.slice(0, -1) : full;
@@ -165,7 +176,10 @@ function tidy(text: string): string {
 
 const symbols = new Map<string, string>();
 
-/** Whether `$` or `CAD` beside an amount fits the ledger CAD. */
+/**
+ * Returns whether the currency next to an amount matches the ledger. For example, both `$` and `CAD` match the ledger
+ * CAD.
+ */
 export function isCurrencyOf(ledger: string, currency: string): boolean {
   if (currencyCode(currency) === ledger) return true;
   if (!/^[A-Z]{3}$/.test(ledger)) return false;

@@ -1,10 +1,16 @@
-/** Profiles for exports that many people have. Each can be the beginning of one's own, through `--save-profile`. */
+/**
+ * Import profiles for common export formats. Users can copy one with `--save-profile` as a starting point for their
+ * own.
+ */
 import { type ImportProfile } from './import-profile';
 
-/** A column of another system with one of these names does not mean the ledger's field. */
+/**
+ * Columns with these names mean something different in other systems, so they must not be mapped to the ledger fields
+ * of the same name.
+ */
 const NOT_OURS = { transaction: '', code: '', kind: '', metadata: '' };
 
-/** Names of columns, separated by commas. A comma at the end makes the column optional. */
+/** Splits a comma-separated list of column names. A trailing comma makes the column optional. */
 function names(list: string): string[] {
   return list.split(',').map((name) => name.trim());
 }
@@ -29,7 +35,7 @@ const STRIPE: ImportProfile = {
     direction: '',
     ...NOT_OURS,
   },
-  // At Stripe, pending money has been received but can't be paid out yet.
+  // In Stripe, "pending" means that the money has been received but cannot be paid out yet, so these rows are imported.
   status: { pending: 'take' },
 };
 
@@ -63,12 +69,13 @@ const PAYPAL: ImportProfile = {
 };
 
 /**
- * Where a file has several of the columns for the id, the date or the text, the first one counts. Rows are recognized by these
- * three, so new names go to the end of their list, and the list of ids must not grow.
+ * If a file has several candidate columns for the id, the date or the description, the first in the list is used. These
+ * three fields identify rows that were imported before, so append new names at the end of a list, and never add to the
+ * list of ids.
  */
 const BANK: ImportProfile = {
   description:
-    'the statement of a bank, with signed amounts or with debits and credits; add --own-account and the counter account',
+    'a bank statement with signed amounts or with debit and credit columns; add --own-account and the counter account',
   kind: 'transfers',
   'ignore-columns': true,
   map: {

@@ -3,15 +3,18 @@ import { type FilePasses } from './file-passes';
 import { type RowTaker } from './row-sender';
 import { type ImportReport } from './statement/statement-report';
 
-/** A file that has been looked through, and whose rows can be read. */
+/** A file that has passed the first scan and whose rows are ready to be read. */
 export interface CheckedFile {
-  /** `prepare` may change how the rows are read. */
+  /** Reads the rows of the file. `prepare` may change how they are read. */
   readonly passes: FilePasses;
-  /** Rows that give no transfer. */
+  /** Number of rows that produce no transfer. */
   readonly skipped: number;
-  /** Makes the checks that need the cluster. Throws Refused if the file has mistakes. */
+  /** Runs the checks that need the cluster. Throws Refused if the file contains errors. */
   prepare(client: LedgerClient, isResumed: boolean): Promise<void>;
-  /** Wraps what sends or tries the rows, so that rows which were imported under another id are recognized. */
+  /**
+   * Wraps the sink that sends or dry-runs the rows, in order to detect rows that were already imported under another
+   * id.
+   */
   taker(client: LedgerClient, last: RowTaker): RowTaker;
   /** @param isDone whether all rows have been sent */
   report(client: LedgerClient, isDone: boolean): Promise<ImportReport>;

@@ -1,9 +1,9 @@
-/** Says which columns of a file give which fields, and which rows count. */
+/** Maps the columns of a file to fields, and decides which rows are imported. */
 import { unescapeFormula } from '../../../api/spreadsheet-text';
 import { UsageError } from '../terminal';
 import { type Columns, RowFault } from './row-values';
 
-/** `From Account` and `from-account` are `from_account`. */
+/** Normalizes a column name. For example, `From Account` and `from-account` both become `from_account`. */
 export function columnName(text: string): string {
   return text
     .normalize('NFKC')
@@ -12,32 +12,40 @@ export function columnName(text: string): string {
     .replace(/[\s-]+/g, '_');
 }
 
-/** What `--map`, `--set`, `--only` and `--skip` say. Fields and columns are spelled as by `columnName`. */
+/**
+ * The rules given by `--map`, `--set`, `--only` and `--skip`. Field and column names are normalized by `columnName`.
+ */
 export interface MappingRules {
-  /** The columns that may have a field. The first that the file has is taken. */
+  /** Candidate columns for each field. The first one that exists in the file is used. */
   readonly map: ReadonlyMap<string, readonly string[]>;
-  /** Fields of `map` that the file need not have. In a profile their list ends with an empty name. */
+  /** Fields of `map` that may be missing from the file. In a profile, their column list ends with an empty name. */
   readonly optional: ReadonlySet<string>;
-  /** The text of a field where no column has one; `{Column}` stands for the text of a column. */
+  /** Value of each field when no column provides one. `{Column}` is replaced by the value of that column. */
   readonly set: ReadonlyMap<string, string>;
-  /** Rows must have one of these texts in each of these columns, or columns of these fields. */
+  /**
+   * Required values by column or field name. A row is imported only if it has one of the values in each of these
+   * columns.
+   */
   readonly only: ReadonlyMap<string, readonly string[]>;
-  /** Rows with one of these texts are left out. */
+  /** Excluded values by column or field name. A row that has one of them is skipped. */
   readonly skip: ReadonlyMap<string, readonly string[]>;
   readonly ignoresColumns: boolean;
 }
 
-/** Fields for which a wrong choice among several columns would move wrong amounts. */
+/** Fields whose column is never guessed among several candidates, because a wrong choice would move wrong amounts. */
 const NEVER_GUESSED = new Set(['amount', 'debit', 'credit', 'fee', 'net', 'currency']);
-/** The header of a column of money may name its currency, as in `Amount (EUR)` or `Betrag in €`. */
+/** Fields that hold money. Their header may include a currency, as in `Amount (EUR)` or `Betrag in €`. */
 const MONEY = new Set(['amount', 'debit', 'credit', 'balance', 'owed']);
 const WITH_CURRENCY = /^(.+?)(?:_(?:in_|en_)?|_?[([])([a-z]{3}|[$€£¥]|euros?)[)\]]?$/;
 const CURRENCIES: ReadonlySet<string> = new Set(Intl.supportedValuesOf('currency'));
 const OCCURRENCE = / \(occurrence (\d+)\)$/;
-/** What stands before the columns of a refused row, once for each time that it was refused. */
+/** Columns prepended to a row in the file of refused rows, once for each time the row was refused. */
 export const REFUSED = ['line', 'result', 'message'];
 
-/** The id of a statement's row depends on how many like it came before, which a file of refused rows has to keep. */
+/**
+ * Appends the occurrence number to a message. The id of a statement row depends on how many identical rows precede it,
+ * so the file of refused rows must preserve that number.
+ */
 export function withOccurrence(message: string, occurrence = 1): string {
   return occurrence === 1 ? message : `${message} (occurrence ${occurrence})`;
 }
@@ -45,26 +53,29 @@ export function withOccurrence(message: string, occurrence = 1): string {
 interface Condition {
   readonly column: number;
   readonly texts: readonly RegExp[];
-  /** Whether rows with such a text are taken or left out. */
+  /** True if matching rows are included, false if they are excluded. */
   readonly isTaken: boolean;
 }
 
-/** A text with the columns whose text goes into it. */
+/** A sequence of literal strings and indexes of the columns whose values are inserted between them. */
 type Template = readonly (string | number)[];
 
-/** The rules for the header of one file. Throws a UsageError if they don't fit. */
+/**
+ * The mapping rules applied to the header of one file. The constructor throws a UsageError if they don't match the
+ * header.
+ */
 export class HeaderMapping {
   private readonly names: readonly string[];
-  /** Where the file's own columns begin. */
+  /** Index of the file's first original column, after any columns prepended to refused rows. */
   private readonly begin: number;
   private readonly sources: { readonly field: string; readonly column: number }[] = [];
   private readonly templates: { readonly field: string; readonly column: number; readonly parts: Template }[] = [];
   private readonly conditions: readonly Condition[];
   private readonly unnamed: readonly number[];
-  /** The currency that the header of the amounts names. */
+  /** The currency named in the header of the amount column, if any. */
   currency: string | undefined;
 
-  /** @param implicit fields that a column has by its name alone */
+  /** @param implicit fields that are mapped automatically to a column of the same name */
   constructor(
     private readonly given: readonly string[],
     private readonly implicit: Columns,
@@ -92,12 +103,12 @@ export class HeaderMapping {
     return this.begin > 0;
   }
 
-  /** Whether a column or a text gives this field. */
+  /** Returns whether a column or a `--set` value provides this field. */
   has(field: string): boolean {
     return this.columnOf(field) !== undefined || (this.rules.set.get(field) ?? '') !== '';
   }
 
-  /** Whether the field is given, or was left out on purpose with an empty text. */
+  /** Returns whether the field is provided, or was deliberately disabled with an empty `--set` value. */
   isDecided(field: string): boolean {
     return this.has(field) || this.rules.set.has(field);
   }
@@ -106,19 +117,20 @@ export class HeaderMapping {
     return cells[this.columnOf(field) ?? -1];
   }
 
-  /** Whether `--only` or `--skip` looks at the column of this field. */
+  /** Returns whether `--only` or `--skip` filters on the column of this field. */
   isFiltered(field: string): boolean {
     return this.conditions.some(({ column }) => column === this.columnOf(field));
   }
 
-  /** Whether that column is a reason why the row is left out. */
+  /** Returns whether a filter on the column of this field excludes the row. */
   filtersBy(field: string, cells: readonly string[]): boolean {
     return this.conditions.some((condition) => condition.column === this.columnOf(field) && !passes(condition, cells));
   }
 
-  /** The columns that give no field and decide about no row. */
+  /** Returns the columns that are neither mapped to a field nor used by `--skip`. */
   unusedColumns(): { readonly index: number; readonly title: string }[] {
-    // A column that names the counter account, such as a type, may still say the direction.
+    // The column that names the counter account, such as a type column, counts as unused because it may also indicate
+    // the direction.
     const used = this.sources.filter(({ field }) => field !== 'counter_account');
     const taken = new Set([...used, ...this.conditions.filter(({ isTaken }) => !isTaken)].map(({ column }) => column));
     return [...this.names.keys()]
@@ -126,35 +138,38 @@ export class HeaderMapping {
       .map((index) => ({ index, title: this.given[index]?.trim() || String(this.numberOf(index)) }));
   }
 
-  /** The number by which users name a column. */
+  /** Returns the 1-based number by which users refer to a column. */
   numberOf(index: number): number {
     return index - this.begin + 1;
   }
 
-  /** Which of several identical rows of its statement a refused row was. */
+  /** For a refused row, returns its occurrence number among the identical rows of the original statement. */
   occurrenceIn(cells: readonly string[]): number | undefined {
     return this.begin === 0 ? undefined : Number(OCCURRENCE.exec(cells[this.begin - 1] ?? '')?.[1] ?? 1);
   }
 
-  /** The line that a refused row had in the file that it comes from. */
+  /** For a refused row, returns its line number in the original file. */
   lineIn(cells: readonly string[]): number | undefined {
     const text = this.begin === 0 ? '' : (cells[this.begin - REFUSED.length] ?? '');
     return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
   }
 
-  /** Whether `--only` and `--skip` let the row pass. A row that ends before the column passes: its error must be seen. */
+  /**
+   * Returns whether the row passes `--only` and `--skip`. A row that is too short to have the column passes, so that
+   * its error is reported.
+   */
   takes(cells: readonly string[]): boolean {
     return this.conditions.every((condition) => passes(condition, cells));
   }
 
-  /** The cells of these fields exactly as they are written. */
+  /** Returns the cells of the given fields exactly as they appear in the file. */
   rawEntriesOf(cells: readonly string[], fields: ReadonlyMap<string, unknown>): [string, string][] {
     const entries: [string, string][] = [];
     for (const { field, column } of this.sources) if (fields.has(field)) entries.push([field, cells[column] ?? '']);
     return entries;
   }
 
-  /** The fields of a row, by name. */
+  /** Returns the fields of a row as pairs of name and value. */
   entriesOf(cells: readonly string[]): [string, string][] {
     const entries: [string, string][] = [];
     for (const { field, column } of this.sources) entries.push([field, textOf(cells, column)]);
@@ -164,7 +179,7 @@ export class HeaderMapping {
     return entries;
   }
 
-  /** Throws RowFault if the row has other columns than the header. */
+  /** Throws a row error if the columns of the row don't match the header. */
   checkShape(cells: readonly string[]): void {
     if (cells.length < this.width || !isBlank(cells.slice(this.width))) {
       throw new RowFault(`the row has ${cells.length} fields, the header ${this.width}`);
@@ -192,7 +207,8 @@ export class HeaderMapping {
       throw new UsageError(`import: ${field} could be in column ${names}: say which with --map ${field}=COLUMN`);
     }
     if (['amount', 'debit', 'credit'].includes(field)) this.currency ??= splitCurrency(first)?.currency;
-    // Some banks have a column of that name behind the balance, and another behind the amount.
+    // Some banks have two currency columns with the same name, one after the balance and one after the amount. Use the
+    // latter.
     const behindAmount = (this.columnOf('amount') ?? -2) + 1;
     const isBehindAmount = field === 'currency' && this.names[behindAmount] === first;
     this.sources.push({ field, column: isBehindAmount ? behindAmount : this.onlyIndexOf(first) });
@@ -205,7 +221,7 @@ export class HeaderMapping {
     this.templates.push({ field, column, parts });
   }
 
-  /** `{Type|Description}`: the first column that the file has. */
+  /** Resolves a placeholder such as `{Type|Description}` to the first of these columns that exists in the file. */
   private placeholder(field: string, text: string): number {
     const name = text
       .split('|')
@@ -232,24 +248,27 @@ export class HeaderMapping {
     for (const { parts } of this.templates) for (const part of parts) if (typeof part === 'number') used.add(part);
     for (const [column, name] of this.names.entries()) {
       if (column < this.begin || name === '') continue;
-      // Columns that were named for debits or credits win over one that is merely called Amount.
+      // Columns mapped to debit or credit take precedence over a column that just happens to be called Amount.
       if (name === 'amount' && (this.has('debit') || this.has('credit'))) continue;
       if (this.implicit.has(name) && !map.has(name) && !set.has(name)) {
         if (this.names.indexOf(name, this.begin) !== column) {
-          throw new UsageError('import: a name stands in the header twice');
+          throw new UsageError('import: a column name appears in the header twice');
         }
         this.sources.push({ field: name, column });
       } else if (!used.has(column) && !ignoresColumns) {
         const known = [...this.implicit.keys()].join(', ');
-        const what = `import: ${JSON.stringify(this.given[column])} in the header is no column of the import`;
+        const what = `import: ${JSON.stringify(this.given[column])} in the header is not a known column`;
         throw new UsageError(
-          `${what}; they are ${known}. --map from=COLUMN names another, --ignore-columns leaves them out`,
+          `${what}; the known columns are ${known}. Use --map from=COLUMN to map a column to a field, or --ignore-columns to skip unknown columns`,
         );
       }
     }
   }
 
-  /** A number from 1 names a column by its place. With `#` before it, it is never taken for a name. */
+  /**
+   * Returns the index of a column given by name or by 1-based position, or -1. A number prefixed with `#` is always a
+   * position.
+   */
   private indexOf(name: string): number {
     const named = this.names.indexOf(name, this.begin);
     if (named >= 0 || !/^#?[1-9]\d*$/.test(name)) return named;
@@ -273,7 +292,10 @@ export function isBlank(cells: readonly string[]): boolean {
   return cells.every((cell) => cell.trim() === '');
 }
 
-/** @param name as `columnName` spells it */
+/**
+ * Splits a column name such as `amount_(eur)` into the bare name and the currency.
+ * @param name a name normalized by `columnName`
+ */
 export function splitCurrency(name: string): { readonly name: string; readonly currency: string } | undefined {
   const [, bare, given = ''] = WITH_CURRENCY.exec(name) ?? [];
   const currency = given.startsWith('euro') ? 'EUR' : given.toUpperCase();
@@ -293,7 +315,7 @@ function textOf(cells: readonly string[], column: number): string {
   return text.startsWith("'") ? unescapeFormula(text) : text;
 }
 
-/** Empty if all columns in it are. */
+/** Fills in a template. Returns an empty string if all the columns it refers to are empty. */
 function fill(parts: Template, cells: readonly string[]): string {
   const isEmpty =
     parts.length > 1 && parts.every((part) => typeof part === 'string' || textOf(cells, part).trim() === '');
@@ -304,7 +326,7 @@ function fill(parts: Template, cells: readonly string[]): string {
     .trim();
 }
 
-/** The whole text, in small or capital letters; `*` stands for anything. */
+/** Returns a case-insensitive pattern that matches the whole text, with `*` as a wildcard. */
 export function patternOf(text: string): RegExp {
   const escaped = text
     .trim()

@@ -1,6 +1,6 @@
 /**
- * Splits one CSV record into fields (RFC 4180). A quote only has a meaning at the start of a field: in `5" pipe` it is text.
- * Returns the error message if the quotes don't match.
+ * Splits one CSV record into fields (RFC 4180). A quote is special only at the start of a field, so in `5" pipe` it is
+ * literal text. Returns an error message if the quotes are malformed.
  */
 export function csvFields(text: string, separator = ','): string[] | string {
   if (!text.includes('"')) return text.split(separator);
@@ -16,7 +16,7 @@ export function csvFields(text: string, separator = ','): string[] | string {
 
 interface Field {
   readonly value: string;
-  /** Index of the separator behind it, or the end of the text. */
+  /** Index of the separator after the field, or the length of the text for the last field. */
   readonly end: number;
 }
 
@@ -35,7 +35,7 @@ function quoted(text: string, at: number, separator: string): Field | string {
     if (text[quote + 1] !== '"') {
       let end = quote + 1;
       while (text[end] === ' ') end++;
-      if (end < text.length && text[end] !== separator) return 'something behind a closing quote';
+      if (end < text.length && text[end] !== separator) return 'text after a closing quote';
       return { value: text.slice(start, quote).replaceAll('""', '"'), end };
     }
     from = quote + 2;

@@ -1,4 +1,4 @@
-/** Reads the dates of a CSV file, which may put the day or the month first. */
+/** Parses the dates of a CSV file, which may put either the day or the month first. */
 import { calendarMicros, readTime } from '../../../api/time-text';
 import { UsageError } from '../terminal';
 import { monthNamed } from './month-names';
@@ -8,14 +8,14 @@ export const DATE_ORDERS = ['ymd', 'dmy', 'mdy'] as const;
 export type DateOrder = (typeof DATE_ORDERS)[number];
 
 const NUMBERS = /^(\d{1,2})([/.-])(\d{1,2})\2(\d{4}|\d\d)(?:[ ,T]+(.+))?$/;
-/** `23-Jan-25`, `23. März 2025`, `23JAN2025` and `January 23rd, 2025`. */
+/** Matches dates with a month name, such as `23-Jan-25`, `23. März 2025`, `23JAN2025` and `January 23rd, 2025`. */
 const NAMED =
   /^(?:(\d{1,2})\.?(?:st|nd|rd|th)?[ /-]?(?:de )?(\p{L}{3,})\.?,?[ /-]?(?:de )?|(\p{L}{3,})\.?[ /-](\d{1,2})(?:st|nd|rd|th)?,?[ /-])(\d{4}|\d\d)(?:[ ,]+(.+))?$/iu;
 const YEAR_FIRST = /^((?:19|20)\d\d)(?:(\d\d)(\d\d)|\.(\d\d?)\.(\d\d?)\.?)(?: +(.+))?$/;
 const WEEKDAY = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\.?,? +/i;
 const CLOCK = /^(\d{1,2})(:\d\d(?::\d\d(?:[.,]\d+)?)?) *([AP])\.?M\.?( *[+-]\d\d:\d\d)?$/i;
 
-/** Whether a cell holds a date, in whatever order, rather than a remark. */
+/** Returns whether a cell looks like a date, in any field order, rather than free text. */
 export function looksLikeDate(text: string): boolean {
   const bare = text.replace(WEEKDAY, '');
   return /^\d+(?:[-/.]\d|T\d|[-/.]?$| \d)/.test(bare) || NAMED.test(bare);
@@ -26,21 +26,22 @@ interface Seen {
   readonly text: string;
 }
 
-/** Learns from all dates of the file whether the day or the month comes first, then reads them. */
+/** Detects from all dates in a file whether the day or the month comes first, then parses them. */
 export class DateFormat {
   private dayFirst: Seen | undefined;
   private monthFirst: Seen | undefined;
   private unclear: Seen | undefined;
   /** Whether any row has a date. */
   hasAny = false;
-  /** Neighbouring rows often have the same date. */
+  /** Caches the last result, because consecutive rows often have the same date. */
   private lastRead: { readonly given: string; readonly time: number | string } | undefined;
   private lastLocal: { readonly given: string; readonly time: number } | undefined;
 
   /**
    * @param order the value of `--dates`
-   * @param zone of times without one; UTC unless given
-   * @param takesDigits `20240531` is a day. In the ledger's own files, digits are microseconds
+   * @param zone time zone for times that don't specify one (default: UTC)
+   * @param acceptsCompactDates whether `20240531` is a date. In the ledger's own format, a plain number is in
+   * microseconds.
    */
   constructor(
     private order: DateOrder | undefined,
@@ -58,13 +59,13 @@ export class DateFormat {
       this.unclear ??= { line, text };
       return;
     }
-    // No country writes the month first with points.
+    // No country uses dots as separators with the month first.
     if (separator === '.' || Number(first) > 12) this.dayFirst ??= { line, text };
     else if (Number(second) > 12) this.monthFirst ??= { line, text };
     else if (first !== second) this.unclear ??= { line, text };
   }
 
-  /** Throws a UsageError if the file can be read in two ways. */
+  /** Chooses the date order. Throws a UsageError if the file is ambiguous. */
   decide(): void {
     const { dayFirst, monthFirst, unclear } = this;
     if (this.order !== undefined) return;
@@ -74,12 +75,12 @@ export class DateFormat {
       throw new UsageError(`import: dates are written in two ways: ${both}; ${ask}`);
     }
     if (unclear && !dayFirst && !monthFirst) {
-      throw new UsageError(`import: line ${unclear.line}: ${unclear.text} could be two days; ${ask}`);
+      throw new UsageError(`import: line ${unclear.line}: ${unclear.text} is an ambiguous date; ${ask}`);
     }
     this.order = monthFirst ? 'mdy' : 'dmy';
   }
 
-  /** The option that decides about dates which other rows of the file have made clear. */
+  /** The `--dates` option that was inferred from other rows. Undefined if the file has no ambiguous dates. */
   get settled(): string | undefined {
     return this.unclear && `--dates ${this.order ?? 'dmy'}`;
   }
@@ -99,7 +100,7 @@ export class DateFormat {
     return readTime(zone?.complete(iso) ?? iso);
   }
 
-  /** The time that the text shows, whatever `--time-zone` says. 0 if it is none. */
+  /** Returns the wall-clock time in the text, ignoring `--time-zone`, or 0 if the text is not a valid time. */
   localTime(given: string): number {
     if (this.lastLocal?.given === given) return this.lastLocal.time;
     const { text } = splitZone(given.trim().replace(WEEKDAY, ''));
@@ -129,7 +130,7 @@ export class DateFormat {
   }
 }
 
-/** `24` is 2024, `85` is 1985: the ledger keeps no time before 1970. */
+/** Expands a two-digit year: `24` is 2024 and `85` is 1985, because the ledger stores no times before 1970. */
 function fullYear(digits: string): string {
   if (digits.length > 2) return digits;
   return Number(digits) < 70 ? `20${digits.padStart(2, '0')}` : `19${digits}`;

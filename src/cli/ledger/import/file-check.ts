@@ -1,4 +1,4 @@
-/** Looks through the whole file before anything is sent, so that a mistake in it costs no ids and moves no money. */
+/** Validates the whole file before anything is sent, so that an error in it neither uses up ids nor moves money. */
 import { crc32 } from 'node:zlib';
 import { type LedgerClient, uuidV7 } from '../../../client';
 import { UsageError } from '../terminal';
@@ -11,16 +11,18 @@ import { SeenTexts } from './seen-texts';
 import { type StatementObserver } from './statement/statement-reader';
 
 const LINE_FEED = 0x0a;
-/** Accounts of files that name more are checked by the ledger, row by row. */
+/**
+ * Maximum number of accounts checked in advance. Any further accounts are checked by the ledger as the rows are sent.
+ */
 const MOST_ACCOUNTS = 200_000;
 const NAMES_PER_CALL = 1000;
 const MOST_LEDGERS = 1000;
 const LEDGER_CODE = /^[\w.-]{1,32}$/;
-/** A dry run takes 8,190 items and 1 MiB. */
+/** Transfers per dry run, well within its limits of 8,190 items and 1 MiB. */
 const MOST_TRIED = 1000;
-/** As many as ids are compared. */
+/** Maximum number of row checksums. It matches the number of ids that are checked for duplicates. */
 const MAX_CHECKSUMS = 16_000_000;
-/** Excel shortens long numbers so. */
+/** Matches scientific notation, which Excel uses to shorten long numbers. */
 const SHORTENED = /^\d(?:[.,]\d+)?E\+\d+$/;
 const NOT_PREPARED: ReadonlySet<string> = new Set([
   ...['debit_account_not_found', 'credit_account_not_found', 'ledger_not_found'],
@@ -34,18 +36,18 @@ interface NamedRow {
 export class FileCheck {
   private readonly ids = new SeenTexts();
   private readonly transactions = new SeenTexts();
-  /** The first row that names an account. */
+  /** The first row that mentions each account. */
   private readonly accounts = new Map<string, NamedRow>();
-  /** By line, to tell a row that is repeated from an id that is reused. */
+  /** Row checksums by line number, used to distinguish a duplicated row from a reused id. */
   private checksums = new Uint32Array(1024);
   private open = '';
-  /** Rows of the file that the mapping leaves out, or that move nothing. */
+  /** Number of rows that the mapping excludes or that move no money. */
   skipped = 0;
   hasTotals = false;
   isOfRefusedRows = false;
-  /** The highest line with a transfer. */
+  /** The highest line number that has a transfer. */
   lastLine = 0;
-  /** A transfer whose id is made of its content. */
+  /** An example of a transfer whose id is derived from its content. */
   contentIdSample: NamedTransfer | undefined;
 
   constructor(
@@ -54,8 +56,9 @@ export class FileCheck {
   ) {}
 
   /**
-   * Reads the file. Throws a UsageError if quotes join lines that look like rows of their own.
-   * @param statement is told the rows of a statement. A row that can't be read is then a mistake, since the balance needs all
+   * Reads and checks the file. Throws a UsageError if a stray quote joins lines that look like separate rows.
+   * @param statement receives the rows of a statement. If given, an unreadable row is an error, because the balance
+   * check needs every row.
    */
   async read(
     batches: AsyncIterable<readonly InputRecord[]>,
@@ -66,7 +69,7 @@ export class FileCheck {
     const reader = new RowReader(this.options, { statement, total: () => (this.hasTotals = true) });
     for await (const records of batches) {
       for (const record of records) {
-        // Also rows that are skipped: they may have taken in others.
+        // Check skipped rows too, because a stray quote in one may have swallowed other rows.
         const isRow = format === 'csv' && record.line >= (table?.layout.headerLine ?? 1) && reader.width > 0;
         const row = reader.read(record);
         if (isRow && checksQuotes) this.refuseJoinedRows(record, row?.fault, reader.width);
@@ -78,7 +81,7 @@ export class FileCheck {
     this.isOfRefusedRows = reader.isOfRefusedRows;
   }
 
-  /** Asks the ledger for the accounts that the file names. Throws Refused if anything is wrong. */
+  /** Checks the accounts in the file against the ledger. Throws Refused if any check of the file has failed. */
   async conclude(client: LedgerClient): Promise<void> {
     await this.checkAccounts(client);
     this.mistakes.throwIfAny();
@@ -92,7 +95,7 @@ export class FileCheck {
     this.mistakes.note(line, message);
   }
 
-  /** @param columns how many the header has */
+  /** @param columns number of columns in the header */
   private refuseJoinedRows({ bytes, line }: InputRecord, fault: string | undefined, columns: number): void {
     if (!bytes.includes(LINE_FEED)) return;
     const { separator = ',' } = this.options.table?.layout ?? {};
@@ -103,15 +106,15 @@ export class FileCheck {
     const looksJoined = others.every((text) => width(text) > 1 && width(text) === width(first));
     const isBroken = fault !== undefined && typeof csvFields(bytes.toString('utf8'), separator) === 'string';
     if (!looksJoined && !isBroken) return;
-    const what = `a quote in line ${line} takes in ${others.length} more lines`;
-    const advice = 'close or remove it, or add --quotes none (quotes are text) or --quotes csv (it is one long text)';
+    const what = `a quote in line ${line} spans ${others.length} more lines`;
+    const advice = 'close or remove it, or add --quotes none (quotes are ordinary text) or --quotes csv (it is one multi-line field)';
     throw new UsageError(`import: ${what}: ${advice}`);
   }
 
   private check(row: ImportRow): void {
     const { record, line, transfer, fee, transaction, origin } = row;
     if (record.bytes.includes(0)) this.note(record.line, 'the row contains a NUL character');
-    // A repeated row is sent again, and the ledger answers it as a repeat.
+    // An exact duplicate is not an error: it is sent again, and the ledger replays the original result.
     if (transfer && this.checkId(row, transfer.id) === 'repeated') {
       if (transaction !== this.open) this.open = '';
       return;
@@ -131,7 +134,7 @@ export class FileCheck {
       return;
     }
     const first = this.ids.add(id, record.line, id.length >= 32);
-    // In a statement, a row that is there twice may be two payments.
+    // In a statement, two identical rows may be two separate payments, so they don't count as duplicates.
     const checksum = origin ? undefined : crc32(record.bytes);
     if (first === undefined) return this.keepChecksum(record.line, checksum);
     if (checksum !== undefined && this.checksums[first] === checksum) return 'repeated';
@@ -179,7 +182,8 @@ export class FileCheck {
     const rows = unknown.filter(({ transfer: { ledger } }) => ledger === undefined || !absent.has(ledger));
     for (let i = 0; i < rows.length; i += MOST_TRIED) {
       const part = rows.slice(i, i + MOST_TRIED);
-      // A ledger that opens accounts by itself lets them pass. The amount doesn't matter, and isn't read yet.
+      // The dry run accepts unknown accounts if their ledger opens accounts automatically. The amount is irrelevant
+      // here, and has not been parsed yet.
       const transfers = part.map(({ transfer: { debitAccount, creditAccount, ledger } }) => ({
         ...{ id: uuidV7(), amount: '1', ...(ledger === undefined ? {} : { ledger }) },
         ...{ debitAccount: debitAccount ?? '', creditAccount: creditAccount ?? '' },
@@ -195,7 +199,7 @@ export class FileCheck {
       }
     }
   }
-  /** Notes each ledger that doesn't exist where the file first names it. */
+  /** Returns the ledgers that don't exist, and records an error for each at the first line that mentions it. */
   private async absentLedgers(client: LedgerClient, rows: readonly NamedRow[]): Promise<ReadonlySet<string>> {
     const first = new Map<string, number>();
     for (const { line, transfer } of rows) {
@@ -205,7 +209,7 @@ export class FileCheck {
     const codes = [...first.keys()].filter((code) => LEDGER_CODE.test(code));
     if (codes.length === 0) return new Set();
     const asked = [...new Set([...codes, ...codes.map((code) => code.toUpperCase())])];
-    // To open an account, a dry run must find its ledger.
+    // Probe each ledger with a dry run that opens an account in it, which fails if the ledger does not exist.
     const accounts = asked.map((ledger) => ({ name: uuidV7(), ledger }));
     const outcome = await client.dryRun({ accounts });
     const absent = new Set(asked.filter((_, i) => outcome.accounts[i]?.result === 'ledger_not_found'));

@@ -1,4 +1,4 @@
-/** Checks the header of a table against what is imported, before any row is read. */
+/** Validates the header of a table for the kind of import, before any row is read. */
 import { UsageError } from '../terminal';
 import { columnName, HeaderMapping, type MappingRules } from './column-mapping';
 import { ACCOUNT_COLUMNS, type ImportKind, TRANSFER_COLUMNS } from './row-columns';
@@ -6,9 +6,9 @@ import { type Columns } from './row-values';
 import { STATEMENT_COLUMNS, withUsualColumns } from './statement/statement-fields';
 import { type TableOptions } from './table-options';
 
-/** All fields of a transfer, also those that only a mapping gives. */
+/** All fields of a transfer, including those that can only be set through a mapping. */
 export const MAPPED_COLUMNS: Columns = new Map([...TRANSFER_COLUMNS, ...STATEMENT_COLUMNS]);
-/** A statement gives these by its other accounts. */
+/** Fields that a statement derives from its own account and the counter account, and never reads from a column. */
 const PARTIES = new Set(['from', 'to']);
 
 const NO_MAPPING: MappingRules = {
@@ -21,14 +21,14 @@ const NO_MAPPING: MappingRules = {
 };
 
 export interface HeaderOptions {
-  /** Undefined: by the columns. */
+  /** If undefined, the kind is inferred from the columns. */
   readonly kind: ImportKind | undefined;
-  /** Makes ids where the file has none. */
+  /** Namespace for deriving ids if the file has none. */
   readonly namespace: string | undefined;
   readonly table?: TableOptions;
 }
 
-/** Throws a UsageError if no row below the header could be imported. */
+/** Maps the header to fields. Throws a UsageError if no row could be imported with this header. */
 export function headerOf(
   given: readonly string[],
   options: HeaderOptions,
@@ -66,15 +66,15 @@ function checkTransfers(header: HeaderMapping, { namespace, table }: HeaderOptio
   }
   if (!header.has('counter_account')) {
     const advice = 'add --set counter_account=NAME or --map counter_account=COLUMN';
-    throw new UsageError(`import: it is not said with which account the money was exchanged; ${advice}`);
+    throw new UsageError(`import: no counter account is given; ${advice}`);
   }
   if ((header.has('fee') || header.has('net')) && !header.has('fee_account')) {
-    throw new UsageError('import: it is not said which account gets the fees; add --set fee_account=NAME');
+    throw new UsageError('import: no account is given for the fees; add --set fee_account=NAME');
   }
 }
 
 function refuseStatement(header: HeaderMapping): void {
   const field = [...STATEMENT_COLUMNS.keys()].find((name) => name !== 'currency' && header.has(name));
   if (field === undefined) return;
-  throw new UsageError(`import: ${field} is for statements; add --own-account NAME, the account that the file is of`);
+  throw new UsageError(`import: ${field} is for statements; add --own-account NAME, the account that the statement belongs to`);
 }

@@ -9,7 +9,7 @@ import { type EarlierImport } from './statement/earlier-import';
 
 type Defaults = Pick<ReaderOptions, 'kind' | 'ledger' | 'namespace' | 'earlier'>;
 
-/** Reads a file from its beginning as often as the checks need it, and shows how far each pass is. */
+/** Reads a file from the start as many times as the checks need, and shows the progress of each pass. */
 export class FilePasses {
   readonly reader: ReaderOptions;
 

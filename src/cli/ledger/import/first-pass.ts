@@ -1,4 +1,4 @@
-/** The first look at a file: it decides how the file is written, and checks what can be checked without the cluster. */
+/** The first pass over a file: detects its formats and runs the checks that don't need the cluster. */
 import { type LedgerClient } from '../../../client';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
@@ -20,11 +20,11 @@ export interface CheckContext {
   readonly session: Session;
   readonly options: ImportOptions;
   readonly profile: ImportProfile;
-  /** For temporary files. */
+  /** Directory for temporary files. */
   readonly folder: string;
 }
 
-/** Throws a UsageError if the file can be read in two ways. */
+/** Throws a UsageError if the format of the file is ambiguous. */
 export async function checkFile(first: FilePasses, context: CheckContext): Promise<CheckedFile> {
   const { session, options, profile } = context;
   const { table } = first.reader;
@@ -62,11 +62,12 @@ function refuseStatementOptions({ options, profile }: CheckContext): void {
   };
   const [flag] = Object.entries(given).find(([, value]) => value !== undefined) ?? [];
   if (flag === undefined) return;
-  throw new UsageError(`import: --${flag} is for statements; add --own-account NAME, the account that the file is of`);
+  throw new UsageError(`import: --${flag} is for statements; add --own-account NAME, the account that the statement belongs to`);
 }
 
 async function decideFormats(session: Session, { amounts, dates, layout }: TableOptions): Promise<void> {
-  // A file with semicolons or tabs may come from a country where the point separates thousands.
+  // Only infer the decimal mark for comma-separated files. A file with semicolons or tabs may come from a country where
+  // the point separates thousands.
   const owners = layout.separator === ',' ? amounts.ownersInDoubt : [];
   const isPoint = owners.length > 0 && (await session.connected((client) => haveThreeDecimals(client, owners)));
   amounts.decide(isPoint ? 'point' : undefined);

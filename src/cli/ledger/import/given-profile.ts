@@ -3,7 +3,10 @@ import { type ImportOptions } from './import-options';
 import { type ImportProfile, PROFILE } from './import-profile';
 import { loadProfile } from './profile-files';
 
-/** What the flags say, and the profile that they name. Every word of a profile is also a flag. */
+/**
+ * Returns the settings given as flags, and the profile named by `--profile`. Every profile key has a flag of the same
+ * name.
+ */
 export function profileIn(options: ImportOptions): GivenProfile {
   const given = options as unknown as Readonly<Record<string, unknown>>;
   const flags = Object.keys(PROFILE.shape).map((flag) => [

@@ -1,4 +1,6 @@
-/** import --dry-run: reads and counts as an import does, and has its rows tried instead of done. */
+/**
+ * `import --dry-run`: reads and counts rows like a real import, but sends them to a dry run instead of applying them.
+ */
 import { type BalanceView, type LedgerClient } from '../../../client';
 import { balanceJson } from '../commands/accounts';
 import { printBalances } from '../dry-run';
@@ -12,18 +14,18 @@ import { type RowResult } from './row-sender';
 import { RowTrial } from './row-trial';
 import { printReport } from './statement/statement-report';
 
-/** Refused rows that are named by themselves; a file that is asked for has all of them. */
+/** Maximum number of refused rows listed in the output. The file given with `--refused` gets all of them. */
 const MOST_LINES = 8190;
-/** People read no longer tables. */
+/** Maximum number of rows shown in table output, to keep it readable. */
 const MOST_SHOWN = 100;
 
 export interface ImportDryRunOptions {
-  /** Where all refused rows go; undefined: nowhere. */
+  /** File that receives all refused rows, or undefined for none. */
   readonly refused: RefusedRows | undefined;
   readonly isJson: boolean;
 }
 
-/** Ends as an import: refused where a row would be, or where it was interrupted. */
+/** Fails like a real import: throws Refused if any row would be refused or if the run is interrupted. */
 export async function dryRunImport(
   client: LedgerClient,
   session: Session,
@@ -62,7 +64,7 @@ export async function dryRunImport(
       await printTables(session, tally, lines, trial);
       printReport(session.output, report);
     }
-    if (tally.refused > 0) throw new Refused('rows_refused', `${tally.refused} of ${tally.rows} rows would be`);
+    if (tally.refused > 0) throw new Refused('rows_refused', `${tally.refused} of ${tally.rows} rows would be refused`);
   } finally {
     line.end();
     trial.close();
@@ -76,7 +78,7 @@ interface RefusedLine {
   readonly message: string;
 }
 
-/** The first of the refused rows; all of them for a file. */
+/** Keeps the first refused rows in memory, and writes all of them to the file if there is one. */
 class RefusedLines {
   readonly first: RefusedLine[] = [];
 
@@ -124,6 +126,6 @@ async function printTables(session: Session, tally: ImportTally, lines: RefusedL
 
 export function printTally(session: Session, { results, repeats, rows, skipped }: ImportTally): void {
   session.output.list({}, ['result', 'rows'], [...Object.entries(results), ['all', rows]]);
-  if (repeats > 0) session.output.note(`${repeats} of them had been answered before`);
-  if (skipped > 0) session.output.note(`${skipped} more rows were left out, or move nothing`);
+  if (repeats > 0) session.output.note(`${repeats} of them had already been processed`);
+  if (skipped > 0) session.output.note(`${skipped} more rows were skipped or move no money`);
 }

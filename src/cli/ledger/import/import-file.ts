@@ -1,4 +1,4 @@
-/** What `ledger import` does with one file: look through it, then send its rows. */
+/** Runs `ledger import` on one file: validates the file, then sends its rows. */
 import { type LedgerClient } from '../../../client';
 import { type Session } from '../session';
 import { Refused, UsageError } from '../terminal';
@@ -64,7 +64,7 @@ async function importFile(session: Session, file: string, options: ImportOptions
   });
 }
 
-/** Users have to know that a second sheet isn't read, and that rows which they don't see are. */
+/** Warns that other sheets are not imported and that hidden rows are, since users could expect otherwise. */
 function describeSheet({ terminal }: Session, { name, others, hiddenRows }: WrittenSheet, isChosen: boolean): void {
   const sheet = JSON.stringify(name);
   if (others.length > 0 && !isChosen) {
@@ -80,7 +80,7 @@ function describeSheet({ terminal }: Session, { name, others, hiddenRows }: Writ
 interface Prepared {
   readonly checked: CheckedFile;
   readonly refused: RefusedRows;
-  /** What decides how rows are read. */
+  /** The serialized options that determine how rows are parsed. */
   readonly reading: string;
 }
 
@@ -123,7 +123,10 @@ async function send(session: Session, file: string, options: ImportOptions, prep
   }, BULK);
 }
 
-/** The first four are there since the first version, whose state files are taken up. */
+/**
+ * Serializes the options that determine how rows are parsed. Keep the first four elements unchanged, so that state
+ * files written by older versions can still be resumed.
+ */
 function readingOf({ format, kind, ledger, namespace }: ReaderOptions, profile: ImportProfile): string {
   const { kind: _kind, ledger: _ledger, description: _description, ...further } = profile;
   const said = Object.keys(further).length === 0 ? [] : [further];
@@ -154,15 +157,15 @@ function conclude(session: Session, tally: ImportTally, report: ImportReport, en
 
 function refuseResumingDryRun({ resume, state }: ImportOptions): void {
   if (!resume && state === undefined) return;
-  throw new UsageError('import --dry-run: nothing is done, so there is nothing for --resume and --state to go on from');
+  throw new UsageError('import --dry-run: a dry run changes nothing, so --resume and --state cannot be used with it');
 }
 
 function besides(file: string, what: string, option: string): string {
-  if (file === '-') throw new UsageError(`import: name a file with ${option} for what comes on stdin`);
+  if (file === '-') throw new UsageError(`import: name a file with ${option} when importing from stdin`);
   return `${file}.${what}`;
 }
 
-/** What comes on stdin is kept account of only where it is asked for. */
+/** Returns the state file of the import. Progress on stdin is saved only if `--state` is given. */
 function stateOf(file: string, { state, resume }: ImportOptions): ImportState | undefined {
   if (state !== undefined) return new ImportState(state);
   if (file === '-' && !resume) return undefined;
@@ -172,19 +175,19 @@ function stateOf(file: string, { state, resume }: ImportOptions): ImportState | 
 function beginAnew(state: ImportState | undefined): undefined {
   if (!state?.exists) return;
   throw new UsageError(
-    `import: ${state.path} says that an import stopped: go on with --resume, or remove it to begin anew`,
+    `import: ${state.path} says that an import stopped: go on with --resume, or remove the file to start over`,
   );
 }
 
 function stateToResume(state: ImportState | undefined, reading: string): ImportProgress {
-  if (!state?.exists) throw new UsageError(`import --resume: there is no ${state?.path ?? 'state'} to go on from`);
+  if (!state?.exists) throw new UsageError(`import --resume: there is no ${state?.path ?? 'state'} to resume from`);
   const found = state.read();
   if (found.reading === reading) return found;
-  throw new UsageError(`import --resume: give the options of reading as before (${found.reading})`);
+  throw new UsageError(`import --resume: use the same parsing options as before (${found.reading})`);
 }
 
-/** So that what was sent to one cluster is not taken to be in another. */
+/** Returns the cluster id, which is saved so that an import cannot be resumed against a different cluster. */
 async function clusterIdOf(client: LedgerClient): Promise<string> {
   for (const { status } of await client.status()) if (status) return status.clusterId;
-  throw new UsageError('import: no server says which cluster this is');
+  throw new UsageError('import: no server reported its cluster id');
 }

@@ -1,4 +1,4 @@
-/** Opens the file of an import and finds out how it is written. */
+/** Opens the input file of an import and detects its format. */
 import { createReadStream, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Readable } from 'node:stream';
@@ -20,7 +20,7 @@ import { detectEncoding, headOf, openAsUtf8 } from './text-encoding';
 
 export interface ImportInput {
   readonly stream: Readable;
-  /** 0 if it is not known. */
+  /** Size of the input, or 0 if unknown. */
   readonly bytes: number;
 }
 
@@ -34,17 +34,17 @@ export interface ImportFile {
 }
 
 export interface GivenProfile {
-  /** The profile that `--profile` names. */
+  /** The profile named by `--profile`. */
   readonly named: ImportProfile;
   readonly flags: ImportProfile;
 }
 
 export interface FileForm {
-  /** The file was written from a sheet of a workbook. */
+  /** Whether the file was converted from a workbook sheet. */
   readonly isSheet: boolean;
   /** The value of `--format`. */
   readonly format: string | undefined;
-  /** For temporary files. */
+  /** Directory for temporary files. */
   readonly folder: string;
   readonly signal: AbortSignal;
 }
@@ -61,14 +61,14 @@ export async function examine(path: string, given: GivenProfile, form: FileForm)
   const bankFormat = form.format === undefined ? bankFormatOf(text) : undefined;
   if (bankFormat !== undefined) return bankFile(bankFormat, open, given, form);
   const exported = exportColumnsOf(text);
-  // With options that say how to read it, an export is a table like any other.
+  // If any parsing options are given, an export is treated like any other table.
   if (exported && Object.keys(profile).every((word) => FOR_EXPORTS.includes(word)))
     return exportFile(exported, open, form);
   const format = formatOf(head, form.format);
   if (format === 'ndjson') refuseForJson(profile);
   if (format === 'ndjson') return { format, records: jsonFormOf(head), table: undefined, open };
   if (form.format === undefined) refuseOtherFormats(text);
-  // The refused rows of a bank file are imported with the same options as the file.
+  // The refused rows of a bank file must be importable with the same options as the original file.
   const isOfBank = /^\ufeff?line,result,message,/.test(text) && text.split('\n', 1)[0]?.includes(BANK_TABLE_HEADER);
   const table = isOfBank
     ? tableOptions(text, profileForBankFile(BANK_TABLE_PROFILE, given.named, given.flags), true)
@@ -76,7 +76,7 @@ export async function examine(path: string, given: GivenProfile, form: FileForm)
   return { format, records: isSheet ? 'sheet' : 'lines', table, open };
 }
 
-/** Options that don't change how the CSV of `ledger transfers` or `ledger account list` is read. */
+/** Options that don't affect how the CSV output of `ledger transfers` or `ledger account list` is parsed. */
 const FOR_EXPORTS = ['kind', 'ledger', 'encoding', 'ignore-columns'];
 
 async function exportFile(columns: readonly string[], open: () => ImportInput, form: FileForm): Promise<ImportFile> {
@@ -96,7 +96,7 @@ async function bankFile(
   const profile = profileForBankFile(BANK_TABLE_PROFILE, named, flags);
   const table = tableOptions(BANK_TABLE_HEADER, profile, true);
   if (!table.statement) {
-    const advice = 'add --own-account NAME, the account that it is of, and --set counter_account=NAME';
+    const advice = 'add --own-account NAME, the account that it belongs to, and --set counter_account=NAME';
     throw new UsageError(`import: the file is a statement in ${format}; ${advice}`);
   }
   const path = join(folder, 'statement');
@@ -111,11 +111,11 @@ function refuseOtherFormats(head: string): void {
   const advice = 'export CSV, .xlsx, CAMT.053, MT940 or OFX instead';
   if (/^\ufeff?\s*!(?:Type|Account|Option)\b/i.test(head)) throw new UsageError(`import: the file is QIF; ${advice}`);
   if (/^\ufeff?\s*<(?:\?xml|!doctype|html|table|Document)/i.test(head)) {
-    throw new UsageError(`import: the file is XML or HTML, but no statement; ${advice}`);
+    throw new UsageError(`import: the file is XML or HTML, but not a bank statement; ${advice}`);
   }
 }
 
-/** So that the n-th line is row n of the sheet. */
+/** Replaces line breaks inside quoted cells, so that line n corresponds to row n of the sheet. */
 function withRowsAsLines(csv: string): string {
   return csv.replace(/"[^"]*"/g, (text) => text.replaceAll('\n', ' '));
 }
@@ -130,12 +130,18 @@ function sizeOf(file: string): number {
   throw new UsageError(`import: ${file} is a folder`);
 }
 
-/** By how the file begins: no CSV header begins with a brace. */
+/**
+ * Detects the format from the start of the file, unless `--format` is given. No CSV header starts with a brace or a
+ * bracket.
+ */
 function formatOf(head: string, asked: string | undefined): ImportFormat {
   return asked === 'csv' || (asked === undefined && !/^\ufeff?\s*[{[]/.test(head)) ? 'csv' : 'ndjson';
 }
 
-/** One object a line, so that a broken line costs no other; else an array, or objects that take several lines. */
+/**
+ * Detects NDJSON (one object per line), where a broken line does not affect the others. Anything else is an array or a
+ * sequence of multi-line objects.
+ */
 function jsonFormOf(head: string): RecordForm {
   const [first = ''] = head
     .replace(/^\ufeff/, '')

@@ -28,76 +28,76 @@ export interface ImportOptions {
 export function addImportOptions(command: Command): Command {
   const builtIn = [...BUILT_IN_PROFILES.keys()].join(', ');
   return addStatementFlags(addProfileFlags(command))
-    .option('--format <csv|ndjson>', 'default: by how the file begins', oneOf('--format', ['csv', 'ndjson']))
-    .option('--sheet <name>', 'of a workbook (default: its first)')
+    .option('--format <csv|ndjson>', 'input format (default: detected from the start of the file)', oneOf('--format', ['csv', 'ndjson']))
+    .option('--sheet <name>', 'workbook sheet to import (default: the first)')
     .option(
       '--derive-ids <namespace>',
-      'make ids where rows have none: of their content in a statement, else of their line',
+      'derive ids for rows without one: from the row content in a statement, otherwise from the line number',
     )
-    .option('--profile <name|file>', `how to read an export: ${builtIn}, or a file; other options win over it`)
-    .option('--save-profile <file>', 'write the options of reading to a profile')
+    .option('--profile <name|file>', `parsing options for a known export format: ${builtIn}, or a profile file; other options override it`)
+    .option('--save-profile <file>', 'save the parsing options to a profile file')
     .option('--list-profiles', 'list the built-in profiles', false)
-    .option('--row-by-row', 'skip the check of the whole file, and refuse rows one by one', false)
-    .option('--resume', 'go on where an earlier import of the same input stopped', false)
-    .option('--state <file>', 'where it is kept how far it is (default: beside the input)')
-    .option('--refused <file>', 'where refused rows are written (default: beside the input)')
-    .option('--dry-run', 'say what it would come to, with the balances afterwards, and do nothing', false)
+    .option('--row-by-row', 'do not validate the whole file first; import the valid rows and refuse the others', false)
+    .option('--resume', 'resume an interrupted import of the same input', false)
+    .option('--state <file>', 'file that records the progress of the import (default: next to the input)')
+    .option('--refused <file>', 'file to write refused rows to (default: next to the input)')
+    .option('--dry-run', 'show the results and the resulting balances without changing anything', false)
     .option('--json', 'the same as --output json', false);
 }
 
 function addProfileFlags(command: Command): Command {
   return command
-    .option('--kind <accounts|transfers>', 'default: by the columns', oneOf('--kind', ['accounts', 'transfers']))
-    .option('--ledger <code>', 'of rows that name none (accounts: USD)')
+    .option('--kind <accounts|transfers>', 'what the rows are (default: detected from the columns)', oneOf('--kind', ['accounts', 'transfers']))
+    .option('--ledger <code>', 'ledger for rows that do not specify one (default for accounts: USD)')
     .option(
       '--map <field=column>',
-      'which column has a field, such as from=Sender or amount=3; repeatable',
+      'map a field to a column name or number, such as from=Sender or amount=3; repeatable',
       pairs('--map', 'from=Sender'),
     )
     .option(
       '--set <field=text>',
-      'the text of a field, such as ledger=EUR; {Column} is the text of a column',
+      'set a field to a fixed value, such as ledger=EUR; {Column} inserts the value of a column',
       lastPairs('--set', 'ledger=EUR'),
     )
     .option(
       '--only <column=text>',
-      'take only rows with this text, such as Status=Completed',
+      'import only rows with this value in a column, such as Status=Completed',
       pairs('--only', 'Status=Completed'),
     )
-    .option('--skip <column=text>', 'leave out rows with this text; * is any text', pairs('--skip', 'Status=Pending'))
-    .option('--ignore-columns', 'leave out columns that are unknown')
-    .option('--columns <names>', 'the file has no header, and these are its columns, such as Date,Text,Amount')
-    .option('--encoding <name>', 'default: UTF-8 or UTF-16, as the file shows')
-    .option('--decimal <point|comma>', 'how decimals are written', oneOf('--decimal', ['point', 'comma']))
-    .option('--dates <ymd|dmy|mdy>', 'the order of day, month and year', oneOf('--dates', DATE_ORDERS))
-    .option('--time-zone <name>', 'of times without a zone, such as Europe/Paris (default: UTC)')
-    .option('--quotes <csv|none>', 'none: a quote is text; csv: it may span lines', oneOf('--quotes', ['csv', 'none']));
+    .option('--skip <column=text>', 'skip rows with this value in a column; * is a wildcard', pairs('--skip', 'Status=Pending'))
+    .option('--ignore-columns', 'ignore unknown columns')
+    .option('--columns <names>', 'column names to use if the file has no header, such as Date,Text,Amount')
+    .option('--encoding <name>', 'text encoding of the file (default: UTF-8 or UTF-16, detected automatically)')
+    .option('--decimal <point|comma>', 'decimal mark used in amounts', oneOf('--decimal', ['point', 'comma']))
+    .option('--dates <ymd|dmy|mdy>', 'order of day, month and year in dates', oneOf('--dates', DATE_ORDERS))
+    .option('--time-zone <name>', 'time zone for times that have none, such as Europe/Paris (default: UTC)')
+    .option('--quotes <csv|none>', 'csv: quoted fields may span lines; none: quotes are ordinary text', oneOf('--quotes', ['csv', 'none']));
 }
 
 function addStatementFlags(command: Command): Command {
   return command
-    .option('--own-account <name>', 'the file is a statement of this account: signed amounts, or debits and credits')
-    .option('--charges <plus|minus>', 'the sign of debits and fees that were taken', oneOf('--charges', SIGNS))
-    .option('--credits <plus|minus>', 'the sign of credits that came in', oneOf('--credits', SIGNS))
+    .option('--own-account <name>', 'treat the file as a statement of this account, with signed amounts or debit and credit columns')
+    .option('--charges <plus|minus>', 'sign that the file uses for debits and fees', oneOf('--charges', SIGNS))
+    .option('--credits <plus|minus>', 'sign that the file uses for credits', oneOf('--credits', SIGNS))
     .option(
       '--direction <word=in|out>',
-      'what a word for the direction means; repeatable',
+      'whether a value in the direction column means money in or out; repeatable',
       meanings('--direction', DIRECTIONS),
     )
     .option(
       '--status <word=take|skip>',
-      'whether rows with this status count; repeatable',
+      'whether to import or skip rows with this status; repeatable',
       meanings('--status', STATUS_CHOICES),
     )
     .option(
       '--order <oldest-first|newest-first>',
-      'default: by the balances or the dates',
+      'order of the rows (default: detected from the balances or dates)',
       oneOf('--order', ROW_ORDERS),
     )
     .option(
       '--opening-balance <account|none>',
-      'book the opening balance from this account, unless the own one has earlier transfers',
+      'transfer the opening balance from this account, unless --own-account already has earlier transfers',
     )
-    .option('--check-balance', 'do nothing unless the account would end at the closing balance', false)
-    .option('--ignore-balances', 'import the file although its balances or totals do not add up');
+    .option('--check-balance', 'import only if the account would end at the closing balance of the statement', false)
+    .option('--ignore-balances', 'import the file even if its balances or totals do not add up');
 }

@@ -1,4 +1,4 @@
-/** What an import is told about a file, by flags or by a profile that holds them. */
+/** Settings that describe how to parse a file. They come from flags or from a profile. */
 import { z } from 'zod';
 import { UsageError } from '../terminal';
 import { type DecimalMark } from './amount-format';
@@ -11,7 +11,10 @@ import { DIRECTIONS, STATUS_CHOICES } from './statement/words';
 const texts = z.record(z.string(), z.union([z.string(), z.array(z.string()).min(1)]));
 const flag = z.stringbool({ truthy: ['true'], falsy: ['false'] });
 
-/** The words of a profile are those of the flags. There is no `derive-ids`: a namespace belongs to one file. */
+/**
+ * Schema of a profile. Its keys are the flag names. `derive-ids` is excluded, because a namespace applies to only one
+ * file.
+ */
 export const PROFILE = z.strictObject({
   description: z.string().optional(),
   kind: z.enum(['accounts', 'transfers']).optional(),
@@ -39,7 +42,10 @@ export const PROFILE = z.strictObject({
 export type ImportProfile = Readonly<z.infer<typeof PROFILE>>;
 type Texts = NonNullable<ImportProfile['map']>;
 
-/** A flag for one of these fields replaces the profile's columns for the others, which say the same in another way. */
+/**
+ * Fields that express the same information in different ways. Mapping one with a flag removes the profile's mapping of
+ * its alternatives.
+ */
 const ALTERNATIVES: Readonly<Record<string, readonly string[]>> = {
   amount: ['debit', 'credit'],
   debit: ['amount'],
@@ -48,24 +54,27 @@ const ALTERNATIVES: Readonly<Record<string, readonly string[]>> = {
   owed: ['balance'],
 };
 
-/** The fields of the profile that the flags replace. */
+/** Returns the fields of the profile that the flags override. */
 function replacedFields(profile: ImportProfile, flags: ImportProfile): ReadonlySet<string> {
   const mapped = new Map(
     Object.entries(flags.map ?? {}).map(([field, names]) => [columnName(field), listOf(names).map(columnName)]),
   );
   const replaced = [...mapped.keys()].flatMap((field) => [field, ...(ALTERNATIVES[field] ?? [])]);
-  // The fee has already been taken from a net amount.
+  // If the amount is mapped to the net column, the fee has already been deducted from it.
   const isNet = listOf(profile.map?.['net'] ?? []).some((name) => mapped.get('amount')?.includes(columnName(name)));
   const own = flags['own-account'] === undefined ? [] : ['own_account'];
   return new Set([...replaced, ...Object.keys(flags.set ?? {}).map(columnName), ...(isNet ? ['fee'] : []), ...own]);
 }
 
-/** Flags win over the profile: field by field in `map` and `set`, column by column in `only` and `skip`. */
+/**
+ * Merges flags into a profile. Flags override it field by field in `map` and `set`, and column by column in `only` and
+ * `skip`.
+ */
 export function withFlags(profile: ImportProfile, flags: ImportProfile): ImportProfile {
   const replaced = replacedFields(profile, flags);
   const rest = <T>(record: Readonly<Record<string, T>> = {}): Record<string, T> =>
     Object.fromEntries(Object.entries(record).filter(([field]) => !replaced.has(columnName(field))));
-  // The debits can't also be the credits.
+  // The same column cannot provide both the debits and the credits.
   const claimed = ['debit', 'credit'].flatMap((field) => listOf(flags.map?.[field] ?? [])).map(columnName);
   const map = Object.entries(rest(profile.map)).map(([field, names]) => {
     const isShared = (field === 'debit' || field === 'credit') && claimed.length > 0;
@@ -87,8 +96,9 @@ export function withFlags(profile: ImportProfile, flags: ImportProfile): ImportP
 }
 
 /**
- * A profile describes the columns of a CSV export. For CAMT.053, MT940 and OFX only its accounts and its ledger count.
- * @param table how the table is read that such a file is converted to
+ * Builds the profile for a CAMT.053, MT940 or OFX file. A named profile describes the columns of a CSV export, so only
+ * its accounts, ledger, time zone and `ignore-balances` setting apply here.
+ * @param table the profile for the intermediate table that such files are converted to
  */
 export function profileForBankFile(table: ImportProfile, named: ImportProfile, flags: ImportProfile): ImportProfile {
   const said = (['decimal', 'dates', 'quotes', 'columns', 'charges', 'credits'] as const).find((word) => flags[word]);
@@ -143,7 +153,7 @@ export function refuseForJson(profile: ImportProfile): void {
   if (said !== undefined) throw new UsageError(`import: --${said} is for tables, and the file is JSON`);
 }
 
-/** Every column that the rules name, also within texts. */
+/** Returns every column that the rules refer to, including those in `{Column}` placeholders. */
 export function namedColumns({ map, set, only, skip }: MappingRules): ReadonlySet<string> {
   const inTexts = [...set.values()].flatMap((text) => [...text.matchAll(/\{([^{}]*)\}/g)].map(([, name = '']) => name));
   const named = inTexts.flatMap((names) => names.split('|')).map(columnName);

@@ -2,17 +2,17 @@ import { type Writable } from 'node:stream';
 import { ProgressBar } from '../../offline/progress-bar';
 import { type ImportTally } from './import-run';
 
-/** Milliseconds between two lines for programs. */
+/** Interval between machine-readable progress lines. */
 const LINE_EVERY = 1000;
 
-/** How far an import is: a bar on a terminal, a line of JSON a second elsewhere. */
+/** Reports the progress of an import: a progress bar on a terminal, otherwise one JSON line per second. */
 export class ImportProgressLine {
   private readonly bar: ProgressBar | undefined;
   private saidAt = performance.now();
 
   /**
-   * @param stderr where a person may look
-   * @param lines where programs read; they get no bar
+   * @param stderr stream for the progress bar
+   * @param lines stream for the JSON lines, which are written if there is no progress bar
    */
   constructor(
     stderr: Writable & { readonly isTTY?: boolean },

@@ -3,31 +3,34 @@ import { type InputRecord } from './input-records';
 
 export type NamedTransfer = TransferInput & { readonly id: string };
 
-/** Ids exactly as the file has them, where that differs from how they are read. */
+/** Ids exactly as they appear in the file, if that differs from their parsed (trimmed) form. */
 export type VerbatimIds = Readonly<Partial<Record<'id' | 'pendingId' | 'reverses' | 'transaction', string>>>;
 
-/** What a row of a statement knows about its id. */
+/** Describes where the id of a statement row comes from. */
 export interface RowOrigin {
-  /** The account that the statement is of. */
+  /** The account that the statement belongs to. */
   readonly own: string;
-  /** The file has the id. */
+  /** Whether the id comes from the file. */
   readonly hasBankId: boolean;
   readonly hasContentId: boolean;
-  /** Among the rows with the same content, from 1. */
+  /** Position among the rows with identical content, starting at 1. */
   readonly occurrence: number | undefined;
 }
 
-/** One row as it is read: a transfer, an account, or what is wrong with it. */
+/** A parsed row: a transfer, an account, or an error. */
 export interface ImportRow {
   readonly record: InputRecord;
   readonly transfer?: NamedTransfer;
-  /** Is done with the transfer or not at all. */
+  /** Fee transfer, applied atomically with `transfer`. */
   readonly fee?: NamedTransfer;
   readonly account?: AccountInput;
   readonly fault?: string;
-  /** The line that a file of refused rows says; else that of the record. */
+  /** The original line number for a row from a file of refused rows, otherwise the line of the record. */
   readonly line: number;
-  /** Empty: none. Undefined: that cannot be known, because the row cannot be read. */
+  /**
+   * Id of the row's transaction. Empty if it has none, and undefined if that is unknown because the row cannot be
+   * parsed.
+   */
   readonly transaction: string | undefined;
   readonly verbatim?: VerbatimIds;
   readonly origin?: RowOrigin;

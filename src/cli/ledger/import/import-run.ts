@@ -7,37 +7,37 @@ import { type RefusedRows } from './refused-rows';
 import { RowReader, type ReaderOptions } from './row-reader';
 import { type RowTaker } from './row-sender';
 
-/** How many rows came to what. */
+/** Row counts of an import, by result. */
 export interface ImportTally {
   readonly results: Readonly<Record<string, number>>;
-  /** Of them, those that had been answered before. */
+  /** Number of rows whose result was replayed from an earlier request. */
   readonly repeats: number;
   readonly rows: number;
   readonly refused: number;
-  /** Not counted in `rows`: the mapping leaves them out, or they move nothing. */
+  /** Rows that the mapping excludes or that move no money. They are not included in `rows`. */
   readonly skipped: number;
 }
 
 export interface ImportOptions {
   readonly taker: RowTaker;
   readonly reader: ReaderOptions;
-  /** Rows of the whole file that give no transfer. */
+  /** Number of rows in the whole file that produce no transfer. */
   readonly skipped: number;
   readonly refused: Pick<RefusedRows, 'add' | 'bytes'>;
-  /** Undefined: a run that breaks off begins anew. */
+  /** Where progress is saved. If undefined, an interrupted run cannot be resumed. */
   readonly state: ImportState | undefined;
   readonly progress: Omit<ImportProgress, 'place' | 'results' | 'repeats' | 'refusedBytes'>;
-  /** What an earlier run left. */
+  /** Progress saved by an earlier run, if this run resumes it. */
   readonly from: ImportProgress | undefined;
-  /** Told after each part: the bytes of the input that are answered. */
+  /** Called after each chunk with the number of input bytes processed so far. */
   readonly onProgress: (bytes: number, tally: ImportTally) => void;
-  /** Aborted: ends after the part that is under way. */
+  /** When aborted, the run stops after the chunk that is in flight. */
   readonly signal: AbortSignal;
 }
 
 const START: InputPlace = { bytes: 0, line: 1, sha256: '' };
 
-/** One import: reads, sends, and keeps account, one part after the other. */
+/** One run of an import: reads, sends and records progress, one chunk at a time. */
 export class ImportRun {
   private readonly reader: RowReader;
   private readonly results = new Map<string, number>();
@@ -49,7 +49,7 @@ export class ImportRun {
     this.repeats = options.from?.repeats ?? 0;
   }
 
-  /** @returns false where it was interrupted, and can be taken up again */
+  /** @returns false if the run was interrupted and can be resumed */
   async run(input: Readable): Promise<boolean> {
     const { signal } = this.options;
     const stop = (): void => void input.destroy();
@@ -57,7 +57,7 @@ export class ImportRun {
     try {
       await this.takeAll(input);
     } catch (error) {
-      // The end of an input that was interrupted is no failure of it.
+      // An interrupt destroys the input stream, so the resulting stream error is expected.
       if (!signal.aborted || error instanceof LedgerError) throw error;
     } finally {
       signal.removeEventListener('abort', stop);
@@ -92,7 +92,7 @@ export class ImportRun {
 
   private async take(chunk: Chunk): Promise<void> {
     const { taker, from, refused, onProgress } = this.options;
-    // Before the first of it can be done, and not before it can be read.
+    // Create the state file before any row can be applied, but only after the first chunk was read successfully.
     if (this.tally.rows === 0 && from === undefined) this.save(START);
     const outcomes = await taker.take(chunk.units, chunk.isAll);
     for (const { result, replayed } of outcomes) {
@@ -107,7 +107,10 @@ export class ImportRun {
     onProgress(chunk.place.bytes, this.tally);
   }
 
-  /** The parts of the same input are the same: they are cut by its content alone. */
+  /**
+   * Checks that the input matches the earlier run. Chunk boundaries depend only on the content, so the same input gives
+   * the same chunks.
+   */
   private isSame(place: InputPlace, from: ImportProgress): boolean {
     if (place.sha256 === from.place.sha256) return true;
     throw notTheSame();
@@ -122,18 +125,18 @@ export class ImportRun {
 
 function notTheSame(): UsageError {
   return new UsageError(
-    'import: the input is not the one that the earlier import was at; without --resume it begins anew',
+    'import: the input is not the one that the earlier import read; run without --resume to start over',
   );
 }
 
-/** Reads the next part while one is being sent: at most two are in memory. */
+/** Reads the next chunk while the current one is being sent. At most two chunks are in memory. */
 async function* ahead(chunks: AsyncGenerator<Chunk>): AsyncGenerator<Chunk> {
   let next = chunks.next();
   for (;;) {
     const result = await next;
     if (result.done === true) return;
     next = chunks.next();
-    // Whoever waits for it hears of its failure; until then nobody does.
+    // Avoid an unhandled rejection. The error is thrown when the promise is awaited in the next iteration.
     next.catch(() => undefined);
     yield result.value;
   }

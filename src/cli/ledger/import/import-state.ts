@@ -4,22 +4,25 @@ import { UsageError } from '../terminal';
 
 const FORMAT = 1;
 
-/** How far an import is: what a later run needs to go on, and to know that it goes on with the same. */
+/** Saved progress of an import: everything a later run needs to resume it and to verify that it is the same import. */
 export interface ImportProgress {
   readonly clusterId: string;
-  /** What decides how rows are read; another reading could give other transfers under the same ids. */
+  /** The serialized parsing options. Different options could produce different transfers under the same ids. */
   readonly reading: string;
-  /** Everything before is answered. */
+  /** Position in the input. All rows before it have a result. */
   readonly place: InputPlace;
-  /** Rows by result. */
+  /** Number of rows for each result. */
   readonly results: Readonly<Record<string, number>>;
-  /** Of those, rows that had been answered before. */
+  /** Number of rows whose result was replayed from an earlier request. */
   readonly repeats: number;
-  /** Length of the file of refused rows at that place. */
+  /** Length of the file of refused rows at that position. */
   readonly refusedBytes: number;
 }
 
-/** A small file beside the input. Losing it costs time only: ids make a row that is sent again the same row. */
+/**
+ * The state file of an import, stored next to the input. Losing it only costs time, because ids make resending a row
+ * idempotent.
+ */
 export class ImportState {
   constructor(readonly path: string) {}
 
@@ -27,9 +30,9 @@ export class ImportState {
     return existsSync(this.path);
   }
 
-  /** Throws UsageError where it is not what an import left. */
+  /** Throws a UsageError if the file is not a valid state file. */
   read(): ImportProgress {
-    const fault = new UsageError(`import: ${this.path} is not what an import leaves; remove it to begin anew`);
+    const fault = new UsageError(`import: ${this.path} is not a valid import state file; remove it to start over`);
     let value: unknown;
     try {
       value = JSON.parse(readFileSync(this.path, 'utf8'));
@@ -42,7 +45,7 @@ export class ImportState {
     return progress;
   }
 
-  /** Whoever reads it sees the old one or the new one. */
+  /** Replaces the file atomically, so that a reader sees either the old or the new state. */
   write(progress: ImportProgress): void {
     writeFileSync(`${this.path}.new`, `${JSON.stringify({ format: FORMAT, ...progress })}\n`);
     renameSync(`${this.path}.new`, this.path);

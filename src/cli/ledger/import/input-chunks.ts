@@ -6,7 +6,7 @@ import { type ImportRow } from './import-row';
 import { RowReader, type ReaderOptions } from './row-reader';
 import { recordsOf } from './sources/record-source';
 
-/** What is sent together: the server takes 8,190 items, and text of this length fits its messages. */
+/** Limits of one chunk. The server accepts 8,190 items per batch, and this much input text fits in one message. */
 const MAX_ROWS = 8190;
 const MAX_BYTES = 512 * 1024;
 
@@ -16,39 +16,42 @@ export interface Unit {
   readonly rows: readonly ImportRow[];
 }
 
-/** A part of the input: whole units, in order. */
+/** A consecutive part of the input that consists of complete units, in order. */
 export interface Chunk {
   readonly units: readonly Unit[];
-  /** Where the input stands behind it. */
+  /** Position in the input just after this chunk. */
   readonly place: InputPlace;
-  /** There is no other one: the input is as short as that. */
+  /** Whether this chunk is the entire input. */
   readonly isAll: boolean;
 }
 
 export interface InputPlace {
   readonly bytes: number;
-  /** Number of the line that comes next. */
+  /** Number of the next line. */
   readonly line: number;
-  /** SHA-256 of the input up to there, in hexadecimal digits. */
+  /** SHA-256 of the input up to this position, in hexadecimal. */
   readonly sha256: string;
 }
 
-/** Cuts rows into chunks, never within a transaction. Holds one chunk and one transaction in memory. */
+/** Groups rows into chunks without splitting a transaction. Holds at most one chunk and one transaction in memory. */
 export class ChunkBuilder {
   private readonly hash = createHash('sha256');
   private units: Unit[] = [];
   private rows = 0;
   private rowBytes = 0;
-  /** The unit that the next row may belong to; undefined as a transaction: nobody knows which. */
+  /** The unit that the next row may join. Its transaction is undefined while it has only unreadable rows. */
   private open: { transaction: string | undefined; rows: ImportRow[] } | undefined;
-  /** Read, and not in the hash yet: what is behind the last unit that is complete. */
+  /** Input that follows the last complete unit and has not been hashed yet. */
   private unhashed: Buffer[] = [];
   private bytes = 0;
   private line = 1;
-  /** A chunk was given. */
+  /** Whether a chunk has already been returned. */
   private isCut = false;
 
-  /** Undefined as a row: a record that gives none. @returns a chunk that is complete without it */
+  /**
+   * Adds a record. `row` is undefined if the record produces no row.
+   * @returns the previous chunk, if it is full and this record starts a new one
+   */
   add(record: InputRecord, row: ImportRow | undefined): Chunk | undefined {
     let full: Chunk | undefined;
     if (row && !this.joins(row)) {
@@ -60,17 +63,20 @@ export class ChunkBuilder {
     return full;
   }
 
-  /** The rest; its place is the end of the input. */
+  /** Returns the last chunk, whose position is the end of the input. */
   finish(): Chunk {
     this.closeUnit(this.line);
     return this.take(!this.isCut);
   }
 
-  /** A row that cannot be read may belong to the transaction beside it, which must then not be done without it. */
+  /**
+   * Returns whether the row belongs to the open unit. An unreadable row might be part of the adjacent transaction, so
+   * it joins it; this prevents the transaction from being applied without that row.
+   */
   private joins({ transaction }: ImportRow): boolean {
     const { open } = this;
     if (!open || open.transaction === '' || transaction === '') return false;
-    // An input of which nothing can be read: no transaction has so many rows.
+    // No transaction has this many rows, so stop collecting unreadable ones. The whole input may be unreadable.
     if (open.transaction === undefined && open.rows.length >= MAX_ROWS) return false;
     return open.transaction === undefined || transaction === undefined || open.transaction === transaction;
   }
@@ -95,7 +101,7 @@ export class ChunkBuilder {
     this.line = nextLine;
     if (!this.open) return;
     const { transaction = '', rows } = this.open;
-    // Without a transaction beside them, rows that cannot be read are each on their own.
+    // Unreadable rows with no adjacent transaction each become a separate unit.
     if (transaction === '') for (const row of rows) this.units.push({ transaction, rows: [row] });
     else this.units.push({ transaction, rows });
     this.rows += rows.length;
@@ -112,7 +118,7 @@ export class ChunkBuilder {
   }
 }
 
-/** The chunks of an input, in order; the last one, which may be empty, ends with it. */
+/** Yields the chunks of an input in order. The last chunk, which may be empty, ends at the end of the input. */
 export async function* chunksOf(
   input: Readable,
   options: ReaderOptions,

@@ -4,42 +4,49 @@ const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
 const QUOTE = 0x22;
 const BLANK = 0x20;
-/** No row that the ledger takes is nearly as long; a quote that is never closed would otherwise take in the whole input. */
+/** Far larger than any valid row. Without this limit, an unclosed quote would swallow the rest of the input. */
 export const MAX_RECORD_BYTES = 64 * 1024;
 
-/** A line of the input, or several where a quoted field holds line breaks. */
+/** One line of the input, or several lines if a quoted field contains line breaks. */
 export interface InputRecord {
-  /** Of the input, from 1 on: where the record begins. */
+  /** The 1-based line number at which the record starts. */
   readonly line: number;
-  /** Without the line break. */
+  /** The record without its trailing line break. */
   readonly bytes: Buffer;
-  /** With it. All of them together are the input. */
+  /** The record including its line break. Concatenating `raw` of all records reproduces the input. */
   readonly raw: Buffer;
 }
 
-/** How an input is cut into records: by lines, as the objects of a JSON document, as the rows of a sheet, or by stated lengths. */
+/**
+ * How an input is split into records: by lines, into the objects of a JSON document, into sheet rows, or by length
+ * prefixes.
+ */
 export type RecordForm = 'lines' | 'documents' | 'sheet' | 'numbered';
 
-/** Cuts an input into records. Keeps at most one of them in memory. */
+/** Splits an input into records. Buffers at most one incomplete record. */
 export interface RecordSource {
-  /** The records that are complete with this part of the input. */
+  /** Adds a part of the input and returns the records that it completes. */
   push(part: Buffer): InputRecord[];
-  /** What is left behind the last one. */
+  /** Returns any record that remains at the end of the input. */
   end(): InputRecord[];
 }
 
-/** Where a scan of CSV stands: at the start of a field, in a field, in a quoted one, or behind a quote in it. */
+/**
+ * State of the CSV scanner: at the start of a field, in an unquoted field, in a quoted field, or just after a quote in
+ * a quoted field.
+ */
 type Place = 'start' | 'bare' | 'quoted' | 'behind';
 
-/** Cuts a stream of bytes into records: CSV (RFC 4180), or one JSON document a line. */
+/** Splits a byte stream into records: CSV (RFC 4180), or one JSON document per line. */
 export class RecordSplitter implements RecordSource {
   private rest: Buffer = Buffer.alloc(0);
   private line = 1;
   private readonly separator: number;
 
   /**
-   * @param hasQuotes CSV: a line break between quotes is part of a field
-   * @param countsRows a row counts as one line, as in the sheet that it is from, whatever line breaks it has
+   * @param hasQuotes whether a line break between quotes is part of a field, as in CSV
+   * @param countsRows whether each row counts as one line even if it contains line breaks, so that line numbers match
+   * the rows of the source sheet
    */
   constructor(
     private readonly hasQuotes: boolean,

@@ -1,22 +1,22 @@
-/** Asks the ledger which ids it has seen, without using any. */
+/** Finds out which ids the ledger already knows, without using any of them up. */
 import { type LedgerClient, LedgerError, type TransferView, whyUnsendable } from '../../../client';
 import { normaliseId } from '../../../ledger/commands/identifiers';
 import { type NamedTransfer } from './import-row';
 
-/** A node does nothing else during a dry run, so the requests stay well below the 8,190 items and 1 MiB that it takes. */
+/** A dry run blocks the node while it runs, so requests stay well below its limits of 8,190 items and 1 MiB. */
 const MAX_ITEMS = 1000;
 const MAX_BYTES = 640 * 1024;
 const CONCURRENT_LOOKUPS = 100;
 
-/** `different`: the id belongs to a transfer with other content. */
+/** `different` means that the id belongs to a transfer with different content. */
 export type IdState = 'done' | 'refused' | 'different';
 
-/** An estimate of what a transfer takes in a request. */
+/** Estimates the size of a transfer in a request. */
 export function transferBytes({ id, debitAccount = '', creditAccount = '', metadata }: NamedTransfer): number {
   return id.length + debitAccount.length + creditAccount.length + (metadata?.length ?? 0) + 60;
 }
 
-/** Has the ids that are known. One dry run answers for many. */
+/** Returns the state of each id that the ledger already knows. Uses dry runs, each of which checks many ids. */
 export async function knownIds(
   client: LedgerClient,
   all: readonly NamedTransfer[],
@@ -25,7 +25,7 @@ export async function knownIds(
   const sendable = all.filter((transfer) => whyUnsendable(transfer) === undefined);
   const counts = new Map<string, number>();
   for (const { id } of sendable) counts.set(id, (counts.get(id) ?? 0) + 1);
-  // The second use of an id in one dry run would look like a repeat.
+  // Remove duplicates, because the second use of an id within one dry run would look like a replay.
   const distinct = [...new Map(sendable.map((transfer) => [transfer.id, transfer])).values()];
   for (const transfers of requestsOf(distinct)) {
     const outcome = await client.dryRun({ transfers });
@@ -52,7 +52,10 @@ function* requestsOf(transfers: readonly NamedTransfer[]): Generator<NamedTransf
   if (request.length > 0) yield request;
 }
 
-/** In the order of the ids. Undefined for a transfer that doesn't exist, or that belongs to accounts the caller may not read. */
+/**
+ * Looks up transfers and returns them in the order of the ids. An element is undefined if the transfer doesn't exist or
+ * the caller may not read its accounts.
+ */
 export async function lookUp(client: LedgerClient, ids: readonly string[]): Promise<(TransferView | undefined)[]> {
   const one = async (id: string): Promise<TransferView | undefined> => {
     try {

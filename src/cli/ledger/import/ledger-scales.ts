@@ -1,9 +1,12 @@
-/** Asks the ledger how many decimals the amounts of some rows may have. */
+/** Looks up how many decimal places the ledgers of some rows have. */
 import { type LedgerClient, uuidV7 } from '../../../client';
 import { type AmountOwner } from './amount-format';
 import { lookUp } from './known-ids';
 
-/** Whether all these rows are in ledgers with three decimals or more, where `1.500` is how one and a half is written. */
+/**
+ * Returns whether all these rows belong to ledgers with at least three decimal places, where `1.500` means one and a
+ * half.
+ */
 export async function haveThreeDecimals(client: LedgerClient, owners: readonly AmountOwner[]): Promise<boolean> {
   const names = [...new Set(owners.flatMap(({ account }) => account ?? []))];
   const handles = names.length === 0 ? [] : await client.accountHandles(names);

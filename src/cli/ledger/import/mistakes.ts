@@ -3,11 +3,11 @@ import { Refused } from '../terminal';
 const MAX_KEPT = 1000;
 const MAX_SHOWN = 20;
 
-/** Collects what is wrong with a file before anything is sent. */
+/** Collects the errors found in a file before anything is sent. */
 export class Mistakes {
   private readonly kept: { readonly line: number; readonly message: string }[] = [];
   private count = 0;
-  /** The first place where the file does not add up. */
+  /** Describes the first balance or total in the file that does not add up. */
   firstMismatch: string | undefined;
 
   note(line: number, message: string): void {

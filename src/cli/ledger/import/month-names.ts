@@ -4,12 +4,15 @@ const LANGUAGES = ['en', 'de', 'de-AT', 'fr', 'es', 'it', 'nl', 'pt', 'sv', 'da'
 
 let months: ReadonlyMap<string, number> | undefined;
 
-/** The number of a month from its name or an abbreviation of it, in one of the common languages of Europe. */
+/** Returns the number of a month, given its full or abbreviated name in a common European language. */
 export function monthNamed(name: string): number | undefined {
   return (months ??= allNames()).get(folded(name));
 }
 
-/** Every beginning of a name that has at least three letters and means only one month. French `jui` means two. */
+/**
+ * Maps every unambiguous prefix of a month name with at least three letters to its month. For example, French `jui` is
+ * excluded because it matches two months.
+ */
 function allNames(): ReadonlyMap<string, number> {
   const found = new Map([
     ['mrz', 3],

@@ -2,18 +2,23 @@ import { type AccountHandle, type LedgerClient, type PackableTransfer, type Tran
 import { MAX_MINOR } from '../../../ledger/commands/amounts';
 import { normaliseId } from '../../../ledger/commands/identifiers';
 
-/** Most names whose handles are kept, and of one question for them. */
+/** Maximum number of cached account handles, and the number of names per lookup call. */
 const MAX_NAMES = 200_000;
 const NAMES_PER_CALL = 1000;
 const PLAIN = /^(\d{1,38})(?:\.(\d{1,18}))?$/;
 
-/** Finds out which transfers fit packed rows. Handles never change, so what was heard once holds. */
+/**
+ * Converts transfers to packed rows where possible. Account handles never change, so they can be cached indefinitely.
+ */
 export class PackableRows {
   private readonly handles = new Map<string, AccountHandle>();
 
   constructor(private readonly client: Pick<LedgerClient, 'accountHandles'>) {}
 
-  /** All of them as rows, or undefined where one does not fit: then all travel as messages, so that their order stays. */
+  /**
+   * Returns all transfers as packed rows, or undefined if any of them cannot be packed. In that case all are sent as
+   * messages, which preserves their order.
+   */
   async pack(transfers: readonly (TransferInput & { readonly id: string })[]): Promise<PackableTransfer[] | undefined> {
     if (!transfers.every(isOfRow)) return undefined;
     await this.learn(transfers);
@@ -38,7 +43,7 @@ export class PackableRows {
     }
     const names = [...wanted];
     for (let i = 0; i < names.length; i += NAMES_PER_CALL) {
-      // One that was opened a moment ago may not be there yet; its transfers then travel as messages.
+      // A recently opened account may not be visible yet. Its transfers are then sent as messages.
       const found = await this.client.accountHandles(names.slice(i, i + NAMES_PER_CALL), { consistency: 'at-least' });
       for (const account of found) this.handles.set(account.name, account);
     }
@@ -62,7 +67,7 @@ export class PackableRows {
   }
 }
 
-/** What a row has no room for. */
+/** Returns whether the transfer uses only fields that a packed row can hold. */
 function isOfRow(transfer: TransferInput): boolean {
   const { kind = 'plain', pendingId, timeoutMs, reverses, metadata, effectiveTime, importedTime } = transfer;
   const rest = pendingId ?? timeoutMs ?? reverses ?? metadata ?? effectiveTime ?? importedTime;
@@ -70,8 +75,8 @@ function isOfRow(transfer: TransferInput): boolean {
 }
 
 /**
- * Minor units of an amount that needs no rounding; undefined for whatever the ledger itself has to judge: zero, too many digits
- * before or behind the point, and what is no amount.
+ * Converts an amount that needs no rounding to minor units. Returns undefined for anything that the ledger must decide
+ * itself: zero, too many digits before or after the decimal point, or text that is not an amount.
  */
 export function minorOf(amount: string, scale: number): bigint | undefined {
   const [, whole, fraction = ''] = PLAIN.exec(amount) ?? [];

@@ -1,6 +1,7 @@
 /**
- * A ledger with several partitions applies the transfers of one call in order only if their payers share a partition. This
- * ends a call before a row that needs an earlier row of it, which would otherwise be refused for good.
+ * A ledger with several partitions applies the transfers of one call in order only if their payers are in the same
+ * partition. This module ends a call before any row that depends on an earlier row in that call, because the row could
+ * otherwise be refused permanently.
  */
 import { type Decimal } from 'decimal.js';
 import { type LedgerClient, LedgerError } from '../../../client';
@@ -14,7 +15,7 @@ export class PartitionOrder {
 
   constructor(private readonly client: LedgerClient) {}
 
-  /** Cuts rows into calls. Each has to be answered before the next one is asked for. */
+  /** Splits rows into calls. The caller must wait for each call's response before requesting the next one. */
   async *callsOf(rows: readonly ImportRow[]): AsyncGenerator<readonly ImportRow[]> {
     if (rows.length < 2 || !(await (this.isPartitioned ??= this.hasPartitions()))) {
       yield rows;
@@ -29,7 +30,7 @@ export class PartitionOrder {
       const { id, debitAccount = '', creditAccount = '', pendingId, reverses, balancing, kind } = transfer;
       const amount = exactOf(transfer.amount ?? '') ?? ZERO;
       const needsFunds = received.has(debitAccount) && (balancing === true || funds.get(debitAccount)?.lt(amount));
-      // The accounts of a post, void or reversal are not known here, so what comes after one waits for it.
+      // The accounts of a post, void or reversal are unknown here, so the row after one must wait for it.
       const previous = rows[i - 1]?.transfer;
       const followsReference =
         i > start && (previous?.pendingId ?? previous?.reverses) !== undefined && !pendingId && !reverses;
@@ -51,12 +52,15 @@ export class PartitionOrder {
   private async hasPartitions(): Promise<boolean> {
     const servers = await this.client.status();
     if (!servers.some(({ status }) => status && status.groups.length > 1)) return false;
-    // The further groups may belong to streams.
+    // The additional Raft groups may belong to streams instead of ledger partitions.
     const stream = await unlessDenied(this.client.describeStream());
     return stream === undefined || stream.partitions.length > 1;
   }
 
-  /** What each account that both pays and is paid can spend. Accounts without a minimum are left out. */
+  /**
+   * Returns the available balance of each account that both pays and receives in these rows. Accounts without a minimum
+   * balance are omitted.
+   */
   private async fundsOfPayers(rows: readonly ImportRow[]): Promise<Map<string, Decimal>> {
     const payees = new Set(rows.map(({ transfer }) => transfer?.creditAccount));
     const names = [...new Set(rows.flatMap(({ transfer }) => transfer?.debitAccount ?? []))].filter((name) =>
@@ -75,7 +79,10 @@ export class PartitionOrder {
   }
 }
 
-/** Without the answer, the import assumes the worst and makes more calls. An invalid name is refused with its row. */
+/**
+ * Returns undefined if the lookup is denied or invalid. The import then assumes the worst case and makes more calls. An
+ * invalid account name is reported later, when its row is refused.
+ */
 async function unlessDenied<T>(answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer;

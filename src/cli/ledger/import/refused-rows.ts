@@ -9,7 +9,10 @@ import { type ImportFormat } from './row-reader';
 import { readingLine } from './table-layout';
 import { type TableOptions } from './table-options';
 
-/** The file of the rows that were refused: where each stands in the input, why it was refused, and the row itself. Made when one is. */
+/**
+ * The file of refused rows. Each entry has the row's line number in the input, the reason for the refusal, and the row
+ * itself. The file is created when the first row is refused.
+ */
 export class RefusedRows {
   private fd: number | undefined;
   private length = 0;
@@ -18,8 +21,9 @@ export class RefusedRows {
   private readonly hasQuotes: boolean;
 
   /**
-   * @param table of CSV: how the input is written
-   * @param hasMark begin with a byte-order mark: it wins over `--encoding`, which is about the input
+   * @param table the format of the input, if it is CSV
+   * @param hasByteOrderMark whether to start the file with a byte-order mark. On re-import, the mark overrides
+   * `--encoding`, which describes the original input.
    */
   constructor(
     readonly path: string,
@@ -35,25 +39,25 @@ export class RefusedRows {
     return this.length;
   }
 
-  /** For an import that begins: an older file is not written over. */
+  /** Call this when starting a new import. Throws a UsageError if the file exists, so that it is not overwritten. */
   begin(): void {
     if (!existsSync(this.path)) return;
     throw new UsageError(
-      `import: ${this.path} is there, from an import before: move it away, or name another with --refused`,
+      `import: ${this.path} is left from an earlier import: move it away, or choose another file with --refused`,
     );
   }
 
-  /** Goes on behind what was written when the state was saved. */
+  /** Continues the file at the length it had when the state was saved. */
   resume(bytes: number): void {
     if (bytes === 0 && !existsSync(this.path)) return;
     this.fd = openSync(this.path, existsSync(this.path) ? 'r+' : 'w');
     const { size } = fstatSync(this.fd);
-    if (size < bytes) throw new UsageError(`import: ${this.path} is shorter than it was; it is needed to go on`);
+    if (size < bytes) throw new UsageError(`import: ${this.path} is shorter than it was; the complete file is needed to resume`);
     ftruncateSync(this.fd, bytes);
     this.length = bytes;
   }
 
-  /** @param header of the input, where it has one */
+  /** @param header the header of the input, if it has one */
   add(refused: readonly RowResult[], header: Buffer | undefined): void {
     if (refused.length === 0) return;
     this.fd ??= openSync(this.path, 'w');
@@ -73,10 +77,13 @@ export class RefusedRows {
     this.fd = undefined;
   }
 
-  /** People open this file in a spreadsheet to mend it. The import reads such cells back as they were. */
+  /**
+   * Escapes cells that look like formulas, because users open this file in a spreadsheet to correct it. The import
+   * unescapes these cells again.
+   */
   private withoutFormulas(row: string): string {
     const { separator, hasQuotes } = this;
-    // Most rows have nothing that could be one, and stay byte for byte what they were.
+    // Most rows contain nothing that could start a formula, and are kept byte for byte.
     if (!/[=+\-@\t\r]/.test(row)) return row;
     const parsed = hasQuotes ? csvFields(row, separator) : row.split(separator);
     const isParsed = typeof parsed !== 'string';

@@ -1,4 +1,4 @@
-/** Reads flags of the form `NAME=TEXT` that can be repeated. */
+/** Parsers for repeatable flags of the form `NAME=TEXT`. */
 import { UsageError } from '../terminal';
 
 type Texts<T> = Readonly<Record<string, T>>;
@@ -9,7 +9,7 @@ function split(option: string, example: string, pair: string): readonly [name: s
   return [pair.slice(0, at), pair.slice(at + 1)];
 }
 
-/** A name that is repeated has all its texts. */
+/** Returns a parser that collects all values of a repeated name. */
 export function pairs(
   option: string,
   example: string,
@@ -21,7 +21,10 @@ export function pairs(
   };
 }
 
-/** A name that is repeated has its last text, so that a flag can override the default of a script. */
+/**
+ * Returns a parser that keeps only the last value of a repeated name, so that a later flag can override a script's
+ * default.
+ */
 export function lastPairs(option: string, example: string): (pair: string, before?: Texts<string>) => Texts<string> {
   return (pair, before = {}) => {
     const [name, text] = split(option, example, pair);
@@ -29,7 +32,7 @@ export function lastPairs(option: string, example: string): (pair: string, befor
   };
 }
 
-/** `WORD=MEANING`, where the word may be empty. */
+/** Returns a parser for `WORD=MEANING`, where the meaning is one of `choices` and the word may be empty. */
 export function meanings(
   option: string,
   choices: readonly string[],

@@ -1,4 +1,4 @@
-/** What the columns of an import are, and how their values are read. The names are those of the HTTP interface. */
+/** Defines the columns of an import and how their values are parsed. Column names match the fields of the HTTP API. */
 import { readTime } from '../../../api/time-text';
 import { type Columns, RowFault, text, type ValueReader, word } from './row-values';
 import { type TableOptions } from './table-options';
@@ -10,11 +10,11 @@ const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
 const MAX_U64 = 2n ** 64n - 1n;
 
 function money(value: unknown): string {
-  if (typeof value === 'number') throw new RowFault('must be a text, such as "0.50"');
+  if (typeof value === 'number') throw new RowFault('must be a string, such as "0.50"');
   return text(value);
 }
 
-/** Data frames write whole numbers as `17.0` if a cell in the column is empty. */
+/** Accepts `17.0`, because data frame libraries write integers that way if any cell in the column is empty. */
 const WHOLE = /^ *(\d{1,20})(?:\.0+)? *$/;
 
 function integer(value: unknown): number {
@@ -77,7 +77,7 @@ export const TRANSFER_COLUMNS: Columns = new Map<string, readonly [string, Value
   ['request_id', ['id', word]],
   ['from', ['debitAccount', text]],
   ['to', ['creditAccount', text]],
-  // A number of JSON is a floating-point number: never money.
+  // JSON numbers are floating-point, so amounts must be strings.
   ['amount', ['amount', money]],
   ['ledger', ['ledger', word]],
   ['kind', ['kind', kind]],
@@ -95,14 +95,14 @@ export const ACCOUNT_COLUMNS: Columns = new Map<string, readonly [string, ValueR
   ['name', ['name', text]],
   ['ledger', ['ledger', word]],
   ['min_balance', ['minBalance', limit]],
-  // No upper limit is what nothing means.
+  // An empty value already means that there is no upper limit, so `none` needs no special handling.
   ['max_balance', ['maxBalance', text]],
   ...OWN_DATA,
 ]);
 
 /**
- * Reads the named values, leaving out those that are empty. Throws RowFault.
- * @param table of CSV: how amounts and dates are written
+ * Parses named values and omits empty ones. Throws RowError.
+ * @param table the amount and date formats, if the input is CSV
  */
 export function readValues(
   columns: Columns,
@@ -115,12 +115,12 @@ export function readValues(
     if (value === '' || value === null || value === undefined) continue;
     if (table && typeof value === 'string' && value.trim() === '') continue;
     const column = columns.get(name);
-    if (!column) throw new RowFault(`${JSON.stringify(name)} is no column of this import`);
+    if (!column) throw new RowFault(`${JSON.stringify(name)} is not a known column`);
     if (table && typeof value === 'string' && CELL_ERROR.test(value)) {
-      throw new RowFault(`${name} is ${value}, an error of the spreadsheet`);
+      throw new RowFault(`${name} is ${value}, a spreadsheet error`);
     }
     const [field, read] = column;
-    if (field in input) throw new RowFault(`${name}: the same was said by another column`);
+    if (field in input) throw new RowFault(`${name}: another column already sets this field`);
     try {
       if (table && typeof value === 'string' && (read === time || MONEY.has(name))) {
         readFormatted(input, field, value, line, table);
@@ -132,7 +132,7 @@ export function readValues(
   return input;
 }
 
-/** What a spreadsheet shows, and saves, for a formula that has no result. */
+/** Matches the error values that a spreadsheet displays and saves when a formula fails. */
 const CELL_ERROR = /^#(?:N\/A|REF!|VALUE!|DIV\/0!|NAME\?|NUM!|NULL!|SPILL!|CALC!)$/;
 const MONEY = new Set(['amount', 'min_balance', 'max_balance']);
 

@@ -2,8 +2,8 @@ import { currencyCode, isCurrencyOf } from './amount-format';
 import { RowFault } from './row-values';
 
 /**
- * The ledger of a row. It takes the currency of a column, or the one beside an amount, out of the values. Throws RowFault if
- * that is another one.
+ * Returns the ledger of a row. Removes the currency, which comes from a column or from the amount, from `values`.
+ * Throws RowError if that currency does not match the ledger.
  *
  * @param fallback the value of `--ledger`
  */

@@ -21,30 +21,30 @@ export type ImportFormat = 'csv' | 'ndjson';
 
 export interface ReaderOptions {
   readonly format: ImportFormat;
-  /** By lines unless given. */
+  /** How the input is split into records (default: by lines). */
   readonly records?: RecordForm;
-  /** Left out: accounts where there is a `name`, else transfers. */
+  /** If undefined, rows are accounts if they have a `name`, and transfers otherwise. */
   readonly kind: ImportKind | undefined;
-  /** Of rows that name none. */
+  /** Ledger for rows that don't specify one. */
   readonly ledger: string | undefined;
-  /** Makes the ids of rows that have none; without it they are refused. */
+  /** Namespace for deriving the ids of rows that have none. Without it, such rows are refused. */
   readonly namespace: string | undefined;
-  /** The ids come from a ledger, so blanks around them are part of them. */
+  /** Whether the ids were exported from a ledger. If so, surrounding whitespace is part of the id. */
   readonly hasExactIds?: boolean;
-  /** Of CSV. */
+  /** Table options, for CSV input only. */
   readonly table?: TableOptions;
-  /** Rows of the statement that were imported with the ids of their lines. */
+  /** Rows of the statement that an earlier import sent with ids derived from their line numbers. */
   readonly earlier?: EarlierImport;
 }
 
-/** They are told what the file has besides the rows that are imported. */
+/** Observers for the parts of the file that are not imported, such as balances and totals. */
 export interface ReaderObservers {
   readonly statement?: StatementObserver | undefined;
   readonly total?: (row: TotalRow) => void;
 }
 
 const BYTE_ORDER_MARK = '\ufeff';
-/** Makes rows of records. The first record of CSV is the header and gives none. */
+/** Parses records into rows. The header record of a CSV file produces no row. */
 export class RowReader {
   private header: HeaderMapping | undefined;
   private known: ImportKind | undefined;
@@ -61,12 +61,12 @@ export class RowReader {
     this.known = options.kind;
   }
 
-  /** What is imported; transfers where no row has been seen yet. */
+  /** The kind of rows being imported. Defaults to transfers until it has been detected. */
   get kind(): ImportKind {
     return this.known ?? 'transfers';
   }
 
-  /** How many columns a table has; 0 before its header has been read. */
+  /** Number of columns in the table, or 0 before the header has been read. */
   get width(): number {
     return this.header?.width ?? 0;
   }
@@ -79,13 +79,16 @@ export class RowReader {
     return this.header?.has(field) === true;
   }
 
-  /** Rows that the mapping left out, or that move nothing. */
+  /** Number of rows that the mapping excluded or that move no money. */
   skipped = 0;
 
-  /** The record of the header is kept for whoever writes rows down again. */
+  /** The raw header, kept for writing the file of refused rows. */
   headerBytes: Buffer | undefined;
 
-  /** Undefined: the record is no row (the header, an empty line). Throws UsageError for a header that cannot be. */
+  /**
+   * Returns undefined if the record is not a row, such as the header or an empty line. Throws a UsageError if the
+   * header is invalid.
+   */
   read(record: InputRecord): ImportRow | undefined {
     const { bytes, line } = record;
     if (bytes.length === 0) return undefined;
@@ -101,10 +104,10 @@ export class RowReader {
     }
   }
 
-  /** @param line the one that a file of refused rows says beside a row */
+  /** @param line the row's original line number, if it comes from a file of refused rows */
   private readJson(record: InputRecord, value: unknown, line = record.line): ImportRow | undefined {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-      throw new RowFault('the row is no JSON object');
+      throw new RowFault('the row is not a JSON object');
     }
     const { line: said, row } = value as Readonly<Record<string, unknown>>;
     const isRefused = typeof said === 'number' && row !== undefined && REFUSED.every((name) => name in value);
@@ -130,7 +133,7 @@ export class RowReader {
     if (typeof fields === 'string') throw new RowFault(`the row has ${fields}`);
     if (isBlank(fields)) return undefined;
     const row = this.statement ? this.statement.read(record, fields) : this.tableRow(header, record, fields);
-    // The balances of a bank file are no rows to the user.
+    // The balance rows of a bank file don't count as skipped, because the user does not think of them as rows.
     if (!row && (header.cellOf('row_type', fields) ?? 'payment') === 'payment') this.skipped++;
     return row;
   }
@@ -204,7 +207,7 @@ export class RowReader {
     delete values['transaction'];
     const ledger = ledgerOf(values, this.options.ledger);
     if (values['id'] === undefined) {
-      if (namespace === undefined) throw new RowFault('id is missing; --derive-ids makes ids of the line numbers');
+      if (namespace === undefined) throw new RowFault('id is missing; --derive-ids makes ids from the line numbers');
       values['id'] = lineId(namespace, line);
     }
     if (ledger !== undefined) values['ledger'] = ledger;

@@ -13,7 +13,7 @@ import { PartitionOrder } from './partition-order';
 import { type ImportRow, type NamedTransfer } from './import-row';
 import { transferBytes } from './known-ids';
 
-/** What became of a row. */
+/** The outcome of one row. */
 export interface RowResult {
   readonly row: ImportRow;
   readonly result: string;
@@ -21,18 +21,18 @@ export interface RowResult {
   readonly replayed: boolean;
 }
 
-/** Bytes of a call, as they are estimated from the text: the server takes 1 MiB, the client sends 768 KiB at once. */
+/** Maximum estimated size of a call. The server accepts 1 MiB, and the client sends at most 768 KiB at once. */
 const MAX_BYTES = 640 * 1024;
-/** What a row has besides its text: names of fields, a derived id. */
+/** Estimated size of a row in addition to its text: field names and a derived id. */
 const BYTES_BESIDES = 80;
 
-/** What becomes of the rows of an import. */
+/** Receives the rows of an import, and either applies them or dry-runs them. */
 export interface RowTaker {
-  /** In the order of the rows. `isAll`: these are all that there are. */
+  /** Returns the results in row order. `isWholeInput` is true if these are all the rows of the import. */
   take(units: readonly Unit[], isAll: boolean): Promise<RowResult[]>;
 }
 
-/** Sends rows in their order: nothing is sent before what stands before it is answered. */
+/** Sends rows in order: a call is not sent until the previous one has a response. */
 export class RowSender implements RowTaker {
   private readonly packable: PackableRows;
   private readonly order: PartitionOrder;
@@ -42,7 +42,7 @@ export class RowSender implements RowTaker {
     this.order = new PartitionOrder(client);
   }
 
-  /** In the order of the rows. Rejects with a LedgerError where it is not known what became of them. */
+  /** Returns the results in row order. Rejects with a LedgerError if the outcome of the rows is unknown. */
   async take(units: readonly Unit[]): Promise<RowResult[]> {
     const results: RowResult[] = [];
     let single: ImportRow[] = [];
@@ -117,13 +117,15 @@ export class RowSender implements RowTaker {
   }
 }
 
-/** The payment of a row and its fee. */
+/** Returns the transfer of a row, followed by its fee transfer if it has one. */
 export function transfersOf({ transfer, fee }: ImportRow): NamedTransfer[] {
   if (!transfer) return [];
   return fee ? [transfer, fee] : [transfer];
 }
 
-/** A row has one result, also if its fee was a transfer of its own: what failed one of them failed both. */
+/**
+ * Combines transfer results into one result per row. If either the payment or its fee fails, the row gets that failure.
+ */
 export function resultsByRow(rows: readonly ImportRow[], answers: readonly Omit<RowResult, 'row'>[]): RowResult[] {
   let next = 0;
   return rows.map((row) => {
@@ -134,14 +136,14 @@ export function resultsByRow(rows: readonly ImportRow[], answers: readonly Omit<
   });
 }
 
-/** What a row takes in a call, estimated from its text. */
+/** Estimates the size of a row in a call from its text. */
 export function rowBytes(row: ImportRow): number {
-  // The accounts of a statement come from options, so its rows are shorter than their transfers.
+  // The accounts of a statement come from options, so the text of its rows understates the size of their transfers.
   if (row.origin) return transfersOf(row).reduce((sum, transfer) => sum + transferBytes(transfer), 0);
   return row.record.raw.length + BYTES_BESIDES;
 }
 
-/** Rows that fit one call. */
+/** Splits rows into parts that each fit in one call. */
 function partsOf(rows: readonly ImportRow[]): ImportRow[][] {
   const parts: ImportRow[][] = [];
   let bytes = Infinity;
@@ -176,7 +178,7 @@ export function linkedFailed(row: ImportRow): RowResult {
   return { row, result: 'linked_transfer_failed', message, replayed: false };
 }
 
-/** What the client itself does not send is a fault of the row; anything else ends the import. */
+/** If the client rejected the transfer before sending it, the row is malformed. Any other error aborts the import. */
 function refusedByClient(row: ImportRow, error: unknown): RowResult {
   const isOfRow = error instanceof LedgerError && error.reason === ClientReason.INVALID_ARGUMENT;
   if (!isOfRow) throw error;

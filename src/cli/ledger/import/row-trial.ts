@@ -21,22 +21,25 @@ import {
   transfersOf,
 } from './row-sender';
 
-/** Of a request, as they are estimated from the text: the server takes 8,190 items and 1 MiB. */
+/** Limits of one request, with the size estimated from the text. The server accepts 8,190 items and 1 MiB. */
 const MAX_ITEMS = 8190;
 const MAX_BYTES = 640 * 1024;
 
-/** What is tried with one request. */
+/** The units sent in one dry-run request. */
 interface Part {
   readonly units: Unit[];
   items: number;
   bytes: number;
-  /** Transactions in it: in an import each has a call of its own, so no request has one twice. */
+  /**
+   * Ids of the transactions in this part. A real import sends each transaction in its own call, so an id must not
+   * appear twice in one request.
+   */
   readonly transactions: Set<string>;
 }
 
 /**
- * Tries rows where RowSender sends them, with the same results. What fits one request is asked of a node's own state; more than
- * that of a copy, on which each part sees what the ones before it did.
+ * The dry-run counterpart of RowSender, with the same results. Input that fits in one request runs against a node's
+ * live state. Larger input runs against a copy of the state, where each part sees the effects of the earlier parts.
  */
 export class RowTrial implements RowTaker {
   private stream: DryRunStream | undefined;
@@ -53,12 +56,12 @@ export class RowTrial implements RowTaker {
     return checked.flatMap(({ unit, refused }) => refused ?? tried.slice(next, (next += unit.rows.length)));
   }
 
-  /** The state that it was decided on; undefined where nothing was tried. */
+  /** Position of the state that the dry run was based on. Undefined if nothing was sent. */
   get position(): ReadPosition | undefined {
     return this.whole?.position ?? this.stream?.position;
   }
 
-  /** As they would be, of every account that was named. Nothing can be tried any more. */
+  /** Yields the resulting balances of all accounts involved. No more rows can be submitted afterwards. */
   async *balances(): AsyncGenerator<readonly BalanceView[], void, undefined> {
     if (this.whole) yield this.whole.balances;
     if (this.stream) yield* this.stream.balances();
@@ -94,7 +97,10 @@ export class RowTrial implements RowTaker {
   }
 }
 
-/** What an import does not send: rows that cannot be read, and those beside them. */
+/**
+ * Returns the results for a unit that an import would not send: invalid rows, and the other rows of their transaction.
+ * Returns undefined if the unit can be sent.
+ */
 function refusedHere({ transaction, rows }: Unit): RowResult[] | undefined {
   if (rows.some(({ fault }) => fault !== undefined)) {
     return rows.map((row) => (row.fault === undefined ? linkedFailed(row) : malformed(row)));
@@ -126,12 +132,12 @@ function partsOf(units: readonly Unit[]): Part[] {
   return parts;
 }
 
-/** Accounts and transfers in the rows: a fee is a transfer of its own. */
+/** Counts the accounts and transfers in the rows. A fee counts as a separate transfer. */
 function sizeOf(rows: readonly ImportRow[]): number {
   return rows.reduce((count, { fee }) => count + (fee ? 2 : 1), 0);
 }
 
-/** Two spellings of a UUID are one transaction. */
+/** Normalizes a transaction id, so that different spellings of a UUID compare equal. */
 function canonical(transaction: string): string {
   const id = transaction === '' ? undefined : normaliseId(transaction);
   return id === undefined ? transaction : formatId(id);

@@ -1,25 +1,28 @@
-/** Reads single values of a row. */
+/** Parsers for the individual values of a row. */
 
-/** A row that cannot be read; the message says why. */
+/** Thrown when a row cannot be parsed. The message says why. */
 export class RowFault extends Error {
-  override readonly name = 'RowFault';
+  override readonly name = 'RowError';
 }
 
-/** Gives the value for the client. CSV brings texts, JSON also numbers and booleans. Throws RowFault. */
+/**
+ * Converts a value to the form that the client expects. CSV values are strings; JSON values can also be numbers or
+ * booleans. Throws RowError.
+ */
 export type ValueReader = (value: unknown) => unknown;
 
-/** By the name of the column: which field of the client's input it is, and how it is read. */
+/** Maps each column name to the field of the client's input and the parser for its values. */
 export type Columns = ReadonlyMap<string, readonly [field: string, read: ValueReader]>;
 
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export function text(value: unknown): string {
-  // JSON can say what UTF-8 cannot; on the wire it would become another text.
+  // JSON can contain lone surrogates, which UTF-8 cannot encode, so the text would change when it is sent.
   if (typeof value === 'string' && !LONE_SURROGATE.test(value)) return value;
-  throw new RowFault('must be a text');
+  throw new RowFault('must be a string');
 }
 
-/** A name or an id: blanks around it are none of it, as the ledger has it for names. */
+/** Parses a name or an id. Surrounding whitespace is removed, as the ledger does for names. */
 export function word(value: unknown): string {
   return text(value).trim();
 }

@@ -6,22 +6,25 @@ const CLOSING = 0x7d;
 const CAPITAL_A = 0x41;
 const CAPITAL_Z = 0x5a;
 const FIRST_SLOTS = 1 << 10;
-/** 384 MiB of memory. */
+/** At this size, the table uses 384 MiB of memory. */
 const MAX_TEXTS = 16_000_000;
 
-/** Remembers texts by a 64-bit hash, each with a number above zero. Beyond 16 million it learns no new ones. */
+/**
+ * Hash table that maps strings, identified by a 64-bit hash, to positive numbers. It stops adding strings after 16
+ * million.
+ */
 export class SeenTexts {
   private high = new Uint32Array(FIRST_SLOTS);
   private low = new Uint32Array(FIRST_SLOTS);
   private lines = new Uint32Array(FIRST_SLOTS);
   private size = 0;
-  /** The hash of the text that was last looked for. */
+  /** Hash of the most recently looked-up string. */
   private lastHigh = 0;
   private lastLow = 0;
 
   /**
-   * @param isUuid take two spellings of a UUID as the same
-   * @returns the line in which the text was first seen, or undefined if it is new
+   * @param isUuid whether to treat different spellings of a UUID as equal
+   * @returns the line on which the text was first seen, or undefined if it is new
    */
   add(text: string, line: number, isUuid = false): number | undefined {
     const slot = this.find(text, isUuid);
@@ -34,7 +37,7 @@ export class SeenTexts {
     return this.lines[this.find(text, false)] || undefined;
   }
 
-  /** How often the text has been counted, this time included. Throws a UsageError beyond the limit. */
+  /** Increments and returns the count of the text. Throws a UsageError if the table is full. */
   count(text: string): number {
     const slot = this.find(text, false);
     if (this.lines[slot] !== 0) return ++(this.lines[slot] as number);

@@ -1,4 +1,4 @@
-/** Finds out how a table is written: its separator and its header, below any title rows. */
+/** Detects the layout of a table: its separator and its header line, which may follow some title rows. */
 import { UsageError } from '../terminal';
 import { AmountFormat, type DecimalMark } from './amount-format';
 import { csvFields } from './csv-fields';
@@ -13,26 +13,28 @@ import { type StatementRules, type TableLayout, type TableOptions } from './tabl
 import { TimeZone } from './time-zone';
 
 const SEPARATORS = [',', ';', '\t', '|'];
-/** A header further down isn't looked for. */
+/** Number of lines searched for the header. */
 const MOST_TITLE_ROWS = 50;
 const KNOWN = new Set([...TRANSFER_COLUMNS.keys(), ...ACCOUNT_COLUMNS.keys()]);
 
-/** Begins a file of refused rows if the rows alone could be read in two ways. */
+/**
+ * Matches the first line of a file of refused rows, which records the formats if those rows alone would be ambiguous.
+ */
 const READING = /^"?read with(?: --decimal (point|comma))?(?: --dates (ymd|dmy|mdy))?/;
 
-/** The line that `READING` describes, or nothing. */
+/** Returns the line that `FORMAT_LINE` matches, or an empty string if none is needed. */
 export function readingLine({ amounts, dates }: TableOptions): string {
   const options = [amounts.settled, dates.settled].filter((option) => option !== undefined);
   return options.length === 0 ? '' : `read with ${options.join(' ')}\n`;
 }
 
-/** @param head the beginning of the file */
+/** @param head the start of the file */
 export function tableOptions(head: string, profile: ImportProfile, isBankFile: boolean): TableOptions {
   const given = mappingOf(profile);
   const [, decimal, dates] = READING.exec(head.replace(/^\ufeff/, '')) ?? [];
   const zone = profile['time-zone'];
   const layout = layoutOf(head, namedColumns(given), profile.columns);
-  // Columns that have only a number can't be known to the import.
+  // Columns that have only a number and no name cannot be recognized, so unmapped ones are ignored.
   const isNumbered = layout.names !== undefined && profile.columns === undefined;
   const mapping =
     isNumbered || /^\ufeff?(?:.*\n)?line.result.message.1.2\b/.test(head) ? { ...given, ignoresColumns: true } : given;
@@ -61,8 +63,8 @@ function statementRules(format: AmountFormat, profile: ImportProfile, isBankFile
 }
 
 /**
- * @param head the beginning of the file
- * @param named columns that the mapping names
+ * @param head the start of the file
+ * @param named the columns that the mapping refers to
  * @param columns the value of `--columns`
  */
 function layoutOf(head: string, named: ReadonlySet<string>, columns: string | undefined): TableLayout {
@@ -86,9 +88,12 @@ function layoutOf(head: string, named: ReadonlySet<string>, columns: string | un
 }
 
 interface Header extends TableLayout {
-  /** How many of its names mean something to the import. */
+  /** Number of column names in the line that the import recognizes. */
   readonly known: number;
-  /** It has a date or an amount, so a word such as "Credit" in it may be a value. */
+  /**
+   * Whether the line contains a date or an amount. If so, a word such as "Credit" in it may be a value and not a column
+   * name.
+   */
   readonly isLikeRow: boolean;
 }
 
@@ -115,14 +120,17 @@ function isFigure(cell: string): boolean {
   return /^[\s\d.,/:+()$€£-]*\d[\s\d.,/:+()$€£-]*$/.test(cell);
 }
 
-/** The separator is the one that cuts most lines into the same number of columns. */
+/**
+ * Detects the layout of a file without a recognized header. Picks the separator that splits the most lines into the
+ * same number of columns.
+ */
 function headerless(
   lines: readonly string[],
   first: number,
   separators: readonly string[],
   names: string[] | undefined,
 ): TableLayout {
-  // A comma may also be a decimal mark, so it loses a tie.
+  // A comma may also be a decimal mark, so the other separators win a tie.
   const cuts = [...separators].reverse().flatMap((separator) => {
     const rows = lines
       .map((line) => csvFields(line, separator))
@@ -139,7 +147,7 @@ function headerless(
   if (!best) throw new UsageError(`import: no line of the file has ${names?.length ?? 'several'} columns`);
   const { separator, rows, width } = best;
   const start = rows.findIndex((cells, i) => i >= first && (cells.length === width || cells.some(isFigure)));
-  // The numbers of columns may also be used with a header whose names the import doesn't know.
+  // Column numbers can also be used with a file whose header has no recognized names.
   const hasHeader = !/\d/.test(lines[start] ?? '') && /\d/.test(lines[start + 1] ?? '');
   if (hasHeader && names === undefined) return { separator, headerLine: start + 1 };
   const numbers = Array.from({ length: width }, (_, i) => names?.[i] ?? String(i + 1));

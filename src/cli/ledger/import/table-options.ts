@@ -7,9 +7,9 @@ import { type Direction, type Status, type Vocabulary } from './statement/words'
 
 export interface TableLayout {
   readonly separator: string;
-  /** Line of the header, from 1. What stands above it is no row. */
+  /** The 1-based line number of the header. Lines above it are not rows. */
   readonly headerLine: number;
-  /** The columns of a file without a header. Its first row is then in `headerLine`. */
+  /** Column names for a file without a header. `headerLine` is then the line of the first row. */
   readonly names?: readonly string[];
 }
 
@@ -19,22 +19,22 @@ export interface StatementRules {
   readonly directions: Vocabulary<Direction>;
   readonly statuses: Vocabulary<Status>;
   readonly survey: ColumnSurvey;
-  /** The table was written from CAMT.053, MT940 or OFX. */
+  /** Whether the table was converted from CAMT.053, MT940 or OFX. */
   readonly isBankFile: boolean;
 }
 
-/** How a CSV file is written. */
+/** Describes the format of a CSV file. */
 export interface TableOptions {
   readonly layout: TableLayout;
   readonly amounts: AmountFormat;
   readonly dates: DateFormat;
-  /** `--quotes none`: a quote is text. */
+  /** False with `--quotes none`, which treats quotes as ordinary text. */
   readonly hasQuotes: boolean;
   readonly mapping: MappingRules;
-  /** Only for a statement, whose amounts say what one's own account gets. */
+  /** Set only for a statement, whose amounts are relative to the statement's own account. */
   readonly statement?: StatementRules;
-  /** Lines that are labelled like a total, but have proved to be accounts. */
+  /** Lines that are labelled like a total but turned out to be accounts. */
   readonly dataLines?: ReadonlySet<number>;
-  /** The first pass over the file: amounts and dates are looked at, not read. */
+  /** True during the first pass, which only detects the formats of amounts and dates without parsing them. */
   readonly isLearning: boolean;
 }

@@ -1,4 +1,4 @@
-/** Recognizes the row of sums below a list of accounts or transfers, and checks it. */
+/** Recognizes and verifies the totals row below a list of accounts or transfers. */
 import { type Decimal } from 'decimal.js';
 import { type AmountFormat } from './amount-format';
 import { type ImportRow } from './import-row';
@@ -8,11 +8,11 @@ import { labelOf } from './statement/summary-labels';
 
 export interface TotalRow {
   readonly line: number;
-  /** Its texts by field. */
+  /** The row's values as pairs of field and text. */
   readonly entries: readonly (readonly [string, string])[];
 }
 
-/** Whether the first text in the row is a word like "Total", and it has only numbers besides. */
+/** Returns whether the first non-empty cell is a word like "Total" and all other cells are numbers or empty. */
 export function hasTotalLabel(cells: readonly string[]): boolean {
   const first = cells.find((cell) => cell !== '' && cell.trim() !== '') ?? '';
   if (first.length > 30) return false;
@@ -23,15 +23,21 @@ export function hasTotalLabel(cells: readonly string[]): boolean {
 
 const MAX_NOTES = 20;
 
-/** Gets the rows in their order. A total is of all rows above it, or of those since the last total. */
+/**
+ * Verifies totals. Rows must be added in order. A total may cover all rows above it, or only those since the previous
+ * total.
+ */
 export class TableTotals {
   private readonly whole = new Map<string, Decimal>();
   private readonly section = new Map<string, Decimal>();
-  /** Rows that are accounts with such a name, since their limits are not the sums. */
+  /**
+   * Lines that define an account with a name like "Total". They are recognized because their limits don't equal the
+   * sums.
+   */
   readonly dataLines = new Set<number>();
   readonly notes: string[] = [];
 
-  /** @param mistakes undefined if the totals are not to be checked */
+  /** @param errors undefined if the totals should not be verified */
   constructor(
     private readonly amounts: AmountFormat,
     private readonly mistakes: Mistakes | undefined,

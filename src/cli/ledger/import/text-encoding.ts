@@ -1,4 +1,4 @@
-/** Finds out how an input file is encoded, and reads it as UTF-8. */
+/** Detects the encoding of an input file and converts it to UTF-8. */
 import { createReadStream } from 'node:fs';
 import { pipeline, Readable, Transform } from 'node:stream';
 import { createGunzip } from 'node:zlib';
@@ -7,15 +7,15 @@ import { UsageError } from '../terminal';
 const BLOCK = 256 * 1024;
 const UTF8 = 'utf-8';
 
-/** First bytes of files that aren't text, and what to do about them. */
+/** Magic numbers of unsupported file types, each with advice for the user. */
 const NOT_TEXT: readonly (readonly [string, string])[] = [
   ['d0cf11e0', 'is an old or a protected workbook: save it as .xlsx without a password'],
   ['25504446', 'is a PDF'],
   ['504b0304', 'is a zip archive or a workbook in gzip: unpack it'],
-  ['1f8b', 'is in gzip twice: unpack it'],
-  ['28b52ffd', 'is in Zstandard: unpack it, or use gzip'],
-  ['425a68', 'is in bzip2: unpack it, or use gzip'],
-  ['fd377a585a', 'is in xz: unpack it, or use gzip'],
+  ['1f8b', 'is compressed with gzip twice: unpack it'],
+  ['28b52ffd', 'is compressed with Zstandard: unpack it, or use gzip'],
+  ['425a68', 'is compressed with bzip2: unpack it, or use gzip'],
+  ['fd377a585a', 'is compressed with xz: unpack it, or use gzip'],
   ['377abcaf', 'is a 7z archive: unpack it'],
   ['52617221', 'is a RAR archive: unpack it'],
   ['0000feff', 'is UTF-32: save it as UTF-8'],
@@ -30,10 +30,10 @@ export interface FileEncoding {
 }
 
 /**
- * Detects byte-order marks, UTF-16 without one, and Windows-1252 if the file can't be anything else. Throws a UsageError that
- * names the line and `--encoding` if the file could be read in several ways.
+ * Detects the encoding from a byte-order mark, or recognizes UTF-16 without one, or Windows-1252 if nothing else fits.
+ * If the encoding is ambiguous, throws a UsageError that names the line and suggests `--encoding`.
  *
- * @param asked the value of `--encoding`. A byte-order mark of UTF-8 wins over it, as on the web
+ * @param requested the value of `--encoding`. As on the web, a UTF-8 byte-order mark overrides it.
  */
 export async function detectEncoding(file: string, asked: string | undefined): Promise<FileEncoding> {
   const head = await beginningOf(file, false);
@@ -48,7 +48,7 @@ export async function detectEncoding(file: string, asked: string | undefined): P
   return { isGzip, encoding: await utf8OrWindows(file, isGzip, declaredIn(begin)) };
 }
 
-/** The encoding that an XML declaration or the header of OFX names, unless it is UTF-8. */
+/** Returns the encoding named by an XML declaration or an OFX header, unless it is UTF-8. */
 function declaredIn(begin: Buffer): string | undefined {
   const head = begin.subarray(0, 512).toString('latin1');
   const [, xml, ofx] = /^<\?xml[^>]*encoding=["']([\w-]+)|^\s*OFXHEADER[^<]*CHARSET:\s*([\w-]+)/i.exec(head) ?? [];
@@ -70,7 +70,7 @@ function labelOf(name: string): string {
   }
 }
 
-/** UTF-16 by its mark, or by the zero in each of the first characters. */
+/** Detects UTF-16 by its byte-order mark, or by a zero byte in each of the first characters. */
 function utf16In(begin: Buffer): string | undefined {
   const mark = begin.subarray(0, 2).toString('hex');
   if (mark === 'fffe') return 'utf-16le';
@@ -83,7 +83,7 @@ function utf16In(begin: Buffer): string | undefined {
 }
 
 /**
- * The letters that all Latin code pages of Windows store as the same byte: ÄÖÜäöüßÉé. Beside an ASCII letter, they aren't
+ * Bytes that are the same letter in all Latin Windows code pages: ÄÖÜäöüßÉé. Next to an ASCII letter, they cannot be
  * Cyrillic or Greek either.
  */
 const ALIKE = new Set([0xc4, 0xd6, 0xdc, 0xe4, 0xf6, 0xfc, 0xdf, 0xc9, 0xe9]);
@@ -147,14 +147,14 @@ function rawBytes(file: string, isGzip: boolean): Readable {
 
 async function* unpacked(file: string, bytes: Readable): AsyncGenerator<Buffer> {
   try {
-    // Whoever reads the result is told of the error.
+    // The callback can be empty, because errors are also thrown to the consumer of the returned stream.
     yield* pipeline(bytes, createGunzip({ chunkSize: BLOCK }), () => undefined) as AsyncIterable<Buffer>;
   } catch (error) {
     throw new UsageError(`import: ${file} is damaged or not complete: ${(error as Error).message}`);
   }
 }
 
-/** The first text of the file, up to a few KiB. */
+/** Returns up to the first 64 KiB of the file as text. */
 export async function headOf(file: string, encoding: FileEncoding): Promise<string> {
   for await (const part of openAsUtf8(file, encoding) as AsyncIterable<Buffer>) {
     if (part.length > 0) return part.subarray(0, 64 * 1024).toString('utf8');
@@ -162,7 +162,7 @@ export async function headOf(file: string, encoding: FileEncoding): Promise<stri
   return '';
 }
 
-/** Opens the file as UTF-8. A UTF-8 file passes unchanged. */
+/** Opens the file as a UTF-8 stream. A file that is already UTF-8 is passed through unchanged. */
 export function openAsUtf8(file: string, options: FileEncoding, hasMacLines = false): Readable {
   const text = decoded(file, options);
   if (!hasMacLines) return text;

@@ -1,11 +1,11 @@
-/** Offsets of time zones, for times that are written without one. */
+/** Resolves time zone offsets for times that are written without one. */
 import { calendarMicros } from '../../../api/time-text';
 import { UsageError } from '../terminal';
 
 const FIXED = /^(?:UTC|GMT)?([+-])(\d{1,2})(?::?(\d\d))?$/i;
 const MILLIS_PER_HOUR = 3_600_000;
 
-/** RFC 5322 defines the American ones; the others mean one zone all over the world. */
+/** Zone abbreviations. RFC 5322 defines the American ones, and the others are unambiguous worldwide. */
 const ABBREVIATIONS: Readonly<Record<string, string>> = {
   EST: '-05:00',
   EDT: '-04:00',
@@ -43,19 +43,19 @@ const ABBREVIATIONS: Readonly<Record<string, string>> = {
 };
 
 const ZONE_BEHIND = /(?<=[\dM]) +\(?((?:UTC|GMT)[+-][\d:]+|[A-Z]{3,4}|[A-Z]+(?:\/[\w+-]+){1,2})\)?$/i;
-/** There are about 600 names. */
+/** Size limit of the zone cache. There are about 600 zone names. */
 const MAX_ZONES = 1000;
 const zones = new Map<string, TimeZone | undefined>();
 
 export interface ZonedText {
-  /** Without the name of the zone. */
+  /** The text without the zone name. */
   readonly text: string;
   readonly name?: string;
   /** Undefined if there is no name, or if it is unknown or, like BST and IST, stands for several zones. */
   readonly zone?: TimeZone | undefined;
 }
 
-/** Splits `07:45 PST`, `07:45 GMT+1` and `07:45 America/Los_Angeles`. */
+/** Separates a trailing zone name from a time, as in `07:45 PST`, `07:45 GMT+1` and `07:45 America/Los_Angeles`. */
 export function splitZone(text: string): ZonedText {
   const found = ZONE_BEHIND.exec(text);
   const name = found?.[1];
@@ -66,7 +66,7 @@ export function splitZone(text: string): ZonedText {
 
 function zoneNamed(name: string): TimeZone | undefined {
   const offset = /^(?:UTC|GMT)$/i.test(name) ? '+00:00' : ABBREVIATIONS[name.toUpperCase()];
-  // Intl would read BST as Bangladesh.
+  // Reject other abbreviations, because Intl would guess: it reads BST as Bangladesh.
   if (offset === undefined && /^[A-Z]+$/i.test(name)) return undefined;
   try {
     return new TimeZone(offset ?? name);
@@ -76,11 +76,11 @@ function zoneNamed(name: string): TimeZone | undefined {
   }
 }
 
-/** The zone of `--time-zone`: `Europe/Paris`, `UTC` or `+02:00`. */
+/** A time zone as given to `--time-zone`, such as `Europe/Paris`, `UTC` or `+02:00`. */
 export class TimeZone {
   private readonly fixed: string | undefined;
   private readonly names: Intl.DateTimeFormat | undefined;
-  /** Of the last hour that was asked for: rows of a file are close to each other. */
+  /** Caches the offset of the most recently used hour, because consecutive rows have similar times. */
   private last = { hour: Number.NaN, offset: '' };
 
   constructor(name: string) {
@@ -96,7 +96,7 @@ export class TimeZone {
     }
   }
 
-  /** Adds the zone's offset to a time as `readTime` takes it, unless it has one. */
+  /** Appends the zone's offset to a time in the format of `readTime`, unless it already has an offset. */
   complete(text: string): string {
     let local: number | undefined;
     calendarMicros(text, (clock) => (local = clock) * 0);
@@ -104,12 +104,13 @@ export class TimeZone {
     return `${/\d[T ] *\d/i.test(text) ? text : `${text} 00:00`}${this.offsetAt(local)}`;
   }
 
-  /** @param local what a clock there shows, in milliseconds as if it were UTC */
+  /** @param local the local wall-clock time, in milliseconds as if it were UTC */
   private offsetAt(local: number): string {
     if (this.fixed !== undefined) return this.fixed;
     const hour = Math.floor(local / MILLIS_PER_HOUR);
     if (hour !== this.last.hour) {
-      // When clocks change, the offset before the change may lead past it.
+      // Look up the offset twice: near a daylight saving change, the first guess may be from the wrong side of the
+      // change.
       const guess = this.offsetOf(local);
       this.last = { hour, offset: this.offsetOf(local - millisOf(guess)) };
     }

@@ -1,4 +1,4 @@
-/** Finds the ids in a row that are not read as they are written. */
+/** Finds the ids in a row whose parsed form differs from the text in the file. */
 import { unescapeFormula } from '../../../api/spreadsheet-text';
 import { type VerbatimIds } from './import-row';
 

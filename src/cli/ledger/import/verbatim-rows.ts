@@ -1,6 +1,6 @@
 /**
- * An id is read without the blanks around it and without a spreadsheet's leading quote. Earlier releases sent it as it was
- * written. Where the ledger knows that spelling, the row keeps it, so that it is not paid again.
+ * The import trims whitespace and a spreadsheet's leading quote from ids, but earlier releases sent them exactly as
+ * written. If the ledger already knows the untrimmed spelling, this sink keeps it, so that the row is not paid again.
  */
 import { type LedgerClient } from '../../../client';
 import { type ImportRow, type NamedTransfer } from './import-row';
@@ -27,7 +27,7 @@ export class VerbatimRows implements RowTaker {
     return this.next.take(await this.withKnownTransactions(respelled), isAll);
   }
 
-  /** The first transfer of a transaction says how the id of the transaction was written. */
+  /** Looks up the first transfer of each transaction to find out which spelling of the transaction id was used. */
   private async withKnownTransactions(units: readonly Unit[]): Promise<Unit[]> {
     const asked = units.filter(({ rows: [first] }) => first?.transfer && first.verbatim?.transaction !== undefined);
     const views = await lookUp(

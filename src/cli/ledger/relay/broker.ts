@@ -1,44 +1,47 @@
 import { type RelayedMessage } from './relayed-message';
 
-/** Where records go. */
+/** A message broker that the relay forwards records to. */
 export interface Broker {
   /**
-   * Resolves when the broker has stored all of them. Messages with the same key keep their order, and so do those without a key
-   * of the same partition. Rejects with RefusedMessage if it would refuse them again; after any other error, some may be stored,
-   * and the caller sends the same objects again.
+   * Resolves when the broker has stored all messages. Order is preserved among messages with the same key, and among
+   * keyless messages from the same partition. Rejects with RefusedMessage if a retry would fail too. After any other
+   * error, some messages may have been stored, and the caller retries with the same objects.
    */
   send(messages: readonly RelayedMessage[]): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Sending again would not help. */
+/** A permanent rejection by the broker: retrying would not help. */
 export class RefusedMessage extends Error {
   override readonly name = 'RefusedMessage';
 }
 
 export interface BrokerAddress {
   readonly kind: 'kafka' | 'nats';
-  /** `host:port` of some servers. */
+  /** `host:port` of one or more servers. */
   readonly servers: readonly string[];
   readonly user?: string;
   readonly password?: string;
 }
 
 export interface BrokerSettings extends BrokerAddress {
-  /** PEM of the authority, or `system` for those that Node.js trusts. Turns TLS on. */
+  /** CA certificate in PEM format, or `system` for the CAs that Node.js trusts. Enables TLS. */
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
-  /** How Kafka checks the password. */
+  /** SASL mechanism for Kafka. */
   readonly sasl: 'plain' | 'scram-sha-256' | 'scram-sha-512';
-  /** Content of a credentials file of NATS. */
+  /** Contents of a NATS credentials file. */
   readonly credentials?: string;
 }
 
 const DEFAULT_PORTS = { kafka: 9092, nats: 4222 } as const;
 const SERVER = /^(?:[A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(?::\d{1,5})?$/;
 
-/** Reads `kafka://user:password@host:port,host:port`, which is no URL because of its list. Undefined if it is something else. */
+/**
+ * Parses `kafka://user:password@host:port,host:port`, which is not a valid URL because of the server list. Returns
+ * undefined if the text has another form.
+ */
 export function parseBrokerAddress(text: string): BrokerAddress | undefined {
   const match = /^(kafka|nats):\/\/(?:([^:@/]*)(?::([^@/]*))?@)?([^@/?#]+)\/?$/.exec(text);
   if (!match) return undefined;
@@ -55,6 +58,6 @@ export function parseBrokerAddress(text: string): BrokerAddress | undefined {
 }
 
 function decoded(text: string | undefined): string | undefined {
-  // What is no valid escape is meant as it stands.
+  // Text with an invalid percent escape is taken literally.
   return text !== undefined && /^(?:[^%]|%[0-9A-Fa-f]{2})*$/.test(text) ? decodeURIComponent(text) : text;
 }

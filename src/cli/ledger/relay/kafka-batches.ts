@@ -1,30 +1,35 @@
 import { type RelayedMessage } from './relayed-message';
 
-/** Below the default of `message.max.bytes`, which is 1 MiB. It also limits a whole request. */
+/** Limit for a batch and for a whole request. It is below Kafka's default `message.max.bytes` of 1 MiB. */
 const MAX_REQUEST_BYTES = 900 << 10;
-/** Kafka frames each record with variable-length integers, which together take between these numbers of bytes. */
+/** Minimum and maximum size of the variable-length integers with which Kafka frames each record. */
 const MIN_FRAME_BYTES = 15;
 const MAX_FRAME_BYTES = 35;
 
-/** What one request carries for one partition of the topic. */
+/** The messages that one request carries for one partition of the topic. */
 export interface Batch {
   readonly partition: number;
   readonly messages: readonly RelayedMessage[];
-  /** An upper bound of the size of its records. */
+  /** Upper bound on the size of the batch's records. */
   readonly bytes: number;
 }
 
 /**
- * Learns how large a batch may be from the broker's answers, since a producer need not have the permission to read the limit.
+ * Learns the maximum batch size from the broker's responses, because a producer may lack the permission to read that
+ * limit.
  *
- * Kafka checks each batch of a request separately, and the client does not tell which ones were stored when one is refused. So a
- * batch that is larger than any accepted so far is sent alone, and splitting it repeats no record.
+ * Kafka checks each batch of a request separately, and when one is rejected, the client does not report which others
+ * were stored. A batch larger than any accepted so far is therefore sent alone, so that splitting it after a rejection
+ * duplicates no records.
  */
 export class BatchSizes {
   private maxBytes = MAX_REQUEST_BYTES;
   private acceptedBytes = 0;
 
-  /** Takes from the front of the partitions' queues, without changing them. Returns no batch if all are empty. */
+  /**
+   * Builds the next request from the front of the partition queues, without modifying them. Returns an empty list if
+   * all queues are empty.
+   */
   nextRequest(queues: ReadonlyMap<number, readonly RelayedMessage[]>): readonly Batch[] {
     const batches: Batch[] = [];
     let bytes = 0;
@@ -46,7 +51,9 @@ export class BatchSizes {
     }
   }
 
-  /** Takes note of a request that was refused as too large. Returns false if it was a single record, which cannot be split. */
+  /**
+   * Records that a request was rejected as too large. Returns false if it held a single record, which cannot be split.
+   */
   shrink(batches: readonly Batch[]): boolean {
     // The limit of the topic may have been lowered.
     this.acceptedBytes = 0;

@@ -15,12 +15,12 @@ import { type RelayedMessage } from './relayed-message';
 
 const REQUEST_TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 5_000;
-/** Partitions that were added to the topic are used after this time, as with Kafka's own clients. */
+/** Partitions added to the topic are picked up within this time, as in Kafka's own clients. */
 const MAX_METADATA_AGE_MS = 300_000;
 
 /** The batch exceeds `max.message.bytes` or `segment.bytes` of the topic. */
 const TOO_LARGE: ReadonlySet<string> = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']);
-/** Errors of the protocol that the same message would get again. */
+/** Kafka protocol errors for which a retry would fail in the same way. */
 const PERMANENT_ERRORS: ReadonlySet<string> = new Set([
   'INVALID_RECORD',
   'INVALID_TOPIC_EXCEPTION',
@@ -42,7 +42,7 @@ export async function openKafka(settings: BrokerSettings, topic: string): Promis
     ...(settings.user !== undefined && { sasl: saslOf(settings) }),
   });
   const metadata = await withAdmin(kafka, async (admin) => {
-    // Asking for the topic by name could create it.
+    // List all topics, because requesting the topic by name could auto-create it.
     if ((await admin.listTopics()).includes(topic)) return readMetadata(admin, topic);
     throw new Error(`Kafka has no topic "${topic}", or hides it from this user. Create it first.`);
   });
@@ -74,9 +74,9 @@ async function withAdmin<T>(kafka: Kafka, use: (admin: Admin) => Promise<T>): Pr
 class KafkaBroker implements Broker {
   private producer: Producer | undefined;
   private readonly sizes = new BatchSizes();
-  /** A retry leaves out what was acknowledged. */
+  /** Messages that the broker has acknowledged. A retry skips them. */
   private readonly stored = new WeakSet<RelayedMessage>();
-  /** That of Kafka's own clients, so that a key is where they look for it. */
+  /** Kafka's default partitioner, so that a key lands in the same partition as with Kafka's own clients. */
   private readonly partitionByKey = Partitioners.DefaultPartitioner();
 
   constructor(
@@ -106,7 +106,7 @@ class KafkaBroker implements Broker {
     await producer?.disconnect();
   }
 
-  /** @returns false if a batch was too large, and the next request is smaller */
+  /** @returns false if a batch was too large, in which case the next request will be smaller */
   private async sendRequest(batches: readonly Batch[]): Promise<boolean> {
     const producer = (this.producer ??= await this.openProducer());
     try {
@@ -147,7 +147,7 @@ class KafkaBroker implements Broker {
   private async openProducer(): Promise<Producer> {
     const producer = this.kafka.producer({
       idempotent: true,
-      // With more, a retried request could overtake a later one.
+      // With more than one request in flight, a retry could reorder messages.
       maxInFlightRequests: 1,
       allowAutoTopicCreation: false,
       createPartitioner: Partitioners.DefaultPartitioner,
@@ -157,7 +157,10 @@ class KafkaBroker implements Broker {
   }
 }
 
-/** Messages get the time of sending. Retention goes by their time, so that of an old record would have it deleted at once. */
+/**
+ * Converts a batch without setting timestamps, so messages get the time of sending. Kafka's retention uses that
+ * timestamp, so an old record's own time could get it deleted immediately.
+ */
 function kafkaMessages({ partition, messages }: Batch): Message[] {
   return messages.map(({ key, value, headers }) => ({
     partition,
@@ -175,7 +178,7 @@ function saslOf({ user: username = '', password = '', sasl }: BrokerSettings): S
   return { mechanism: sasl, username, password };
 }
 
-/** Name of the error in Kafka's protocol. Errors after the last retry wrap it. */
+/** Returns the Kafka protocol name of an error, unwrapping the error that the client throws after its last retry. */
 function typeOf(error: unknown): string {
   const { type, cause } = (error ?? {}) as { readonly type?: unknown; readonly cause?: unknown };
   if (typeof type === 'string') return type;

@@ -11,7 +11,10 @@ import { type BrokerSettings } from './broker';
 const CONNECT_TIMEOUT_MS = 5_000;
 const RECONNECT_DELAY_MS = 500;
 
-/** Rejects if no server can be reached or the credentials are refused. Once connected, the client reconnects by itself. */
+/**
+ * Rejects if no server can be reached or the credentials are rejected. Once connected, the client reconnects
+ * automatically.
+ */
 export async function connectToNats(settings: BrokerSettings): Promise<NatsConnection> {
   try {
     return await logIn(settings);
@@ -25,7 +28,7 @@ async function logIn(settings: BrokerSettings): Promise<NatsConnection> {
   const options = optionsOf(settings);
   if (user === undefined) return connect(options);
   if (password !== undefined) return connect({ ...options, user, pass: password });
-  // NATS reads `nats://word@host` as a token. A server can also have users without a password.
+  // NATS treats `nats://word@host` as a token, so try that first. The word may also be a user without a password.
   try {
     return await connect({ ...options, token: user });
   } catch (error) {
@@ -46,12 +49,12 @@ function optionsOf({ servers, ca, cert, key, credentials }: BrokerSettings): Nod
   };
 }
 
-/** What the permissions of the user forbid, if that is why a request failed. */
+/** Returns the operation that the user is not permitted to perform, if that is why a request failed. */
 export function deniedOperation(error: unknown): 'publish' | 'subscription' | undefined {
   return causeOf(error, errors.PermissionViolationError)?.operation;
 }
 
-/** The client wraps the errors of a request, some of them twice. */
+/** Finds an error of the given type in the chain of causes. The NATS client wraps request errors, sometimes twice. */
 export function causeOf<T>(error: unknown, type: abstract new (...args: never[]) => T): T | undefined {
   if (error instanceof type) return error;
   return error instanceof Error ? causeOf(error.cause, type) : undefined;

@@ -1,25 +1,30 @@
 /**
- * Relays of earlier releases set `Nats-Msg-Id` to the id of the record alone. If one of them was killed, its last records are
- * delivered again, and JetStream would not recognise them under today's message id. The relay looks them up instead.
+ * Relays from earlier releases set `Nats-Msg-Id` to just the record id. If such a relay was killed, its last records
+ * are delivered again, and JetStream would not deduplicate them under the current message id format. The relay
+ * therefore looks them up itself.
  */
 import { type StoredMsg, type StreamAPI } from '@nats-io/jetstream';
 import { errors } from '@nats-io/transport-node';
 import { causeOf, deniedOperation } from './nats-connection';
 
-/** A consumer commits its position every second. Each of these limits is well above what a relay sends in that time. */
+/**
+ * Limits of the lookup. A consumer commits its position every second, and each limit is well above what a relay sends
+ * in that time.
+ */
 const MAX_MESSAGES = 50_000;
 const MAX_BYTES = 256 << 20;
 const MAX_AGE_MS = 120_000;
 const CONCURRENT_READS = 32;
 
 /**
- * The ids of the last records on a subject, if an earlier release sent the newest of them. Otherwise the set is empty, and so it
- * is for a user who may not read the stream.
+ * Returns the ids of the last records on a subject if the newest one was sent by an earlier release. Returns an empty
+ * set otherwise, or if the user may not read the stream.
  */
 export async function storedLegacyIds(streams: StreamAPI, stream: string, subject: string): Promise<Set<string>> {
   const ids = new Set<string>();
   const last = await streams.getMessage(stream, { last_by_subj: subject }).catch((error: unknown) => {
-    // An account that imports only parts of the JetStream API gets no responders instead of a permission error.
+    // An account that imports only part of the JetStream API gets a "no responders" error instead of a permission
+    // error.
     if (deniedOperation(error) === 'publish' || causeOf(error, errors.NoRespondersError)) return null;
     throw error;
   });

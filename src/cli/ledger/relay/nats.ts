@@ -14,13 +14,16 @@ import { type RelayedMessage } from './relayed-message';
 
 const REQUEST_TIMEOUT_MS = 5_000;
 
-/** Error codes of JetStream that the same message would get again, each with what to do. */
+/** JetStream error codes for which a retry would fail in the same way, each with advice for the user. */
 const PERMANENT_ERRORS: ReadonlyMap<number, string> = new Map([
   [10054, 'Raise max_msg_size of the JetStream stream.'],
   [10097, 'Its key is too long for a header of NATS.'],
   [10109, 'Use a subject of a stream that is not sealed.'],
 ]);
-/** JetStream has this one code for a full stream, which can drain, and for a message that its store can never hold. */
+/**
+ * JetStream uses this code both for a full stream, which is temporary, and for a message that is too large to ever be
+ * stored.
+ */
 const STORE_FAILED = 10077;
 
 export interface NatsDestination {
@@ -29,7 +32,10 @@ export interface NatsDestination {
   readonly group: string;
 }
 
-/** Rejects if no server can be reached, or if no JetStream stream takes the subject and the user may find that out. */
+/**
+ * Rejects if no server can be reached, or if no JetStream stream is bound to the subject. The latter is checked only if
+ * the user has permission to look up streams.
+ */
 export async function openNats(settings: BrokerSettings, destination: NatsDestination): Promise<Broker> {
   const connection = await connectToNats(settings);
   try {
@@ -44,7 +50,10 @@ export async function openNats(settings: BrokerSettings, destination: NatsDestin
   }
 }
 
-/** Undefined for a user who may publish but may not call the JetStream API. */
+/**
+ * Returns the name of the stream bound to the subject, or undefined if the user may publish but may not call the
+ * JetStream API.
+ */
 async function findStream(streams: StreamAPI, subject: string): Promise<string | undefined> {
   try {
     return await streams.find(subject);
@@ -58,14 +67,17 @@ async function findStream(streams: StreamAPI, subject: string): Promise<string |
 const NEEDS_INBOX = 'NATS does not let this user receive acknowledgements. Allow it to subscribe to "_INBOX.>".';
 
 function noStream(subject: string, detail: string): string {
-  return `No JetStream stream of NATS takes the subject "${subject}" (${detail}). Create one first.`;
+  return `No NATS JetStream stream is bound to the subject "${subject}" (${detail}). Create one first.`;
 }
 
 class NatsBroker implements Broker {
   private readonly jetStream: JetStreamClient;
-  /** Read before the first batch: by then, the relay that had its partitions has stopped. */
+  /** Loaded just before the first batch, when the relay that previously owned the partitions has stopped. */
   private legacyIds: Set<string> | undefined;
-  /** A retry can come after the duplicate window of the stream, so it leaves out what was acknowledged. */
+  /**
+   * Messages that the broker has acknowledged. A retry skips them, because it may happen after the stream's duplicate
+   * window has passed.
+   */
   private readonly stored = new WeakSet<RelayedMessage>();
 
   constructor(
@@ -76,7 +88,10 @@ class NatsBroker implements Broker {
     this.jetStream = jetstream(connection, { timeout: REQUEST_TIMEOUT_MS });
   }
 
-  /** Keys are sent concurrently. Within a key, each message waits for the previous one, so that a retry keeps the order. */
+  /**
+   * Sends different keys concurrently. Within a key, each message waits for the previous one, so that a retry preserves
+   * the order.
+   */
   async send(messages: readonly RelayedMessage[]): Promise<void> {
     if (this.connection.isClosed()) {
       const why = errorText((await this.connection.closed()) ?? 'no reason was given');
@@ -100,7 +115,8 @@ class NatsBroker implements Broker {
       const headers = newHeaders();
       for (const [name, text] of Object.entries(message.headers)) headers.set(name, text);
       if (message.key.length > 0) headers.set('ledger-key', message.key.toString('base64'));
-      // JetStream drops a repeated id within a whole stream, which may take the subjects of several relays.
+      // JetStream deduplicates ids across a whole stream, which several relays may share, so the id includes the
+      // subject and the consumer.
       const msgID = `${subject} ${group} ${message.id}`;
       await this.jetStream.publish(subject, message.value, { msgID, headers }).catch((error: unknown) => {
         throw this.explain(error, message);
@@ -122,7 +138,7 @@ class NatsBroker implements Broker {
     return new RefusedMessage(`${what} ${advice}`, { cause: error });
   }
 
-  /** Undefined if the error may be temporary. */
+  /** Returns advice for a permanent error, or undefined if the error may be temporary. */
   private adviceFor(error: unknown): string | undefined {
     const denied = deniedOperation(error);
     if (denied === 'publish') return `Allow this user to publish to "${this.destination.subject}".`;

@@ -8,18 +8,18 @@ const SHORTEST_PAUSE_MILLIS = 250;
 const LONGEST_PAUSE_MILLIS = 30_000;
 
 export interface RelayOptions {
-  /** Joins the named consumer. What a batch has is done when the next one is asked for. */
+  /** Joins the named consumer. Requesting the next batch acknowledges the previous one. */
   readonly join: () => AsyncIterable<readonly ConsumedRecord[]>;
   readonly broker: Broker;
   /** Empty for the default stream. */
   readonly stream: string;
   readonly signal: AbortSignal;
   readonly onSent: (records: number) => void;
-  /** Told of what failed and is tried again. */
+  /** Called with a description of each failure that will be retried. */
   readonly onTrouble: (what: string) => void;
 }
 
-/** Sends records until the signal is aborted. Rejects only when trying again would not help. */
+/** Forwards records until the signal is aborted. Rejects only on errors that a retry cannot fix. */
 export async function relay(options: RelayOptions): Promise<void> {
   const { join, signal, onTrouble } = options;
   const pauses = new GrowingPauses(signal);
@@ -52,7 +52,7 @@ async function sendAll(records: readonly ConsumedRecord[], options: RelayOptions
       return true;
     } catch (error) {
       if (error instanceof RefusedMessage) throw error;
-      onTrouble(`the broker did not take ${messages.length} records, which are sent again: ${errorText(error)}`);
+      onTrouble(`the broker did not accept ${messages.length} records, which will be retried: ${errorText(error)}`);
       await pauses.next();
     }
   }
@@ -68,7 +68,7 @@ class GrowingPauses {
     this.millis = SHORTEST_PAUSE_MILLIS;
   }
 
-  /** Ends early when the signal is aborted. */
+  /** Waits for the current delay, then doubles it. Returns early if the signal is aborted. */
   async next(): Promise<void> {
     const { signal, millis } = this;
     this.millis = Math.min(LONGEST_PAUSE_MILLIS, 2 * millis);

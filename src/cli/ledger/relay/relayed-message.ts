@@ -1,11 +1,11 @@
 import { type ConsumedRecord, decodeLedgerRecord } from '../../../client';
 import { LEDGER_RECORD } from '../../record-json';
 
-/** A record as brokers get it. */
+/** A record in the form in which it is sent to a broker. */
 export interface RelayedMessage {
-  /** The same each time this record is sent, and of no other. */
+  /** Unique id of the record. It is the same every time the record is sent. */
   readonly id: string;
-  /** Empty for none. */
+  /** Empty if the record has no key. */
   readonly key: Buffer;
   readonly value: Buffer;
   readonly partition: number;
@@ -13,8 +13,8 @@ export interface RelayedMessage {
 }
 
 /**
- * The time is part of the id because a stream that was deleted and created again has the same offsets for other records.
- * @param stream empty for the default stream
+ * The id includes the timestamp, because a stream that is deleted and recreated reuses offsets for different records.
+ * @param stream the stream name, or empty for the default stream
  */
 export function messageOf(record: ConsumedRecord, stream: string): RelayedMessage {
   const { partition, offset, timestamp, type, value, key } = record;

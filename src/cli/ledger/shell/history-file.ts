@@ -6,7 +6,7 @@ import { type Terminal } from '../terminal';
 
 export const MAX_HISTORY_LINES = 1_000;
 
-/** The lines that were typed into earlier shells. */
+/** Stores the lines typed in earlier shell sessions. */
 export class HistoryFile {
   private readonly path: string;
 
@@ -15,12 +15,12 @@ export class HistoryFile {
     this.path = join(state, 'ledger-node', 'history');
   }
 
-  /** The newest line first, as readline wants it. */
+  /** Returns the newest line first, as readline expects. */
   read(): string[] {
     try {
       return readFileSync(this.path, 'utf8').trimEnd().split('\n').slice(-MAX_HISTORY_LINES).reverse();
     } catch {
-      // There is none yet, or it cannot be read; the shell works without it.
+      // The file does not exist yet or cannot be read. The shell works without it.
       return [];
     }
   }
@@ -31,7 +31,7 @@ export class HistoryFile {
       makeDirectorySync(dirname(this.path));
       appendFileSync(this.path, `${line}\n`, { mode: 0o600 });
     } catch {
-      // A home that cannot be written to only costs the history.
+      // Ignore the error: if the home directory is not writable, only the history is lost.
     }
   }
 }

@@ -1,4 +1,4 @@
-/** Executes the statements of the shell, and keeps its transaction. */
+/** Executes the statements of the shell and tracks its open transaction. */
 import { type TransferInput } from '../../../client';
 import { UsageError } from '../terminal';
 import { transferJson } from '../transaction-text';
@@ -6,9 +6,9 @@ import { type Statement } from './statement-reader';
 import { transferOfLine } from './transaction-lines';
 
 const MAX_TRANSFERS = 8_190;
-const HELP = `Any command of \`ledger\`, without its name, such as: balance Alice
-A statement in SQL that reads, such as: SELECT * FROM account_balances;
-begin, then transfers, then commit: all of them are done, or none. rollback forgets them.
+const HELP = `Type any \`ledger\` command without the program name, such as: balance Alice
+Or type a read-only SQL statement, such as: SELECT * FROM account_balances;
+To apply several transfers atomically, type begin, the transfers, and commit. rollback discards them.
   A transfer is FROM TO AMOUNT [LEDGER], or transfer, hold, post, void or reverse with its options.
   commit takes --id and --dry-run. After an error the transaction is aborted.
 exit or Ctrl-D ends the shell.
@@ -30,16 +30,19 @@ const CONTROLS: ReadonlyMap<string, Control> = new Map([
 export type StepResult = 'done' | 'failed' | 'exit';
 
 export interface ShellActions {
-  /** Runs a command of `ledger`, which reports its own errors. @returns whether it succeeded */
+  /**
+   * Runs a `ledger` command, which reports its own errors.
+   * @returns whether the command succeeded
+   */
   run(words: readonly string[], input?: string): Promise<boolean>;
   print(text: string): void;
 }
 
 export class Interpreter {
-  /** The transfers since `begin`. An aborted transaction takes nothing but its end. */
+  /** The transfers collected since `begin`. An aborted transaction accepts only `commit` or `rollback`. */
   private transaction: TransferInput[] | 'aborted' | undefined;
 
-  /** @param commands the names of the commands of `ledger` */
+  /** @param commands the names of all `ledger` commands */
   constructor(
     private readonly commands: ReadonlySet<string>,
     private readonly actions: ShellActions,
@@ -64,7 +67,8 @@ export class Interpreter {
     const [first, ...others] = words;
     if (first === undefined) return 'done';
     const name = first.toLowerCase();
-    // `BEGIN;transfer …` lacks a blank, but it must not leave the following lines outside of a transaction.
+    // `BEGIN;transfer …` is missing a space, but must still open a transaction, or the following lines would run
+    // outside of one.
     const control = CONTROLS.get(name) ?? (name.startsWith('begin;') ? 'begin' : undefined);
     // Inside a transaction, `start bob 5` is a transfer from the account `start`.
     const isTransfer =

@@ -1,20 +1,23 @@
 /** Finds where an SQL statement ends in the input of the shell. */
 
 const BEGINNING = /^(?:select|with|values|table|explain|show)(?![\w:.-])/i;
-/** Text in which a semicolon means nothing: strings, quoted names, dollar quotes and comments. Or their opening alone. */
+/**
+ * Matches one SQL token. Strings, quoted names, dollar quotes and comments are single tokens, so semicolons in them are
+ * ignored. The `open` group matches one that is not closed.
+ */
 const TOKEN =
   /(?<!\w)e'(?:[^'\\]|\\[^])*'|'[^']*'|"[^"]*"|\$([a-z_]\w*|)\$[^]*?\$\1\$|--.*|\/\*[^]*?\*\/|(?<open>['"]|\$(?:[a-z_]\w*)?\$|\/\*)|\w+|\S/gi;
-/** A statement cannot end with these. */
+/** Tokens that cannot end a statement. */
 const NEEDS_MORE = /^(?:,|=|select|with|explain|from|where|join|on|and|or|by|having|union|all|as)$/i;
-/** A line that begins with these belongs to the statement before it. */
+/** A line that starts with one of these continues the previous statement. */
 const CLAUSE =
   /^\s*(?:[,;)]|(?:from|where|join|left|right|inner|full|cross|on|using|and|or|group|order|having|limit|offset|fetch|window|union|intersect|except)(?![\w:.-]))/i;
 
 export interface SplitSql {
   readonly sql: string;
-  /** What follows its semicolon; undefined if it has none. */
+  /** The text after the statement's semicolon, or undefined if there is no semicolon. */
   readonly rest: string | undefined;
-  /** It has no semicolon, and cannot end here. */
+  /** Whether the statement has no semicolon and cannot end at this point. */
   readonly isIncomplete: boolean;
 }
 

@@ -1,11 +1,14 @@
-/** Cuts the lines of the shell's input into commands and SQL statements. */
+/** Splits the input lines of the shell into commands and SQL statements. */
 import { splitCommand } from '../command-line';
 import { UsageError } from '../terminal';
 import { beginsSql, continuesSql, splitSql } from './sql-text';
 
-/** SQL may end without a semicolon. The next line belongs to it if that line is already there and begins a clause. */
+/**
+ * SQL may end without a semicolon. The next line continues the statement if it arrives within this time and starts with
+ * a clause.
+ */
 const LOOKAHEAD_MS = 100;
-/** An unclosed quote would otherwise take in the whole input, and be scanned again for each line. */
+/** Without this limit, an unclosed quote would swallow the whole input, which would be rescanned for each line. */
 const MAX_STATEMENT_LINES = 1_000;
 const COMMENT = /^(?:#|--(?:\s|-|$))/;
 
@@ -15,19 +18,19 @@ export class StatementReader {
   /** The number of the line on which the last statement began. */
   line = 0;
   private linesRead = 0;
-  /** What has been read and not yet returned. */
+  /** Input that has been read but not yet returned as a statement. */
   private text = '';
   private next: Promise<IteratorResult<string>> | undefined;
 
-  /** @param prompt called before a line is waited for, with whether it continues a statement */
+  /** @param prompt called before waiting for a line. Its argument says whether that line continues a statement. */
   constructor(
     private readonly lines: AsyncIterator<string>,
     private readonly prompt: (isContinued: boolean) => void,
   ) {}
 
   /**
-   * Undefined at the end of the input.
-   * @throws UsageError if a statement has no end
+   * Returns the next statement, or undefined at the end of the input.
+   * @throws UsageError if a statement is not terminated
    */
   async read(): Promise<Statement | undefined> {
     for (;;) {
@@ -42,7 +45,10 @@ export class StatementReader {
     }
   }
 
-  /** Forgets an unfinished statement. @returns whether there was one */
+  /**
+   * Discards an unfinished statement.
+   * @returns whether there was one
+   */
   discard(): boolean {
     const { text } = this;
     this.text = '';
@@ -77,7 +83,7 @@ export class StatementReader {
     return true;
   }
 
-  /** The next line, which stays unread; empty if there is none yet. */
+  /** Returns the next line without consuming it, or an empty string if none is available yet. */
   private async peek(): Promise<string> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<undefined>((resolve) => (timer = setTimeout(() => resolve(undefined), LOOKAHEAD_MS)));

@@ -1,4 +1,4 @@
-/** Reads the lines between `begin` and `commit`. */
+/** Parses the lines between `begin` and `commit`. */
 import { Command, CommanderError } from 'commander';
 import { type TransferInput } from '../../../client';
 import { normaliseAmount } from '../../../ledger/commands/amounts';
@@ -9,7 +9,7 @@ const COMMANDS = ['transfer', 'hold', 'post', 'void', 'reverse'];
 const EXPECTED = `expected FROM TO AMOUNT [LEDGER], ${COMMANDS.join(', ')}, commit or rollback`;
 
 /**
- * A line is a command that moves money, with its options. The word `transfer` may be left out.
+ * Parses a line that holds a money-moving command with its options. The word `transfer` is optional.
  * @throws UsageError
  */
 export async function transferOfLine(words: readonly string[]): Promise<TransferInput> {

@@ -25,7 +25,7 @@ const run = (args: string): Promise<CommandResult> =>
 const records = (): number => cluster.shared.position().offset;
 let files = 0;
 
-/** Writes a file and imports it. `NN` in the text stands for something new. */
+/** Writes a file and imports it. `NN` in the text is replaced by a unique string. */
 async function imported(content: string | Buffer, options = ''): Promise<CommandResult> {
   const path = join(folder, `f${++files}.csv`);
   const bytes = typeof content === 'string' ? Buffer.from(content.replaceAll('NN', `f${files}`)) : content;

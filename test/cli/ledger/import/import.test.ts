@@ -111,7 +111,7 @@ describe('what a file can say', () => {
       '6,malformed_row,"the row has 8 fields, the header 7",e,Alice,"Bob",1,,,,x',
     ]);
     expect(cluster.shared.posted('Bob')).toBe('2.00');
-    // Mended, the file of refused rows imports as it is.
+    // Once corrected, the file of refused rows can be imported directly.
     writeFileSync(`${path}.refused`, readFileSync(`${path}.refused`, 'utf8').replace(',,,,x', ',,,'));
     const again = await run(`import ${path}.refused`);
     expect(again.stdout).toMatch(/malformed_row +5\nok +1\namount_invalid +1\n/);
@@ -163,9 +163,9 @@ describe('packed rows', () => {
     expect(await run(`import ${path}`)).toMatchObject({ exitCode: 0, stdout: matching(/ok +50\n/) });
     const chunk = cluster.shared.submitted.at(-1)!;
     expect(chunk.count).toBe(50);
-    // 64 bytes a row, and the frame of the chunk.
+    // Each packed row takes 64 bytes, plus the framing of the chunk.
     expect(chunk.chunk.length).toBeLessThan(50 * 64 + 64);
-    // The same as messages: a column that fits no row.
+    // Send the same rows as messages, by using a column that a packed row cannot hold.
     const slow = file('slow.csv', 'id,from,to,amount,code,effective_time', ...rows.map((row) => `${row},`));
     const before = cluster.shared.posted('Bob');
     writeFileSync(slow, `${readFileSync(slow, 'utf8')}x,Alice,Bob,0.01,,7\n`);
@@ -194,7 +194,7 @@ describe('ids', () => {
       (await run(`lookup ${id}-${((bytes[8]! & 0x3f) | 0x80).toString(16)}${hex.slice(18, 20)}-${hex.slice(20)}`))
         .exitCode,
     ).toBe(0);
-    // Changed rows are refused, not paid again; another namespace is another import.
+    // Changed rows are refused instead of being paid again. A different namespace makes it a separate import.
     writeFileSync(path, 'from,to,amount\nAlice,Bob,1\nAlice,Bob,2\n');
     expect((await run(`import ${path} --derive-ids may`)).stdout).toMatch(/exists_with_different_amount +1/);
     rmSync(`${path}.refused`);

@@ -41,7 +41,7 @@ describe('exports that overlap', () => {
 });
 
 describe('a statement that was imported with the ids of its lines', () => {
-  /** Sends what the released versions send for these rows below a header. */
+  /** Sends the transfers that earlier releases would send for these rows, assuming that they follow a header line. */
   async function importByLines(own: string, ...rows: string[]): Promise<void> {
     for (const [i, row] of rows.entries()) {
       const [date = '', text = '', amount = ''] = row.split(',');

@@ -1,4 +1,4 @@
-/** A random history of an account, and the ways in which a file about it can be damaged. */
+/** Generates a random account history, and ways to corrupt a statement of it. */
 import { type SeededRandom } from '../../../support/seeded-random';
 
 export interface Payment {
@@ -6,19 +6,19 @@ export interface Payment {
   /** ISO 8601. */
   readonly day: string;
   readonly text: string;
-  /** In cents. Negative if the money went out. */
+  /** Amount in cents. Negative if the money was paid out. */
   readonly gross: number;
   readonly fee: number;
-  /** False for a pending payment that the balance leaves out. */
+  /** False for a pending payment, which the balance does not include. */
   readonly isBooked: boolean;
-  /** The balance after it. */
+  /** The balance after this payment. */
   readonly balance: number;
 }
 
 export interface Statement {
   readonly opening: number;
   readonly closing: number;
-  /** The oldest comes first. */
+  /** The payments, oldest first. */
   readonly payments: readonly Payment[];
 }
 
@@ -45,7 +45,7 @@ export function randomStatement(
   const opening = random.chance(0.3) ? 0 : random.below(400_000) - 100_000;
   const payments: Payment[] = [];
   let balance = opening;
-  // From the 13th on, a date shows whether its day or its month comes first.
+  // Start on the 13th, because from then on a date shows whether the day or the month comes first.
   let day = 13;
   for (let i = 0, count = 2 + random.below(9); i < count; i++) {
     const twin = random.chance(0.15) ? payments.at(-1) : undefined;
@@ -60,12 +60,12 @@ export function randomStatement(
   return { opening, closing: balance, payments };
 }
 
-/** An earlier export of the same account. */
+/** Returns an earlier export of the same account, with only the first `count` payments. */
 export function firstPartOf({ opening, payments }: Statement, count: number): Statement {
   return { opening, closing: payments[count - 1]?.balance ?? opening, payments: payments.slice(0, count) };
 }
 
-/** Loses, doubles, changes or turns around one booked payment. The stated balances stay as they were. */
+/** Drops, duplicates, changes or inverts one booked payment. The stated balances are left unchanged. */
 export function damaged(random: SeededRandom, statement: Statement): Statement {
   const victim = pick(
     random,

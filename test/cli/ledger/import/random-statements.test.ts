@@ -33,7 +33,8 @@ async function round(seed: number, onFile: (path: string) => void): Promise<void
     const wrong = damaged(random, statement);
     const done = await imported(wrong, ...(layout.checksItself ? [] : ['--check-balance']));
     if (done.exitCode === 0) {
-      // A running balance can't show that the newest row is missing: the file is then an earlier export.
+      // A running balance cannot reveal that the newest row is missing, because the file then looks like an earlier
+      // export.
       const last = wrong.payments.at(-1)?.balance ?? opening;
       expect([layout.checksItself, node.posted(own)]).toEqual([false, decimal(last)]);
       return;

@@ -45,7 +45,7 @@ describe('an import that stops', () => {
 
   test('goes on where it was, with the same tally and the same refused rows as one that did not', async () => {
     const path = big();
-    // On a busy machine a write may be sent twice, so what is done counts, not how often something was sent.
+    // On a busy machine a write may be sent twice, so count what was applied and not how many requests were sent.
     cluster.door(0).beforeAnswer = () => {
       if (Number(cluster.shared.posted('Bob')) > 81.9) throw new Error('the answer to the second part is lost');
     };
@@ -55,7 +55,7 @@ describe('an import that stops', () => {
     cluster.door(0).beforeAnswer = () => undefined;
     const state = JSON.parse(readFileSync(`${path}.import-state`, 'utf8')) as { results: Record<string, number> };
     expect(state.results).toEqual({ ok: 8190 });
-    // Without saying what is meant nothing is begun.
+    // Without --resume, the import refuses to start while the state file exists.
     expect(await run(`import ${path} --row-by-row`)).toMatchObject({
       exitCode: 2,
       stderr: matching(/go on with --resume/),
@@ -85,7 +85,7 @@ describe('an import that stops', () => {
       stderr: matching(/interrupted: stopped after \d+ rows; go on with --resume/),
     });
     expect(await run(`import ${path} --row-by-row --resume`)).toMatchObject({ exitCode: 1 });
-    // Of lines on both sides of where it was stopped: nothing came between, and each stands where its line stood.
+    // Check lines on both sides of the interruption: their offsets are consecutive and in file order.
     const lines = [1, 2, 8_190, 8_191, 9_000, LINES - 1, LINES];
     const offsets: number[] = [];
     for (const n of lines) offsets.push(Number((await run(`--output json lookup ${uuid(n)}`)).json()[0]!['offset']));

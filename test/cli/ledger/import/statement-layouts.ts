@@ -1,4 +1,4 @@
-/** The layouts in which banks and payment providers write a statement, with random choices for what varies among them. */
+/** Statement layouts of banks and payment providers, with random choices for the details that vary among them. */
 import { writeFileSync } from 'node:fs';
 import { csvCell } from '../../../../src/api/csv-cell';
 import { type SeededRandom } from '../../../support/seeded-random';
@@ -11,7 +11,7 @@ export interface Layout {
   readonly pending: boolean;
   /** Whether the file and the opening balance together determine the closing balance. */
   readonly statesBalance: boolean;
-  /** Whether the file shows on its own that a row is wrong. */
+  /** Whether a wrong row can be detected from the file alone. */
   readonly checksItself: boolean;
   readonly options: readonly string[];
   write(path: string, statement: Statement): Promise<void> | void;
@@ -122,7 +122,7 @@ function paypal(random: SeededRandom): Layout {
   const header = 'Date,Time,TimeZone,Type,Status,Currency,Gross,Fee,Net,Transaction ID,Balance'.split(',');
   const ordered = inOrder(random);
   const row = ({ id, day, gross, fee, balance, isBooked }: Payment): string[] => {
-    // PayPal counts some of its pending rows, such as money that it draws from a bank.
+    // PayPal includes some pending rows in the balance, such as money that it is drawing from a bank.
     const status = isBooked && (id.endsWith('-0') || gross % 3 !== 0) ? 'Completed' : 'Pending';
     const amounts = [gross, -fee, gross - fee].map((cents) => decimal(cents));
     return [dateIn('MM/DD/YYYY', day), '09:00:00', zone, 'Payment', status, 'USD', ...amounts, id, decimal(balance)];

@@ -5,7 +5,7 @@ import { LedgerClient } from '../../../../src/client';
 import { ClusterOfDoors } from '../../../client/cluster-of-doors';
 import { type CommandResult, ledger } from '../run-command';
 
-/** One node for all tests of a file. Each statement gets an account of its own. */
+/** A node shared by all tests in a file. Each statement gets its own account. */
 export class StatementNode {
   private cluster!: ClusterOfDoors;
   private folder = '';
@@ -49,7 +49,7 @@ export class StatementNode {
     return ledger(['--addr', this.cluster.addresses.join(','), '--timeout', '60s', '--quiet', ...args]);
   }
 
-  /** Imports a statement with the profile `bank`. Later options win. */
+  /** Imports a statement with the `bank` profile. Later options override earlier ones. */
   bank(own: string, content: string | Buffer, ...options: string[]): Promise<CommandResult> {
     const accounts = ['--own-account', own, '--set', 'counter_account=other', '--ledger', 'USD'];
     return this.run('import', this.file(content), '--profile', 'bank', ...accounts, '--derive-ids', own, ...options);

@@ -5,7 +5,7 @@ import { ZipFile } from 'yazl';
 const OFFICE = 'http://schemas.openxmlformats.org/officeDocument/2006/relationships';
 
 export interface Workbook {
-  /** Name and rows; a row is XML, so that a test can say what a program writes. */
+  /** Rows by sheet name. The rows are raw XML, so that a test can reproduce exactly what a given program writes. */
   readonly sheets: Readonly<Record<string, string>>;
   readonly texts?: string;
   readonly styles?: string;
@@ -15,7 +15,7 @@ export interface Workbook {
   readonly calculation?: string;
 }
 
-/** Writes an .xlsx file with what these parts say. */
+/** Writes an .xlsx file from these parts. */
 export async function writeWorkbook(path: string, workbook: Workbook): Promise<void> {
   const { sheets, texts, styles, properties, calculation } = workbook;
   const zip = new ZipFile();

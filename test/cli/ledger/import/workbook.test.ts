@@ -92,7 +92,7 @@ test.each<[string, string, RegExp]>([
 test('a workbook that unpacks to more than the limit is refused before it is unpacked', async () => {
   await writeWorkbook(at('bomb.xlsx'), sheet('<row/>'));
   const bytes = readFileSync(at('bomb.xlsx'));
-  // The unpacked size of the last file, as the archive states it.
+  // Overwrite the uncompressed size that the archive declares for its last file.
   bytes.writeUInt32LE(0x7fff_ffff, bytes.lastIndexOf('PK\x01\x02') + 24);
   writeFileSync(at('bomb.xlsx'), bytes);
   await expect(writeSheetAsCsv(at('bomb.xlsx'), undefined, at('x.csv'), new AbortController().signal)).rejects.toThrow(

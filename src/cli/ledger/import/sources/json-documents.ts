@@ -6,19 +6,22 @@ const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const OPENING: ReadonlySet<number> = new Set([0x7b, 0x5b]);
 const CLOSING: ReadonlySet<number> = new Set([0x7d, 0x5d]);
-/** Space, tab, line ends, commas, and the bytes of a byte-order mark. */
+/** Bytes allowed between objects: space, tab, line breaks, commas, and the bytes of a byte-order mark. */
 const BETWEEN: ReadonlySet<number> = new Set([0x20, 0x09, 0x0a, 0x0d, 0x2c, 0xef, 0xbb, 0xbf]);
 const BRACE = 0x7b;
 const ARRAY_START = 0x5b;
 const ARRAY_END = 0x5d;
 
-/** Cuts a stream of JSON into its objects: those of an array, or one after the other, each over any number of lines. */
+/**
+ * Splits a JSON stream into objects. The objects may be in an array or simply concatenated, and each may span any
+ * number of lines.
+ */
 export class JsonDocuments implements RecordSource {
   private rest: Buffer = Buffer.alloc(0);
-  /** How much of `rest` has been looked at. */
+  /** Number of bytes of `rest` that have been scanned. */
   private seen = 0;
   private line = 1;
-  /** Where the object begins that is being read. */
+  /** Start of the object that is being read. */
   private start = { at: -1, line: 0 };
   private depth = 0;
   private text: 'none' | 'open' | 'escaped' = 'none';
@@ -54,7 +57,7 @@ export class JsonDocuments implements RecordSource {
     if (this.depth > 0)
       throw new UsageError(`import: the file ends within the object that begins in line ${this.start.line}`);
     if (this.array === 'open') throw new UsageError('import: the file ends within the JSON array: it is not complete');
-    // What is behind the last object belongs to the input, but is no row.
+    // Trailing bytes after the last object are returned as an empty record: they count as input, but are not a row.
     return this.rest.length === 0 ? [] : [{ line: this.line, bytes: Buffer.alloc(0), raw: this.rest }];
   }
 
@@ -71,7 +74,7 @@ export class JsonDocuments implements RecordSource {
     }
   }
 
-  /** Whether the object ends with this byte. */
+  /** Scans a byte inside an object. Returns true if it ends the object. */
   private within(byte: number): boolean {
     if (this.text === 'escaped') this.text = 'open';
     else if (this.text === 'open') {

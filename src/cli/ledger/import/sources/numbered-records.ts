@@ -1,4 +1,7 @@
-/** A temporary file of records that keep the lines they had in the input. Each begins with its line and its length. */
+/**
+ * Format of a temporary file whose records keep their original line numbers. Each record is prefixed with its line
+ * number and its length.
+ */
 import { type InputRecord, type RecordSource } from '../input-records';
 
 const HEAD_BYTES = 8;

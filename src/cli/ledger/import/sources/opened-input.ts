@@ -1,4 +1,4 @@
-/** Puts an input where it can be read several times: stdin and the sheets of workbooks go to temporary files. */
+/** Makes an input readable more than once, by copying stdin and workbook sheets to temporary files. */
 import { createWriteStream, mkdtempSync, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,9 +8,10 @@ import { type Terminal, UsageError } from '../../terminal';
 import { writeSheetAsCsv, type WrittenSheet } from './workbook/sheet-as-csv';
 
 /**
- * @param file `-`: stdin
- * @param asked the value of `--sheet`
- * @param use gets the sheet if the file is a workbook; the path is then that of its CSV. The folder for temporary files is gone when it ends
+ * @param file the path of the input, or `-` for stdin
+ * @param sheetName the value of `--sheet`
+ * @param use called with the path to read. For a workbook, this is the path of the converted CSV, and `sheet` is set.
+ * The temporary directory is deleted when `use` finishes.
  */
 export async function withInput(
   { stdin, signal }: Terminal,
@@ -27,7 +28,7 @@ export async function withInput(
       const sheet = await writeSheetAsCsv(path, asked, csv, signal);
       return await use(csv, sheet, folder);
     }
-    if (asked !== undefined) throw new UsageError(`--sheet: ${file} is no workbook (.xlsx); leave it out`);
+    if (asked !== undefined) throw new UsageError(`--sheet: ${file} is not a workbook (.xlsx); omit the option`);
     await use(path, undefined, folder);
   } finally {
     rmSync(folder, { recursive: true });

@@ -11,7 +11,7 @@ function recordSource({ format, records = 'lines', table }: ReaderOptions): Reco
   return new RecordSplitter(hasQuotes, table?.layout.separator, records === 'sheet');
 }
 
-/** The records of an input, as many at a time as one read brings. */
+/** Yields the records of an input, one array for each read from the stream. */
 export async function* recordsOf(input: Readable, options: ReaderOptions): AsyncGenerator<InputRecord[]> {
   const source = recordSource(options);
   for await (const part of input as AsyncIterable<Buffer>) yield source.push(part);

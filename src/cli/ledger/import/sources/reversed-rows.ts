@@ -1,4 +1,4 @@
-/** Turns a table upside down through a temporary file, so that only one block of it is in memory. */
+/** Reverses the rows of a table. It uses a temporary file, so that only one block of rows is in memory at a time. */
 import { open } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { type ImportFile } from '../import-input';
@@ -11,7 +11,8 @@ interface Block {
 }
 
 /**
- * Titles and header stay on top, and every record keeps its line.
+ * Returns the file with its rows reversed. Title lines and the header stay at the top, and every record keeps its line
+ * number.
  * @param path where the temporary file is written
  */
 export async function withReversedRows(

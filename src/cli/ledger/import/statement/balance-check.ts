@@ -1,10 +1,10 @@
-/** Checks the rows of one account against the balances that the statement states. */
+/** Checks the rows of one account against the balances given in the statement. */
 import { type Decimal } from 'decimal.js';
 import { shown, ZERO } from './exact';
 import { type StatementEntry } from './statement-reader';
 import { type SummaryKind } from './summary-labels';
 
-/** Balances above the first row. A statement has a few. */
+/** Maximum number of balances kept from above the first row. A real statement has only a few. */
 const MAX_DEFERRED = 100;
 
 interface Stated {
@@ -13,15 +13,18 @@ interface Stated {
   readonly value: Decimal;
 }
 
-/** Every stated balance implies an opening balance, and all have to imply the same one. Rows come oldest first. */
+/**
+ * Each balance in a statement implies an opening balance, and all of them must imply the same one. Rows must be added
+ * oldest first.
+ */
 export class BalanceCheck {
   /** The sum of the rows so far. */
   private sum = ZERO;
   private rows = 0;
   private base: Decimal | undefined;
-  /** Where the last balance was stated, and the sum at that point. */
+  /** Line of the most recent stated balance, and the sum of the rows at that point. */
   private anchor = { line: 0, sum: ZERO };
-  /** Rows before the first running balance, which nothing checks unless there is an opening balance. */
+  /** Lines of the rows before the first running balance. They can only be verified if there is an opening balance. */
   private readonly unchecked = new Set<number>();
   private hasOpening = false;
   private readonly deferred: Stated[] = [];
@@ -38,7 +41,7 @@ export class BalanceCheck {
     return this.base?.plus(this.sum);
   }
 
-  /** Whether a wrong amount in this line would have been noticed. */
+  /** Returns whether a wrong amount on this line would have been detected. */
   covers(line: number): boolean {
     return this.checks.size > 0 && (this.hasOpening || !this.unchecked.has(line));
   }
@@ -76,7 +79,7 @@ export class BalanceCheck {
     }
   }
 
-  /** @param opening the row, if it states the opening balance and `value` is what follows from it */
+  /** @param opening the opening balance row, if `value` was computed from it */
   private compare(line: number, value: Decimal, check: string, opening?: Stated): void {
     const { base, sum, anchor } = this;
     const implied = value.minus(sum);

@@ -1,4 +1,4 @@
-/** Finds out whether a column of debits, credits or fees writes its usual amounts as 5.00 or as -5.00. */
+/** Detects whether a debit, credit or fee column writes its normal amounts as 5.00 or as -5.00. */
 import { UsageError } from '../../terminal';
 
 export const SIGNS = ['plus', 'minus'] as const;
@@ -18,7 +18,7 @@ export class ColumnSign {
     if (sign !== undefined && !this.seen.has(sign)) this.seen.set(sign, line);
   }
 
-  /** Throws a UsageError if it is unclear which amounts are money that came back. */
+  /** Chooses the sign. Throws a UsageError if it is unclear which amounts are refunds. */
   decide(): void {
     if (this.sign !== undefined) return;
     const minus = this.seen.get('minus');
@@ -37,7 +37,9 @@ export class ColumnSign {
     this.sign = minus === undefined ? 'plus' : 'minus';
   }
 
-  /** Whether an amount with this sign went the other way than the column's name says. */
+  /**
+   * Returns whether an amount with this sign is a refund, which flows in the opposite direction to the column's name.
+   */
   isReturn(isNegative: boolean): boolean {
     return isNegative !== (this.sign === 'minus');
   }

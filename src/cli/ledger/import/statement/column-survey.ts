@@ -1,11 +1,14 @@
-/** Looks at the columns that no field uses, and finds those that could change an amount, its direction or whether it counts. */
+/**
+ * Inspects the unmapped columns to find any that could affect a row's amount, its direction, or whether it should be
+ * imported.
+ */
 import { type HeaderMapping } from '../column-mapping';
 import { type Sign } from './column-sign';
 import { signOf } from './row-amounts';
 import { type FieldTexts } from './statement-fields';
 import { type Direction, folded, type Status, type Vocabulary } from './words';
 
-/** A column with more different texts is free text. */
+/** A column with more distinct values than this is treated as free text. */
 const MAX_WORDS = 40;
 const MAX_WORD_LENGTH = 40;
 
@@ -23,22 +26,24 @@ const STATUS_NAME = /status|^(?:state|info|result|etat)$/;
 const FOREIGN_NAME = /orig|foreign|local|fremd|ursprung|exchange|source|target|merchant/;
 const NO = /^(?:|no?|false|0|nein|non|nee|-)$/;
 
-/** A question that the user has to answer with an option. */
+/** An ambiguity in the file that the user must resolve with an option. */
 export interface Doubt {
-  /** Rows that the column would change. If the balances cover one of them and add up, the column doesn't matter. */
+  /** Lines that the column would affect. If the balances verify one of them and add up, the column is irrelevant. */
   readonly lines: readonly number[];
   readonly message: string;
 }
 
 export interface SurveyResult {
-  /** Fields for which the content of a column leaves no doubt, with the column's number from 1. */
+  /**
+   * Fields that were mapped automatically because a column's content was unambiguous, with the 1-based column number.
+   */
   readonly adopted: ReadonlyMap<string, number>;
   readonly doubts: readonly Doubt[];
 }
 
 interface Word {
   readonly lines: number[];
-  /** Signs of the amounts beside it. */
+  /** Signs of the amounts in the rows that have this value. */
   readonly signs: Set<Sign>;
 }
 
@@ -48,7 +53,7 @@ interface Column {
   readonly title: string;
   readonly words: Map<string, Word>;
   isFreeText: boolean;
-  /** The first two lines with a number other than zero. */
+  /** The first two lines on which the column has a non-zero number. */
   readonly numbers: number[];
 }
 
@@ -56,7 +61,7 @@ export class ColumnSurvey {
   private header: HeaderMapping | undefined;
   private columns: readonly Column[] = [];
   private hasMinus = false;
-  /** The first line whose only debit or credit column has a zero. */
+  /** The first line that has no non-zero amount, debit or credit. */
   private zeroLine: number | undefined;
 
   constructor(
@@ -109,7 +114,7 @@ export class ColumnSurvey {
     return { adopted, doubts: [...doubts, ...this.halfPairDoubts(header)] };
   }
 
-  /** The one column that says the direction of amounts without a sign. */
+  /** Returns the column that gives the direction of unsigned amounts, if it can be identified unambiguously. */
   private directionColumn(): Column | undefined {
     if (this.hasMinus) return undefined;
     const found = this.columns.filter(({ words, name, isFreeText }) => {
@@ -118,7 +123,7 @@ export class ColumnSurvey {
       if (texts.some((text) => this.directions.isOwn(text))) return true;
       if (isFreeText || meanings.includes(undefined)) return false;
       if (DIRECTION_NAME.test(name)) return true;
-      // In a column of unknown meaning, "D" or "Deposit" alone could be anything.
+      // If the column name gives no hint, a single value such as "D" or "Deposit" could mean anything.
       return new Set(meanings).size === 2 || (TYPE_NAME.test(name) && texts.every((text) => text.length > 1));
     });
     const saysOut = found.filter(({ words }) => [...words.keys()].some((text) => this.isOut(text)));
@@ -186,7 +191,10 @@ export class ColumnSurvey {
     });
   }
 
-  /** With only one of the two columns, the rows of the other one seem to move nothing. */
+  /**
+   * Reports a mapping that has only one of the debit and credit columns, which makes the rows of the other look as if
+   * they moved no money.
+   */
   private halfPairDoubts(header: HeaderMapping): Doubt[] {
     const missing = ['debit', 'credit'].find((field) => !header.isDecided(field));
     if (header.has('amount') || missing === undefined || this.zeroLine === undefined) return [];

@@ -1,4 +1,6 @@
-/** Finds the rows of a statement that were imported with ids made of a namespace and their line, as earlier releases did. */
+/**
+ * Finds the rows of a statement that an earlier release imported with ids derived from a namespace and the line number.
+ */
 import { type LedgerClient, type TransferView } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
 import { lineId } from '../derived-ids';
@@ -9,26 +11,29 @@ import { Exact } from './exact';
 import { comparableText } from './statement-ids';
 
 const LINES_PER_STEP = 1000;
-/** The earlier file may have been longer. It is taken to end after so many lines without a transfer. */
+/**
+ * The earlier file may have been longer than this one. It is assumed to end after this many lines without a transfer.
+ */
 const MAX_GAP = 200;
 const NEAR_MICROS = 36 * 3_600_000_000;
 
-/** What is known about the transfer that a line of the earlier file made. */
+/** States of the transfer that a line of the earlier file created. */
 const UNCLAIMED = 1;
 const CLAIMED = 2;
-/** The row in that line looks like it, but now reads differently. */
+/** The row now on that line resembles the transfer, but is parsed differently. */
 const CONFLICT = 3;
 
 export interface EarlierMatcher {
   /**
-   * The id with which the row was imported, if it was.
-   * @param keepsLine only the same line counts, since a file of refused rows lacks the rows that are like it
+   * Returns the id under which the row was imported, or undefined if it was not.
+   * @param requiresSameLine match only the same line number, because a file of refused rows lacks the other identical
+   * rows
    */
   idOf(transfer: Partial<NamedTransfer>, line: number, keepsLine: boolean): string | undefined;
 }
 
 export class EarlierImport {
-  /** The line of each transfer, by its content and its occurrence. */
+  /** Line number of each transfer, keyed by its content and occurrence number. */
   private readonly lines = new SeenTexts();
   private states = new Uint8Array(LINES_PER_STEP);
 
@@ -38,8 +43,8 @@ export class EarlierImport {
   ) {}
 
   /**
-   * Undefined if no line id of the namespace is in use.
-   * @param sample any transfer of the statement, with which dry runs ask for many ids at once
+   * Returns undefined if no line-based id of the namespace is in use.
+   * @param sample any transfer of the statement, used as a template to probe many ids in one dry run
    */
   static async find(
     client: LedgerClient,
@@ -77,14 +82,14 @@ export class EarlierImport {
     return lastFound === 0 ? undefined : earlier;
   }
 
-  /** Makes the matcher for one pass over the file. */
+  /** Creates a matcher for one pass over the file. */
   matcher(): EarlierMatcher {
     const occurrences = new SeenTexts();
     const lineOf = (key: string): number | undefined => this.lines.get(`${key}\n${occurrences.count(key)}`);
     return {
       idOf: (transfer, line, keepsLine) => {
         const { metadata } = transfer;
-        // The earlier import may not have known the column of the text.
+        // Also try without the description, because the earlier import may not have mapped that column.
         const found = lineOf(keyOf(transfer, metadata)) ?? (metadata ? lineOf(keyOf(transfer, undefined)) : undefined);
         if (found === undefined || (keepsLine && found !== line)) {
           return this.states[line] === CONFLICT ? lineId(this.namespace, line) : undefined;
@@ -96,8 +101,8 @@ export class EarlierImport {
   }
 
   /**
-   * Call this with all rows, after a pass has matched them. A row that was read differently then, for instance in the
-   * wrong direction, keeps the id of its line. The ledger then refuses it instead of paying it a second time.
+   * Call this with all rows after a matching pass. A row that the earlier import parsed differently, for example with
+   * the wrong direction, keeps its line-based id. The ledger then refuses the row instead of paying it a second time.
    */
   async markConflicts(rows: readonly ImportRow[]): Promise<void> {
     const open = rows.filter(({ line, origin }) => origin?.hasContentId === true && this.states[line] === UNCLAIMED);

@@ -1,6 +1,9 @@
 import { Decimal } from 'decimal.js';
 
-/** Exact for sums of the ledger's amounts, which have up to 38 digits before the point and 18 behind it. */
+/**
+ * Decimal type that is exact for sums of ledger amounts, which have up to 38 digits before the decimal point and 18
+ * after it.
+ */
 export const Exact = Decimal.clone({ precision: 80, toExpNeg: -100, toExpPos: 100 });
 export const ZERO: Decimal = new Exact(0);
 
@@ -9,7 +12,7 @@ export function exactOf(text: string): Decimal | undefined {
   return text.length <= 64 && /^-?\d+(?:\.\d+)?$/.test(text) ? new Exact(text) : undefined;
 }
 
-/** Writes an amount for people, with at least two decimals. */
+/** Formats an amount for display, with at least two decimal places. */
 export function shown(amount: Decimal): string {
   return (amount.isZero() ? ZERO : amount).toFixed(Math.max(2, amount.decimalPlaces()));
 }

@@ -1,4 +1,4 @@
-/** Recognizes the rows of a statement that the ledger already has, and ids that another account's statement has used. */
+/** Detects statement rows that the ledger already has, and ids that were used by the statement of another account. */
 import { type LedgerClient, LedgerError, type TransferView } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
 import { type ImportRow, type NamedTransfer } from '../import-row';
@@ -11,7 +11,10 @@ import { feeOf } from './statement-reader';
 
 type Verdict = 'new' | 'paid' | 'foreign';
 
-/** Passes on the rows that have not been paid. Banks edit the text of a payment, which doesn't make it another one. */
+/**
+ * Forwards only the rows that have not been paid yet. A row whose description has changed still counts as paid, because
+ * banks edit descriptions.
+ */
 export class ImportedRows implements RowTaker {
   constructor(
     private readonly client: LedgerClient,
@@ -59,7 +62,7 @@ export class ImportedRows implements RowTaker {
     try {
       return await knownIds(this.client, transfers);
     } catch (error) {
-      // A caller who may write but not read sends every row. The ledger still pays no id twice.
+      // A caller with write but not read permission sends every row. The ledger still never pays an id twice.
       if (error instanceof LedgerError && error.code === 'PERMISSION_DENIED') return new Map();
       throw error;
     }
@@ -79,11 +82,16 @@ function hasSameAmountAndTime(view: TransferView, { amount = '0', effectiveTime 
   return hasSameTime && new Exact(view.amount || 0).equals(amount);
 }
 
-/** @param view undefined if the caller may not read the transfer, which is then not of the own account */
+/**
+ * Returns whether the existing transfer with this id belongs to another account's statement.
+ * @param view the existing transfer, or undefined if the caller may not read it, which implies that it belongs to
+ * another account
+ */
 function isForeign(view: TransferView | undefined, transfer: NamedTransfer, own: string): boolean {
   if (!view) return true;
   if ([view.debitAccount, view.creditAccount].includes(normaliseName(own) ?? own)) return false;
-  // The same row under another name of the account is the same file again, and must not be paid twice.
+  // An identical row under a different account name means that the same file is being imported again, and must not be
+  // paid twice.
   return !hasSameAmountAndTime(view, transfer) || !view.metadata.equals(transfer.metadata ?? Buffer.alloc(0));
 }
 

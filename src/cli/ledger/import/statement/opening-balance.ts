@@ -1,4 +1,4 @@
-/** Books the opening balance of a statement into an account that has nothing from before it. */
+/** Transfers the opening balance of a statement to an account that has no earlier transfers. */
 import { type BalanceView, type LedgerClient } from '../../../../client';
 import { UsageError } from '../../terminal';
 import { type ImportRow, type NamedTransfer } from '../import-row';
@@ -10,7 +10,7 @@ import { openingId } from './statement-ids';
 import { balancesOf } from './statement-report';
 
 /**
- * Throws a UsageError if it is unclear whether the opening balance is to be booked.
+ * Returns the rows that transfer the opening balances. Throws a UsageError if it is unclear whether to transfer one.
  * @param source the value of `--opening-balance`
  */
 export async function openingRows(
@@ -53,13 +53,13 @@ export async function openingRows(
   });
 }
 
-/** Whether the statement has been imported into an empty account, without its opening balance. */
+/** Returns whether the statement was already imported into an empty account, but without its opening balance. */
 function hasOnlyTheRows(balance: BalanceView, { moneyIn, moneyOut, opening }: AccountFigures): boolean {
   const { creditsPosted, debitsPosted, posted } = balance;
   return moneyIn.equals(creditsPosted) && moneyOut.equals(debitsPosted) && opening?.equals(posted) === false;
 }
 
-/** Puts the opening balances before the first rows. */
+/** Inserts the opening balance transfers before the first rows. */
 export class WithOpeningRows implements RowTaker {
   constructor(
     private openings: readonly ImportRow[],

@@ -1,4 +1,4 @@
-/** Reads the amounts in a row of a statement, as the own account sees them. */
+/** Parses the amounts in a statement row, from the point of view of the statement's account. */
 import { type Decimal } from 'decimal.js';
 import { type AmountFormat, currencyCode, splitSign } from '../amount-format';
 import { RowFault } from '../row-values';
@@ -9,12 +9,12 @@ import { type FieldTexts, MONEY_FIELDS } from './statement-fields';
 import { type Direction, type Vocabulary } from './words';
 
 export interface RowAmounts {
-  /** What the account gets before the fee. Negative if money goes out. */
+  /** Amount that the account receives before the fee. Negative if money is paid out. */
   readonly gross: Decimal;
-  /** What the fee takes from the account. */
+  /** Fee charged to the account. */
   readonly fee: Decimal;
   readonly net: Decimal;
-  /** A code or symbol beside the amount. */
+  /** The currency code or symbol next to the amount. */
   readonly currency: string | undefined;
 }
 
@@ -23,7 +23,7 @@ export interface SignOptions {
   readonly credits?: Sign | undefined;
 }
 
-/** `80.00 DR` and `80,00 H`. OD means overdrawn. */
+/** Matches a credit/debit marker after an amount, as in `80.00 DR` and `80,00 H`. OD means overdrawn. */
 const MARKER = /(?<=[\d\s])(CR|DR|OD|[CDSH])\.?$/i;
 const LEARNED_FIELDS = [...MONEY_FIELDS, 'balance', 'owed'];
 
@@ -33,7 +33,7 @@ interface Figure {
   readonly currency: string | undefined;
 }
 
-/** The sign of an amount, which is known before it is clear how decimals are written. Undefined for zero. */
+/** Returns the sign of an amount, or undefined for zero. This works before the decimal mark is known. */
 export function signOf(text: string | undefined): Sign | undefined {
   if (text === undefined || !/[1-9]/.test(text)) return undefined;
   const { number, marker } = splitMarker(text);
@@ -46,12 +46,15 @@ function splitMarker(text: string): { readonly number: string; readonly marker: 
   return { number: text.slice(0, found.index).trim(), marker: /^[CH]/i.test(found[0]) ? 'in' : 'out' };
 }
 
-/** Learns from the whole file how signs are written, and then reads rows. */
+/** Detects the sign conventions from the whole file, then parses the amounts of each row. */
 export class StatementAmounts {
   private readonly debits: ColumnSign;
   private readonly credits: ColumnSign;
   private readonly fees: ColumnSign;
-  /** The first line in which the amount is marked as a credit, is negative, or has neither mark nor direction. */
+  /**
+   * The first line whose amount is marked as a credit, the first whose amount is negative, and the first with neither a
+   * marker nor a direction.
+   */
   private readonly first: { marked?: number; negative?: number; bare?: number } = {};
 
   constructor(
@@ -80,7 +83,7 @@ export class StatementAmounts {
     if (text !== undefined) this.format.learn(splitMarker(text).number, line);
   }
 
-  /** Throws a UsageError if the signs can be read in two ways. */
+  /** Chooses the sign conventions. Throws a UsageError if the file is ambiguous. */
   decide(): void {
     for (const column of [this.debits, this.credits, this.fees]) column.decide();
     const { marked, negative, bare } = this.first;
@@ -89,7 +92,7 @@ export class StatementAmounts {
     throw new UsageError(`import: ${what}: add --set direction=out if amounts without a mark went out`);
   }
 
-  /** Throws RowFault. */
+  /** Parses the amounts of a row. Throws RowError. */
   read(texts: FieldTexts): RowAmounts {
     const [amount, debit, credit, fee, net] = MONEY_FIELDS.map((field) => this.figure(field, texts.get(field)));
     const currencies = [amount, debit, credit, fee, net].flatMap((figure) => figure?.currency ?? []);
@@ -100,14 +103,14 @@ export class StatementAmounts {
     return { gross, fee: taken, net: gross.minus(taken), currency: currencies[0] };
   }
 
-  /** The running balance. Throws RowFault. */
+  /** Parses the running balance of a row. Throws RowError. */
   balance(texts: FieldTexts): Decimal | undefined {
     const owed = this.figure('owed', texts.get('owed'));
     if (owed) return owed.marker === undefined ? owed.value.negated() : owed.value;
     return this.figure('balance', texts.get('balance'))?.value;
   }
 
-  /** A signed number, or undefined if the text is none. */
+  /** Parses a signed number. Returns undefined if the text is not a number. */
   number(text: string | undefined): Decimal | undefined {
     return text === undefined ? undefined : this.parse(text)?.value;
   }
@@ -121,12 +124,12 @@ export class StatementAmounts {
   }
 
   private figure(field: string, text: string | undefined): Figure | undefined {
-    // Accounting formats show a dash for nothing.
+    // Accounting formats show a dash for an empty amount.
     if (text === undefined || /^[-–—]+$/.test(text)) return undefined;
     const figure = this.parse(text);
     if (figure) return figure;
     const advice = field === 'balance' ? '; --set balance= leaves the column out' : '';
-    throw new RowFault(`${field} ${JSON.stringify(text)} is no amount${advice}`);
+    throw new RowFault(`${field} ${JSON.stringify(text)} is not an amount${advice}`);
   }
 
   private ofColumns(debit: Figure | undefined, credit: Figure | undefined): Decimal | undefined {
@@ -147,7 +150,7 @@ export class StatementAmounts {
     if (ofColumns !== undefined) {
       if (value.equals(ofColumns) || value.equals(ofColumns.abs())) return ofColumns;
       const what = `the amount is ${shown(value)}, but debit and credit say ${shown(ofColumns)}`;
-      throw new RowFault(`${what}; --map amount=COLUMN or --map debit=COLUMN says which counts`);
+      throw new RowFault(`${what}; --map amount=COLUMN or --map debit=COLUMN selects the one to use`);
     }
     if (word === undefined || marker !== undefined || value.isZero()) return value;
     const direction = this.directions.meaningOf(word);
@@ -158,7 +161,7 @@ export class StatementAmounts {
     return direction === 'in' ? value : value.abs().negated();
   }
 
-  /** A net amount says with certainty whether the fee was taken or given back. */
+  /** Returns the fee. If the row has a net amount, that determines whether the fee was charged or refunded. */
   private feeOf(gross: Decimal, fee: Decimal | undefined, net: Decimal | undefined): Decimal {
     if (net === undefined) return usual(fee, this.fees);
     const difference = gross.minus(net);
@@ -167,7 +170,7 @@ export class StatementAmounts {
   }
 }
 
-/** Positive if the amount went the way that the name of its column says. */
+/** Normalizes the sign: the result is positive if the money moved in the direction that the column's name indicates. */
 function usual(amount: Decimal | undefined, column: ColumnSign): Decimal {
   if (amount === undefined) return ZERO;
   return column.isReturn(amount.isNegative()) ? amount.abs().negated() : amount.abs();

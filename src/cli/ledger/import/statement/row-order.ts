@@ -1,4 +1,4 @@
-/** Finds out whether a statement lists its newest row first. */
+/** Detects whether a statement lists its newest row first. */
 import { type Decimal } from 'decimal.js';
 import { type DateFormat } from '../date-format';
 import { ZERO } from './exact';
@@ -14,14 +14,17 @@ interface Link {
   between: Decimal;
 }
 
-/** The running balance decides. Without one, the dates do. */
+/** Infers the row order from the running balances, or from the dates if there are none. */
 export class RowOrder implements StatementObserver {
   readonly isAlone = true;
   private readonly links = new Map<string, Link>();
-  /** Steps that speak for the oldest row first, minus those that speak against it. */
+  /** Number of consecutive row pairs that suggest oldest-first order, minus the number that suggest newest-first. */
   private byBalances = 0;
   private byDates = 0;
-  /** Several statements in one file follow each other, whatever the order within each. */
+  /**
+   * Number of opening balances. Several statements in one file are in date order regardless of the order within each,
+   * so dates are then not used.
+   */
   private openings = 0;
   private last: { readonly text: string; readonly time: number } | undefined;
 

@@ -6,13 +6,13 @@ import { folded, type Status, type Vocabulary } from './words';
 export interface StatusEvidence {
   readonly texts: FieldTexts;
   readonly net: Decimal;
-  /** The running balance in this row and before it. */
+  /** The running balance in this row. `before` is the balance before it. */
   readonly balance: Decimal | undefined;
   readonly before: Decimal | undefined;
   readonly hasBalances: boolean;
 }
 
-/** What the running balance says about a row, if it says anything. */
+/** Returns whether the running balance includes the row, or undefined if the balances don't show this. */
 export function isInBalance({ net, balance, before }: StatusEvidence): boolean | undefined {
   if (balance === undefined) return undefined;
   if (before === undefined) return balance.equals(net) ? true : undefined;
@@ -20,7 +20,7 @@ export function isInBalance({ net, balance, before }: StatusEvidence): boolean |
   return balance.equals(before) ? false : undefined;
 }
 
-/** Whether the file counts the row. Undefined if only the user can say. */
+/** Returns whether the bank has booked the row, or undefined if the user must decide. */
 export function isBooked(evidence: StatusEvidence, statuses: Vocabulary<Status>): boolean | undefined {
   const { texts, balance, hasBalances, net } = evidence;
   const impact = texts.get('balance_impact');

@@ -1,4 +1,4 @@
-/** Checks a statement against itself, and adds up what it moves. */
+/** Checks that a statement is internally consistent, and sums up the money it moves. */
 import { type Decimal } from 'decimal.js';
 import { UsageError } from '../../terminal';
 import { type Mistakes } from '../mistakes';
@@ -14,16 +14,16 @@ const MAX_ACCOUNTS = 200_000;
 const MAX_NAMED_LINES = 5;
 const MAX_UNASSIGNED = 100;
 
-/** What a statement says about one account. */
+/** The totals and balances that a statement gives for one account. */
 export interface AccountFigures {
   readonly account: string;
   readonly moneyIn: Decimal;
   readonly moneyOut: Decimal;
   readonly opening: Decimal | undefined;
-  /** Undefined if the file has none, or if options leave out rows that it includes. */
+  /** Undefined if the file has no closing balance, or if options exclude rows that this balance includes. */
   readonly closing: Decimal | undefined;
   readonly checks: readonly string[];
-  /** The line of an opening balance that is written like a payment. */
+  /** Line of an opening balance that is formatted like a payment. */
   readonly openingRow: number | undefined;
 }
 
@@ -39,7 +39,7 @@ class Book {
   constructor(readonly balances: BalanceCheck) {}
 }
 
-/** Counts rows, and remembers the first lines. */
+/** Counts rows and remembers the first few line numbers. */
 class Lines {
   private count = 0;
   private readonly first: number[] = [];
@@ -68,7 +68,7 @@ export class StatementAudit implements StatementObserver {
   private hasNet = false;
   private isConsistent = true;
 
-  /** @param checksSums false for `--ignore-balances`, and for a file of refused rows */
+  /** @param checksSums whether to report mismatches. False with `--ignore-balances` and for a file of refused rows. */
   constructor(
     private readonly mistakes: Mistakes,
     private readonly checksSums: boolean,
@@ -96,7 +96,7 @@ export class StatementAudit implements StatementObserver {
 
   summary(summary: SummaryRow): void {
     const { kind, line, account } = summary;
-    // The balances of a bank file are no rows to its reader.
+    // Don't report the balance rows of a bank file, because the user does not think of them as rows.
     if (!account?.includes('\n')) this.summaries.add(line);
     if (kind.startsWith('total')) return this.totals.total(summary);
     if (summary.balance === undefined) return;
@@ -105,7 +105,7 @@ export class StatementAudit implements StatementObserver {
     else if (this.unassigned.length < MAX_UNASSIGNED) this.unassigned.push(summary);
   }
 
-  /** Makes the checks that need all rows. Throws a UsageError for a doubt that the balances don't settle. */
+  /** Runs the checks that need all rows. Throws a UsageError for an ambiguity that the balances don't resolve. */
   finish(doubts: readonly Doubt[]): void {
     const books = [...this.books.values()];
     for (const { balances } of books) balances.finish();
@@ -158,7 +158,7 @@ export class StatementAudit implements StatementObserver {
     const { sums } = this.totals;
     const label = labelOf(texts.get('metadata_text') ?? '');
     if (label?.isWhole && sums.rows > 0 && !gross.isZero() && gross.equals(sums.gross) && !entry.balance) {
-      const advice = `add --skip 'metadata_text=${texts.get('metadata_text')}' if it is no payment`;
+      const advice = `add --skip 'metadata_text=${texts.get('metadata_text')}' if it is not a payment`;
       this.mismatch(line, `${shown(gross)} is the sum of the rows before it; ${advice}`);
     }
   }
@@ -171,7 +171,7 @@ export class StatementAudit implements StatementObserver {
       const [before, now] = [first, entry].map(({ texts }) => texts.get(field)?.toUpperCase());
       if (before === undefined || now === undefined || before === now) continue;
       const advice = `add --own-account '${entry.own}:{${column}}' or --only '${column}=${now}'`;
-      this.mistakes.note(entry.line, `the row is of ${now}, but line ${first.line} is of ${before}; ${advice}`);
+      this.mistakes.note(entry.line, `the row belongs to ${now}, but line ${first.line} belongs to ${before}; ${advice}`);
       this.firstRows.set(entry.own, entry);
     }
   }
@@ -180,7 +180,7 @@ export class StatementAudit implements StatementObserver {
     let book = this.books.get(account);
     if (!book) {
       if (this.books.size >= MAX_ACCOUNTS) {
-        throw new UsageError(`import: the statement is of more than ${MAX_ACCOUNTS} accounts; split the file`);
+        throw new UsageError(`import: the statement covers more than ${MAX_ACCOUNTS} accounts; split the file`);
       }
       book = new Book(new BalanceCheck((line, message) => this.mismatch(line, message)));
       this.books.set(account, book);

@@ -1,22 +1,22 @@
-/** The fields that only statements have, and the columns that have them in any statement. */
+/** The fields that only statements have, and the column names that are recognized for them in every statement. */
 import { currencyCode } from '../amount-format';
 import { columnName, type MappingRules } from '../column-mapping';
 import { type Columns, text, word } from '../row-values';
 
-/** The text of each field in a row. Blank ones are left out. */
+/** The text of each field in a row. Blank fields are omitted. */
 export type FieldTexts = ReadonlyMap<string, string>;
 
 export const MONEY_FIELDS = ['amount', 'debit', 'credit', 'fee', 'net'] as const;
 export type MoneyField = (typeof MONEY_FIELDS)[number];
 
-/** The statement reader interprets these itself. They don't become part of a transfer. */
+/** Fields that the statement reader interprets itself. They are not copied into the transfer. */
 export const INTERPRETED_FIELDS: ReadonlySet<string> = new Set([
   ...MONEY_FIELDS,
   ...['own_account', 'counter_account', 'fee_account', 'direction', 'balance', 'owed', 'status', 'balance_impact'],
   ...['reference', 'bank_account', 'row_type', 'transaction'],
 ]);
 
-/** Fields that `--map` and `--set` can give besides those of a transfer. */
+/** Fields that `--map` and `--set` accept in addition to those of a transfer. */
 export const STATEMENT_COLUMNS: Columns = new Map([
   ['currency', ['currency', (value: unknown) => currencyCode(text(value))]],
   ...[...INTERPRETED_FIELDS]
@@ -37,7 +37,7 @@ const USUAL_COLUMNS: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** Adds the columns that check a statement or say whether a row counts, unless the rules decide about them. */
+/** Adds default mappings for the balance and status columns, unless the rules already map or set these fields. */
 export function withUsualColumns(rules: MappingRules): MappingRules {
   const isSaid = (field: string): boolean => rules.map.has(field) || rules.set.has(field);
   const added = Object.entries(USUAL_COLUMNS).filter(

@@ -1,26 +1,29 @@
-/** Ids for the rows of statements that stay the same from one export to the next. */
+/** Derives ids for statement rows that stay the same from one export to the next. */
 import { hashedId } from '../derived-ids';
 import { SeenTexts } from '../seen-texts';
 
 export interface RowContent {
   readonly account: string;
-  /** The date and time as the file has them, in microseconds, without `--time-zone`. */
+  /** The date and time as written in the file, in microseconds, ignoring `--time-zone`. */
   readonly localTime: number;
-  /** Signed, without trailing zeros. */
+  /** Signed amount without trailing zeros. */
   readonly amount: string;
   readonly text: string;
 }
 
-/** Exports wrap and pad the same text differently. */
+/** Normalizes a description for comparison, because different exports wrap and pad the same text differently. */
 export function comparableText(text: string): string {
   return text.normalize('NFKC').toLowerCase().replace(/\s+/g, '');
 }
 
-/** Numbers the rows that are alike, so that two coffees on one day are both paid. One instance serves one pass. */
+/**
+ * Derives ids from row content. Identical rows are numbered, so that two equal purchases on one day get different ids.
+ * Use a new instance for each pass.
+ */
 export class ContentIds {
   private readonly seen = new SeenTexts();
 
-  /** @param known the occurrence that a file of refused rows states */
+  /** @param known the occurrence number given in a file of refused rows */
   next(content: RowContent, known: number | undefined): { readonly id: string; readonly occurrence: number } {
     const { account, localTime, amount, text } = content;
     const key = JSON.stringify(['statement', account, localTime, amount, comparableText(text)]);
@@ -29,7 +32,7 @@ export class ContentIds {
   }
 }
 
-/** Replaces a bank's id if the statement of another account has used it. */
+/** Returns an account-specific replacement for a bank's id that another account's statement has already used. */
 export function scopedId(account: string, id: string): string {
   return hashedId(JSON.stringify(['account', account, id]));
 }

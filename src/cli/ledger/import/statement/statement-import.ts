@@ -1,4 +1,4 @@
-/** What an import does with a statement between the first look at the file and sending its rows. */
+/** The steps of a statement import between the first pass over the file and sending its rows. */
 import { join } from 'node:path';
 import { type LedgerClient, LedgerError } from '../../../../client';
 import { type Session } from '../../session';
@@ -28,16 +28,16 @@ export interface StatementContext {
   readonly session: Session;
   readonly options: ImportOptions;
   readonly profile: ImportProfile;
-  /** For temporary files. */
+  /** Directory for temporary files. */
   readonly folder: string;
   readonly isOfRefusedRows: boolean;
 }
 
-/** Throws a UsageError if a column leaves a question open. */
+/** Throws a UsageError if the meaning of a column is ambiguous. */
 export async function checkStatement(first: FilePasses, context: StatementContext): Promise<CheckedFile> {
   const { profile, folder, isOfRefusedRows } = context;
   const { table } = first.reader;
-  if (!table?.statement) throw new Error('The file is no statement.');
+  if (!table?.statement) throw new Error('The file is not a statement.');
   table.statement.amounts.decide();
   const { adopted, doubts } = table.statement.survey.conclude();
   if (profile.direction && !adopted.has('direction') && !table.mapping.map.has('direction')) {
@@ -60,7 +60,7 @@ async function isNewestFirst(passes: FilePasses, table: TableOptions, { order }:
   const observer = new RowOrder(table.dates);
   const reader = new RowReader(passes.reader, { statement: observer });
   for await (const records of passes.records()) for (const record of records) reader.read(record);
-  // The rows of a transaction keep their order, since a repeat has to match it.
+  // Never reverse a file with transactions: a retried transaction must have its rows in the same order.
   return observer.isNewestFirst && !reader.has('transaction');
 }
 
@@ -119,7 +119,7 @@ class CheckedStatement implements CheckedFile {
     const earlier = await EarlierImport.find(client, namespace, lastLine, contentIdSample);
     if (!earlier) return;
     this.passes = this.passes.with(this.passes.file, earlier);
-    // The first pass matches the rows, and the second finds those that are left over.
+    // The first pass matches the rows, and the second finds the unmatched ones.
     for (const isMatched of [false, true]) {
       for await (const rows of this.passes.rows()) if (isMatched) await earlier.markConflicts(rows);
     }
@@ -127,7 +127,9 @@ class CheckedStatement implements CheckedFile {
     this.notes.push(`an earlier release imported a file with --derive-ids ${namespace}; ${advice}`);
   }
 
-  /** A statement with a row missing has the wrong balance, so the ledger tries all rows before it does the first. */
+  /**
+   * Dry-runs all rows before any is applied, because one refused row would leave the account with the wrong balance.
+   */
   private async tryAll(client: LedgerClient): Promise<void> {
     const { options, session } = this.context;
     const trial = new RowTrial(client);
@@ -146,7 +148,7 @@ class CheckedStatement implements CheckedFile {
     } catch (error) {
       if (options.checkBalance || !isTrialUnavailable(error)) throw error;
       refusals.throwIfAny();
-      this.notes.push(`the ledger could not try all rows first: ${error.message}`);
+      this.notes.push(`the rows could not be checked with a dry run first: ${error.message}`);
     } finally {
       trial.close();
     }
@@ -162,7 +164,10 @@ class CheckedStatement implements CheckedFile {
   }
 }
 
-/** A dry run of more than one request needs wide permissions, and a node that can copy its state. */
+/**
+ * A dry run that spans several requests needs broad permissions and a node that can copy its state, so it may be
+ * unavailable.
+ */
 function isTrialUnavailable(error: unknown): error is LedgerError {
   if (!(error instanceof LedgerError)) return false;
   return error.code === 'PERMISSION_DENIED' || /^(?:DRY_RUN_|LEDGER_PARTITIONED)/.test(error.reason);

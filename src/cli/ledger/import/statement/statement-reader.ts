@@ -1,4 +1,4 @@
-/** Reads the rows of a statement, whose amounts are seen from one's own account, as transfers. */
+/** Converts the rows of a statement, whose amounts are relative to the statement's own account, into transfers. */
 import { type Decimal } from 'decimal.js';
 import { memberIds } from '../../../../client/transaction-ids';
 import { type HeaderMapping } from '../column-mapping';
@@ -19,28 +19,31 @@ import { labelOf, type SummaryKind } from './summary-labels';
 import { balanceIn, soleFigure, summaryKindOf, type SummaryRow, type TableRow, totalsIn } from './summary-rows';
 
 const MAX_METADATA_BYTES = 1024;
-/** The reader keeps a running balance for each. */
+/** Limits memory use, because the reader keeps a running balance for each account. */
 const MAX_ACCOUNTS = 200_000;
 
 /** A row with an amount, whether it is imported or not. */
 export interface StatementEntry extends RowAmounts {
   readonly line: number;
-  /** Rows with the same key share a running balance. */
+  /** Account key. Rows with the same key share a running balance. */
   readonly account: string;
   readonly own: string;
   readonly texts: FieldTexts;
   readonly balance: Decimal | undefined;
-  /** Whether the balances and totals of the file include it. */
+  /** Whether the balances and totals in the file include this row. */
   readonly isCounted: boolean;
-  /** Why it is not imported: the bank has not booked it, or the user leaves it out by its status or by another column. */
+  /**
+   * Why the row is not imported: the bank has not booked it, or the user excluded it by its status or by another
+   * column.
+   */
   readonly omission: 'unbooked' | 'by-status' | 'by-filter' | undefined;
 }
 
-/** Is told what a statement has, in order. */
+/** Receives the entries and summary rows of a statement, in order. */
 export interface StatementObserver {
   entry(entry: StatementEntry): void;
   summary(summary: SummaryRow): void;
-  /** The pass is for this observer alone, so the reader makes no transfers. */
+  /** If true, the pass exists only for this observer, so the reader skips building transfers. */
   readonly isAlone?: boolean;
 }
 
@@ -78,7 +81,7 @@ export class StatementReader {
     observer?.summary({ line, kind, account: undefined, balance, totals: { amount: figure }, looksLikePayment: false });
   }
 
-  /** Undefined: the row is no payment, is left out, or moves nothing. Throws RowFault. */
+  /** Returns undefined if the row is not a payment, is excluded, or moves no money. Throws RowError. */
   read(record: InputRecord, cells: readonly string[]): ImportRow | undefined {
     const { header } = this;
     const { table } = this.options;
@@ -125,7 +128,9 @@ export class StatementReader {
     observer?.summary({ line, kind, account, balance, totals, looksLikePayment });
   }
 
-  /** A row that `--only` or `--skip` leaves out need not be readable. The balances show whether it mattered. */
+  /**
+   * Ignores parse errors in a row that `--only` or `--skip` excludes. If the row mattered, the balance check will fail.
+   */
   private filteredEntry(row: TableRow, line: number): StatementEntry | undefined {
     try {
       return this.entryOf(row, line, this.header.filtersBy('status', row.cells) ? 'by-status' : 'by-filter');
@@ -178,7 +183,10 @@ export class StatementReader {
     throw new RowFault(`the status is ${word}, and no balance shows whether such a row counts; ${advice}`);
   }
 
-  /** Where the direction is empty, only a minus or a zero leaves no doubt. */
+  /**
+   * Handles an empty direction column: only a negative or zero amount is unambiguous. Throws RowError for a positive
+   * one.
+   */
   private signedOnly(texts: FieldTexts): FieldTexts {
     if (this.options.rules.amounts.number(texts.get('amount'))?.gt(0) !== true) return texts;
     throw new RowFault('the direction is empty; add --direction =in or --direction =out');
@@ -221,7 +229,8 @@ export class StatementReader {
   private ledgerFor(values: Record<string, unknown>, { currency }: StatementEntry): string | undefined {
     const { ledger, rules } = this.options;
     if (currency !== undefined) values['amountCurrency'] = currency;
-    // A bank file or a header always names a currency, which a ledger such as "household" can't contradict.
+    // A bank file or a column header names a currency even if the ledger code is not one, such as "household". Ignore
+    // the currency in that case.
     const isCurrency = ledger === undefined || /^[A-Z]{3}$/.test(ledger);
     if (rules.isBankFile && !isCurrency) delete values['currency'];
     if (isCurrency && !this.header.isDecided('currency')) values['currency'] = this.header.currency;
@@ -237,12 +246,13 @@ export class StatementReader {
     const { table, rules, namespace, earlier } = this.options;
     const date = texts.get('effective_time');
     if (date === undefined && balance === undefined && this.header.has('effective_time') && table.dates.hasAny) {
-      throw new RowFault("the row has no date: give it one, or add --skip 'effective_time=' if it is no payment");
+      throw new RowFault("the row has no date: give it one, or add --skip 'effective_time=' if it is not a payment");
     }
     if (transfer.id !== undefined) return { id: transfer.id };
     if (!rules.isBankFile) {
       if (namespace === undefined) throw new RowFault('id is missing; --derive-ids makes ids');
-      // Without dates, the rent of May and that of June would look the same. The rows of a journal belong together.
+      // Use line-based ids if there are no dates, because May's and June's rent would otherwise look identical. Also
+      // use them for files with transactions, whose rows belong together.
       if (!table.dates.hasAny || !this.header.has('effective_time') || this.header.has('transaction')) {
         return { id: lineId(namespace, line) };
       }
@@ -264,7 +274,7 @@ function accountKey(texts: FieldTexts): string {
 
 type Movement = Required<Pick<NamedTransfer, 'debitAccount' | 'creditAccount' | 'amount'>>;
 
-/** @param amount what the own account gets */
+/** @param amount the amount that the statement's own account receives */
 function movement(amount: Decimal, own: string, texts: FieldTexts, field: string): Movement | undefined {
   if (amount.isZero()) return undefined;
   const other = texts.get(field);
@@ -273,7 +283,10 @@ function movement(amount: Decimal, own: string, texts: FieldTexts, field: string
   return { debitAccount, creditAccount, amount: amount.abs().toFixed() };
 }
 
-/** Its id follows from that of the payment, so that importing the row again doesn't charge it again. */
+/**
+ * Builds the fee transfer. Its id is derived from the payment's id, so that importing the row again does not charge the
+ * fee twice.
+ */
 export function feeOf(payment: NamedTransfer, fee: Omit<NamedTransfer, 'id'>): NamedTransfer {
   const { id, ledger, effectiveTime, importedTime } = payment;
   const [, feeId = ''] = memberIds(id, [{ id }, {}]);
@@ -286,7 +299,7 @@ export function feeOf(payment: NamedTransfer, fee: Omit<NamedTransfer, 'id'>): N
   };
 }
 
-/** Cuts UTF-8 between two characters. */
+/** Truncates UTF-8 text to the metadata limit, at a character boundary. */
 function shortened(text: Buffer): Buffer {
   let end = MAX_METADATA_BYTES;
   while (((text[end] ?? 0) & 0xc0) === 0x80) end--;

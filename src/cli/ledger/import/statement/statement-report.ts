@@ -1,11 +1,14 @@
-/** Says what a statement has moved, how it was checked, and whether the account ends where the statement does. */
+/**
+ * Reports how much a statement moved, how it was checked, and whether the account's balance matches the closing
+ * balance.
+ */
 import { type BalanceView, type LedgerClient, LedgerError } from '../../../../client';
 import { type Output } from '../../output';
 import { Refused } from '../../terminal';
 import { shown } from './exact';
 import { type AccountFigures } from './statement-audit';
 
-/** A journal names many accounts, and the report is for people. */
+/** Maximum number of accounts in the report. A journal can have many more than a user would read. */
 const MAX_REPORTED = 100;
 const NAMES_PER_CALL = 1000;
 
@@ -13,10 +16,10 @@ export interface AccountReport {
   readonly account: string;
   readonly moneyIn: string;
   readonly moneyOut: string;
-  /** According to the file. */
+  /** The opening and closing balances according to the file. */
   readonly opening: string | null;
   readonly closing: string | null;
-  /** In the ledger, after the import. */
+  /** The balance in the ledger after the import. */
   readonly balance: string | null;
   readonly checks: readonly string[];
 }
@@ -26,7 +29,7 @@ export interface ImportReport {
   readonly notes: readonly string[];
 }
 
-/** Has the accounts that exist. */
+/** Returns the balances of those accounts that exist. */
 export async function balancesOf(
   client: LedgerClient,
   figures: readonly AccountFigures[],
@@ -40,7 +43,7 @@ export async function balancesOf(
   return found;
 }
 
-/** @param client undefined if the rows were not done, so that the ledger's balances say nothing */
+/** @param client undefined if the rows were not applied, in which case the ledger's balances are irrelevant */
 export async function statementReport(
   client: LedgerClient | undefined,
   all: readonly AccountFigures[],
@@ -50,7 +53,7 @@ export async function statementReport(
   const notes = [...given];
   const balances = await (client && balancesOf(client, figures))?.catch((error: unknown) => {
     if (!(error instanceof LedgerError)) throw error;
-    // The rows are done, and their results must not be lost.
+    // Don't fail here: the rows have been applied, and their results must still be reported.
     notes.push(`the resulting balance could not be read: ${error.message}`);
     return undefined;
   });
@@ -96,8 +99,8 @@ export function printReport(output: Output, { statements = [], notes }: ImportRe
 }
 
 /**
- * For `--check-balance`: throws Refused unless every account would end at its closing balance.
- * @param tried the balances after a dry run of the rows that are new
+ * Implements `--check-balance`: throws Refused unless every account would end at its closing balance.
+ * @param dryRunBalances the balances after a dry run of the new rows
  */
 export async function refuseOtherBalances(
   client: LedgerClient,

@@ -1,12 +1,18 @@
 /** Recognizes the labels of rows that hold a balance or a total instead of a payment. */
 import { folded } from './words';
 
-/** `balance` doesn't say of when it is. `other` is a figure that can't be checked, such as a count. */
+/**
+ * `balance` is a balance that is not labelled as opening or closing. `other` is a figure that cannot be checked, such
+ * as a count.
+ */
 export type SummaryKind = 'opening' | 'closing' | 'balance' | 'total' | 'total-in' | 'total-out' | 'other';
 
 export interface SummaryLabel {
   readonly kind: SummaryKind;
-  /** The cell has nothing but the label and perhaps a date. "Total Energies" only begins like one. */
+  /**
+   * Whether the cell contains only the label and perhaps a date. False for "Total Energies", which merely starts with a
+   * label.
+   */
   readonly isWhole: boolean;
 }
 
@@ -33,7 +39,7 @@ const LABELS = (
   ] as const
 ).map(([kind, words]) => [kind, new RegExp(`^(?:${words.replace(/\n */g, '')})(?![\\p{L}])`, 'u')] as const);
 
-/** Most rows have none of these, which saves looking at each cell. */
+/** Cheap pre-filter: most rows contain none of these words, so the full patterns don't need to run. */
 const HINT = /balance|sald|solde|stand|forward|tota|sum|som|gesamt|number of|anzahl|razem|итого|合/i;
 const ONLY_A_DATE = /^(?: (?:as of|as at|as on|at|on|per|am|vom|zum|au|al|a|em|op))?[\d .,/:*-]*$/;
 const OF_MONEY_IN = /\b(?:credit|deposit|in\b|income|haben|gutschrift|eingang|abono|ingreso|entra|accredit|bij\b)/;

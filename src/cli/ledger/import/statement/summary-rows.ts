@@ -1,4 +1,4 @@
-/** Tells the balances, totals and remarks in a statement from its payments, and reads their figures. */
+/** Distinguishes the balances, totals and remarks in a statement from its payments, and parses their figures. */
 import { type Decimal } from 'decimal.js';
 import { looksLikeDate } from '../date-format';
 import { type StatementAmounts } from './row-amounts';
@@ -11,22 +11,25 @@ export interface SummaryRow {
   readonly kind: SummaryKind;
   /** The key of the account, if the row names one. */
   readonly account: string | undefined;
-  /** For a balance. */
+  /** The balance, if this is a balance row. */
   readonly balance: Decimal | undefined;
-  /** For a total: the figure in each column. */
+  /** The figure in each column, if this is a total row. */
   readonly totals: Readonly<Partial<Record<MoneyField, Decimal>>>;
-  /** It has a date and an amount, like a payment. */
+  /** Whether the row has a date and an amount, like a payment. */
   readonly looksLikePayment: boolean;
 }
 
 export interface TableRow {
   readonly cells: readonly string[];
   readonly texts: FieldTexts;
-  /** It has all columns of the header. */
+  /** Whether the row has all columns of the header. */
   readonly isFull: boolean;
 }
 
-/** Undefined: the row is a payment. @param hasDates whether the statement has a column of dates */
+/**
+ * Returns the kind of summary row, or undefined if the row is a payment.
+ * @param hasDates whether the statement has a date column
+ */
 export function summaryKindOf({ cells, texts, isFull }: TableRow, hasDates: boolean): SummaryKind | undefined {
   const type = texts.get('row_type');
   if (type !== undefined) return type === 'opening' || type === 'closing' ? type : undefined;
@@ -52,7 +55,9 @@ export function summaryKindOf({ cells, texts, isFull }: TableRow, hasDates: bool
   return !hasDates || whole === 'opening' || whole === 'closing' ? whole : undefined;
 }
 
-/** The only number among the cells, or the one behind the colon of a label. */
+/**
+ * Returns the only number in the cells, which may follow a label and a colon. Undefined unless there is exactly one.
+ */
 export function soleFigure(cells: readonly string[]): string | undefined {
   const texts = cells.map((cell) => cell.slice(cell.lastIndexOf(':') + 1).trim());
   const figures = texts.filter((text) => /^\D{0,5}\d[\d.,'’\s]*\D{0,5}$/.test(text) && !/\.\d\d?\./.test(text));

@@ -5,14 +5,14 @@ import { type MoneyField } from './statement-fields';
 import { type StatementEntry } from './statement-reader';
 import { type SummaryRow } from './summary-rows';
 
-/** Totals that wait for the rows below them. */
+/** Maximum number of unmatched totals to keep. A total may refer to rows further down. */
 const MAX_WAITING = 1000;
 
 export class Sums {
   received = ZERO;
   paid = ZERO;
   fees = ZERO;
-  /** By column, where refunds lower the sum of their own column. */
+  /** Sum of the debit column. Unlike `paid`, it is reduced by refunds in that column. */
   debits = ZERO;
   rows = 0;
 
@@ -29,7 +29,7 @@ export class Sums {
   }
 }
 
-/** A total may be of the rows that count, or of all rows that are listed. */
+/** Sums for a range of rows. A total may cover only the booked rows or all listed rows, so both are tracked. */
 class Scope {
   readonly counted = new Sums();
   readonly listed = new Sums();
@@ -99,7 +99,7 @@ export class TotalCheck {
     return undefined;
   }
 
-  /** What a total in this column may be. The usual meaning comes first. */
+  /** Returns the values that a total in this column could legitimately have, the most likely one first. */
   private expected(kind: SummaryRow['kind'], field: MoneyField, sums: Sums, isAlone: boolean): Decimal[] {
     const { received, paid, fees, debits, gross } = sums;
     if (field === 'fee') return [fees];

@@ -5,10 +5,12 @@ export const DIRECTIONS = ['in', 'out'] as const;
 export type Direction = (typeof DIRECTIONS)[number];
 
 export const STATUS_CHOICES = ['take', 'skip'] as const;
-/** `take` and `skip` are the user's decisions. The other values say what a word means. */
+/** `take` and `skip` are chosen by the user. The other values are the meanings of built-in words. */
 export type Status = (typeof STATUS_CHOICES)[number] | 'booked' | 'pending' | 'failed';
 
-/** Lower case without accents, with single spaces instead of underscores and white space. */
+/**
+ * Normalizes text to lower case without accents, and replaces runs of underscores and whitespace with a single space.
+ */
 export function folded(text: string): string {
   return text
     .normalize('NFKD')
@@ -45,7 +47,7 @@ const STATUS_WORDS = wordsOf<Status>({
     annullato, geweigerd, geannuleerd, mislukt, recusado`,
 });
 
-/** Looks a word up among those that the user has named, and then among the built-in ones. */
+/** Looks up the meaning of a word, first among the user-defined words and then among the built-in ones. */
 export class Vocabulary<T extends string> {
   private readonly own: readonly (readonly [RegExp, T])[];
 
@@ -53,7 +55,7 @@ export class Vocabulary<T extends string> {
     private readonly builtIn: ReadonlyMap<string, T>,
     own: Readonly<Record<string, T>> = {},
   ) {
-    // Flags come after the words of a profile, and win.
+    // Reverse the order, because words from flags come after those from a profile and must take precedence.
     this.own = Object.entries(own)
       .map(([word, meaning]) => [patternOf(word), meaning] as const)
       .reverse();

@@ -1,37 +1,37 @@
-/** What the readers of CAMT.053, MT940 and OFX have in common. */
+/** Types shared by the CAMT.053, MT940 and OFX readers. */
 
 /** A payment or a balance. */
 export interface BankRow {
-  /** Where it begins in the file. */
+  /** Line on which the row starts in the file. */
   readonly line: number;
   readonly type: 'payment' | 'opening' | 'closing';
-  /** The bank's number of the account that the statement is of. */
+  /** Bank account number of the account that the statement belongs to. */
   readonly account: string;
   readonly currency: string;
-  /** A decimal with a point, and with a minus for money that went out or is owed. */
+  /** Decimal string with a decimal point. Negative for money that was paid out or is owed. */
   readonly amount: string;
-  /** ISO 8601. */
+  /** Date in ISO 8601 format. */
   readonly date?: string;
-  /** The bank's own id of the payment. */
+  /** The bank's id for the payment. */
   readonly reference?: string | undefined;
-  /** The name and the account number of the other party. */
+  /** Name of the counterparty. `counterAccount` is its account number. */
   readonly name?: string | undefined;
   readonly counterAccount?: string | undefined;
   readonly text?: string | undefined;
   /** The bank's code for the kind of payment. */
   readonly code?: string | undefined;
-  /** The bank lists it, but has not booked it. */
+  /** Whether the entry is listed for information only and has not been booked. */
   readonly isMemo?: boolean;
 }
 
 export interface BankOptions {
-  /** False for `--ignore-balances`. */
+  /** Whether to verify balances and totals. False with `--ignore-balances`. */
   readonly checksSums: boolean;
-  /** The user has said how the direction is to be read. */
+  /** Whether the user has specified how to determine the direction of payments. */
   readonly isDirectionDecided: boolean;
 }
 
-/** A file that is not what its format demands. */
+/** Thrown when a bank file does not conform to its format. */
 export class BankFileError extends Error {
   override readonly name = 'BankFileError';
 
@@ -40,5 +40,8 @@ export class BankFileError extends Error {
   }
 }
 
-/** No field that is read needs more, and the text of a payment is cut to what a transfer holds. */
+/**
+ * Maximum length kept of any field. No parsed field needs more, and a payment's description is later truncated to fit a
+ * transfer's metadata.
+ */
 export const MAX_TEXT_LENGTH = 4096;

@@ -1,4 +1,4 @@
-/** Writes a CAMT.053, MT940 or OFX file as a table, which is then imported like any other statement. */
+/** Converts a CAMT.053, MT940 or OFX file to a table, which is then imported like any other statement. */
 import { createWriteStream } from 'node:fs';
 import { type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -18,7 +18,7 @@ export type BankFormat = keyof typeof READERS;
 export const BANK_TABLE_HEADER =
   'Row Type,Date,Account,Currency,Amount,Reference,Name,Counter Account,Description,Type,Balance Impact';
 
-/** How that table is read. */
+/** The profile for reading the converted table. */
 export const BANK_TABLE_PROFILE: ImportProfile = {
   kind: 'transfers',
   'ignore-columns': true,
@@ -36,17 +36,24 @@ export const BANK_TABLE_PROFILE: ImportProfile = {
   set: { direction: '', status: '' },
 };
 
-/** @param head the beginning of the file */
+/**
+ * Detects the bank file format, if any.
+ * @param head the start of the file
+ */
 export function bankFormatOf(head: string): BankFormat | undefined {
   const text = head.replace(/^[\s\p{Cc}\ufeff]+/u, '');
   if (/^OFXHEADER\s*:/i.test(text) || (text.startsWith('<') && /<\??OFX[\s>]/i.test(text))) return 'OFX';
   if (text.startsWith('<') && /camt\.05[234]|BkToCstmr/.test(text)) return 'CAMT.053';
-  // A few lines of an envelope may come first. Further down, such a line could be the text of a CSV cell.
+  // A few envelope lines may precede the `:20:` tag. Only the first lines are searched, because later on such a line
+  // could be part of a CSV cell.
   const isMt940 = /^(?::(?:2[058]C?|6[0-5][FM]?|86|940|NS):|\{1:F)/.test(text);
   return isMt940 || /^(?:[^,;\t"\n]*\n){1,10}:20:/.test(text) ? 'MT940' : undefined;
 }
 
-/** Throws a UsageError that names the format and the line if the file can't be read. */
+/**
+ * Writes the converted table to `path`. If the file cannot be parsed, throws a UsageError that names the format and the
+ * line.
+ */
 export async function writeBankTable(
   format: BankFormat,
   input: Readable,

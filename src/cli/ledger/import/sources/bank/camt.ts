@@ -6,7 +6,7 @@ import { visitXml, type XmlVisitor } from '../workbook/xml';
 import { BankFileError, type BankOptions, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
 
 const MAX_DEPTH = 64;
-/** Of one entry or balance. The schema has fewer. */
+/** Maximum number of distinct element paths in one entry or balance. The schema defines fewer. */
 const MAX_PATHS = 5000;
 const MAX_BALANCES = 1000;
 const GROUPS = new Set(['Acct', 'Bal', 'TxsSummry', 'Ntry']);
@@ -16,7 +16,7 @@ const OTHER_MESSAGES: Readonly<Record<string, string>> = {
   BkToCstmrDbtCdtNtfctn: 'a CAMT.054 notification',
 };
 
-/** A child of a statement, with the texts of its descendants by their path. */
+/** A child element of a statement, with the text of its descendants keyed by path. */
 class Group {
   private readonly texts = new Map<string, string>();
 
@@ -31,16 +31,19 @@ class Group {
     else if (before === undefined && this.texts.size < MAX_PATHS) this.texts.set(path, text);
   }
 
-  /** The first of these paths that it has. */
+  /** Returns the text at the first of these paths that exists. */
   get(...paths: readonly string[]): string | undefined {
     return paths.map((path) => this.texts.get(path)).find((text) => text !== undefined);
   }
 
-  /** The amount with the sign that its indicator gives. The indicator of a reversal already is the reversed one. */
+  /**
+   * Returns the amount, signed according to its credit/debit indicator. For a reversal, the indicator is already
+   * inverted.
+   */
   signed(amountPath = 'Amt', indicatorPath = 'CdtDbtInd'): string {
     const amount = this.get(amountPath) ?? '';
     const indicator = this.get(indicatorPath);
-    if (!/^\+?(?:\d+\.?\d*|\.\d+)$/.test(amount)) throw new BankFileError(this.line, `"${amount}" is no amount`);
+    if (!/^\+?(?:\d+\.?\d*|\.\d+)$/.test(amount)) throw new BankFileError(this.line, `"${amount}" is not an amount`);
     if (indicator !== 'CRDT' && indicator !== 'DBIT') {
       throw new BankFileError(this.line, `${indicatorPath} is ${indicator ?? 'missing'}, but must be CRDT or DBIT`);
     }
@@ -140,7 +143,7 @@ class Statement {
 
   end(): void {
     this.open();
-    // A statement that is split into pages has interim balances between them.
+    // A statement that is split into pages has interim balances between the pages.
     const interim = this.ofType('ITBD').slice(this.ofType('OPBD', 'PRCD').length > 0 ? 0 : 1);
     this.balance('closing', this.ofType('CLBD').at(-1) ?? interim.at(-1));
     if (this.summary && this.options.checksSums && !this.hasMemos) this.checkSummary(this.summary);
@@ -189,7 +192,7 @@ class Statement {
       account: this.account,
       currency: this.currencyOf(entry, 'the entry'),
       amount,
-      // A day may have a zone, which says nothing about its time.
+      // A date without a time may have a zone offset. Remove it, because it is meaningless without a time.
       date: (date ?? '').replace(/^(\d{4}-\d\d-\d\d)(?:Z|[+-]\d\d:\d\d)$/, '$1'),
       reference: entry.get('AcctSvcrRef')?.replace(/^(?:NOTPROVIDED|NONREF)$/, ''),
       name: details(`${party}/Nm`, `${party}/Pty/Nm`),
@@ -217,7 +220,7 @@ class Statement {
       if (number !== undefined && Number(number) !== count) {
         throw mismatch(summary, `${number} ${what}, but there are ${count}`);
       }
-      // Some banks give the difference as the sum of all entries.
+      // Some banks report credits minus debits as the sum of all entries.
       const sums = path === 'TtlNtries' ? [sum, credits.sum.minus(debits.sum).abs()] : [sum];
       if (
         total !== undefined &&

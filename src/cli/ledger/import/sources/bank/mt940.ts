@@ -4,11 +4,17 @@ import { RecordSplitter } from '../../input-records';
 import { BankFileError, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
 
 const TAG = /^:(13D?|2[01]|25P?|28[CD]?|34F|6[02][FM]?|6[145]|86|90[CD]|NS):/;
-/** A text that is wrapped within a time, such as 13:20:11, can begin a line with one of these. */
+/**
+ * Tags that can be false matches: if a description wraps in the middle of a time such as 13:20:11, the next line starts
+ * with something that looks like one.
+ */
 const LIKE_A_TIME = /^(?:13|2[0158])$/;
-/** Credit or debit, day, currency, amount. */
+/** Matches a balance: credit/debit mark, date, currency and amount. */
 const BALANCE = /^([CD])\d{6}([A-Z]{3})?(\d+(?:,\d*)?)$/;
-/** Value date, booking day, credit or debit, a letter of the currency, amount, type of payment, references. */
+/**
+ * Matches an entry: value date, booking date, credit/debit mark, a letter of the currency, amount, transaction type and
+ * references.
+ */
 const ENTRY = /^(\d\d)(\d\d)(\d\d)(?:(\d\d)(\d\d)| {4})?(R?[CD])[A-Z]?\n?(\d+(?:,\d*)?)([A-Z][^\n]{0,3})(.*)$/s;
 
 interface Field {
@@ -33,7 +39,7 @@ class Mt940Reader {
   readonly rows: BankRow[] = [];
   private field: Field | undefined;
   private account = '';
-  /** The opening balance, until the closing balance has come. */
+  /** Opening balance of the current statement. Cleared when its closing balance is read. */
   private opening: BankRow | undefined;
   private entry: { readonly field: Field; details: string } | undefined;
   private hasStatement = false;
@@ -84,7 +90,7 @@ class Mt940Reader {
     const given = firstLine(text).replace(/-\}?.*$/, '');
     const [, mark, currency = this.opening?.currency, amount] = BALANCE.exec(given) ?? [];
     if (amount === undefined || currency === undefined) {
-      throw new BankFileError(line, `${JSON.stringify(given)} is no balance such as C250131EUR1234,56`);
+      throw new BankFileError(line, `${JSON.stringify(given)} is not a balance such as C250131EUR1234,56`);
     }
     if (this.opening && currency !== this.opening.currency) {
       throw new BankFileError(line, `the closing balance is in ${currency}, the opening in ${this.opening.currency}`);
@@ -109,14 +115,14 @@ function paymentOf({ line, text }: Field, details: string, { account, currency }
   const [, year, month = '', day = '', bookingMonth = month, bookingDay = day, mark, amount = '', code, rest = ''] =
     ENTRY.exec(text) ?? [];
   if (year === undefined) {
-    throw new BankFileError(line, `${JSON.stringify(firstLine(text))} is no entry such as 2501310131D12,50NTRFNONREF`);
+    throw new BankFileError(line, `${JSON.stringify(firstLine(text))} is not an entry such as 2501310131D12,50NTRFNONREF`);
   }
-  // The booking day has no year, and may be on the other side of New Year than the value date.
+  // The booking date has no year, and may fall in a different year than the value date around New Year.
   const shift = Math.round((Number(month) - Number(bookingMonth)) / 12.1);
   const bookingYear = Number(year) + (Number(year) < 70 ? 2000 : 1900) + shift;
   const date = dateOf(bookingYear, bookingMonth, bookingDay);
   const parts = partsOf(details);
-  // RC reverses a credit, so the money goes out.
+  // RC is the reversal of a credit, so money leaves the account.
   const signed = decimalOf(amount, mark === 'D' || mark === 'RC');
   const fallback = rest.replace(/NONREF|\/\//g, ' ');
   return {
@@ -132,13 +138,13 @@ function paymentOf({ line, text }: Field, details: string, { account, currency }
   };
 }
 
-/** Banks that count 30 days in every month write 30 February. */
+/** Clamps 30 February, which banks that count 30 days in every month can write, to the last day of the month. */
 function dateOf(year: number, month: string, day: string): string {
   const last = new Date(Date.UTC(year, 2, 0)).getUTCDate();
   return `${year}-${month}-${month === '02' && Number(day) <= 30 && Number(day) > last ? last : day}`;
 }
 
-/** German banks divide the details into subfields such as `?20`. Other details are free text. */
+/** Parses the details of an entry. German banks divide them into subfields such as `?20`; other banks use free text. */
 function partsOf(details: string): Pick<BankRow, 'text' | 'name' | 'counterAccount'> {
   if (!/^\d{3}\?\d\d/.test(details)) return { text: details.trim() };
   const subfields = [...details.replaceAll('\n', '').matchAll(/\?(\d\d)((?:(?!\?\d\d).)*)/g)];

@@ -1,14 +1,17 @@
-/** Cuts OFX into tags. Version 1 is SGML, whose values have no end tags, and many files of version 2 are no valid XML. */
+/**
+ * Tokenizes OFX into tags. An XML parser cannot be used: version 1 is SGML without end tags for values, and many
+ * version 2 files are not valid XML.
+ */
 import { type Readable } from 'node:stream';
 import { BankFileError } from './bank-row';
 
 const MAX_TAG_LENGTH = 1024 * 1024;
 const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'", nbsp: ' ' };
-/** A comment, a section of character data, or a tag. A `<` that begins none of them is text. */
+/** Matches a comment, a CDATA section or a tag. A `<` that starts none of them is treated as text. */
 const TOKEN = /<!--.*?(?:-->|$)|<!\[CDATA\[(.*?)(?:\]\]>|$)|<(\/?[A-Za-z][\w.:-]*)(?:\s[^<>]*)?\/?>/gs;
 
 export interface OfxTag {
-  /** In capitals. An end tag begins with a slash. */
+  /** Tag name in upper case. The name of an end tag starts with a slash. */
   readonly name: string;
   readonly line: number;
   /** The text up to the next tag. */
@@ -21,7 +24,7 @@ export async function* ofxTags(input: Readable): AsyncGenerator<OfxTag[]> {
   for await (const part of input as AsyncIterable<Buffer>) {
     const text = rest.text + decoder.decode(part, { stream: true });
     const tags = tagsIn(text, rest.line);
-    // The value of the last tag may go on in the next part.
+    // Hold back the last tag, because its value may continue in the next part of the input.
     const last = tags.pop();
     rest = last ? { text: text.slice(last.at), line: last.line } : { text, line: rest.line };
     if (rest.text.length > MAX_TAG_LENGTH) throw new BankFileError(rest.line, 'a value has more than 1 MiB');

@@ -5,7 +5,10 @@ import { type OfxTag, ofxTags } from './ofx-tags';
 
 const STATEMENTS = new Set(['STMTRS', 'CCSTMTRS', 'INVSTMTRS']);
 const AGGREGATES = new Set(['STMTTRN', 'LEDGERBAL', 'STATUS']);
-/** The specification lets the sign decide, but some banks write these without one. */
+/**
+ * Transaction types that mean outgoing money. The specification says the sign determines the direction, but some banks
+ * omit the sign for these types.
+ */
 const OUTGOING = new Set(['ATM', 'POS', 'FEE', 'SRVCHG', 'CHECK', 'CASH', 'DIRECTDEBIT']);
 const TIME =
   /^(\d{4})(\d\d)(\d\d)(?:(\d\d)(\d\d)(\d\d)?(?:[.:]\d+)?)? *(?:\[([+-]?)(\d{1,2})(?:[.:](\d\d?))?(?::[^\]]*)?\])?$/;
@@ -79,7 +82,7 @@ class OfxReader {
     if (values.get('CORRECTFITID')) {
       throw new BankFileError(line, 'the entry corrects an earlier one (CORRECTFITID); reverse that one by hand');
     }
-    // Within CURRENCY the amount is in that currency. Within ORIGCURRENCY it has been converted.
+    // With a CURRENCY aggregate, the amount is in that currency. With ORIGCURRENCY, it has already been converted.
     const symbol = values.has('CURRENCY') ? values.get('CURSYM') : undefined;
     statement.currency ||= symbol ?? '';
     if (symbol && symbol !== statement.currency && !/^1(?:[.,]0*)?$/.test(values.get('CURRATE') ?? '')) {
@@ -118,15 +121,15 @@ class OfxReader {
 /** OFX has no thousands separators, and allows a decimal comma. */
 function decimalOf(text: string, line: number): string {
   const [, sign, whole = '', fraction = ''] = /^([+-]?) *(\d*)(?:[.,](\d*))?$/.exec(text) ?? [];
-  if (whole === '' && fraction === '') throw new BankFileError(line, `${JSON.stringify(text)} is no amount`);
+  if (whole === '' && fraction === '') throw new BankFileError(line, `${JSON.stringify(text)} is not an amount`);
   return `${sign === '-' ? '-' : ''}${whole || '0'}${fraction === '' ? '' : `.${fraction}`}`;
 }
 
 function dateOf(text: string, line: number): string {
   const [, year, month, day, hour, minute, second = '00', sign, hours, part = '0'] = TIME.exec(text) ?? [];
-  if (year === undefined) throw new BankFileError(line, `DTPOSTED ${JSON.stringify(text)} is no date such as 20250131`);
+  if (year === undefined) throw new BankFileError(line, `DTPOSTED ${JSON.stringify(text)} is not a date such as 20250131`);
   if (hour === undefined) return `${year}-${month}-${day}`;
-  // India is written as 5.30 or as 5.5.
+  // Fractional zone offsets are written as minutes or as decimals: India can be 5.30 or 5.5.
   const minutes = { '5': '30', '50': '30', '75': '45' }[part] ?? part.padStart(2, '0');
   const zone = hours === undefined ? '' : `${sign || '+'}${hours.padStart(2, '0')}:${minutes}`;
   return `${year}-${month}-${day} ${hour}:${minute}:${second}${zone}`;

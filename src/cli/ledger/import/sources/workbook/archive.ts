@@ -5,12 +5,12 @@ import { type Entry, openPromise, type ZipFile } from 'yauzl';
 export const MOST_UNPACKED_BYTES = 512 * 1024 * 1024;
 const MOST_ENTRIES = 10_000;
 
-/** A file that can't be read as a workbook; the message says why. */
+/** Thrown when a file cannot be read as a workbook. The message says why. */
 export class WorkbookFault extends Error {
-  override readonly name = 'WorkbookFault';
+  override readonly name = 'WorkbookError';
 }
 
-/** The zip archive that a workbook is. */
+/** The zip archive of a workbook. */
 export class Archive {
   private constructor(
     private readonly zip: ZipFile,
@@ -34,10 +34,10 @@ export class Archive {
     return this.entries.has(name);
   }
 
-  /** Never gives more bytes than the archive says that the file has. */
+  /** Opens a file in the archive. The stream never returns more bytes than the size that the archive declares. */
   async read(name: string): Promise<Readable> {
     const entry = this.entries.get(name);
-    if (!entry) throw new WorkbookFault(`${name} is missing in it`);
+    if (!entry) throw new WorkbookFault(`${name} is missing from it`);
     if (entry.uncompressedSize > MOST_UNPACKED_BYTES) {
       const size = Math.ceil(entry.uncompressedSize / 2 ** 20);
       throw new WorkbookFault(`${name} unpacks to ${size} MiB, at most ${MOST_UNPACKED_BYTES / 2 ** 20} are read`);

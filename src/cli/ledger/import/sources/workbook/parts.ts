@@ -1,4 +1,4 @@
-/** The parts of a workbook that its sheets refer to: their names and files, texts and formats. */
+/** Reads the workbook-level parts that sheets depend on: sheet names and files, shared strings and number formats. */
 import { posix } from 'node:path';
 import { type Archive, WorkbookFault } from './archive';
 import { formOf, type NumberForm } from './number-text';
@@ -7,17 +7,20 @@ import { readXml } from './xml';
 export interface SheetEntry {
   readonly name: string;
   readonly isHidden: boolean;
-  /** In the archive. */
+  /** Path of the sheet in the archive. */
   readonly file: string;
 }
 
 export interface WorkbookParts {
   readonly sheets: readonly SheetEntry[];
   readonly since: 1900 | 1904;
-  /** Its formulas are to be calculated when it is opened or on request, so their results may be placeholders. */
+  /**
+   * Whether formulas are only calculated when the workbook is opened or on request, so that their stored results may be
+   * placeholders.
+   */
   readonly needsCalculation: boolean;
   readonly texts: readonly string[];
-  /** By the style of a cell. */
+  /** Number formats, indexed by cell style. */
   readonly forms: readonly NumberForm[];
 }
 
@@ -35,12 +38,12 @@ export async function readParts(archive: Archive): Promise<WorkbookParts> {
 }
 
 interface Relation {
-  /** The last part of its URL. */
+  /** The last segment of the relationship's type URL. */
   readonly type: string;
   readonly file: string;
 }
 
-/** What a file of the archive refers to, by id; '' stands for the archive itself. */
+/** Returns the relationships of a file in the archive, keyed by id. Pass '' for those of the archive itself. */
 async function relationsOf(archive: Archive, file: string): Promise<ReadonlyMap<string, Relation>> {
   const { dir, base } = posix.parse(file);
   const relations = new Map<string, Relation>();
@@ -72,7 +75,7 @@ async function readMain(
       if (name !== 'sheet') return;
       const id = Object.entries(attributes).find(([key]) => key.endsWith(':id'))?.[1] ?? '';
       const relation = relations.get(id);
-      // Charts have sheets of their own.
+      // Skip other kinds of sheets, such as chart sheets.
       if (relation?.type !== 'worksheet') return;
       const isHidden = (attributes['state'] ?? 'visible') !== 'visible';
       sheets.push({ name: attributes['name'] ?? '', isHidden, file: relation.file });
@@ -118,7 +121,7 @@ async function readForms(archive: Archive, file: string | undefined): Promise<Nu
   return forms;
 }
 
-/** Gathers the text of a cell, which may be in several pieces with formats of their own. */
+/** Collects the text of a cell, which may consist of several differently formatted runs. */
 export class CellText {
   private text = '';
   private isText = false;
@@ -130,7 +133,7 @@ export class CellText {
   }
 
   open(name: string): void {
-    // How a Japanese text is pronounced is no part of it.
+    // Skip phonetic guides for Japanese text, which are not part of the cell's value.
     if (name === 'rPh') this.isReading = true;
     else if (name === 't') this.isText = !this.isReading;
   }
@@ -149,7 +152,7 @@ export class CellText {
   }
 }
 
-/** XML can't hold every character: `_x000D_` is a carriage return. */
+/** Decodes the escapes for characters that XML cannot contain. For example, `_x000D_` is a carriage return. */
 export function unescaped(text: string): string {
   if (!text.includes('_x')) return text;
   return text.replace(/_x([0-9a-f]{4})_/gi, (_, code: string) => String.fromCharCode(parseInt(code, 16)));

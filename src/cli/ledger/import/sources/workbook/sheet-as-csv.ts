@@ -1,4 +1,4 @@
-/** Writes a sheet of a workbook (.xlsx) as CSV. Its n-th record is row n of the sheet. */
+/** Converts a sheet of a workbook (.xlsx) to CSV. Record n of the CSV is row n of the sheet. */
 import { createWriteStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import { csvCell } from '../../../../../api/csv-cell';
@@ -10,12 +10,12 @@ import { visitXml } from './xml';
 
 export interface WrittenSheet {
   readonly name: string;
-  /** Those that people see in the workbook. */
+  /** Names of the other visible sheets in the workbook. */
   readonly others: readonly string[];
   readonly hiddenRows: { readonly count: number; readonly first: number };
 }
 
-/** @param asked the name of the sheet; the first that is visible unless given */
+/** @param sheetName the sheet to convert (default: the first visible sheet) */
 export async function writeSheetAsCsv(
   workbook: string,
   asked: string | undefined,
@@ -53,7 +53,7 @@ async function* linesOf(archive: Archive, sheet: SheetEntry, rows: SheetRows): A
   let width = 0;
   let length = 0;
   const csvOf = (cells: readonly string[]): string => {
-    // Sheets leave out what is empty at the end of a row.
+    // Sheets omit empty cells at the end of a row, so pad each row to the widest one so far.
     width = Math.max(width, cells.length, 1);
     return `${cells.map((cell) => csvCell(cell)).join(',')}${','.repeat(width - Math.max(cells.length, 1))}\n`;
   };

@@ -3,11 +3,11 @@ import { WorkbookFault } from './archive';
 import { numberText } from './number-text';
 import { type XmlVisitor } from './xml';
 
-/** What the format allows. */
+/** Limits of the .xlsx format. */
 const MOST_ROWS = 1_048_576;
 const MOST_COLUMNS = 16_384;
 
-/** Gathers the rows of a sheet. Empty rows are there, so that the n-th row is row n of the sheet. */
+/** Collects the rows of a sheet. Empty rows are included, so that row numbers match those of the sheet. */
 export class SheetRows implements XmlVisitor {
   private rows: string[][] = [];
   private rowNumber = 0;
@@ -19,12 +19,12 @@ export class SheetRows implements XmlVisitor {
   private hasFormula = false;
   private readonly inline = new CellText();
   private isHidden = false;
-  /** Hidden rows that are not empty. */
+  /** Count of non-empty hidden rows, and the number of the first one. */
   readonly hidden = { count: 0, first: 0 };
 
   constructor(private readonly parts: WorkbookParts) {}
 
-  /** The rows that are complete. */
+  /** Removes and returns the rows completed so far. */
   take(): readonly (readonly string[])[] {
     const { rows } = this;
     this.rows = [];
@@ -58,7 +58,7 @@ export class SheetRows implements XmlVisitor {
     this.hidden.first ||= this.rowNumber;
   }
 
-  /** A row or cell without its place follows the one before. */
+  /** A row or cell without an explicit position follows the previous one. */
   private openRow({ r: place, hidden }: Readonly<Record<string, string>>): void {
     this.isHidden = isTrue(hidden);
     const number = place === undefined ? this.rowNumber + 1 : Number(place);
@@ -94,7 +94,10 @@ export class SheetRows implements XmlVisitor {
     return numberText(value, forms[style] ?? 'number', since);
   }
 
-  /** Libraries that write workbooks calculate nothing. They leave the result out, or write 0 in its place. */
+  /**
+   * Detects a formula that was never calculated. Libraries that write workbooks don't evaluate formulas: they omit the
+   * result or write 0.
+   */
   private isPlaceholder(): boolean {
     const { value } = this;
     if (this.parts.needsCalculation) return value === undefined || /^0?(?:\.0+)?$/.test(value);
@@ -106,7 +109,7 @@ export class SheetRows implements XmlVisitor {
   }
 }
 
-/** `C12` is 3. */
+/** Returns the 1-based column number of a cell reference. For example, `C12` gives 3. */
 function columnOf(place: string): number {
   let column = 0;
   for (const letter of /^[A-Z]{1,3}(?=\d+$)/.exec(place)?.[0] ?? '') column = column * 26 + letter.charCodeAt(0) - 64;

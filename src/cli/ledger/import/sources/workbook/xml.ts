@@ -1,14 +1,17 @@
 import { type Readable } from 'node:stream';
 import { SaxesParser } from 'saxes';
 
-/** Is told what an XML document has, in order. Names come without their prefixes. */
+/** Receives the elements and text of an XML document in order. Element names have no namespace prefix. */
 export interface XmlVisitor {
   open(name: string, attributes: Readonly<Record<string, string>>, line: number): void;
   text?(text: string): void;
   close?(name: string): void;
 }
 
-/** Reads a document piece by piece; yields after each, so that the visitor can be emptied. Throws at what isn't XML. */
+/**
+ * Parses a document incrementally, and yields after each chunk so that the caller can drain the visitor. Throws on
+ * malformed XML.
+ */
 export async function* visitXml(document: Readable, visitor: XmlVisitor): AsyncGenerator<void> {
   const parser = new SaxesParser({ position: false, xmlns: false } as const);
   parser.on('error', (error) => {
@@ -26,7 +29,7 @@ export async function* visitXml(document: Readable, visitor: XmlVisitor): AsyncG
   parser.write(decoder.decode()).close();
 }
 
-/** For documents that are small. */
+/** Parses a whole document in one call. Use this only for small documents. */
 export async function readXml(document: Readable, visitor: XmlVisitor): Promise<void> {
   const pieces = visitXml(document, visitor);
   while ((await pieces.next()).done !== true);
