@@ -12,44 +12,49 @@ import {
 } from './tables/crossing-table';
 import { type Tables } from './tables/tables';
 
-/** A transfer to another partition, as its payer's partition knows it. It is undecided, or the payee's side is to be settled. */
+/**
+ * A cross-partition transfer as seen by the payer's partition. It is either undecided or waiting for the payee's side
+ * to settle.
+ */
 export interface CrossingView {
-  /** Offset of the record that began it. Together with the payer's partition, it names the transfer. */
+  /**
+   * Offset of the record that started the transfer. Together with the payer's partition, it identifies the transfer.
+   */
   readonly start: number;
-  /** Time of that record, in microseconds since the Unix epoch. */
+  /** Time of the start record, in microseconds since the Unix epoch. */
   readonly time: number;
   /** The payee's partition. */
   readonly to: number;
   readonly kind: CrossingKind;
   /** Undefined for an expiry. */
   readonly transfer: CrossingTransfer | undefined;
-  /** Code and scale of its ledger. */
+  /** Code and scale of the transfer's ledger. */
   readonly ledger: string;
   readonly scale: number;
-  /** What is held or was moved, in minor units. */
+  /** Amount that is on hold or was moved, in minor units. */
   readonly amount: bigint;
-  /** Who asked for it; empty if nobody was authenticated. */
+  /** The caller that requested the transfer, or empty if the caller was not authenticated. */
   readonly subject: string;
-  /** The linked group that it is in, whose transfers are posted or cancelled together. */
+  /** The transaction that the transfer belongs to. All of its transfers are posted or cancelled together. */
   readonly group: CrossingGroup | undefined;
-  /** Of what ends a hold: where the pending transfer began. */
+  /** For a post, void or expiry: the offset at which the pending transfer started. */
   readonly heldSince: number;
-  /** Undefined until it is decided. */
+  /** Undefined until the transfer is decided. */
   readonly decision: CrossingDecision | undefined;
-  /** Of a linked group whose payers are in several partitions. */
+  /** Set if the transfer belongs to a multi-payer transaction. */
   readonly spread: SpreadCrossing | undefined;
 }
 
-/** The same transfer, as its payee's partition knows it. */
+/** A cross-partition transfer as seen by the payee's partition. */
 export interface ArrivalView {
-  /** The payer's partition, and the offset there of the record that began it. */
+  /** The payer's partition, and the offset in it of the record that started the transfer. */
   readonly from: number;
   readonly start: number;
   readonly status: ArrivingStatus;
-  /** It was cancelled here before it arrived. */
+  /** True if the cancellation arrived before the transfer did. */
   readonly isOutOfOrder: boolean;
   readonly result: number;
-  /** With its id as a text. Undefined unless the amount is held. */
+  /** The command, with its id converted to text. Undefined unless the amount is on hold. */
   readonly transfer: CrossingTransfer | undefined;
   readonly ledger: string;
   readonly scale: number;
@@ -59,7 +64,7 @@ export interface ArrivalView {
 
 export function crossingView(tables: Tables, crossing: OpenCrossing): CrossingView {
   const { start, time, to, kind, transfer, moved, subject, group, heldSince, decision, debit, spread } = crossing;
-  // A proposal has no accounts here.
+  // A proposal has no accounts in this partition.
   const ledger = debit === 0 ? undefined : tables.ledgers.byNumber(tables.accounts.ledgerOf(debit));
   return {
     start,
@@ -97,6 +102,6 @@ export function arrivalView(tables: Tables, crossing: ArrivingCrossing): Arrival
 function commandOf(transfer: Buffer): CrossingTransfer {
   const command = decodeTransferCommand(transfer, 0, transfer.length);
   const isWhole = command?.debit !== undefined && command.credit !== undefined;
-  invariant(isWhole, 'A transfer between partitions is stored as it was decoded from the log.');
+  invariant(isWhole, 'A stored cross-partition transfer must decode to a command with both accounts.');
   return command as CrossingTransfer;
 }

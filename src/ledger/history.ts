@@ -1,27 +1,28 @@
 /**
- * Queries about the past and their answers: balances at a point in time, statements, filtered lists. The projection
- * answers them in another process, so all types can be sent as JSON.
+ * Types of history queries and their results: balances at a point in time, statements and filtered lists. The
+ * projection runs these queries in another process, so all types must be serializable as JSON.
  *
  * Offsets and times (microseconds since the Unix epoch) are safe integers. Amounts are decimals at the ledger's scale.
  */
 import { type TransferView } from './reader';
 
 /**
- * The time when the ledger recorded a transfer, or its effective time, which is the same unless the command gave one.
+ * Which time of a transfer to use: the time when the ledger recorded it, or its effective time. The two are equal
+ * unless the command specified an effective time.
  */
 export type TimeBasis = 'posting' | 'effective';
 
-/** Right after the record at `offset`, or after all records up to and including `time`. */
+/** A point in history: right after the record at `offset`, or after all records up to and including `time`. */
 export type Moment = { readonly offset: number } | { readonly time: number; readonly by: TimeBasis };
 
 export interface BalanceQuestion {
   readonly kind: 'balance';
-  /** Handle. */
+  /** Handle of the account. */
   readonly account: number;
   readonly at: Moment;
 }
 
-/** The last entry and record of the log that an answer takes into account. */
+/** The last log entry and record that a result reflects. */
 export interface AsOf {
   /** Raft index. */
   readonly index: number;
@@ -30,7 +31,8 @@ export interface AsOf {
 }
 
 /**
- * The last transfer of a page, after which the next one continues. `time` is 0 if the list is in the order of posting.
+ * Position of the last transfer on a page, after which the next page continues. `time` is 0 if the list is in posting
+ * order.
  */
 export interface ListPlace {
   readonly time: number;
@@ -39,7 +41,7 @@ export interface ListPlace {
 
 export interface TransfersQuestion {
   readonly kind: 'transfers';
-  /** Handle: only transfers of this account, with its balance after each. */
+  /** If set, only transfers of the account with this handle are listed, each with the resulting balance. */
   readonly account?: number;
   readonly side?: 'debit' | 'credit';
   /** Canonical ids. */
@@ -49,7 +51,9 @@ export interface TransfersQuestion {
   /** Names of results; all if undefined. */
   readonly results?: readonly string[];
   readonly codes?: readonly number[];
-  /** Decimals, inclusive. Compared with the requested amount, or with what a balancing transfer moved. */
+  /**
+   * Inclusive bounds as decimals. They apply to the requested amount, or to the actual amount of a balancing transfer.
+   */
   readonly minAmount?: string;
   readonly maxAmount?: string;
   /** Determines the order of the list and the meaning of `fromTime` and `toTime`. */
@@ -62,7 +66,7 @@ export interface TransfersQuestion {
   readonly fromTime?: number;
   readonly toTime?: number;
   readonly limit: number;
-  /** For the following pages: `asOf` of the first page, and where the last one ended. */
+  /** Set for every page after the first: the `asOf` of the first page, and where the previous page ended. */
   readonly after?: { readonly asOf: AsOf; readonly place: ListPlace };
 }
 
@@ -71,11 +75,11 @@ export type HistoryQuestion = BalanceQuestion | TransfersQuestion;
 export interface PastBalance {
   readonly debitsPosted: string;
   readonly creditsPosted: string;
-  /** Null by effective time, because holds have none. */
+  /** Null for queries by effective time, because holds have no effective time. */
   readonly debitsPending: string | null;
   readonly creditsPending: string | null;
   readonly posted: string;
-  /** The amount that could still be debited; null without a minimum balance, and by effective time. */
+  /** The amount that could still be debited. Null if there is no minimum balance, and for queries by effective time. */
   readonly available: string | null;
 }
 
@@ -116,14 +120,14 @@ export interface PastTransfer {
   readonly creditHandle: number;
   readonly debitAccount: string;
   readonly creditAccount: string;
-  /** Code; empty if unknown. */
+  /** Code of the ledger; empty if unknown. */
   readonly ledger: string;
   readonly amount: string;
   readonly moved: string;
   readonly result: string;
   readonly code: number;
   readonly userData: string;
-  /** Hexadecimal. */
+  /** The metadata in hexadecimal. */
   readonly metadata: string;
   readonly balancing: boolean;
   readonly timeoutMs: number;
@@ -133,7 +137,7 @@ export interface PastTransfer {
   readonly group?: string;
   readonly hold?: PastHold;
   readonly reversedBy: readonly string[];
-  /** Who asked for it; empty if nobody was authenticated. */
+  /** The caller that requested the transfer, or empty if the caller was not authenticated. */
   readonly subject: string;
   readonly entry?: StatementEntry;
 }
@@ -143,7 +147,7 @@ export interface TransfersAnswer {
   readonly transfers: readonly PastTransfer[];
   /** Where the next page begins; undefined for the last page. Any page can be shorter than `limit`, or even empty. */
   readonly next?: ListPlace;
-  /** Balances before and after the whole range. Only for a statement: all transfers of one account in that range. */
+  /** Balances before and after the whole range. Set only for a statement, which lists all transfers of one account. */
   readonly opening?: PastBalance;
   readonly closing?: PastBalance;
 }

@@ -1,4 +1,4 @@
-/** Something is wrong that can only be a bug or faulty memory. With money, stopping is better than continuing. */
+/** Signals a state that only a bug or memory corruption can cause. For a ledger, stopping is safer than continuing. */
 export class InvariantViolation extends Error {
   constructor(message: string) {
     super(message);
@@ -6,7 +6,7 @@ export class InvariantViolation extends Error {
   }
 }
 
-/** Also checked in production. `message` is a full sentence; in a hot path it must be a constant. */
+/** Asserts a condition, also in production. `message` is a full sentence, and must be a constant on hot paths. */
 export function invariant(condition: boolean, message: string): asserts condition {
   if (!condition) throw new InvariantViolation(message);
 }

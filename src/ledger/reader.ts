@@ -22,7 +22,7 @@ import { RefKind, REMOTE_PLACE_BYTES, TransferExtras } from './tables/transfer-e
 import { Row, RowFlag } from './tables/transfer-row';
 
 export interface LedgerView {
-  /** 1, 2, 3 … in the order of creation. Outcome rows refer to ledgers by this number. */
+  /** Numbered from 1 in order of creation. Outcome rows refer to ledgers by this number. */
   readonly number: number;
   readonly code: string;
   readonly scale: number;
@@ -33,7 +33,7 @@ export interface LedgerView {
   readonly defaultMaxBalance: bigint | undefined;
   /** Microseconds since the Unix epoch. */
   readonly createdAt: number;
-  /** Offset of the record that created it; -1 if the system did. */
+  /** Offset of the record that created the ledger; -1 if a system record created it. */
   readonly offset: number;
 }
 
@@ -71,13 +71,14 @@ export interface BalanceView {
 }
 
 export interface TransferView {
-  /** Canonical text. */
+  /** The id in canonical form. */
   readonly id: string;
   /** 0 if the account did not exist when the transfer was refused. */
   readonly debitHandle: number;
   readonly creditHandle: number;
   /**
-   * Name of the account, also if it is in another partition. If it did not exist, the name or `#handle` that the command gave.
+   * Name of the account, even if it is in another partition. If the account did not exist, this is the name or
+   * `#handle` from the command.
    */
   readonly debitAccount: string;
   readonly creditAccount: string;
@@ -94,10 +95,7 @@ export interface TransferView {
   /** Microseconds since the Unix epoch. */
   readonly timestamp: number;
   readonly result: ResultCode;
-  /**
-   * An expiry is not a transfer that anyone made: the ledger released a hold. It has no id, so it appears only in
-   * lists.
-   */
+  /** An expiry means that the ledger released a hold that timed out. It has no id, so it appears only in lists. */
   readonly kind: 'plain' | 'pending' | 'post' | 'void' | 'reversal' | 'expiry';
   readonly balancing: boolean;
   /** Canonical id of the transfer that this one posts, voids or reverses. */
@@ -111,25 +109,25 @@ export interface TransferView {
   /** Microseconds since the Unix epoch. */
   readonly effectiveTime: number | undefined;
   readonly importedTime: number | undefined;
-  /** Canonical id of its linked group. */
+  /** Canonical id of the transaction that the transfer belongs to. */
   readonly group: string | undefined;
-  /** Who asked for it; empty if nobody was authenticated. */
+  /** The caller that requested the transfer, or empty if the caller was not authenticated. */
   readonly subject: string;
-  /** Only if an account is in another partition. */
+  /** Set only if one of the accounts is in another partition. */
   readonly crossing?: TransferPlace;
 }
 
-/** Where a transfer between partitions began. */
+/** The other partition of a cross-partition transfer, and the offset at which the transfer started. */
 export interface TransferPlace {
   /** The other partition. */
   readonly partition: number;
-  /** Offset of its `start_crossing` in the payer's partition. */
+  /** Offset of the `start_crossing` record in the payer's partition. */
   readonly start: number;
 }
 
 /** The hold of a pending transfer, and how it ended. */
 export interface HoldView {
-  /** 1, 2, 3 … in the order of creation. Outcome rows refer to holds by this number. */
+  /** Numbered from 1 in order of creation. Outcome rows refer to holds by this number. */
   readonly number: number;
   /** Minor units. */
   readonly amount: bigint;
@@ -147,44 +145,47 @@ export interface HoldView {
 export interface LedgerCounts {
   readonly ledgers: number;
   readonly accounts: number;
-  /** Number of remembered ids: transfers that were done, and refused ones whose ids are used up. */
+  /** Number of stored ids: successful transfers, and refused transfers whose ids are used up. */
   readonly transfers: number;
-  /** Number of repeated commands that got their first answer again. */
+  /** Number of retried commands that received their original outcome. */
   readonly replayed: number;
-  /** Number of transfers by ResultCode, not counting repeats, for the metric ledger_transfers_total. */
+  /** Number of transfers by ResultCode, not counting retries, for the metric ledger_transfers_total. */
   readonly transfersByResult: readonly number[];
 }
 
-/** The streams of the cluster, and where their partitions are. Only that of group 0 is ever filled. */
+/** The cluster's streams and the placement of their partitions. The catalog is empty in every group except group 0. */
 export interface CatalogReader {
   stream(name: string): CatalogStream | undefined;
   /** In the order of creation. */
   streams(): readonly CatalogStream[];
   group(number: number): CatalogPartition | undefined;
-  /** All groups but group 0: of all streams, and the ledger's further partitions. */
+  /** All groups except group 0: the partitions of all streams, and ledger partitions 1 and up. */
   groups(): readonly CatalogPartition[];
-  /** Number of the next group of a stream. Groups of streams with a lower number exist now, or never again. */
+  /** Number that the next stream partition's group will get. A lower number is either in use or permanently retired. */
   readonly nextGroup: number;
-  /** How far a named consumer is in a stream ('' for the default one); undefined if it never read from it. */
+  /**
+   * Returns a named consumer's positions in a stream ('' for the default stream), or undefined if it never read from
+   * it.
+   */
   consumer(name: string, stream: string): ConsumerPositions | undefined;
   /** All consumers of the stream. */
   consumers(stream: string): readonly ConsumerPositions[];
   webhook(name: string): Webhook | undefined;
   /** In the order of creation. */
   webhooks(): readonly Webhook[];
-  /** Increases with every change of streams and groups on this node; after a restart it begins again. */
+  /** Increases with every change to streams and groups. It is local to this node and is reset by a restart. */
   readonly revision: number;
 }
 
-/** What producers have written to this log lately, to recognise repeats. */
+/** Recent writes of producers to this log, used to detect duplicates. */
 export interface ProducerReader {
   readonly count: number;
   find(id: bigint): ProducerState | undefined;
   readonly keys: {
     readonly count: number;
-    /** Offset of the record that was written with this key, if it is remembered at `time`. */
+    /** Returns the offset of the record that was written with this key, unless the key has expired at `time`. */
     find(key: string, time: number): number | undefined;
-    /** The `recordDigest` of that record; 0 if it is not known. */
+    /** Returns the `recordDigest` of the record that was written with this key, or 0 if it is not known. */
     digestOf(key: string): number;
   };
 }
@@ -200,39 +201,46 @@ export interface LedgerReader {
   account(name: string): AccountView | undefined;
   accountByHandle(handle: number): AccountView | undefined;
   /**
-   * At most `limit` accounts from `handle` on, in the order of handles. All ledgers, or only the one with this code.
+   * Returns at most `limit` accounts in handle order, starting at `handle`. If `ledgerCode` is given, only accounts of
+   * that ledger are included.
    */
   accountsFrom(handle: number, limit: number, ledgerCode?: string): readonly AccountView[];
   balance(handle: number): BalanceView | undefined;
-  /** A transfer that was done, or refused with a result that uses up its id. */
+  /** Finds a transfer that succeeded, or that was refused with a result that uses up its id. */
   transferById(id: TransferId): TransferView | undefined;
-  /** A transfer that was posted here and began at this offset of its payer's partition. */
+  /** Finds an incoming transfer that was posted in this partition and started at offset `start` of partition `from`. */
   arrivedTransfer(from: number, start: number, id: string): TransferView | undefined;
   hold(number: number): HoldView | undefined;
   /** When the next hold expires, in microseconds since the Unix epoch; undefined if none will. */
   nextExpiry(): number | undefined;
   /** Number of holds that have expired at `time` (µs) but have not been released yet; at most `limit`. */
   holdsDue(time: number, limit: number): number;
-  /** How long ids are remembered, in milliseconds; 0 means for ever. */
+  /** How long ids are remembered, in milliseconds; 0 means forever. */
   dedupAgeMs(): number;
   counts(): LedgerCounts;
   /** In the order of creation. */
   accessKeys(): readonly AccessKey[];
   /** @param hash SHA-256 of the key */
   accessKey(hash: Buffer): AccessKey | undefined;
-  /** Empty if there is none. */
+  /** Returns the access policy, or an empty string if there is none. */
   accessPolicy(): string;
-  /** The offset after the last record that this shows. */
+  /** The offset after the last applied record. */
   readonly nextOffset: number;
-  /** Transfers to other partitions that this one has begun and not finished, oldest first. Without proposals, whose payers may be elsewhere. */
+  /**
+   * Returns the unfinished cross-partition transfers that this partition started, oldest first. Proposals are excluded,
+   * because their payers may be in other partitions.
+   */
   crossings(): readonly CrossingView[];
-  /** Offset of the record that began the oldest of them, or of the proposals; undefined if there is none. */
+  /**
+   * Returns the start offset of the oldest unfinished cross-partition transfer or proposal, or undefined if there is
+   * none.
+   */
   oldestCrossing(): number | undefined;
-  /** The same for all of them, and for proposals, oldest first. */
+  /** Returns the start offsets of all unfinished cross-partition transfers and proposals, oldest first. */
   crossingStarts(): readonly number[];
-  /** @param start offset of the record that began it */
+  /** @param start offset of the record that started the transfer */
   crossing(start: number): CrossingView | undefined;
-  /** Transfers from other partitions that are under way, or were until a moment ago. */
+  /** Returns the incoming cross-partition transfers that are in progress or finished recently. */
   arrivals(): readonly ArrivalView[];
 }
 
@@ -573,8 +581,8 @@ function referenceText(extras: TransferExtras): string | undefined {
 }
 
 /**
- * The amount of a transfer that was refused before it was converted to minor units. Shown with at least the ledger's
- * scale.
+ * Formats the amount of a transfer that was refused before it was converted to minor units. The text has at least as
+ * many decimal places as the ledger's scale.
  */
 function decimalText(coefficient: bigint, digits: number, ledger: LedgerEntry | undefined): string {
   const scale = Math.max(digits, ledger?.scale ?? 0);

@@ -3,28 +3,28 @@ import type { LedgerBatch, LedgerState } from './state';
 
 /** One version of the ledger's rules. Once a version is released, its decisions must never change. */
 export interface RulesVersion {
-  /** 1, 2, 3 … without gaps. */
+  /** Versions are numbered from 1 without gaps. */
   readonly version: number;
-  /** What is new in this version, in a few words for operators. */
+  /** A short description, for operators, of what is new in this version. */
   readonly brings: string;
   /** Applies one batch; see LedgerState.apply. */
   readonly apply: (state: LedgerState, batch: LedgerBatch, payload: Buffer) => Buffer;
 }
 
 /**
- * The versions that this program supports, oldest first. Any change of a rule's decisions needs a new version here, and
- * the rule must check `tables.rulesVersion`: replaying an old log must give the same results as before.
+ * The versions that this program supports, oldest first. Any change to a rule's decisions needs a new version here, and
+ * the rule must check `tables.rulesVersion`, because replaying an old log must give the same results as before.
  */
 export const RULES_VERSIONS: readonly RulesVersion[] = [
-  { version: 1, brings: 'the first rules', apply: (state, batch, payload) => state.apply(batch, payload) },
+  { version: 1, brings: 'initial rules', apply: (state, batch, payload) => state.apply(batch, payload) },
   {
     version: 2,
-    brings: 'texts and metadata of transfers go to the disk with their rows',
+    brings: 'text ids and metadata of transfers are archived on disk with their rows',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
   {
     version: 3,
-    brings: 'who wrote each record, access keys and the policy, streams, webhooks, transfers between partitions',
+    brings: 'authors of records, access keys and the policy, streams, webhooks, cross-partition transfers',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
   {
@@ -51,7 +51,9 @@ export class Rules {
     this.newest = versions.length;
   }
 
-  /** Throws RulesVersionError if this program does not know the version. `where` begins the message. */
+  /**
+   * Throws RulesVersionError if this program does not support the version. `messagePrefix` starts the error message.
+   */
   check(version: number, where: string): void {
     if (version <= this.newest) return;
     throw new RulesVersionError(
@@ -60,7 +62,7 @@ export class Rules {
     );
   }
 
-  /** Applies a batch under the version of the rules that the state is at. */
+  /** Applies a batch using the state's current rules version. */
   apply(state: LedgerState, batch: LedgerBatch, payload: Buffer): Buffer {
     const rules = this.versions[state.rulesVersion - 1];
     invariant(rules !== undefined, 'The version of the rules must have been checked before a batch is applied.');
@@ -70,14 +72,14 @@ export class Rules {
 
 const VERSION_BYTES = 4;
 
-/** The payload of a version entry: the version as a u32. Newer programs may append more. */
+/** Encodes the payload of a version entry: the version as a u32. Newer programs may append more fields. */
 export function encodeRulesVersion(version: number): Buffer {
   const payload = Buffer.alloc(VERSION_BYTES);
   payload.writeUInt32LE(version);
   return payload;
 }
 
-/** Returns 0, which changes nothing, if the payload is too short. */
+/** Returns 0 if the payload is too short. Switching to version 0 has no effect. */
 export function decodeRulesVersion(payload: Buffer): number {
   return payload.length >= VERSION_BYTES ? payload.readUInt32LE(0) : 0;
 }

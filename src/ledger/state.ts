@@ -54,13 +54,13 @@ export interface LedgerBatch {
   readonly time: number;
   /** Offset of the first record, which follows the last record of the previous batch. */
   readonly baseOffset: number;
-  /** Records of a `records` batch take offsets, those of a `system` batch don't. */
+  /** Records in a `records` batch are assigned offsets. Records in a `system` batch are not. */
   readonly kind: 'records' | 'system';
-  /** Number of records that take offsets, from the batch's header. By default as many as the payload holds. */
+  /** Number of records that are assigned offsets, from the batch's header. Defaults to the number in the payload. */
   readonly count?: number;
 }
 
-/** Besides transfers, what a dry run may do. */
+/** The commands, besides transfers, that can be undone and are therefore allowed in a dry run. */
 const CAN_BE_UNDONE: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
   'open_account',
   'start_crossing',
@@ -85,12 +85,12 @@ export class LedgerState {
   private readonly catalogRules: CatalogRules;
   private readonly webhookRules: WebhookRules;
   private readonly positionRules: PositionRules;
-  /** These are made when they are first needed: a node may have a thousand partitions of streams, which have no money. */
+  /** These are created lazily, because a node may host a thousand stream partitions, which never need them. */
   private money: MoneyRules | undefined;
   private namedIds: NamedIds | undefined;
   private hasher: StateHasher | undefined;
   private slices: StateSlices | undefined;
-  /** Whether the archived rows that the next batch needs have been handed to `recall`. */
+  /** Whether the archived rows that the next batch needs have been passed to `preload`. */
   private hasRecalled = false;
 
   constructor(private readonly tables: Tables = new Tables(0)) {
@@ -117,7 +117,7 @@ export class LedgerState {
     return this.tables.nextOffset;
   }
 
-  /** Remembered transfers, in memory or in the archive. */
+  /** The stored transfers, in memory or in the archive. */
   get transfers(): TransferTable {
     return this.tables.transfers;
   }
@@ -151,18 +151,21 @@ export class LedgerState {
   }
 
   /**
-   * Finds out what `apply` would answer to these records at `time`, or right after the last batch if that is later.
-   * While `look` runs, the reader shows the state as if the records had been applied; when it returns, everything is
-   * undone.
+   * Computes the outcomes that `apply` would return for these records at `time`, or right after the last batch if that
+   * is later. While `inspect` runs, the reader shows the state as if the records had been applied. All changes are
+   * undone when it returns.
    *
-   * Takes only transfers and commands that open accounts, and no packed rows: `PackedRules` leaves nothing to undo by.
-   * Ids that are not in memory are read from the archive.
+   * Supports only transfers and commands that open accounts. Packed rows are not supported, because `PackedRules` does
+   * not write undo information. Ids that are not in memory are read from the archive.
    */
   dryRun<T>(time: number, payload: Buffer, look: (outcomes: Buffer) => T): T {
     return this.tryOut(time, (apply) => look(apply(payload)));
   }
 
-  /** As `dryRun`, for records that depend on what the earlier ones have done elsewhere. `apply` returns their outcomes. */
+  /**
+   * Like `dryRun`, but `work` can apply several payloads, each of which may depend on earlier outcomes in other
+   * partitions. `apply` returns the outcomes of a payload.
+   */
   tryOut<T>(time: number, work: (apply: (payload: Buffer) => Buffer) => T): T {
     const { tables } = this;
     const at = Math.max(time, tables.lastTime + 1);
@@ -170,7 +173,7 @@ export class LedgerState {
     const apply = (payload: Buffer): Buffer => {
       const chunks = this.chunksOf(payload);
       const canBeUndone = chunks.every(({ type, width }) => type === RecordType.Ledger && width === 0);
-      invariant(canBeUndone, 'A dry run takes only records of the ledger that are not packed.');
+      invariant(canBeUndone, 'A dry run supports only ledger records that are not packed.');
       const rows = this.applyChunks({ time: at, baseOffset, kind: 'records' }, chunks);
       baseOffset += rows.length / OUTCOME_ROW_BYTES;
       return rows;
@@ -179,14 +182,14 @@ export class LedgerState {
   }
 
   /**
-   * The ids that a batch names, four words each, in one array. The archived rows with these ids must be passed to
-   * `recall` before the batch is applied.
+   * Returns the ids that a batch uses or refers to, as four words each in one array. The archived rows with these ids
+   * must be passed to `preload` before the batch is applied.
    */
   idsIn(payload: Buffer): Uint32Array {
     return (this.namedIds ??= new NamedIds()).collect(this.chunksOf(payload));
   }
 
-  /** Takes the archived rows that the next batch needs, because `apply` cannot wait for the disk. */
+  /** Preloads the archived rows that the next batch needs, because `apply` must not wait for the disk. */
   recall(rows: Iterable<ArchivedRow>): void {
     const { transfers } = this.tables;
     transfers.recalled.clear();
@@ -194,17 +197,20 @@ export class LedgerState {
     this.hasRecalled = true;
   }
 
-  /** SHA-256 of the whole state, in hexadecimal. Reads all accounts, and what was added since the last call. */
+  /**
+   * Returns the SHA-256 hash of the whole state in hexadecimal. Reads all accounts and all data added since the last
+   * call.
+   */
   hash(): string {
     return (this.hasher ??= new StateHasher(this.tables)).hash();
   }
 
-  /** SHA-256 of one part of the state; successive numbers cover all of it. See StateSlices. */
+  /** Returns the SHA-256 hash of one slice of the state. Successive numbers cover all slices; see StateSlices. */
   sliceHash(number: number): Buffer {
     return (this.slices ??= new StateSlices(this.tables, SLICE_BYTES)).digest(number);
   }
 
-  /** Checks the whole state and throws InvariantViolation if something is wrong. Reads every remembered transfer. */
+  /** Checks the whole state and throws InvariantViolation if something is wrong. Reads every stored transfer. */
   assertInvariants(): void {
     assertInvariants(this.tables);
   }
@@ -226,11 +232,14 @@ export class LedgerState {
     transfers.isApplying = true;
   }
 
-  /** The chunks of a payload, or none if it is malformed, because then there is no telling where a record begins. */
+  /**
+   * Returns the chunks of a payload. Returns none if the payload is malformed, because record boundaries are then
+   * unknown.
+   */
   private chunksOf(payload: Buffer): readonly Chunk[] {
     try {
       const chunks = iterateChunks(payload);
-      // Older rules know no subjects, so to them such a payload is malformed.
+      // Older rules versions do not support subjects, so they treat a payload with subjects as malformed.
       const isKnown = this.tables.rulesVersion >= KEEPS_ACCESS || chunks.every(({ subject }) => subject === '');
       return isKnown ? chunks : [];
     } catch (error) {
@@ -247,7 +256,7 @@ export class LedgerState {
     const records = takesOffsets ? (batch.count ?? held) : held;
     context.begin(batch.time, batch.baseOffset, takesOffsets, records);
     for (const chunk of chunks) this.applyChunk(chunk);
-    // The header promised more records than the payload holds.
+    // The header declares more records than the payload contains.
     while (context.recordsLeft > 0) this.refuseMalformed();
     return Buffer.from(context.rows.buffer);
   }
@@ -265,7 +274,7 @@ export class LedgerState {
     else for (let i = 0; i < count; i++) this.refuseMalformed();
   }
 
-  /** Remembers whose records these are. Their rows stay zero. */
+  /** Records the producer sequences and idempotency keys of these records. Their outcome rows stay zero. */
   private applyProduced(chunk: Chunk, count: number): void {
     const { context, tables } = this;
     const { offset, time } = context;
@@ -283,7 +292,7 @@ export class LedgerState {
     this.rules.packed.apply(words, count, this.context);
   }
 
-  /** Decodes the records in place: a Buffer for each of them would be an allocation per record. */
+  /** Decodes the records in place, to avoid allocating a Buffer for each record. */
   private applyValues(body: Buffer, count: number): void {
     let at = 0;
     for (let i = 0; i < count;) {
@@ -294,8 +303,9 @@ export class LedgerState {
   }
 
   /**
-   * Applies the record whose length is at `at`. If it begins a linked group, the whole group is applied.
-   * @param left number of records in the chunk, counted from this one
+   * Applies the record whose length prefix is at `at`. If the record begins a transaction, applies the whole
+   * transaction.
+   * @param remaining number of records left in the chunk, including this one
    * @returns how many records were applied
    */
   private applyCommand(bytes: Buffer, at: number, left: number): number {
@@ -312,7 +322,10 @@ export class LedgerState {
     return 1;
   }
 
-  /** If the records don't form a valid group, only the first is refused here; the caller goes on with the next one. */
+  /**
+   * If the records do not form a valid transaction, only the first is refused here, and the caller continues with the
+   * next.
+   */
   private applyGroup(bytes: Buffer, at: number, left: number): number {
     const applied = this.rules.groups.apply(bytes, at, left, this.context);
     if (applied > 0) return applied;
@@ -324,7 +337,7 @@ export class LedgerState {
     const { range, context } = this;
     const command = range.field === 0 ? undefined : decodeOther(range.field, bytes, range.start, range.end);
     const canBeUndone = command === undefined || CAN_BE_UNDONE.has(command.kind);
-    invariant(canBeUndone || !this.tables.isDryRun, 'A dry run takes no commands but transfers and new accounts.');
+    invariant(canBeUndone || !this.tables.isDryRun, 'A dry run supports only transfers and commands that open accounts.');
     if (command === undefined) return this.refuseMalformed();
     switch (command.kind) {
       case 'open_account':
@@ -340,7 +353,7 @@ export class LedgerState {
         this.rules.crossings.expired(this.rules.transfers.holds.expire(context), context);
         break;
       case 'set_dedup_age':
-        // Only the system sets it, and system records take no offset.
+        // Only a system record, which has no offset, may set this.
         if (context.offset >= 0) return this.refuseMalformed();
         // Once there is a ledger, ids may have been used, and how long they are remembered must not change any more.
         if (this.tables.ledgers.count === 0) this.tables.dedupAge = command.ageMs * MICROS_PER_MILLI;
@@ -349,7 +362,7 @@ export class LedgerState {
       case 'create_access_key':
       case 'revoke_access_key':
       case 'set_access_policy':
-        // Only system records: who may enter is nobody's business who reads the log.
+        // These must be system records, so that log consumers cannot see access keys or the policy.
         if (this.tables.rulesVersion < KEEPS_ACCESS || context.offset >= 0) return this.refuseMalformed();
         this.applyAccess(command);
         break;
@@ -375,7 +388,8 @@ export class LedgerState {
         this.webhookRules.apply(command, context);
         break;
       default:
-        // `start_crossing` is known by its offset, and consumers of the log need the others to add up balances.
+        // These must be regular records: `start_crossing` is identified by its offset, and log consumers need the other
+        // steps to compute balances.
         if (this.tables.rulesVersion < CROSSES_PARTITIONS || context.offset < 0) return this.refuseMalformed();
         if (!this.rules.crossings.apply(command, context)) return this.refuseMalformed();
     }

@@ -1,4 +1,4 @@
-/** The messages of proto/cluster/v1/cluster.proto as the loader delivers them; see log-v1.ts for 64-bit integers. */
+/** The messages of proto/cluster/v1/cluster.proto as proto-loader decodes them. See log-v1.ts for 64-bit integers. */
 import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
 import { type Int64 } from './log-v1';
 
@@ -6,7 +6,7 @@ export interface StatusRequest {
   state_hash: boolean;
 }
 
-/** `N` is how a 64-bit integer is written: `string` where it is received, `Int64` where it is sent. */
+/** `N` is the type of 64-bit integers: `string` in received messages, and `Int64` in messages to send. */
 export interface GroupStatus<N = string> {
   group: number;
   role: string;
@@ -50,7 +50,7 @@ export interface MembersResponse {
   members: Member[];
 }
 
-/** What TransferLeadership, AddMember and RemoveMember take. */
+/** The request of TransferLeadership, AddMember and RemoveMember. */
 export interface NodeNameRequest {
   node_name: string;
 }
@@ -104,7 +104,7 @@ export interface PolicyMessage {
   policy: string;
 }
 
-/** As a client sees it: what it sends, what it receives. */
+/** The service from the client's point of view, with the request and response type of each method. */
 export interface ClusterDefinition extends ServiceDefinition {
   Status: MethodDefinition<Partial<StatusRequest>, StatusResponse>;
   Members: MethodDefinition<object, MembersResponse>;

@@ -1,21 +1,30 @@
-/** The sizes that fields of requests may have. A field that is not named here gets the default, so a new one is limited too. */
+/**
+ * Size limits for request fields. A field that is not listed here gets the default limit, so new fields are limited
+ * too.
+ */
 
-/** Bytes of a text, unless its field has a limit of its own. It is above every valid name, id, token and URL. */
+/** Default size limit of a string or bytes field. It is larger than any valid name, id, token or URL. */
 export const MAX_TEXT_BYTES = 4096;
 
-/** Items of any list: as many as a batch has. Calls that take fewer check that themselves. */
+/**
+ * Maximum number of items in any list, equal to the maximum batch size. Calls with a lower limit check it themselves.
+ */
 export const MAX_LIST_ITEMS = 8190;
 
-/** Fields on the wire in one request, known or not. A full batch with every field set has a third as many. */
+/**
+ * Maximum number of known and unknown fields in one encoded request. A full batch with every field set has a third as
+ * many.
+ */
 export const MAX_WIRE_FIELDS = 500_000;
 
 /**
- * Items of batches. An invalid field refuses only its own item, so the item's validator checks the size, before anything else.
+ * Messages that are items of a batch. An invalid field must refuse only its own item, so their sizes are not limited
+ * here. The item's validator checks the sizes first.
  */
 const BATCH_ITEMS = new Set(['Transfer', 'AccountSpec', 'AccountUpdate', 'LedgerSpec']);
 
 const LARGER: Readonly<Record<string, number>> = {
-  // The handlers of these three compare their length with a limit of their own first.
+  // The handlers check these three fields against their own limits before using them.
   'Record.value': Infinity,
   'Record.key': Infinity,
   'SubmitBatchRequest.rows': Infinity,

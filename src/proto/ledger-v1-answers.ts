@@ -1,4 +1,4 @@
-/** What the answers of ledger.v1 have in common; see ledger-v1.ts. */
+/** Messages that several ledger.v1 calls have in common; see ledger-v1.ts. */
 
 export const ConsistencyLevel = { LINEARIZABLE: 0, AT_LEAST: 1, STALE: 2 } as const;
 

@@ -1,4 +1,4 @@
-/** The messages of ledger.v1 about the past; see ledger-v1.ts. */
+/** The ledger.v1 messages for history queries; see ledger-v1.ts. */
 import { type Balance, type Consistency, type ReadPosition } from './ledger-v1-answers';
 import { type TransferView } from './ledger-v1-transfers';
 

@@ -1,4 +1,4 @@
-/** Messages of proofs in proto/ledger/v1/ledger.proto; see ledger-v1.ts. */
+/** The ledger.v1 messages for proofs; see ledger-v1.ts. */
 import { type Consistency } from './ledger-v1-answers';
 
 export interface GetProofRequest {
@@ -27,7 +27,7 @@ export interface SignedHead<N = string> {
   signature: Buffer;
 }
 
-/** Also that of GetCheckpoint. */
+/** Also used as the request of GetCheckpoint. */
 export interface GetHeadRequest {
   partition: number;
 }

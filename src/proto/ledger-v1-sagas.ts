@@ -1,4 +1,4 @@
-/** Messages of transfers between partitions in proto/ledger/v1/ledger.proto; see ledger-v1.ts. */
+/** The ledger.v1 messages for cross-partition transfers; see ledger-v1.ts. */
 import { type Consistency, type ReadPosition } from './ledger-v1-answers';
 
 export interface ListSagasRequest {

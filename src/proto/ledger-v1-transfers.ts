@@ -105,13 +105,13 @@ export interface SubmitBatchRequest {
 
 export interface RowResult<N = string> {
   row: number;
-  /** Number of the result, see ResultCode in record.proto. */
+  /** The result code; see ResultCode in record.proto. */
   result: number;
   replayed: boolean;
   offset: N;
 }
 
-/** What a balancing row moved or holds: minor units, 16 bytes, little-endian. */
+/** The amount that a balancing row moved or put on hold, in minor units, as a 16-byte little-endian integer. */
 export interface RowAmount {
   row: number;
   amount: Buffer;

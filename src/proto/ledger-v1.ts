@@ -1,7 +1,7 @@
 /**
- * The messages of proto/ledger/v1/ledger.proto as the loader delivers them. In the generic ones `N` is how a 64-bit
- * integer is written: `string` where it is received, `Int64` where it is sent. An `optional` field that is absent is
- * undefined, an absent message is null.
+ * The messages of proto/ledger/v1/ledger.proto as proto-loader decodes them. In generic messages, `N` is the type of
+ * 64-bit integers: `string` in received messages, and `Int64` in messages to send. An absent `optional` field is
+ * undefined, and an absent message is null.
  */
 import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
 import { type Balance, type Consistency, type ItemResult, type ReadPosition } from './ledger-v1-answers';
@@ -201,7 +201,7 @@ export interface DryRunRequestOut {
   consistency?: ConsistencyOut;
 }
 
-/** As a client sees it: what it sends, what it receives. */
+/** The service from the client's point of view, with the request and response type of each method. */
 export interface LedgerDefinition extends ServiceDefinition {
   CreateLedgers: MethodDefinition<{ ledgers: Partial<LedgerSpec>[] }, CreateLedgersResponse>;
   OpenAccounts: MethodDefinition<{ accounts: AccountSpecOut[] }, OpenAccountsResponse>;

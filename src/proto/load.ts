@@ -1,6 +1,6 @@
 /**
- * Loads the published .proto files and makes gRPC service definitions of them. The same folder serves the sources
- * (src/proto), the build (dist/proto) and a packed install: it lies two levels above this file in all three.
+ * Loads the published .proto files and builds gRPC service definitions from them. The proto folder is two levels above
+ * this file in the sources (src/proto), in the build (dist/proto) and in an installed package.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ interface Definitions {
 
 export type ServiceName = keyof Definitions;
 
-/** The folder that holds log/v1, ledger/v1 and cluster/v1. Throws where it is missing. */
+/** Returns the folder that contains log/v1, ledger/v1 and cluster/v1. Throws if the folder is missing. */
 export function protoFolder(): string {
   const folder = join(__dirname, '..', '..', 'proto');
   if (!existsSync(join(folder, FILES[0]!))) {
@@ -35,8 +35,8 @@ export function protoFolder(): string {
 let loaded: PackageDefinition | undefined;
 
 /**
- * Everything in the published files, as reflection wants it. 64-bit integers are decimal strings (no precision is
- * lost), enums are numbers, field names are those of the files.
+ * Returns all definitions in the published files, in the form that server reflection needs. 64-bit integers are decimal
+ * strings, so no precision is lost. Enums are numbers, and field names are spelled as in the files.
  */
 export function publishedPackage(): PackageDefinition {
   loaded ??= loadSync(FILES, { includeDirs: [protoFolder()], keepCase: true, longs: String, defaults: true });
@@ -49,8 +49,9 @@ export function clientDefinition<N extends ServiceName>(name: N): Definitions[N]
 }
 
 /**
- * A server's definition of one service. A request that does not decode comes out as a `Malformed` value instead of an
- * exception: grpc-js would answer INTERNAL to that, and the fault is the caller's. Decoding is strict, see wire-check.ts.
+ * Returns the server's definition of one service. A request that cannot be decoded yields a `Malformed` value instead
+ * of an exception, because grpc-js would report an exception as INTERNAL although the caller is responsible. Decoding
+ * is strict; see wire-check.ts.
  */
 export function serverDefinition(name: ServiceName): ServiceDefinition {
   const definitions = publishedPackage();

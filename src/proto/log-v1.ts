@@ -1,10 +1,11 @@
 /**
- * The messages of proto/log/v1/log.proto as the loader delivers them. 64-bit integers arrive as decimal strings; a
- * sender may give a safe integer too. `In` is what a receiver sees, `Out` what a sender gives.
+ * The messages of proto/log/v1/log.proto as proto-loader decodes them. 64-bit integers are received as decimal strings,
+ * and may also be sent as safe integers. Types with the suffix `Out` describe messages to send, and the others describe
+ * received messages.
  */
 import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
 
-/** A 64-bit integer as a sender may write it. */
+/** A 64-bit integer in a message to send. */
 export type Int64 = string | number;
 
 export interface Record {
@@ -14,7 +15,7 @@ export interface Record {
   type: number;
   timestamp: string;
   subject: string;
-  /** Empty for none. */
+  /** Empty if the record has no key. */
   key: Buffer;
 }
 
@@ -113,7 +114,7 @@ export interface Stream<N = string> {
 
 export interface CreateStreamRequest {
   name: string;
-  /** 0 stands for 1. */
+  /** Number of partitions, where 0 means 1. */
   partitions: number;
 }
 
@@ -238,7 +239,7 @@ export interface RotateWebhookSecretRequest<N = string> {
   overlap_ms?: N;
 }
 
-/** As a client sees it: what it sends, what it receives. */
+/** The service from the client's point of view, with the request and response type of each method. */
 export interface LogDefinition extends ServiceDefinition {
   Produce: MethodDefinition<ProduceRequestOut, ProduceResponse>;
   Consume: MethodDefinition<ConsumeRequestOut, ConsumeResponse>;

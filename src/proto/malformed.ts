@@ -1,7 +1,7 @@
-/** What a request comes out as that is not a valid encoding of its message. */
+/** The result of decoding a request that is not a valid encoding of its message type. */
 export class Malformed {
   constructor(
-    /** One clause: what is wrong, and where. */
+    /** A clause that says what is wrong and in which field. */
     readonly why: string,
   ) {}
 }

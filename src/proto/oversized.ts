@@ -3,11 +3,14 @@ import { type Excess } from './wire-check';
 
 /** A request that was not decoded because one of its fields is too large. */
 export class Oversized extends Malformed {
-  /** @param rest decodes the request without its lists and without that field; undefined if that fails too */
+  /**
+   * @param decodeRest decodes the request without its lists and without the oversized field, or returns undefined if
+   * that fails too
+   */
   constructor(
     readonly excess: Excess,
     readonly rest: () => object | undefined,
   ) {
-    super(`${excess.field} has ${excess.size ?? 'too many'} ${excess.unit}; at most ${excess.limit} are taken`);
+    super(`${excess.field} has ${excess.size ?? 'too many'} ${excess.unit}; at most ${excess.limit} are allowed`);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * google.rpc.Status with the details this product sends, for the `grpc-status-details-bin` trailer. Written by hand: four
- * small messages of fixed shape, no generated code.
+ * Encodes and decodes google.rpc.Status, with the detail types that the server sends, for the `grpc-status-details-bin`
+ * trailer. The four messages are small and fixed, so the codec does not use generated code.
  *
  * Source: googleapis, google/rpc/status.proto and google/rpc/error_details.proto (field numbers and type names).
  */
@@ -57,7 +57,7 @@ function encodeViolation(violation: FieldViolation): Buffer {
   return bytesField(1, Buffer.concat([textField(1, violation.field), textField(2, violation.description)]));
 }
 
-/** google.protobuf.Duration: seconds and nanoseconds. */
+/** Encodes the delay as a google.protobuf.Duration, which has seconds and nanoseconds. */
 function encodeRetryInfo(ms: number): Buffer {
   const whole = Math.floor(ms / 1000);
   return bytesField(1, Buffer.concat([numberField(1, whole), numberField(2, Math.round((ms - whole * 1000) * 1e6))]));
@@ -90,13 +90,13 @@ function varint(value: number): Buffer {
   return Buffer.from(bytes);
 }
 
-/** The status in a failed call's trailers; undefined where the server sent none, or one that does not decode. */
+/** Returns the status in a failed call's trailers, or undefined if the server sent none or it cannot be decoded. */
 export function statusOf(error: Pick<ServiceError, 'metadata'>): RpcStatus | undefined {
   const [value] = error.metadata.get(STATUS_DETAILS_KEY);
   return Buffer.isBuffer(value) ? decodeRpcStatus(value) : undefined;
 }
 
-/** Undefined where the bytes are no google.rpc.Status. Details of other types are passed over. */
+/** Returns undefined if the bytes are not a google.rpc.Status. Details of unknown types are ignored. */
 export function decodeRpcStatus(bytes: Buffer): RpcStatus | undefined {
   const fields = readFields(bytes);
   if (fields === undefined) return undefined;
@@ -141,7 +141,9 @@ interface Field {
   readonly value: number | Buffer;
 }
 
-/** The fields of one message in order; undefined where the bytes are cut off or hold a wire type not in use here. */
+/**
+ * Returns the fields of one message in order, or undefined if the bytes are truncated or use an unsupported wire type.
+ */
 function readFields(bytes: Buffer): Field[] | undefined {
   const fields: Field[] = [];
   let at = 0;

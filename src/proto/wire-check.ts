@@ -1,15 +1,18 @@
 /**
- * A strict look at the bytes of a request, before it is decoded. The decoder in use forgives what proto3 does not
- * (text that is not UTF-8 becomes U+FFFD, a field of the wrong wire type is read as if it were right), and two different
- * requests must never come out as the same one: an id or a name is compared byte for byte later.
- * It also counts items and measures texts, since two bytes on the wire can decode into an object of hundreds.
+ * Strictly validates the bytes of a request before it is decoded. The protobuf decoder accepts input that proto3
+ * forbids: invalid UTF-8 becomes U+FFFD, and a field with the wrong wire type is read anyway. Two different requests
+ * must never decode to the same value, because ids and names are later compared byte for byte.
  *
- * Source: protocol buffers' encoding guide (wire types, field numbers) and the proto3 language guide (UTF-8 in strings).
+ * The check also limits list lengths and string sizes, because two bytes on the wire can decode into an object of
+ * hundreds of bytes.
+ *
+ * Source: protocol buffers' encoding guide (wire types, field numbers) and the proto3 language guide (UTF-8 in
+ * strings).
  */
 import { isUtf8 } from 'node:buffer';
 import { MAX_LIST_ITEMS, MAX_WIRE_FIELDS, maxBytesOf } from './field-limits';
 
-/** The parts of google.protobuf.DescriptorProto that are looked at. */
+/** The parts of google.protobuf.DescriptorProto that this module uses. */
 export interface MessageType {
   readonly name: string;
   readonly field: readonly {
@@ -26,24 +29,24 @@ const FIXED64 = 1;
 const LENGTH_DELIMITED = 2;
 const FIXED32 = 5;
 
-/** No published message is nested deeper; what nests in itself cannot run away with the stack. */
+/** No published message is nested deeper. The limit keeps a recursive message type from overflowing the stack. */
 const MAX_DEPTH = 16;
 
-/** Up to so many bytes, a loop checks text faster than the calls into C++ do. */
+/** Up to this length in bytes, a JavaScript loop checks text faster than a call into C++. */
 const SHORT_TEXT = 128;
 
 interface FieldShape {
-  /** With the names of the fields that contain it, as in `transfers.id`. */
+  /** Full path of the field, such as `transfers.id`. */
   readonly name: string;
-  /** How the names of its own fields begin. */
+  /** Prefix for the names of nested fields, such as `transfers.`. */
   readonly path: string;
   readonly wire: number;
   readonly text: boolean;
-  /** A list of numbers, which may come one by one or packed into one run of bytes. */
+  /** True for a repeated numeric field, whose values may be encoded individually or packed. */
   readonly packable: boolean;
   readonly message: WireShape | undefined;
   readonly repeated: boolean;
-  /** Of a field of type string or bytes. */
+  /** Size limit for a field of type string or bytes. */
   readonly maxBytes: number;
 }
 
@@ -90,9 +93,9 @@ export function compileShape(
   return fields;
 }
 
-/** A field that is too large. */
+/** Describes a field that exceeds its size limit. */
 export interface Excess {
-  /** Its path, such as `filter.accounts`. */
+  /** Path of the field, such as `filter.accounts`. */
   readonly field: string;
   readonly unit: 'items' | 'bytes';
   readonly limit: number;
@@ -101,7 +104,9 @@ export interface Excess {
   readonly holdsMessages: boolean;
 }
 
-/** Says what is wrong with `bytes` as a message of this shape; undefined where nothing is. */
+/**
+ * Validates `bytes` against a message shape. Returns the error message or the exceeded limit, or undefined if valid.
+ */
 export function checkWire(bytes: Buffer, shape: WireShape): string | Excess | undefined {
   try {
     new Walker(bytes).message(shape, bytes.length, '');
@@ -123,7 +128,10 @@ export function checkWire(bytes: Buffer, shape: WireShape): string | Excess | un
   }
 }
 
-/** The message without its lists and without the field that `path` begins with; undefined if it is malformed. */
+/**
+ * Returns the message without its repeated fields and without the top-level field that contains `path`, or undefined if
+ * the message is malformed.
+ */
 export function withoutLists(bytes: Buffer, shape: WireShape, path: string): Buffer | undefined {
   const kept = new Map<FieldShape, [number, number]>();
   const isWhole = new Walker(bytes).outline(shape, (field, start, end) => {
@@ -132,7 +140,7 @@ export function withoutLists(bytes: Buffer, shape: WireShape, path: string): Buf
   return isWhole ? Buffer.concat([...kept.values()].map(([start, end]) => bytes.subarray(start, end))) : undefined;
 }
 
-/** The items of a list at the top of the message. Others are not worth counting for an error message. */
+/** Counts the items of a top-level list for an error message. Returns undefined for nested or packable lists. */
 function countOf(bytes: Buffer, shape: WireShape, list: FieldShape): number | undefined {
   let count = 0;
   const isWhole = new Walker(bytes).outline(shape, (field) => {
@@ -156,14 +164,17 @@ class TooLarge extends Error {
 class Walker {
   private at = 0;
   private fields = 0;
-  /** How often each list or message occurred. One field is counted apart, so that a plain batch needs no map. */
+  /**
+   * Occurrence counts of list and message fields. The first field is counted separately, so that a plain batch needs no
+   * map.
+   */
   private counted: FieldShape | undefined;
   private count = 0;
   private otherCounts: Map<FieldShape, number> | undefined;
 
   constructor(private readonly bytes: Buffer) {}
 
-  /** Visits the known fields at the top of the message without looking into them. @returns false if it is malformed */
+  /** Visits the known top-level fields without descending into them. Returns false if the message is malformed. */
   outline(shape: WireShape, visit: (field: FieldShape, start: number, end: number) => void): boolean {
     const end = this.bytes.length;
     try {
@@ -253,7 +264,10 @@ class Walker {
     this.at += length;
   }
 
-  /** At most ten bytes. Exact up to 2^53, which every tag and length is far below; beyond, only the size matters. */
+  /**
+   * Reads a varint of at most ten bytes. It is exact up to 2^53, far above any valid tag or length. For larger values,
+   * only the magnitude matters.
+   */
   private varint(end: number, name: string): number {
     let value = 0;
     let scale = 1;

@@ -16,7 +16,7 @@ const create = (name: string, n = 1): Command => ({
 const revoke = (name: string): Command => ({ kind: 'revoke_access_key', name });
 const policy = (text: string): Command => ({ kind: 'set_access_policy', policy: text });
 
-/** As one batch of the system. */
+/** Applies the commands as one system batch and returns the result names. */
 function results(ledger: LedgerUnderTest, ...commands: Command[]): string[] {
   const rows = ledger.apply(encodeValues(1, commands.map(encodeCommand)), 'system');
   return rows.map(({ result }) => resultName(result));

@@ -118,7 +118,7 @@ describe('a bound on how long ids are remembered', () => {
   const HOUR = 3600 * 1000;
   const NOW = 1_700_000_000_000;
 
-  /** A UUIDv7 of a moment, in milliseconds. */
+  /** Returns a UUIDv7 with the given time in milliseconds. */
   function uuid7(millis: number): string {
     const time = millis.toString(16).padStart(12, '0');
     return `${time.slice(0, 8)}-${time.slice(8)}-7000-8000-00000000000${1}`;
@@ -158,7 +158,7 @@ describe('a bound on how long ids are remembered', () => {
       }
       return `${text}0123456789abcdef`.replace(/[ilo]/g, '0');
     };
-    // 0ujtsYcgvSTl8PAuAdqWYSMnLOv is of the KSUID project's own documentation: 1507608047 s.
+    // This KSUID comes from the KSUID project's documentation. Its Unix time is 1507608047 seconds.
     const ksuid = '0ujtsYcgvSTl8PAuAdqWYSMnLOv';
     expect(results(ledger, uuid(1), 'order-1', uuid7(NOW + HOUR + 10), ulid(NOW), ulid(NOW - 2 * HOUR), ksuid)).toEqual(
       ['id_must_carry_time', 'id_must_carry_time', 'id_must_carry_time', 'ok', 'id_expired', 'id_expired'],

@@ -127,7 +127,7 @@ describe('exact to 38 digits', () => {
 
 function kernelReads(text: string, scale: number, halfUp: boolean): bigint | string {
   const decimal = new DecimalBytes();
-  // In the middle of other bytes, as in a record.
+  // Surround the amount with other bytes, as in a record.
   const bytes = Buffer.from(`99${text}.9`);
   if (!decimal.scan(bytes, 2, Buffer.byteLength(text))) return 'amount_invalid';
   const result = decimal.checkAtAnyScale();

@@ -12,7 +12,7 @@ const remove = (name: string): Command => ({ kind: 'delete_stream', name });
 const place = (group: number, ...members: string[]): Command => ({ kind: 'place_group', group, members });
 const FIRST = FIRST_STREAM_GROUP;
 
-/** As one batch of the system. */
+/** Applies the commands as one system batch and returns the result names. */
 function results(ledger: LedgerUnderTest, ...commands: Command[]): string[] {
   const rows = ledger.apply(encodeValues(1, commands.map(encodeCommand)), 'system');
   return rows.map(({ result }) => resultName(result));

@@ -23,7 +23,7 @@ import {
 const PAYERS = 0;
 const PAYEES = 3;
 
-/** The payer's and the payee's partition, and the steps between them. */
+/** A payer's and a payee's partition, with one method for each step of the protocol. */
 class TwoPartitions {
   readonly payers = LedgerUnderTest.withAccounts('alice', 'carol');
   readonly payees = LedgerUnderTest.withAccounts('bob', 'dora');
@@ -32,14 +32,14 @@ class TwoPartitions {
     this.payers.do(transfer({ id: 'fund', from: 'bank', to: 'alice', amount: '10' }));
   }
 
-  /** Begins a transfer of alice to bob. */
+  /** Starts a transfer from alice to bob. */
   start(options: Partial<TransferOptions> = {}): string {
     const command = asTransfer({ id: 'x', from: 'alice', to: 'bob', amount: '4', ...options });
     const [result] = this.payers.results({ kind: 'start_crossing', transfer: command, from: PAYERS, to: PAYEES });
     return result as string;
   }
 
-  /** Settles the payee's side at once, unless it has to wait for others. */
+  /** Reserves the amount in the payee's partition. If `settles` is true, also settles it immediately. */
   reserve(start = this.newest, settles = false): string {
     const { transfer: command, ledger, scale, amount } = this.payers.state.reader.crossing(start) ?? fail(start);
     const place = { from: PAYERS, start, oldest: this.payers.state.reader.oldestCrossing() ?? 0 };

@@ -20,7 +20,7 @@ import { encodePackedRows } from '../support/record-bytes';
 
 const encoded = (commands: readonly Command[]): Buffer => encodeValues(1, commands.map(encodeCommand));
 
-/** Everything that somebody can ask the state. */
+/** Collects everything that can be read from the state. */
 function facts(state: LedgerState): unknown {
   const { reader } = state;
   const counts = reader.counts();
@@ -28,7 +28,7 @@ function facts(state: LedgerState): unknown {
   return { hash: state.hash(), counts, balances, next: state.nextOffset, expiry: reader.nextExpiry() };
 }
 
-/** Says what would be, and then does it: both must answer the same bytes, and show the same balances. */
+/** Dry-runs the commands and then applies them. Both must produce identical outcome bytes and balances. */
 function dryRunAndDo(ledger: LedgerUnderTest, commands: readonly Command[]): void {
   const payload = encoded(commands);
   const { state } = ledger;
@@ -57,7 +57,7 @@ test('a random history of every kind: a dry run changes nothing and predicts wha
     untouched.do(...commands);
     if (i % 25 === 0) ledger.state.assertInvariants();
   }
-  // A ledger without dry runs answered the same all along, and is the same.
+  // A ledger that saw no dry runs produced the same outcomes and has the same state.
   expect(ledger.state.hash()).toBe(untouched.state.hash());
   ledger.batches.forEach(({ outcomes }, i) => expect(outcomes.equals(untouched.batches[i]!.outcomes)).toBe(true));
   ledger.state.assertInvariants();

@@ -1,4 +1,6 @@
-/** Amounts of up to 38 digits and scales of up to 18 against integers of any length, from the text to the balance and back. */
+/**
+ * Checks amounts of up to 38 digits and scales of up to 18 against bigint arithmetic, from text to balance and back.
+ */
 import fc from 'fast-check';
 import { minorOf } from '../../src/cli/ledger/import/packable-rows';
 import { formatMinor, MAX_MINOR, minorFromText } from '../../src/ledger/commands/amounts';
@@ -10,7 +12,7 @@ import { testSize } from '../support/test-size';
 const FILE = 'exactness';
 const scales = fc.integer({ min: 0, max: 18 });
 
-/** Where one representation of a number ends and the next one begins. */
+/** Boundaries at which the internal representation of a number changes. */
 const EDGES = [1n, 2n ** 32n, 2n ** 51n, 2n ** 52n, 2n ** 53n, 2n ** 63n, 2n ** 64n, 2n ** 96n, 10n ** 37n, 10n ** 38n];
 const nearEdges = fc
   .tuple(fc.constantFrom(...EDGES), fc.integer({ min: -3, max: 3 }))
@@ -18,10 +20,10 @@ const nearEdges = fc
   .filter((amount) => amount > 0n && amount <= MAX_MINOR);
 const amounts = fc.oneof(
   nearEdges,
-  // Small numbers whose sum after two or three of them is none any more.
+  // Small numbers, of which two or three add up to a number that is no longer small.
   fc.bigInt({ min: 2n ** 50n, max: 2n ** 52n - 1n }),
   fc.bigInt({ min: 1n, max: MAX_MINOR }),
-  // Of every length alike: most numbers below 10^38 have 38 digits.
+  // Choose the length uniformly, because most numbers below 10^38 have 38 digits.
   fc.integer({ min: 1, max: 38 }).chain((digits) => fc.bigInt({ min: 1n, max: 10n ** BigInt(digits) - 1n })),
 );
 
@@ -33,14 +35,16 @@ const digits = (most: number): fc.Arbitrary<string> =>
   );
 const decimals = fc.tuple(digits(40), digits(22)).map(([whole, fraction]) => ({ whole: whole || '0', fraction }));
 
-/** What a decimal comes to, by integers alone. A refusal is the name of one that it may have. */
+/**
+ * Converts a decimal to minor units using only bigints. For an invalid amount, returns a pattern of acceptable errors.
+ */
 function exactMinor(whole: string, fraction: string, scale: number, halfUp: boolean): bigint | RegExp {
   const significant = whole.replace(/^0+/, '');
   const behind = fraction.replace(/0+$/, '');
   const value = BigInt(whole + fraction);
   if (value === 0n) return /^amount_must_not_be_zero$/;
   if (significant.length > 38) return /^amount_too_large$/;
-  // More than 38 digits in all are no amount in any ledger, and no rounding makes one of them.
+  // An amount with more than 38 digits in total is invalid in every ledger, regardless of rounding.
   if (significant.length + behind.length > 38) return /^amount_(precision|too_large)$/;
   const unit = 10n ** BigInt(fraction.length);
   const scaled = value * 10n ** BigInt(scale);
@@ -69,7 +73,7 @@ test('text becomes minor units as integers of any length say, at the doors, in t
       expect(read).toEqual({ minor: expected });
       expect(result).toBe('ok');
       expect([ledger.posted('a'), ledger.posted('b')]).toEqual([-expected, expected]);
-      // An import packs only what needs no rounding; what it packs is the same number.
+      // An import packs only amounts that need no rounding, and packing must preserve the value.
       const packable = minorOf(text, scale);
       if (packable !== undefined) expect(packable).toBe(expected);
       const shown = formatMinor(expected, scale);
@@ -89,7 +93,7 @@ interface Move {
 }
 
 const NAMES = ['bank', 'other', 'small', 'large'] as const;
-/** Minimum and maximum: none, or in minor units. */
+/** Pairs of minimum and maximum in minor units, where undefined means no limit. */
 const LIMITS: readonly (readonly [bigint | undefined, bigint | undefined])[] = [
   [undefined, undefined],
   [-(2n ** 64n), undefined],
@@ -103,7 +107,7 @@ const moves = fc.array(
   { minLength: 1, maxLength: 40 },
 );
 
-/** The same rules with integers of any length, for four accounts. */
+/** A bigint reference implementation of the rules, for four accounts. */
 class Exact {
   readonly debits = NAMES.map(() => 0n);
   readonly credits = NAMES.map(() => 0n);
@@ -157,7 +161,7 @@ test('packed rows, messages in minor units and messages in decimals come to what
       });
       ledger.state.assertInvariants();
     }
-    // Not only the same sums: the same state, to the byte.
+    // The two states must be identical byte for byte, not just have the same sums.
     expect(slow.state.hash()).toBe(fast.state.hash());
     expect(text.state.hash()).toBe(fast.state.hash());
   });
@@ -175,7 +179,7 @@ test('each edge, from below, at it and from above, in both directions', () => {
         .map(({ result }) => resultName(result));
       expect(names).toEqual(['ok', 'ok']);
       if (rest > 0n) expect(resultName(ledger.rows([packed(3, 1, 4, rest)])[0]!.result)).toBe('ok');
-      // The totals of both are full: not one unit more, whatever the balances say.
+      // Both totals are at their maximum, so one more unit overflows regardless of the balances.
       expect(resultName(ledger.rows([packed(4, 1, 4, 1n)])[0]!.result)).toBe('overflow');
       expect(ledger.balance('large')).toMatchObject({ creditsPosted: MAX_MINOR, debitsPosted: amount, posted: rest });
       expect(ledger.replayed(7).hash()).toBe(ledger.state.hash());

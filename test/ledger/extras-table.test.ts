@@ -49,7 +49,7 @@ function expectSame(table: ExtrasTable, model: Model): void {
   expect(Buffer.concat(table.capture(model.first)).equals(all)).toBe(true);
   if (rows.length > 0) expect(Buffer.from(table.from(rows[0]!, all.length)).equals(all)).toBe(true);
   expect(table.bytes).toBeGreaterThanOrEqual(all.length);
-  // What is let go leaves by whole pages.
+  // Entries are dropped only in whole pages.
   expect(table.bytes).toBeLessThan(all.length + EXTRAS_PAGE_BYTES + 1);
 }
 

@@ -69,7 +69,7 @@ describe('a linked group', () => {
     expect(ledger.state.reader.nextExpiry()).toBeUndefined();
     ledger.state.assertInvariants();
     expect(LedgerState.restore(ledger.state.snapshot()).hash()).toBe(ledger.state.hash());
-    // Not a refusal that could change, so that nothing was burned: mended, the same group is done.
+    // This kind of refusal does not use up any id, so the corrected transaction succeeds under the same id.
     const mended = linked(uuid(1), ...group.slice(0, 6), pay('late', 'bob', 'carol', '0.01'));
     expect(new Set(ledger.results(...mended))).toEqual(new Set(['ok']));
     ledger.state.assertInvariants();
@@ -91,7 +91,7 @@ describe('a linked group', () => {
     expect(ledger.do(...group)).toEqual(rows.map((row) => ({ ...row, replayed: true, refusedBefore: true })));
     expect(ledger.results(pay('b', 'carol', 'bob', '5'))).toEqual(['insufficient_funds']);
     expect(ledger.results(pay('a', 'alice', 'bob', '1'), pay('c', 'alice', 'bob', '1'))).toEqual(['ok', 'ok']);
-    // Another group with the burned id gets its refusal, and is not remembered for it.
+    // Another transaction that contains the used-up id gets the same refusal, but that transaction is not stored.
     const other = linked('g2', pay('d', 'alice', 'bob', '1'), pay('b', 'carol', 'bob', '5'));
     expect(ledger.results(...other)).toEqual(['linked_transfer_failed', 'insufficient_funds']);
     expect(ledger.results(...linked('g2', pay('d', 'alice', 'bob', '1')))).toEqual(['ok']);
@@ -148,7 +148,7 @@ describe('a linked group', () => {
       different,
     );
     expect(ledger.results(...linked('g', members[0] as (typeof members)[0]))).toEqual(different.slice(1));
-    // A member asked for on its own is the transfer that was done.
+    // Resending one transfer of a transaction returns its original result.
     expect(ledger.do(members[0] as (typeof members)[0])).toMatchObject([{ result: 0, replayed: true }]);
     ledger.state.assertInvariants();
   });

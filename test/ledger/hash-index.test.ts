@@ -1,6 +1,6 @@
 import { HashIndex, hashBytes, hashWords } from '../../src/ledger/tables/hash-index';
 
-/** All numbers that stand under a hash, walked as the tables walk them. */
+/** Returns all numbers stored under a hash, probing the slots in the same way as the tables do. */
 function under(index: HashIndex, hash: number): number[] {
   const slots = index.slotsOf(hash);
   const mask = slots.length / 2 - 1;
@@ -33,7 +33,7 @@ describe('the hash index', () => {
   test.each([10, 20_000, 300_000])('finds everything again where room was made for %i', (count) => {
     const index = new HashIndex();
     index.reserve(count);
-    // More than was reserved for: what is full is split as always.
+    // Insert more than was reserved, so that full segments are split as usual.
     for (let n = 1; n <= count * 2; n++) index.insert(hashWords(n, n >>> 3, 7, 0, 42), n);
     let wrong = 0;
     for (let n = 1; n <= count * 2; n++) if (!under(index, hashWords(n, n >>> 3, 7, 0, 42)).includes(n)) wrong++;
@@ -123,7 +123,7 @@ test('the hashes depend on every part of the key and on the seed', () => {
 
 test('what is taken out is gone, and everything else is still found, however the slots were shared', () => {
   const index = new HashIndex();
-  // Few hashes and many that lie next to each other, around the end of a segment too, so that walks run into one another.
+  // Use few, adjacent hashes that also wrap around the end of a segment, so that probe sequences overlap.
   const hashOf = (number: number): number => ((number % 37) << 27) | (1024 - 20 + (number % 40));
   const numbers = Array.from({ length: 600 }, (_, i) => i + 1);
   for (const number of numbers) index.insert(hashOf(number), number);

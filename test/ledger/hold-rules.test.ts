@@ -179,7 +179,7 @@ describe('a timeout', () => {
     const expiresAt = ledger.time + 1000;
     expect(ledger.state.reader.nextExpiry()).toBe(expiresAt);
     expect([expiresAt - 1, expiresAt].map((time) => ledger.state.reader.holdsDue(time, 9))).toEqual([0, 1]);
-    // The next batch is exactly then.
+    // The next batch has exactly the expiry time.
     expect(ledger.results(post({ id: 'p', to: 'hold' }), voids({ id: 'v', to: 'hold' }))).toEqual([
       'pending_transfer_expired',
       'pending_transfer_expired',

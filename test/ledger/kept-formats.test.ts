@@ -6,9 +6,11 @@ import { recordDigest } from '../../src/ledger/tables/key-memory';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeProducedRecord, NO_KEY } from '../../src/log/produced-record';
 
-/** Bytes that were written once. They are never made anew: every later version has to read them. */
+/**
+ * A fixture written by an earlier version. Fixtures are never regenerated, because every later version must read them.
+ */
 interface Kept {
-  /** The version of the rules that they were written under; 3 if it is absent. */
+  /** The rules version under which the fixture was written. Defaults to 3. */
   readonly rules?: number;
   readonly batches: readonly {
     readonly time: number;
@@ -25,7 +27,7 @@ const bytes = (base64: string): Buffer => Buffer.from(base64, 'base64');
 
 const SUBJECTS = { text: 'zoë ☃', hold: 'zoë ☃', nobody: '' };
 
-/** What the state of each file has to be. */
+/** Assertions on the expected state of each fixture file. */
 const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
   'rules-3': ({ reader }) => {
     expect(reader.accessKeys()).toMatchObject([{ name: 'shop', hash: Buffer.alloc(32, 1), createdBy: 'root' }]);
@@ -118,7 +120,7 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
   },
 };
 
-/** Of the holds with these ids: how they ended, and by which transfer. */
+/** Returns the status of each hold and the transfer that resolved it. */
 const holdEnds = ({ reader }: LedgerState): unknown[] =>
   ['open', 'posted', 'voided', 'short', 'decided'].map((text) => {
     const hold = reader.transferById({ kind: 'text', text })?.hold;

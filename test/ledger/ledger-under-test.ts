@@ -77,7 +77,7 @@ function idOf(text: string): TransferId {
   return normaliseId(text) ?? { kind: 'text', text };
 }
 
-/** A transfer that holds. */
+/** Builds a pending transfer. */
 export function pending(options: TransferOptions): Command {
   return transfer({ ...options, flags: (options.flags ?? 0) | TransferFlag.PENDING });
 }
@@ -104,7 +104,7 @@ export const post = (options: ReferringOptions): Command => refer('post', option
 export const voids = (options: ReferringOptions): Command => refer('void', options);
 export const reversal = (options: ReferringOptions): Command => refer('reverse', options);
 
-/** Puts transfers into a linked group, in their order. */
+/** Combines transfers into a transaction, in the given order. */
 export function linked(id: string, ...members: Command[]): Command[] {
   return members.map((member, index) => {
     if (member.kind !== 'transfer' && member.kind !== 'refer') throw new Error('Only transfers can be linked.');
@@ -112,7 +112,7 @@ export function linked(id: string, ...members: Command[]): Command[] {
   });
 }
 
-/** One record of each kind that a transfer between partitions needs. */
+/** Returns one command of each kind that cross-partition transfers use. */
 export function crossingCommands(command: TransferCommand): Command[] {
   const place = { from: 0, start: 2 ** 40, oldest: 7 };
   const payer = { ledger: 'USD', scale: 2, amount: 50n, subject: 'zoë' };
@@ -162,7 +162,7 @@ export function createLedger(code: string, options: LedgerOptions = {}): Command
 
 export interface AccountOptions {
   readonly ledger?: string;
-  /** Decimal text, or `none`; left out: the ledger's default. */
+  /** A decimal, or `none` for no limit. If omitted, the ledger's default applies. */
   readonly min?: string;
   readonly max?: string;
   readonly userData?: bigint;
@@ -179,7 +179,7 @@ function limit(text: string | undefined): LimitSpec {
   return text === 'none' ? { kind: 'none' } : { kind: 'given', text };
 }
 
-/** A state machine with a log of its own: it numbers and times the batches, and keeps them to be replayed. */
+/** A state machine with its own log. It assigns offsets and times to batches, and keeps the batches for replay. */
 export class LedgerUnderTest {
   readonly tables: Tables;
   readonly state: LedgerState;
@@ -193,7 +193,7 @@ export class LedgerUnderTest {
   time = 1_000_000;
   offset = 0;
 
-  /** @param rules version that it begins under */
+  /** @param rules the initial rules version */
   constructor(
     tables = new Tables(0),
     private readonly rules = RULES_VERSIONS.length,
@@ -215,13 +215,13 @@ export class LedgerUnderTest {
     return this.apply(encodeValues(1, commands.map(encodeCommand)));
   }
 
-  /** One transfer, and its result's name. */
+  /** Applies one transfer and returns the name of its result. */
   transfer(options: TransferOptions): string {
     const [row] = this.do(transfer(options));
     return resultName((row as OutcomeRow).result);
   }
 
-  /** Applies commands as one batch, and gives the names of the results. */
+  /** Applies commands as one batch and returns the names of the results. */
   results(...commands: Command[]): string[] {
     return this.do(...commands).map((row) => resultName(row.result));
   }
@@ -245,7 +245,7 @@ export class LedgerUnderTest {
     return this.state.reader.balance(account.handle) as BalanceView;
   }
 
-  /** The rest of the time until `micros` after now passes: the next batch is that much later. */
+  /** Advances the clock, so that the next batch is `micros` microseconds later. */
   wait(micros: number): void {
     this.time += micros;
   }
@@ -260,7 +260,9 @@ export class LedgerUnderTest {
     return account.handle;
   }
 
-  /** A new state machine that was given the same batches, and answered each of them with the same bytes. */
+  /**
+   * Replays all batches on a new state machine, checks that the outcomes are identical, and returns that state machine.
+   */
   replayed(hashSeed = 0): LedgerState {
     const state = new LedgerState(new Tables(hashSeed));
     state.switchRules(this.rules);
@@ -268,7 +270,7 @@ export class LedgerUnderTest {
     return state;
   }
 
-  /** Gives the batches from one on to another state machine, and expects the same answers. */
+  /** Applies the batches from index `first` on to another state machine, and expects identical outcomes. */
   repeatOn(state: LedgerState, first: number): void {
     for (const { payload, outcomes, ...batch } of this.batches.slice(first)) {
       expect(state.apply(batch, payload).equals(outcomes)).toBe(true);
@@ -282,7 +284,7 @@ export function decodeRows(rows: Buffer): OutcomeRow[] {
   return decoded;
 }
 
-/** A UUID that counts. Its first word is not zero: those go another way through the packed rules. */
+/** Returns a sequential UUID. Its first word is not zero, because such ids would bypass the packed fast path. */
 export function uuid(n: number): string {
   return `a0eebc99-9c0b-4ef8-bb6d-${n.toString(16).padStart(12, '0')}`;
 }

@@ -12,7 +12,9 @@ import { testSize } from '../support/test-size';
 
 const FILE = 'malformed';
 
-/** Apply is total: whatever was committed gets an answer, the same on every machine, and leaves money alone. */
+/**
+ * Checks that `apply` is total: any committed payload gets deterministic outcomes, and malformed records move no money.
+ */
 function expectTotal(payload: Buffer, count: number): void {
   const results = [1, 2].map(() => {
     const ledger = LedgerUnderTest.withAccounts('a', 'b');
@@ -149,11 +151,11 @@ describe('what cannot be decoded', () => {
       Buffer.concat([bytes(field(2, 'x'), ...rest), Buffer.of(15 * 8 + 2, 0)]),
       Buffer.of(4 * 8 + 2, 0),
       Buffer.of(),
-      // Fields that this version does not know: in the command, and beside it.
+      // Fields that this version does not know, both inside the command and next to it.
       bytes(field(2, 'x'), ...rest, Buffer.of(0xca, 0x01, 1, 0x31)),
       Buffer.concat([bytes(field(2, 'x'), ...rest), Buffer.of(14 * 8, 1)]),
       Buffer.of(8 * 8 + 2, 0),
-      // And a good one.
+      // A valid record, for comparison.
       bytes(field(2, 'x'), ...rest),
     ];
     expect(refused(encodeValues(1, records))).toEqual([...records.slice(1).map(() => 21), 0]);

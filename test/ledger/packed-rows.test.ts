@@ -33,7 +33,7 @@ describe('a packed row', () => {
 
   test('is what the documentation shows', () => {
     const text = readFileSync(resolve(__dirname, '../../docs/packed-rows.md'), 'utf8');
-    // The last block of code.
+    // Take the last code block of the document.
     const lines = (text.split('```').at(-2) ?? '').split('\n').map((line) => line.split('   ')[0]?.replaceAll(' ', ''));
     const id = Buffer.from('a0eebc999c0b4ef8bb6d6bb9bd380a11', 'hex');
     const rows = encodePackedRows([packed(0, 1, 2, 50n, { id, userData: 7n, code: 3 })]);

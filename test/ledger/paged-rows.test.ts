@@ -95,7 +95,7 @@ test('rows that are cut off are zeros when they come again, and a capture keeps 
   const again = table.append();
   expect(again).toBe(6);
   expect(table.pageOf(again).slice(table.startOf(again), table.startOf(again) + 3)).toEqual(new Uint32Array(3));
-  // Row 8 stood in the third page, row 6 in the second.
+  // Row 8 was in the third page, and row 6 in the second.
   expect([captured.page(1)[2 * 3], captured.page(2)[0]]).toEqual([6, 8]);
   table.thaw(captured);
   table.truncate(0);

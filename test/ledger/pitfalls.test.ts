@@ -3,7 +3,7 @@ import { LedgerState } from '../../src/ledger/state';
 import { encodeValues } from '../../src/log/chunk';
 import { LedgerUnderTest, openAccount, transfer, uuid } from './ledger-under-test';
 
-/** Faults that others shipped, by their number in the list that this project keeps of them. */
+/** Tests for bugs that other systems have shipped, numbered as in docs/internals/pitfalls.md. */
 
 test('27: a retry at the next leader is answered from the state, also from a snapshot of it', () => {
   const ledger = LedgerUnderTest.withAccounts('alice');

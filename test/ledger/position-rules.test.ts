@@ -13,7 +13,7 @@ const at = (partition: number, epoch: number, nextOffset: number): PartitionPosi
   ...{ partition, epoch, nextOffset },
 });
 
-/** As one batch of the system. */
+/** Applies the commands as one system batch and returns the result names. */
 function results(ledger: LedgerUnderTest, ...commands: Command[]): string[] {
   const rows = ledger.apply(encodeValues(1, commands.map(encodeCommand)), 'system');
   return rows.map(({ result }) => resultName(result));

@@ -37,7 +37,7 @@ describe('posting', () => {
     for (const balance of [SMALL, SMALL + 1n, SMALL + 3n, 2n ** 53n - 2n ** 32n, 2n ** 53n - 1n]) {
       for (const amount of [1n, 2n, 3n, SMALL / 2n + 1n, SMALL - 2n, SMALL - 1n]) {
         const ledger = LedgerUnderTest.withAccounts('a', 'b');
-        // Both parties stand at the balance, so that a sum which is rounded on one side only would show as well.
+        // Both the payer and the payee start at `balance`, so that rounding on only one side is detected too.
         const rows = ledger.rows([
           packed(1, 1, 2, balance),
           packed(2, 1, 2, amount),
@@ -77,7 +77,7 @@ describe('posting', () => {
         packed(8, bank, payee, 2n),
         packed(9, bank, payee, 1n),
         packed(10, bank, payee, 1n),
-        // Back to the other side of zero: what came in may go out again.
+        // Move the balance back across zero: money that was received can be spent again.
         packed(11, bank, payer, 3n),
         packed(12, payer, bank, 4n),
         packed(13, payer, bank, 3n),

@@ -76,7 +76,7 @@ test('no record can make it fail', () => {
   const ledger = new LedgerUnderTest();
   const [sequence, name] = [2 ** 60, Buffer.alloc(64, 0xff).toString('latin1')];
   const bytes = encodeProducedChunk([from(1n, sequence), record({ idempotencyKey: name.slice(0, 32) })]);
-  // The key has 64 bytes, none of which is text.
+  // Overwrite the key's 64 bytes with invalid UTF-8.
   bytes.fill(0xff, bytes.indexOf(Buffer.from(name.slice(0, 32), 'utf8')), bytes.indexOf(Buffer.from('v'), 60));
   ledger.apply(bytes);
   expect(ledger.state.reader.producers.find(1n)).toBeUndefined();

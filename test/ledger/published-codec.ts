@@ -12,7 +12,7 @@ const loaded = loadSync(join(__dirname, 'record-codec.proto'), {
 const service = loaded['ledger.test.RecordCodec'] as ServiceDefinition;
 const echo = service['Echo'] as MethodDefinition<object, object>;
 
-/** LogRecord as another program reads and writes it that has only the published proto. */
+/** Encodes and decodes LogRecord like a third-party program that has only the published .proto file. */
 export const publishedCodec = {
   encode: (record: object): Buffer => echo.requestSerialize(record),
   decode: (bytes: Buffer): Record<string, unknown> => echo.responseDeserialize(bytes) as Record<string, unknown>,

@@ -9,7 +9,7 @@ import {
 } from '../../src/ledger/commands/command-codec';
 import { type TransferId } from '../../src/ledger/commands/identifiers';
 
-/** A command as the published proto says it. */
+/** Converts a command to the message defined by the published .proto file. */
 export function published(command: Command): object {
   if (command.kind === 'create_ledger') {
     const { code, scale, rounding, autoOpen: auto_open, defaultMinBalance: min, defaultMaxBalance: max } = command;
@@ -80,7 +80,7 @@ export function published(command: Command): object {
   return publishedByName(command);
 }
 
-/** The fields of these have nearly the names of the proto. */
+/** Converts the commands whose field names nearly match those in the .proto file. */
 function publishedByName(command: CrossingCommand | WebhookCommand | DeleteConsumerCommand): object {
   if (command.kind === 'create_webhook') {
     const { kind, createdBy: created_by, from, ...fields } = command;

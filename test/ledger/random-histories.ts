@@ -15,7 +15,7 @@ import {
   voids,
 } from './ledger-under-test';
 
-/** Few of everything, so that ids repeat, accounts meet and limits are reached. */
+/** The value sets are small, so that ids repeat, transfers share accounts, and limits are reached. */
 const names = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'naïve ☃');
 const account = fc.oneof({ weight: 3, arbitrary: names }, { weight: 2, arbitrary: fc.integer({ min: 1, max: 7 }) });
 const codes = fc.constantFrom('USD', 'JPY', 'WEI');
@@ -74,7 +74,7 @@ export const transferOptions: fc.Arbitrary<TransferOptions> = fc.record({
   metadata: fc.constantFrom(Buffer.alloc(0), Buffer.alloc(0), Buffer.from([0, 1, 2])),
 });
 
-/** A hold, a balancing transfer or both, with a timeout that may pass within the history, and times. */
+/** A pending or balancing transfer, or both, with optional times and a timeout that may expire during the history. */
 const richOptions: fc.Arbitrary<TransferOptions> = fc
   .record({
     plain: transferOptions,
@@ -146,7 +146,9 @@ const groups = fc
   })
   .map(({ id, members }) => linked(id, ...members));
 
-/** Says a transfer again that was said before, with one field changed or none; or a group, as it was or in another order. */
+/**
+ * Changes for retrying an earlier transfer with at most one different field. A transaction may be retried reordered.
+ */
 const changes = fc.constantFrom<Partial<TransferCommand>>(
   {},
   {},
@@ -166,7 +168,7 @@ const changes = fc.constantFrom<Partial<TransferCommand>>(
 );
 const repeats = fc.record({ repeatOf: fc.nat(), change: changes, reverse: fc.boolean() });
 
-/** One command, the members of a group, or a transfer and its refunds. */
+/** A single command, the transfers of a transaction, or a transfer and its refunds. */
 type Step = Command[] | { repeatOf: number; change: Partial<TransferCommand>; reverse: boolean };
 
 function resolve(batches: readonly Step[][]): Command[][] {
@@ -195,7 +197,7 @@ function changed(unit: Command[], change: Partial<TransferCommand>, reverse: boo
 
 const one = (command: fc.Arbitrary<Command>): fc.Arbitrary<Step> => command.map((single) => [single]);
 
-/** Often less than was asked for is moved, and then some of it is given back in parts. */
+/** A transfer that often moves less than requested, followed by partial reversals. */
 const refunds: fc.Arbitrary<Step> = fc
   .record({
     plain: transferOptions,
@@ -206,7 +208,7 @@ const refunds: fc.Arbitrary<Step> = fc
     ...parts.map(({ id, amount }) => reversal({ id, to: plain.id, ...(amount === undefined ? {} : { amount }) })),
   ]);
 
-/** Batches of commands of every kind, many of which were said before. */
+/** Batches of commands of every kind, many of which are retries. */
 export const histories: fc.Arbitrary<Command[][]> = fc
   .array(
     fc.array(

@@ -15,7 +15,7 @@ interface Sums {
   creditsHeld: bigint;
 }
 
-/** What a consumer does that knows no rule: it adds up what the outcomes say. */
+/** Computes balances like a consumer that knows no ledger rules, by summing the amounts in the outcomes. */
 function addUp(outcomes: readonly Outcome[]): Map<number, Sums> {
   const accounts = new Map<number, Sums>();
   const of = (handle: number): Sums => {
@@ -32,7 +32,7 @@ function addUp(outcomes: readonly Outcome[]): Map<number, Sums> {
   return accounts;
 }
 
-/** Every record of the log as a consumer gets it, shown by a machine that is at the end of the log. */
+/** Returns every log record as a consumer receives it from a state machine that has applied the whole log. */
 function valuesOf(ledger: LedgerUnderTest, state = ledger.state): Buffer[] {
   const { reader } = state;
   return ledger.batches.flatMap(({ payload, outcomes }) => {

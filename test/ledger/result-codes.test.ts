@@ -14,7 +14,7 @@ const codes = Object.values(ResultCode).filter((code): code is ResultCode => typ
 
 test('numbers and names are the published ones', () => {
   expect(Object.fromEntries(codes.map((code) => [ResultCode[code], code]))).toEqual(publishedResultCodes());
-  // The state counts no transfers by the last two: they are not final.
+  // The state does not count the last two results, because they are not final.
   expect(codes.length).toBe(RESULT_CODE_COUNT + 2);
   for (const code of codes) expect(resultName(code).toUpperCase()).toBe(ResultCode[code]);
 });

@@ -76,7 +76,7 @@ describe('a reversal', () => {
       'amount_precision',
       'reversed_transfer_amount_exceeded',
     ]);
-    // What stands against any transfer stands against it, and burns its id.
+    // A reversal is subject to the same refusals as any other transfer, and they use up its id.
     ledger.do(update('alice', { closed: true }));
     expect(ledger.results(reversal({ id: 'x', to: 'pay' }))).toEqual(['credit_account_closed']);
     ledger.do(update('alice', { closed: false }));

@@ -12,7 +12,7 @@ import { testSeed } from '../support/test-seed';
 const BATCHES = 12;
 const FRAME_HEADER_BYTES = 8;
 
-/** Operations of every kind; before batch `switchAt` extras begin to go with their rows. */
+/** Applies operations of every kind, and switches to storing extras with their rows just before batch `switchAt`. */
 function history(seed: number, switchAt: number): LedgerUnderTest {
   const ledger = new LedgerUnderTest(new Tables(0), 1);
   const operations = new Operations(seed);
@@ -24,7 +24,7 @@ function history(seed: number, switchAt: number): LedgerUnderTest {
   return ledger;
 }
 
-/** Each with a text id and metadata. */
+/** Returns transfers that each have a text id and metadata. */
 function withTexts(count: number, from = 0): ReturnType<typeof transfer>[] {
   return Array.from({ length: count }, (_, i) =>
     transfer({ id: `order ${from + i}`, from: 'bank', to: 'shop', amount: 1n, metadata: Buffer.alloc(900, `of ${i}`) }),
@@ -72,7 +72,7 @@ describe('what transfers have beyond their rows', () => {
       expect(restored.hash()).toBe(after.state.hash());
       expect(snapshotOf(restored).equals(snapshotOf(after.state))).toBe(true);
       restored.assertInvariants();
-      // A snapshot of the time before, switched later, is as one that was there all the time.
+      // A state that is restored from a snapshot and then switched must equal the original state after the same switch.
       const late = LedgerState.restore(before.state.snapshot());
       late.switchRules(EXTRAS_GO_WITH_ROWS);
       before.state.switchRules(EXTRAS_GO_WITH_ROWS);
@@ -84,7 +84,7 @@ describe('what transfers have beyond their rows', () => {
   test('is part of the hash of the state: one byte of metadata makes another one', () => {
     const [one, other] = ['m', 'n'].map((metadata) => {
       const ledger = newest();
-      // Enough of them that the one in question is in a whole unit of the hash.
+      // Use enough transfers that the one under test is in a complete unit of the chained hash.
       const first = transfer({ id: 'x', from: 'bank', to: 'shop', amount: 1n, metadata: Buffer.from(metadata) });
       ledger.do(first, ...withTexts(100));
       return ledger.state.hash();
@@ -100,7 +100,7 @@ describe('what transfers have beyond their rows', () => {
     const failing = transfer({ id: 'too much', from: 'shop', to: 'bank', amount: 10n ** 9n });
     const results = ledger.results(...linked('group', ...withTexts(2_000, 3), failing));
     expect(results.at(-1)).toBe('insufficient_funds');
-    // The member that failed is remembered, for it might pass later.
+    // Only the transfer that failed is stored, so that a retry cannot succeed later.
     expect(extras.table.bytes - bytes).toBeLessThan(60);
     expect(ledger.state.hash()).not.toBe(hash);
     ledger.do(...withTexts(2_500, 3));

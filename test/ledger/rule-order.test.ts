@@ -1,8 +1,8 @@
 import { createLedger, LedgerUnderTest, openAccount, uuid } from './ledger-under-test';
 
 /**
- * Each transfer here breaks every rule from some place on. What is answered must be the first of them; with that one mended,
- * the next one.
+ * Each transfer here violates every rule from a certain rule onwards. The result must come from the first violated
+ * rule, and from the next one once that violation is fixed.
  */
 function brokenEverywhere(): LedgerUnderTest {
   const ledger = LedgerUnderTest.withAccounts('poor', 'shut', 'rich');
@@ -21,20 +21,20 @@ function brokenEverywhere(): LedgerUnderTest {
 test('the first rule that applies wins', () => {
   const ledger = brokenEverywhere();
   const answers = [
-    // Shape before idempotency: the id is known.
+    // Validation comes before the idempotency check: this id is already known.
     ledger.transfer({ id: uuid(1), from: 'nobody', to: 'nobody', amount: '0', flags: 16 }),
     ledger.transfer({ id: uuid(1), from: 'nobody', to: 'nobody', amount: '0.001', flags: 16 }),
     ledger.transfer({ id: uuid(1), from: 'nobody', to: 'nobody', amount: '0.001' }),
-    // Idempotency before everything that needs the accounts.
+    // The idempotency check comes before all checks that need the accounts.
     ledger.transfer({ id: uuid(1), from: 'nobody', to: 'noone', amount: '0.001' }),
-    // Accounts, the payer first; then that they belong together.
+    // The accounts must exist (payer first), and then they must be in the same ledger.
     ledger.transfer({ id: 'a', from: 'nobody', to: 'noone', amount: '0.001', ledger: 'XTS' }),
     ledger.transfer({ id: 'b', from: 'shut', to: 'noone', amount: '0.001', ledger: 'XTS' }),
     ledger.transfer({ id: 'c', from: 'shut', to: 'eva', amount: '0.001' }),
     ledger.transfer({ id: 'd', from: 'shut', to: 'closed payee', amount: '0.001', ledger: 'EUR' }),
-    // What the amount is, at the scale that the ledger has.
+    // The amount is then checked at the ledger's scale.
     ledger.transfer({ id: 'e', from: 'shut', to: 'closed payee', amount: '0.001' }),
-    // Closed, the payer first; then the limits, the payer first.
+    // Closed accounts are checked next, and then the limits, each with the payer first.
     ledger.transfer({ id: 'f', from: 'shut', to: 'closed payee', amount: '2' }),
     ledger.transfer({ id: 'g', from: 'poor', to: 'closed payee', amount: '2' }),
     ledger.transfer({ id: 'h', from: 'poor', to: 'small', amount: '2' }),

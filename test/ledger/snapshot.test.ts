@@ -45,7 +45,7 @@ describe('a snapshot', () => {
     const bytes = bytesOf(ledger.state);
     for (const size of [1, 7, 4096]) {
       const reader = new SnapshotReader(0);
-      // The buffer is used again, as a socket's may be.
+      // The buffer is reused, as a socket's buffer may be.
       const piece = Buffer.alloc(size);
       for (let at = 0; at < bytes.length; at += size) {
         const copied = bytes.copy(piece, 0, at, at + size);

@@ -20,7 +20,7 @@ const digests = (tables: Tables, count: number): string[] => {
   return Array.from({ length: count }, (_, i) => slices.digest(i).toString('hex'));
 };
 
-/** As many as cover everything. */
+/** Returns the number of slices needed to cover the whole state. */
 function slicesOf(tables: Tables): number {
   const { accounts, limits, holds, reversals } = tables;
   const all: readonly PagedRows[] = [accounts.hot, accounts.cold, limits.rows, holds.rows, reversals.rows];

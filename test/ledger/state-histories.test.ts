@@ -13,7 +13,7 @@ import { check } from './random-runs';
 import { testSize } from '../support/test-size';
 
 const FILE = 'state-histories';
-/** Every history begins with something to move. */
+/** Every history starts with these commands, so that there is money to move. */
 const START: Command[] = [
   {
     kind: 'create_ledger',
@@ -46,7 +46,7 @@ function apply(ledger: LedgerUnderTest, model: Model, commands: readonly Command
   expect(rows.map(comparable)).toEqual(model.applyAll(commands, base, ledger.time));
 }
 
-/** A batch that packed rows can say travels as packed rows, so that both ways are held against one model. */
+/** A batch that fits into packed rows is sent packed, so that both code paths are checked against the same model. */
 function fitsRows(commands: readonly Command[]): commands is TransferCommand[] {
   return commands.every(
     (command) =>
@@ -127,7 +127,7 @@ function expectSameAccount(ledger: LedgerUnderTest, account: ModelAccount, handl
 
 const withRows = fc.tuple(histories, histories).map(([mixed, more]) => [
   ...mixed,
-  // Whole batches of transfers by handle and in minor units, which go the packed way.
+  // Whole batches of transfers by handle and in minor units, which are sent as packed rows.
   ...more.map((batch) => batch.flatMap((command) => asRowCommand(command))).filter((batch) => batch.length > 0),
 ]);
 

@@ -24,7 +24,6 @@ describe('reading the state', () => {
     }
     expect(reader.transferById({ kind: 'uuid', bytes: uuidBytes(1) })).toBeUndefined();
     expect(reader.transferById({ kind: 'text', text: 'x' })).toBeUndefined();
-    // The words of a text id under another kind of id are not that id.
     expect(reader.ledger('')).toBeUndefined();
   });
 

@@ -17,7 +17,7 @@ const subjectOf = ({ reader }: LedgerState, id: string): string | undefined => {
   return reader.transferById(id.length === 36 ? { kind: 'uuid', bytes } : { kind: 'text', text: id })?.subject;
 };
 
-/** Each kind of row: packed, with and without extras. */
+/** Writes each kind of row: packed, with extras, and without extras. */
 function write(ledger: LedgerUnderTest, subject: string, from: number): string[] {
   const rows = encodeRows(encodePackedRows([packed(from, 1, 2, 5n), packed(from + 1, 1, 2, 5n, { flags: 1 })]));
   const messages = [

@@ -5,12 +5,12 @@
 import { Decimal } from 'decimal.js';
 import { type ShapeError } from './result-codes';
 
-/** 60 digits are exact for every amount: it has at most 38 digits, plus 18 for the largest scale. */
+/** A precision of 60 digits is exact for every amount, which has at most 38 digits plus 18 for the largest scale. */
 const Exact = Decimal.clone({ precision: 60, rounding: Decimal.ROUND_HALF_UP, toExpNeg: -100, toExpPos: 100 });
 
 export const MAX_DIGITS = 38;
 export const MAX_SCALE = 18;
-/** The largest number of minor units that an amount, a balance or a total can be: 38 nines. */
+/** Maximum number of minor units in an amount, a balance or a total: 38 nines. */
 export const MAX_MINOR = 10n ** 38n - 1n;
 
 export type Rounding = 'reject' | 'half_up';
@@ -26,9 +26,9 @@ const SIGNED = /^(-?)(\d+(?:\.\d+)?)$/;
  * "Infinity".
  */
 const WITH_EXPONENT = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
-/** Longer text is refused without looking at it, to limit the work. */
+/** Longer text is refused without being parsed, to limit the work per request. */
 const MAX_TEXT = 128;
-/** The same for the REST endpoint, which rounds: it has room for the exact digits of any floating-point number. */
+/** Text length limit for the REST endpoint, which rounds. It fits the exact digits of any floating-point number. */
 const MAX_REST_TEXT = 2048;
 
 /**
@@ -50,7 +50,7 @@ export function normaliseAmount(text: string): { text: string } | { error: Amoun
   return { text: (whole === '' ? '0' : whole) + (fraction === '' ? '' : `.${fraction}`) };
 }
 
-/** Judges a text that is too long to be an amount by its beginning. */
+/** Chooses the error for a text that is too long to be an amount, by looking only at its beginning. */
 function errorOfLongText(text: string): AmountError {
   return /^\d+(?:\.\d*)?$/.test(text.slice(0, MAX_TEXT + 1)) ? 'amount_too_large' : 'amount_invalid';
 }
@@ -70,7 +70,7 @@ export function minorFromText(
   const point = normal.text.indexOf('.');
   const places = point < 0 ? 0 : normal.text.length - point - 1;
   if (places > scale) return minorFromDecimal(new Exact(normal.text), scale, rounding);
-  // Nothing has to be rounded, and moving the point takes a tenth of the time that decimal.js needs.
+  // No rounding is needed, and shifting the decimal point in the string is ten times faster than decimal.js.
   const minor = BigInt(normal.text.replace('.', '') + '0'.repeat(scale - places));
   return minor > MAX_MINOR ? { error: 'amount_too_large' } : { minor };
 }
@@ -110,9 +110,7 @@ function minorFromDecimal(
   return minor > MAX_MINOR ? { error: 'amount_too_large' } : { minor };
 }
 
-/**
- * Minor units as text with exactly `scale` digits after the point: -50n at scale 2 is `-0.50`, 7n at scale 0 is `7`.
- */
+/** Formats minor units with exactly `scale` decimal places: -50n at scale 2 is `-0.50`, and 7n at scale 0 is `7`. */
 export function formatMinor(minor: bigint, scale: number): string {
   assertScale(scale);
   const sign = minor < 0n ? '-' : '';
@@ -122,8 +120,8 @@ export function formatMinor(minor: bigint, scale: number): string {
 }
 
 /**
- * Normalises the text of a limit: a minimum is at most zero (`-100.5`), a maximum at least zero. Undefined if it is
- * anything else or has more than 38 digits (`limits_invalid`).
+ * Normalises the text of a limit. A minimum must be at most zero (`-100.5`), and a maximum at least zero. Returns
+ * undefined for any other text, or for more than 38 digits (`limits_invalid`).
  */
 export function normaliseLimit(text: string, side: 'min' | 'max'): string | undefined {
   const parts = text.length <= MAX_TEXT ? SIGNED.exec(text) : null;
@@ -153,7 +151,7 @@ export function minorFromLimit(
   return side === 'min' ? -read.minor : read.minor;
 }
 
-/** 16 bytes, little-endian, unsigned. */
+/** Encodes an unsigned integer as 16 little-endian bytes. */
 export function u128ToBytes(value: bigint): Buffer {
   if (value < 0n || value >= 1n << 128n) throw new RangeError(`${value} is not an unsigned 128-bit integer.`);
   const bytes = Buffer.alloc(16);
@@ -168,7 +166,7 @@ export function u128FromBytes(bytes: Buffer, at = 0): bigint {
   return bytes.readBigUInt64LE(at) | (bytes.readBigUInt64LE(at + 8) << 64n);
 }
 
-/** 16 bytes, little-endian, two's complement. Used for the default limits of a ledger. */
+/** Encodes a signed integer as 16 little-endian bytes in two's complement. Used for the default limits of a ledger. */
 export function i128ToBytes(value: bigint): Buffer {
   return u128ToBytes(BigInt.asUintN(128, value));
 }

@@ -1,4 +1,4 @@
-/** The commands of the catalog, as `ledger.v1.CreateStream` and so on (proto/ledger/v1/record.proto). */
+/** Encodes and decodes the catalog commands, such as `ledger.v1.CreateStream` (proto/ledger/v1/record.proto). */
 import { type CatalogCommand, type PartitionPosition } from './commands';
 import { MessageFields } from './message-fields';
 import { WireWriter } from './wire';
@@ -44,7 +44,7 @@ export function writeCatalogCommand(record: WireWriter, command: CatalogCommand)
   }
 }
 
-/** Decodes the command of such a field. Undefined if it is malformed. */
+/** Decodes the catalog command in the LogRecord field `field`. Returns undefined if the command is malformed. */
 export function readCatalogCommand(
   field: number,
   bytes: Uint8Array,

@@ -1,7 +1,7 @@
 /**
- * Encodes and decodes commands as they are in the log: as `ledger.v1.LogRecord` (proto/ledger/v1/record.proto) with a
- * command and without an outcome. An unknown field makes a command malformed. If a field occurs twice, the last one
- * counts.
+ * Encodes and decodes commands in their log format: a `ledger.v1.LogRecord` (proto/ledger/v1/record.proto) with a
+ * command and without an outcome. An unknown field makes a command malformed. If a field occurs twice, the last value
+ * wins.
  */
 import { i128FromBytes, i128ToBytes, u128FromBytes, u128ToBytes } from './amounts';
 import { isCatalogField, readCatalogCommand, writeCatalogCommand } from './catalog-codec';
@@ -132,7 +132,7 @@ function createLedgerBytes(command: CreateLedgerCommand): Buffer {
 }
 
 const LIMIT_KINDS = ['default', 'none', 'given'] as const;
-/** For changes of an account, which may keep a limit as it is. */
+/** Limit kinds in UpdateAccount, indexed by wire value. Unlike OpenAccount, it can leave a limit unchanged. */
 const CHANGE_KINDS = ['keep', 'none', 'given', 'default'] as const;
 
 function openAccountBytes(command: OpenAccountCommand): Buffer {
@@ -164,7 +164,7 @@ function updateAccountBytes({ account, min, max, closed }: UpdateAccountCommand)
   return out.finish();
 }
 
-/** A transfer as `ledger.v1.TransferCommand`. */
+/** Encodes a transfer as a `ledger.v1.TransferCommand`. */
 export function encodeTransfer(command: TransferCommand | ReferringCommand): Buffer {
   const out = new WireWriter();
   writeTransfer(out, command);
@@ -288,8 +288,7 @@ function crossingBytes(command: CrossingCommand): Buffer {
 }
 
 /**
- * Finds the command in a LogRecord: its field number, and where its bytes are. `field` is 0 if there is no valid
- * command.
+ * Locates the command in a LogRecord: its field number and its byte range. `field` is 0 if there is no valid command.
  */
 export class CommandRange {
   field = 0;
@@ -297,7 +296,10 @@ export class CommandRange {
   end = 0;
   private readonly reader = new WireReader();
 
-  /** A record with two commands, an outcome or an unknown field is as invalid as one without a command. SEEN says nothing to the rules. */
+  /**
+   * A record is invalid if it has no command, two commands, an outcome or an unknown field. SEEN fields are skipped,
+   * because the rules do not use them.
+   */
   find(bytes: Uint8Array, start: number, end: number): void {
     const reader = this.reader;
     reader.reset(bytes, start, end);
@@ -313,7 +315,7 @@ export class CommandRange {
     if (reader.malformed || fields !== 1 || !isCommandField(this.field)) this.field = 0;
   }
 
-  /** Goes on to a field of the command, which has to be a message; nothing if there is none. */
+  /** Narrows the range to a nested message field of the command. The range becomes empty if the field is missing. */
   findInner(bytes: Uint8Array, field: number): void {
     const { reader } = this;
     reader.reset(bytes, this.start, this.end);
@@ -332,7 +334,7 @@ function isCommandField(field: number): boolean {
   return isCrossing || isCatalogField(field) || isWebhookField(field);
 }
 
-/** Decodes a LogRecord without an outcome. Undefined if it contains no valid command. */
+/** Decodes a LogRecord that has no outcome. Returns undefined if it contains no valid command. */
 export function decodeCommand(bytes: Uint8Array): Command | undefined {
   const range = new CommandRange();
   range.find(bytes, 0, bytes.length);
@@ -347,7 +349,10 @@ export function decodeCommand(bytes: Uint8Array): Command | undefined {
   }
 }
 
-/** Undefined if it is malformed, or lacks an account or amount and doesn't refer to a transfer that has them. */
+/**
+ * Returns undefined if the transfer is malformed, or if it lacks an account or amount and does not refer to another
+ * transfer that supplies them.
+ */
 export function decodeTransferCommand(
   bytes: Uint8Array,
   start: number,
@@ -409,7 +414,7 @@ function amountOf(fields: TransferFields): AmountSpec | undefined {
   return { text: fields.text(fields.amountStart, fields.amountLength) };
 }
 
-/** Decodes a command that `CommandRange` found, unless it is a transfer. Undefined if it is malformed. */
+/** Decodes a command other than a transfer, as located by `CommandRange`. Returns undefined if it is malformed. */
 export function decodeOther(
   field: number,
   bytes: Uint8Array,

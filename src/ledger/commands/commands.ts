@@ -1,6 +1,6 @@
 /**
- * Commands to the ledger as objects. The API creates them and clients read them; in the log they are
- * `ledger.v1.LogRecord`s.
+ * Ledger commands as objects. The API creates them and clients read them. In the log, each is encoded as a
+ * `ledger.v1.LogRecord`.
  */
 import { type TransferId } from './identifiers';
 
@@ -9,7 +9,7 @@ export interface CreateLedgerCommand {
   readonly code: string;
   readonly scale: number;
   readonly autoOpen: boolean;
-  /** 0: reject, 1: half up. The state machine refuses other values. */
+  /** 0 for reject, 1 for half up. The state machine refuses other values. */
   readonly rounding: number;
   /** Minor units; undefined means no limit. The usual minimum of 0 must be given explicitly. */
   readonly defaultMinBalance: bigint | undefined;
@@ -40,16 +40,14 @@ export interface UpdateAccountCommand {
   readonly account: AccountRef;
   readonly min: LimitSpec | undefined;
   readonly max: LimitSpec | undefined;
-  /** True closes it, false opens it again. */
+  /** True closes the account, and false reopens it. */
   readonly closed: boolean | undefined;
 }
 
 /** A normalised decimal, or minor units. */
 export type AmountSpec = { readonly text: string } | { readonly minor: bigint };
 
-/**
- * The position of a transfer in a linked group. The records of a group follow one another in this order, in one chunk.
- */
+/** The position of a transfer in a transaction. The records of a transaction are consecutive and in a single chunk. */
 export interface GroupPlace {
   readonly id: TransferId;
   /** From 0 to `size` - 1. */
@@ -66,8 +64,8 @@ interface CommonFields {
   readonly userData: bigint;
   readonly metadata: Buffer;
   /**
-   * When the transfer counts as having happened, in microseconds since the Unix epoch. By default, when the ledger
-   * recorded it.
+   * When the transfer takes effect for accounting purposes, in microseconds since the Unix epoch. Defaults to the time
+   * when the ledger recorded it.
    */
   readonly effectiveTime?: number | undefined;
   /** When the transfer happened in the system that it is imported from, in microseconds since the Unix epoch. */
@@ -81,7 +79,7 @@ export interface TransferCommand extends CommonFields {
   readonly debit: AccountRef;
   readonly credit: AccountRef;
   readonly amount: AmountSpec;
-  /** `TransferFlag.PENDING` and `TransferFlag.BALANCING`. */
+  /** A combination of `TransferFlag.PENDING` and `TransferFlag.BALANCING`. */
   readonly flags: number;
   /** For a pending transfer: milliseconds from its timestamp until the hold expires. */
   readonly timeoutMs?: number | undefined;
@@ -97,7 +95,7 @@ export interface ReferringCommand extends CommonFields {
   readonly to: TransferId;
   readonly debit: AccountRef | undefined;
   readonly credit: AccountRef | undefined;
-  /** Undefined for the whole amount. A void never has one. */
+  /** Undefined selects the full amount. A void never has an amount. */
   readonly amount: AmountSpec | undefined;
 }
 
@@ -109,11 +107,11 @@ export interface ExpireHoldCommand {
 /** Sets how long ids are remembered. Written by the system when a cluster is created. */
 export interface SetDedupAgeCommand {
   readonly kind: 'set_dedup_age';
-  /** 0 means for ever. */
+  /** 0 means that ids are remembered forever. */
   readonly ageMs: number;
 }
 
-/** Access keys and the policy: system records, since version 3 of the rules. */
+/** Adds an access key. Commands for access keys and the policy are system records, and require rules version 3. */
 export interface CreateAccessKeyCommand {
   readonly kind: 'create_access_key';
   readonly name: string;
@@ -134,7 +132,7 @@ export interface SetAccessPolicyCommand {
 
 export type AccessCommand = CreateAccessKeyCommand | RevokeAccessKeyCommand | SetAccessPolicyCommand;
 
-/** The catalog of streams: system records of group 0, since version 3 of the rules. */
+/** Adds a stream to the catalog. Catalog commands are system records of group 0, and require rules version 3. */
 export interface CreateStreamCommand {
   readonly kind: 'create_stream';
   readonly name: string;
@@ -146,15 +144,15 @@ export interface DeleteStreamCommand {
   readonly name: string;
 }
 
-/** Says which nodes hold a group from now on. Written by the leader of group 0. */
+/** Assigns a Raft group to a set of nodes. Written by the leader of group 0. */
 export interface PlaceGroupCommand {
   readonly kind: 'place_group';
   readonly group: number;
-  /** Ids of the nodes. */
+  /** Ids of the nodes that host the group. */
   readonly members: readonly string[];
 }
 
-/** How far a named consumer is in the partitions of a stream. */
+/** Stores a named consumer's positions in the partitions of a stream. */
 export interface CommitPositionsCommand {
   readonly kind: 'commit_positions';
   readonly consumer: string;
@@ -165,13 +163,16 @@ export interface CommitPositionsCommand {
 
 export interface PartitionPosition {
   readonly partition: number;
-  /** Whoever gets the partition raises it. With a higher epoch than before, the offset stays as it is. */
+  /**
+   * Incremented by the member that takes over the partition. A commit that raises the epoch leaves the offset
+   * unchanged.
+   */
   readonly epoch: number;
-  /** Everything before this offset is done. */
+  /** All records before this offset have been processed. */
   readonly nextOffset: number;
 }
 
-/** Removes the positions of a named consumer in a stream, since version 4 of the rules. */
+/** Removes the positions of a named consumer in a stream. Requires rules version 4. */
 export interface DeleteConsumerCommand {
   readonly kind: 'delete_consumer';
   readonly consumer: string;
@@ -182,7 +183,7 @@ export interface DeleteConsumerCommand {
 export type CatalogCommand =
   CreateStreamCommand | DeleteStreamCommand | PlaceGroupCommand | CommitPositionsCommand | DeleteConsumerCommand;
 
-/** Webhooks: system records of group 0, since version 3 of the rules. */
+/** Adds a webhook. Webhook commands are system records of group 0, and require rules version 3. */
 export interface CreateWebhookCommand {
   readonly kind: 'create_webhook';
   readonly name: string;
@@ -190,9 +191,9 @@ export interface CreateWebhookCommand {
   readonly secret: Buffer;
   /** An encoded log.v1.RecordFilter; empty for all records. */
   readonly filter: Buffer;
-  /** Offset of the first record; undefined for the next one that is written. */
+  /** Offset of the first record to deliver. Undefined starts with the next record that is written. */
   readonly from: number | undefined;
-  /** The same in the further partitions of the ledger, from 1 on. */
+  /** Offsets of the first records to deliver from ledger partitions 1, 2 and so on. */
   readonly others?: readonly number[];
   readonly createdBy: string;
 }
@@ -207,69 +208,71 @@ export interface ReportWebhookCommand {
   readonly kind: 'report_webhook';
   readonly name: string;
   readonly state: number;
-  /** Empty for none. */
+  /** Why the webhook is failing or paused. May be empty. */
   readonly reason: string;
 }
 
-/** Gives a webhook a new secret, since version 4 of the rules. */
+/** Replaces the secret of a webhook. Requires rules version 4. */
 export interface RotateWebhookSecretCommand {
   readonly kind: 'rotate_webhook_secret';
   readonly name: string;
   readonly secret: Buffer;
-  /** For how long the earlier secrets still sign requests, at most. */
+  /** Maximum time for which requests are also signed with the previous secrets. */
   readonly overlapMs: number;
 }
 
 export type WebhookCommand =
   CreateWebhookCommand | DeleteWebhookCommand | ReportWebhookCommand | RotateWebhookSecretCommand;
 
-/** A post, a void or a reversal of a transfer between partitions. */
+/** A post, void or reversal of a cross-partition transfer. */
 export interface CrossingReference extends ReferringCommand {
   readonly debit: AccountRef;
   readonly credit: AccountRef;
 }
 
-/** What can happen between two partitions. Both accounts are given by name. */
+/** A transfer command that involves two partitions. Both accounts are given by name. */
 export type CrossingTransfer = TransferCommand | CrossingReference;
 
 /**
- * A linked group whose payers are in several partitions. That of the first payer decides about it: there, each transfer is first only
- * proposed.
+ * A transaction whose payers are in several partitions. The first payer's partition coordinates it, and first records
+ * each transfer as a proposal.
  */
 export interface SpreadGroup {
-  /** SHA-256 over all transfers of the group, see src/partitions/group-digest.ts. */
+  /** SHA-256 hash of all transfers in the transaction; see src/partitions/transaction-digest.ts. */
   readonly digest: Buffer;
-  /** In the payer's partition: where the transfer was proposed. Undefined in the record that proposes it. */
+  /** In the payer's partition, identifies the record that proposed the transfer. Undefined in the proposal itself. */
   readonly proposal?: ProposalPlace | undefined;
 }
 
 export interface ProposalPlace {
-  /** The partition that decides, and the offset of the record there. */
+  /** The coordinating partition, and the offset of the proposal in its log. */
   readonly partition: number;
   readonly start: number;
-  /** Everything that it began before this offset is finished. */
+  /** All transfers that the coordinating partition started before this offset have finished. */
   readonly oldest: number;
-  /** Who asked for the transfer; empty if nobody was authenticated. */
+  /** The caller that requested the transfer, or empty if the caller was not authenticated. */
   readonly subject: string;
 }
 
-/** Transfers between two partitions of the ledger, since version 3 of the rules; see src/partitions/crossing.ts. */
+/**
+ * Starts a cross-partition transfer. Requires rules version 3. src/partitions/cross-transfer.ts describes the protocol.
+ */
 export interface StartCrossingCommand {
   readonly kind: 'start_crossing';
   readonly transfer: CrossingTransfer;
   /** The partitions of the payer and of the payee. */
   readonly from: number;
   readonly to: number;
-  /** Of a reversal: where the reversed transfer began, in partition `to`. */
+  /** For a reversal: the offset in partition `to` at which the reversed transfer started. */
   readonly reversed?: number | undefined;
   readonly spread?: SpreadGroup | undefined;
 }
 
-/** Names a transfer in the payee's partition: the payer's partition, and the offset of `start_crossing` there. */
+/** Identifies an incoming transfer by the payer's partition and the offset of its `start_crossing` record there. */
 interface ArrivingPlace {
   readonly from: number;
   readonly start: number;
-  /** Everything that `from` began before this offset is finished, so the payee's partition can forget it. */
+  /** All transfers that `from` started before this offset have finished, so the payee's partition can discard them. */
   readonly oldest: number;
 }
 
@@ -277,37 +280,40 @@ export interface ReserveCrossingCommand extends ArrivingPlace {
   readonly kind: 'reserve_crossing';
   readonly to: number;
   readonly transfer: CrossingTransfer;
-  /** Code and scale of the payer's ledger, and what the payer's partition holds, in minor units. */
+  /** Code and scale of the payer's ledger, and the amount on hold in the payer's partition, in minor units. */
   readonly ledger: string;
   readonly scale: number;
   readonly amount: bigint;
-  /** Who asked for the transfer; empty if nobody was authenticated. */
+  /** The caller that requested the transfer, or empty if the caller was not authenticated. */
   readonly subject: string;
-  /** Posts the amount at once, or keeps that of a pending transfer on hold. No `settle_crossing` follows. */
+  /**
+   * If true, the amount is posted immediately, or stays on hold if the transfer is pending. No `settle_crossing`
+   * follows.
+   */
   readonly settles?: boolean;
 }
 
 export interface DecideCrossingCommand {
   readonly kind: 'decide_crossing';
   readonly start: number;
-  /** The number of a result: 0 posts the transfer, any other is why it is cancelled. */
+  /** A result code. 0 posts the transfer, and any other code cancels it and gives the reason. */
   readonly result: number;
-  /** The payee's side is settled, so the transfer is forgotten here. */
+  /** True if the payee's side is already settled, so the payer's partition can stop tracking the transfer. */
   readonly finishes?: boolean;
 }
 
 export interface SettleCrossingCommand extends ArrivingPlace {
   readonly kind: 'settle_crossing';
-  /** False releases what is held. */
+  /** True posts the amount on hold, and false releases it. */
   readonly posts: boolean;
 }
 
-/** Ends a hold in the payee's partition as it has ended in the payer's. */
+/** Posts or releases a hold in the payee's partition in the same way as the payer's partition did. */
 export interface ResolveCrossingCommand extends ArrivingPlace {
   readonly kind: 'resolve_crossing';
-  /** Where the pending transfer began, in the payer's partition. */
+  /** Offset in the payer's partition at which the pending transfer started. */
   readonly hold: number;
-  /** What is posted, in minor units. The rest is released; 0 releases all. */
+  /** Amount to post, in minor units. The remainder is released, so 0 releases the whole hold. */
   readonly amount: bigint;
   /** The post or void; undefined if the hold has expired. */
   readonly transfer: CrossingTransfer | undefined;

@@ -1,10 +1,11 @@
 import { hash } from 'node:crypto';
 
 /**
- * The words that a transfer is found under in the payee's partition. Ids are unique only in the payer's partition, so its row has the
- * id as a text, but is found by the place where it began. No id of a caller has these words.
+ * Computes the lookup key of an incoming cross-partition transfer and writes it to `target`. Ids are unique only within
+ * the payer's partition, so the payee's partition stores the id as text and indexes the row by a hash of the transfer's
+ * origin. No id chosen by a caller maps to the same key.
  * @param from the payer's partition
- * @param start offset of `start_crossing` there
+ * @param start offset of the `start_crossing` record in that partition
  */
 export function placeWords(from: number, start: number, target: Uint32Array): void {
   const digest = hash('sha256', `ledger-node/crossing/v1\0${from}:${start}`, 'hex');

@@ -10,7 +10,7 @@ const POINT = 46;
 const ZERO = 48;
 const NINE = 57;
 const FIVE = 53;
-/** Longer text is not an amount. */
+/** Longer text is never a valid amount. */
 const MAX_TEXT = 128;
 
 /** A decimal that was found in a record's bytes. Instances are reused. */
@@ -44,12 +44,12 @@ export class DecimalBytes {
     return true;
   }
 
-  /** Digits after the point, without trailing zeros. */
+  /** Number of digits after the decimal point, not counting trailing zeros. */
   get fractionDigits(): number {
     return this.fractionEnd - this.fractionStart;
   }
 
-  /** Checks what makes an amount invalid whatever the scale of the ledger. */
+  /** Runs the checks of an amount that do not depend on the ledger's scale. */
   checkAtAnyScale(): ResultCode {
     const wholeDigits = this.wholeEnd - this.wholeStart;
     if (wholeDigits === 0 && this.fractionDigits === 0) return ResultCode.AMOUNT_MUST_NOT_BE_ZERO;
@@ -58,7 +58,7 @@ export class DecimalBytes {
   }
 
   /**
-   * Writes all digits as one integer, so that the value is `coefficient / 10^fractionDigits`. Only after
+   * Writes all digits as one integer, so that the value is `coefficient / 10^fractionDigits`. Call this only after
    * `checkAtAnyScale` has returned OK.
    */
   readCoefficient(target: Uint32Array, at: number): void {

@@ -1,9 +1,10 @@
 /**
- * The time of creation that an id contains. If ids are remembered for a limited time (`--dedup-age`), every id must
- * show its age, so that an id that may have been forgotten is refused instead of being used a second time.
+ * Extracts the creation time from an id. If ids are remembered for a limited time (`--dedup-age`), every id must
+ * contain its creation time, so that an id that may have been forgotten is refused instead of being used a second time.
  *
- * UUIDv7 (RFC 9562, 5.7): the first 48 bits are milliseconds. ULID: 26 characters of Crockford's base 32, the first ten
- * are milliseconds. KSUID: 27 characters of base 62, the first 32 bits are seconds after 1,400,000,000.
+ * - UUIDv7 (RFC 9562, 5.7): the first 48 bits are milliseconds.
+ * - ULID: 26 characters in Crockford's base 32, of which the first ten are milliseconds.
+ * - KSUID: 27 characters in base 62. The first 32 bits are seconds since Unix time 1,400,000,000.
  */
 import { type TransferId } from './identifiers';
 import { IdFields, IdKind } from './transfer-fields';
@@ -20,7 +21,7 @@ const KSUID_EPOCH_SECONDS = 1_400_000_000;
 const KSUID_CHANCE_BITS = 128n;
 const KSUID_END = 1n << 160n;
 
-/** Microseconds since the Unix epoch; undefined if the id contains no time. */
+/** Returns the id's creation time in microseconds since the Unix epoch, or undefined if the id contains no time. */
 export function timeOfId(source: Uint8Array, id: IdFields): number | undefined {
   if (id.kind === IdKind.UUID) return timeOfUuid(id.words);
   const text = Buffer.from(source.buffer, source.byteOffset + id.textStart, id.textLength).toString('latin1');
@@ -33,7 +34,7 @@ export function carriesTime(id: TransferId): boolean {
   return millisOfId(id) !== undefined;
 }
 
-/** Milliseconds since the Unix epoch; undefined where the id carries no time. */
+/** Returns the id's creation time in milliseconds since the Unix epoch, or undefined if the id contains no time. */
 export function millisOfId(id: TransferId): number | undefined {
   const fields = new IdFields();
   let micros: number | undefined;

@@ -1,14 +1,14 @@
 /** Normalises ids, account names and ledger codes. The API does this before anything reaches the log. */
 
-/** Longest text id, in bytes of UTF-8. */
+/** Maximum length of a text id, in UTF-8 bytes. */
 export const TEXT_ID_MAX_BYTES = 64;
-/** Longest account name, in bytes of UTF-8. */
+/** Maximum length of an account name, in UTF-8 bytes. */
 export const NAME_MAX_BYTES = 128;
-/** Longest name with the white space around it, in UTF-16 units. */
+/** Maximum length of a name before white space is trimmed, in UTF-16 code units. */
 const PADDED_NAME_MAX_LENGTH = 4096;
 /**
- * NFC composes at most three UTF-16 units into two bytes, so no longer text becomes a valid name. Normalising it anyway would take
- * time quadratic in the number of combining marks.
+ * NFC composes at most three UTF-16 code units into two bytes, so longer text can never become a valid name. It is
+ * refused early because normalising takes time quadratic in the number of combining marks.
  */
 const DECOMPOSED_NAME_MAX_LENGTH = 2 * NAME_MAX_BYTES;
 
@@ -16,8 +16,8 @@ const DECOMPOSED_NAME_MAX_LENGTH = 2 * NAME_MAX_BYTES;
 export type TransferId =
   { readonly kind: 'uuid'; readonly bytes: Buffer } | { readonly kind: 'text'; readonly text: string };
 
-// The text form of RFC 9562 in upper or lower case. Like most UUID parsers, also without hyphens, in braces, or as a
-// URN.
+// Matches the text form of RFC 9562 in upper or lower case. Like most UUID parsers, it also accepts the forms without
+// hyphens, in braces, and as a URN.
 const UUID_BODY = '([0-9a-f]{8})(-?)([0-9a-f]{4})\\2([0-9a-f]{4})\\2([0-9a-f]{4})\\2([0-9a-f]{12})';
 const UUID = new RegExp(`^(?:urn:uuid:)?${UUID_BODY}$|^\\{${UUID_BODY.replaceAll('\\2', '\\8')}\\}$`, 'i');
 const LONE_SURROGATE = /\p{Surrogate}/u;
@@ -26,11 +26,13 @@ const VISIBLE_ASCII = /^[!-~]+$/;
 const LEDGER_CODE = /^[A-Za-z0-9_.-]{1,32}$/;
 const STREAM_NAME = /^[A-Za-z0-9_.-]{1,128}$/;
 
-/** The 16 bytes of a UUID in any of these forms, including the nil and the max UUID. Undefined for any other text. */
+/**
+ * Returns the 16 bytes of a UUID in any accepted form, including the nil and max UUIDs, or undefined for other text.
+ */
 export function parseUuid(text: string): Buffer | undefined {
   if (text.length < 32 || text.length > 45 || !UUID.test(text)) return undefined;
   const bytes = Buffer.allocUnsafe(16);
-  // From the end, because all forms differ only in what precedes the digits, in hyphens, and in a closing brace.
+  // Parse from the end, because the forms differ only in their prefix, their hyphens and a closing brace.
   for (let i = 15, at = text.length - 1; i >= 0; i--, at -= 2) {
     if (text[at] === '-' || text[at] === '}') at--;
     bytes[i] = hexDigit(text.charCodeAt(at - 1)) * 16 + hexDigit(text.charCodeAt(at));
@@ -43,21 +45,21 @@ function hexDigit(code: number): number {
   return code <= 0x39 ? code - 0x30 : (code | 0x20) - 0x57;
 }
 
-/** Lower case with hyphens. */
+/** Formats a UUID in lower case with hyphens. */
 export function formatUuid(bytes: Uint8Array): string {
   const hex = Buffer.from(bytes.buffer, bytes.byteOffset, 16).toString('hex');
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
 }
 
-/** Too many programs use the nil and the max UUID for "no id" (RFC 9562, 5.9 and 5.10). */
+/** The nil and max UUIDs are reserved, because many programs use them to mean "no id" (RFC 9562, 5.9 and 5.10). */
 function isReservedUuid(bytes: Uint8Array): boolean {
   const first = bytes[0];
   return (first === 0 || first === 0xff) && bytes.every((byte) => byte === first);
 }
 
 /**
- * Reads an id as a caller gives it. All forms of a UUID are the same id. Any other text of 1 to 64 bytes is an id of
- * its own. Undefined if the text is not a valid id (`id_invalid`).
+ * Parses an id supplied by a caller. All notations of a UUID yield the same id. Any other text of 1 to 64 bytes is used
+ * as it is. Returns undefined if the text is not a valid id (`id_invalid`).
  */
 export function normaliseId(text: string): TransferId | undefined {
   const uuid = parseUuid(text);
@@ -89,7 +91,7 @@ export function isLedgerCode(text: string): boolean {
   return LEDGER_CODE.test(text);
 }
 
-/** The default stream, whose name is empty, is not meant. */
+/** Whether the text is a valid name for a named stream. The default stream's empty name does not qualify. */
 export function isStreamName(text: string): boolean {
   return STREAM_NAME.test(text);
 }

@@ -3,13 +3,13 @@ import { WireReader, WireType } from './wire';
 
 const EMPTY: Buffer = Buffer.alloc(0);
 
-/** The fields of a message. Only for commands that are so rare that allocations don't matter. */
+/** A generic decoder for the fields of a protobuf message. It allocates, so use it only for infrequent commands. */
 export class MessageFields {
   private readonly numbers = new Map<number, bigint>();
   private readonly values = new Map<number, Buffer[]>();
 
   /**
-   * @param types of the fields, beginning with field 1: `b` for bytes, `n` for a number
+   * @param types one letter per field, starting with field 1: `b` for bytes, `n` for a number
    * @returns false if there is an unknown field or a field has the wrong type
    */
   read(bytes: Uint8Array, start: number, end: number, types: string): boolean {
@@ -32,7 +32,7 @@ export class MessageFields {
     return !reader.malformed;
   }
 
-  /** The last value of a field, which is the one that counts. */
+  /** Returns the last value of a field, because in protobuf the last value wins. */
   bytes(field: number): Buffer {
     return this.values.get(field)?.at(-1) ?? EMPTY;
   }
@@ -42,13 +42,15 @@ export class MessageFields {
     return this.values.get(field) ?? [];
   }
 
-  /** The same as texts; undefined if one of them is not UTF-8. */
+  /** Returns all values of a repeated field as strings, or undefined if any of them is not valid UTF-8. */
   allTexts(field: number): readonly string[] | undefined {
     const values = this.all(field);
     return values.every((bytes) => isUtf8(bytes)) ? values.map((bytes) => bytes.toString('utf8')) : undefined;
   }
 
-  /** Strings in proto3 are UTF-8. Other bytes make the message malformed, as in every protobuf library. */
+  /**
+   * Whether these fields are valid UTF-8. As in every protobuf library, an invalid string makes the message malformed.
+   */
   isText(...fields: number[]): boolean {
     return fields.every((field) => isUtf8(this.bytes(field)));
   }
@@ -65,7 +67,7 @@ export class MessageFields {
     return Number(this.long(field));
   }
 
-  /** Whether these numbers are exact as doubles. */
+  /** Whether these fields are safe integers. */
   areSafe(...fields: number[]): boolean {
     return fields.every((field) => Number.isSafeInteger(this.number(field)));
   }

@@ -9,12 +9,15 @@ import { wordsOf } from './words';
 
 const LENGTH_BYTES = 4;
 const ID_WORDS = 4;
-/** A transfer has its own id and can name two more: the hold or transfer that it refers to. This one can have a place, too. */
+/**
+ * Maximum number of lookup keys per record: the transfer's own id, the pending id, the id of the reversed transfer, and
+ * the origin key of a reversed cross-partition transfer.
+ */
 const MAX_IDS = 4;
 
 /**
- * Collects the ids that the transfers of a batch name, so that they can be looked up in the archive before it is
- * applied.
+ * Collects the ids that a batch's transfers use or refer to, so that they can be looked up in the archive before the
+ * batch is applied.
  */
 export class NamedIds {
   private readonly wire = new WireReader();
@@ -23,7 +26,9 @@ export class NamedIds {
   private words = new Uint32Array(0);
   private used = 0;
 
-  /** Four words for each id, in the order of the records and possibly with duplicates. Valid until the next call. */
+  /**
+   * Returns four words per id, in record order and possibly with duplicates. The result is valid until the next call.
+   */
   collect(chunks: readonly Chunk[]): Uint32Array {
     this.used = 0;
     for (const chunk of chunks) {
@@ -59,7 +64,9 @@ export class NamedIds {
     }
   }
 
-  /** Takes the place of the transfer that is reversed, and goes on to the transfer itself. */
+  /**
+   * For a reversal, adds the origin key of the reversed transfer. Then narrows `range` to the nested transfer command.
+   */
   private takeCrossing(body: Buffer): void {
     const { range, words } = this;
     const command = decodeOther(range.field, body, range.start, range.end);
@@ -69,7 +76,7 @@ export class NamedIds {
     range.findInner(body, 1);
   }
 
-  /** Invalid ids are left out: such a transfer is refused without a look-up. */
+  /** Invalid ids are skipped, because a transfer with an invalid id is refused without a lookup. */
   private take(id: IdFields): void {
     if (id.kind === IdKind.NONE || !this.fields.isIdValid(id)) return;
     this.words.set(id.words, this.used);

@@ -1,24 +1,26 @@
 /**
- * The outcome of one record: 64 bytes, little-endian. Outcomes are stored beside the log in the order of the records.
+ * The outcome of one record: 64 bytes, little-endian. Outcomes are stored next to the log, in record order.
  *
  * ```
- *  0 u8 result (ResultCode)   1 u8 number of the hold, upper bits   2 u16 flags   4 u32 ledger number (0: unknown)
+ *  0 u8 result (ResultCode)   1 u8 hold number, upper bits   2 u16 flags   4 u32 ledger number (0: unknown)
  *  8 u64 debit handle         16 u64 credit handle (0: no such account)
- * 24 i64 offset of the record; in a repeat that of the first record; -1 if it has none
+ * 24 i64 offset of the record (of the original record for a retry); -1 if it has none
  * 32 u128 amount that was moved, held or released (see the flags), in minor units
- * 48 u64 time of the record's batch, µs; in a repeat that of the first record
- * 56 u8 scale of the ledger  57 u24 number of the hold, lower bits (0: none)
- * 60 u32 check word over the row and the record's own offset, see sealOutcomes
+ * 48 u64 time of the record's batch in µs (of the original record for a retry)
+ * 56 u8 scale of the ledger  57 u24 hold number, lower bits (0: none)
+ * 60 u32 checksum of the row and the record's own offset, see writeOutcomeChecksums
  * ```
- * For OpenAccount, the credit handle is that of the account. For CreateLedger, the ledger number is that of the new
- * ledger. A producer's record has a row of zeros.
+ * For OpenAccount, the credit handle is the account's handle. For CreateLedger, the ledger number is the new ledger's
+ * number. A producer's record has a row of zeros.
  *
- * Without the flags HOLDS, POSTS and RELEASES the amount was moved. HOLDS: it was put on hold. POSTS: it was moved and
- * the whole hold was released; with POSTS_PART the hold was larger than the amount. RELEASES: the whole hold was
- * released and nothing was moved, by a void or an expiry.
+ * The flags say what happened to the amount:
+ * - None of HOLDS, POSTS and RELEASES: the amount was moved.
+ * - HOLDS: the amount was put on hold.
+ * - POSTS: the amount was moved and the whole hold was released. With POSTS_PART, the hold was larger.
+ * - RELEASES: a void or an expiry released the whole hold, and nothing was moved.
  *
- * The row of a repeat contains the first answer with its amount, although nothing was moved again. Skip it when adding
- * up.
+ * The row of a retry contains the original outcome, including its amount, although nothing was moved again. Skip such
+ * rows when summing amounts.
  */
 import { u128FromBytes } from './amounts';
 import { invariant } from '../invariant';
@@ -27,16 +29,16 @@ import { highWord, joinSigned, joinWords, lowWord } from './words';
 
 export const OUTCOME_ROW_BYTES = 64;
 export const OUTCOME_ROW_WORDS = 16;
-/** The number of a hold has 32 bits. The lower 24 are next to the scale. */
+/** Multiplier for the upper 8 bits of the 32-bit hold number. The lower 24 bits are stored next to the scale. */
 const HOLD_UPPER = 1 << 24;
 
 export const OutcomeFlag = {
-  /** A repeat: the command was done or refused before, and this is the first answer again. */
+  /** The command is a retry of one that already succeeded or was refused, and this is the original outcome. */
   REPLAYED: 1,
   /** The transfer opened the debit account (auto_open). */
   OPENED_DEBIT: 2,
   OPENED_CREDIT: 4,
-  /** With REPLAYED: the first answer was a refusal. */
+  /** With REPLAYED: the original command was refused. */
   REFUSED_BEFORE: 8,
   /** The amount was put on hold. */
   HOLDS: 0x10,
@@ -44,17 +46,19 @@ export const OutcomeFlag = {
   POSTS: 0x20,
   /** With POSTS: the hold was larger than the amount. */
   POSTS_PART: 0x40,
-  /** The amount is that of a hold, which was released without moving anything. */
+  /** A hold of this amount was released without moving any money. */
   RELEASES: 0x80,
-  /** Only in files: the row of the first transfer in a chunk, stored for all of them. See group/plain-outcomes.ts. */
+  /**
+   * Used only on disk: this row of a chunk's first transfer represents the whole chunk. See group/plain-outcomes.ts.
+   */
   FOR_CHUNK: 0x100,
   /** Set in every row that was written. */
   ROW_IS_SET: 0x8000,
 } as const;
 
 /**
- * The first 32 bits of the most common row: the record was done, without a hold, a new account or a repeat. Code that
- * looks for other rows needs to read only one word of each.
+ * The first 32 bits of the most common row: a successful record that involves no hold, no new account and no retry.
+ * Code that searches for other rows needs to read only this word of each row.
  */
 export const DONE_WORD = ((OutcomeFlag.ROW_IS_SET << 16) | ResultCode.OK) >>> 0;
 
@@ -125,11 +129,11 @@ const SEAL_AT = OUTCOME_ROW_WORDS - 1;
 
 /**
  * Writes the checksum of every row that is set. The rows must not change afterwards.
- * @param rows of consecutive records
- * @param firstOffset of the first record
+ * @param rows outcome rows of consecutive records
+ * @param firstOffset offset of the first record
  */
 export function sealOutcomes(rows: Buffer, firstOffset: number): void {
-  invariant(isAligned(rows), 'Outcomes are sealed in place, so they must be aligned to four bytes.');
+  invariant(isAligned(rows), 'Outcome checksums are written in place, so the rows must be aligned to four bytes.');
   const words = wordsOf(rows);
   for (let at = 0, offset = firstOffset; at < words.length; at += OUTCOME_ROW_WORDS, offset++) {
     if (words[at] !== 0) words[at + SEAL_AT] = checkWord(words, at, offset);
@@ -137,7 +141,8 @@ export function sealOutcomes(rows: Buffer, firstOffset: number): void {
 }
 
 /**
- * @returns index of the first row whose checksum is wrong for its offset, or -1. Rows of zeros are missing, not wrong.
+ * Returns the index of the first row whose checksum does not match its offset and content, or -1. Rows of zeros count
+ * as missing, not as corrupt.
  */
 export function firstUnsoundOutcome(rows: Buffer, firstOffset: number): number {
   const words = wordsOf(rows);
@@ -151,8 +156,9 @@ export function firstUnsoundOutcome(rows: Buffer, firstOffset: number): number {
 }
 
 /**
- * The checksum of a row. Every step is a bijection, so any change within one word is detected; other changes are missed
- * once in 2^32. A CRC over so few bytes would take ten times as long, and every write needs this.
+ * Computes the checksum of a row. Every step is a bijection, so any change within one word is detected, and other
+ * changes go undetected with probability 2^-32. This runs for every write, and a CRC over so few bytes would take ten
+ * times as long.
  */
 function checkWord(words: Uint32Array, at: number, offset: number): number {
   let mixed = 0x9e3779b9 ^ lowWord(offset) ^ Math.imul(highWord(offset), 0xc2b2ae35);
@@ -163,7 +169,7 @@ function checkWord(words: Uint32Array, at: number, offset: number): number {
   return mixed >>> 0;
 }
 
-/** A view if the rows are aligned, otherwise a copy. */
+/** Returns the rows as 32-bit words: a view if they are aligned, and a copy otherwise. */
 function wordsOf(rows: Buffer): Uint32Array {
   const { buffer, byteOffset, length } = isAligned(rows) ? rows : Uint8Array.from(rows);
   return new Uint32Array(buffer, byteOffset, length / Uint32Array.BYTES_PER_ELEMENT);

@@ -17,7 +17,7 @@ export const PACKED_ROW_WORDS = 16;
 /** Maximum number of rows in a batch. */
 export const MAX_ROWS = 8190;
 
-/** The flags that a row can have. A post or a void has to name another transfer, and a row has no room for that. */
+/** The flags allowed in a row. Posts and voids are excluded, because a row has no field for the pending id. */
 const PACKED_FLAGS = TransferFlag.PENDING | TransferFlag.BALANCING;
 
 const MAX_U64 = 0xffff_ffff_ffff_ffffn;
@@ -35,7 +35,7 @@ export interface PackedTransfer {
   readonly flags: number;
 }
 
-/** An error and the first row that has it. `row` is undefined if the error concerns the whole batch. */
+/** A validation error and the first row that has it. `row` is undefined if the error concerns the whole batch. */
 export interface RowFault {
   readonly row: number | undefined;
   readonly error: ShapeError;
@@ -57,7 +57,7 @@ export function writePackedRow(rows: Buffer, at: number, transfer: PackedTransfe
   rows.writeUInt32LE(transfer.flags, at + 60);
 }
 
-/** No account has a handle of 2^53 or more. Such handles are rounded to the nearest double. */
+/** Reads the row at `at`. Handles of 2^53 or more are rounded to the nearest double; no account has such a handle. */
 export function readPackedRow(rows: Buffer, at = 0): PackedTransfer {
   return {
     id: Buffer.from(rows.subarray(at, at + 16)),
@@ -71,8 +71,8 @@ export function readPackedRow(rows: Buffer, at = 0): PackedTransfer {
 }
 
 /**
- * Checks everything about a packed batch that needs no state, before it goes to the log. The order in each row is that
- * of docs/rules-of-money.md: id, handles, amount (zero, too large), flags, different accounts.
+ * Runs all stateless checks on a packed batch before it is written to the log. Each row is checked in the order given
+ * in docs/rules-of-money.md: id, handles, amount (zero, too large), flags, different accounts.
  */
 export function validateRows(rows: Buffer): RowFault | undefined {
   if (rows.length === 0 || rows.length % PACKED_ROW_BYTES !== 0)
@@ -106,7 +106,9 @@ function rowFault(words: Uint32Array, at: number): ShapeError | undefined {
   return debitLow === creditLow && debitHigh === creditHigh ? 'accounts_must_be_different' : undefined;
 }
 
-/** The first row whose id does not contain its time of creation: an error if ids are remembered for a limited time. */
+/**
+ * Finds the first row whose id contains no creation time, which is an error if ids are remembered for a limited time.
+ */
 export function rowWithoutTime(rows: Buffer): RowFault | undefined {
   for (let at = 0, row = 0; at < rows.length; at += PACKED_ROW_BYTES, row++) {
     const bytes = rows.subarray(at, at + 16);

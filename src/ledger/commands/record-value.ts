@@ -1,6 +1,6 @@
 /**
- * What consumers of the log get for a record of the ledger: a `ledger.v1.LogRecord` with the original command and its
- * outcome. So they can compute balances from the stream without implementing any rules.
+ * Builds the value that log consumers receive for a ledger record: a `ledger.v1.LogRecord` with the original command
+ * and its outcome. The outcome lets consumers compute balances without implementing any ledger rules.
  */
 import { u128FromBytes, u128ToBytes } from './amounts';
 import { LogRecordField, decodeCommand, encodeCommand, type Command } from './command-codec';
@@ -11,13 +11,15 @@ import { PACKED_ROW_BYTES, readPackedRow } from './packed-rows';
 import { ResultCode } from './result-codes';
 import { WireReader, WireType, WireWriter } from './wire';
 
-/** The code of a ledger by its number, e.g. from `LedgerReader.ledgerByNumber`. */
+/** Looks up a ledger's code by its number, e.g. with `LedgerReader.ledgerByNumber`. */
 export type LedgerCodes = (number: number) => string | undefined;
 
-/** A hold by its number, e.g. from `LedgerReader.hold`. These fields never change, so any later state can be used. */
+/**
+ * Looks up a hold by its number, e.g. with `LedgerReader.hold`. These fields never change, so any later state works.
+ */
 export type Holds = (number: number) => { readonly amount: bigint; readonly transferId: string } | undefined;
 
-/** The name of an account by its handle. Names never change, so any later state can be used. */
+/** Looks up an account's name by its handle. Names never change, so any later state works. */
 export type AccountNames = (handle: number) => string | undefined;
 
 /** Field numbers of ledger.v1.Outcome. */
@@ -43,14 +45,13 @@ const Field = {
 } as const;
 
 /**
- * The value of a record as Consume returns it.
- * @param type of the chunk; for type 0 the value is `bytes`
- * @param width of the chunk: 64 for packed transfers, 0 for messages
- * @param bytes the record as it is in the log
+ * Returns the value of a record as the Consume call delivers it.
+ * @param type the chunk's record type; for type 0 the value is `bytes`
+ * @param width the chunk's record width: 64 for packed transfers, 0 for messages
+ * @param bytes the record as stored in the log
  * @param outcomes contains the record's outcome row at `at`; not used for type 0
- * @param holds if not given, the outcome has no id of the hold, and no released amount if only part of the hold was
- * posted
- * @param names if not given, the outcome has only the handles of the accounts
+ * @param holds if omitted, the outcome lacks the hold's id, and the released amount of a partial post
+ * @param names if omitted, the outcome has the accounts' handles but not their names
  */
 export function recordValue(
   type: number,
@@ -74,7 +75,7 @@ export function recordValue(
   return record.finish();
 }
 
-/** The command in what {@link recordValue} returns for a record of the ledger. Undefined if it was malformed. */
+/** Extracts the command from a ledger record built by {@link recordValue}. Returns undefined if it is malformed. */
 export function commandIn(value: Buffer): Command | undefined {
   const reader = new WireReader();
   const record = new WireWriter();
@@ -118,7 +119,7 @@ function encodeOutcome(
   out.bool(Field.REPLAYED, row.replayed);
   out.uint(Field.DEBIT_HANDLE, row.debitHandle);
   out.uint(Field.CREDIT_HANDLE, row.creditHandle);
-  // Repeats must not count when a consumer adds up the amounts.
+  // A retry reports zero, so that consumers who sum the amounts do not count the transfer twice.
   out.bytes(Field.AMOUNT_MOVED, u128ToBytes(row.replayed ? 0n : row.amountMoved));
   out.string(Field.LEDGER, ledger);
   out.uint(Field.SCALE, row.scale);
@@ -133,7 +134,7 @@ function encodeOutcome(
 }
 
 function encodeHold(out: WireWriter, row: OutcomeRow, holds: Holds | undefined): void {
-  // What a transfer between partitions holds while it is under way has no number.
+  // The temporary hold of a cross-partition transfer in progress has no hold number.
   const hold = row.hold === 0 ? undefined : holds?.(row.hold);
   invariant(
     row.hold === 0 || holds === undefined || hold !== undefined,
@@ -154,11 +155,11 @@ function encodeHold(out: WireWriter, row: OutcomeRow, holds: Holds | undefined):
 /** The outcome of a record, as consumers of the log see it. */
 export interface Outcome {
   readonly result: ResultCode;
-  /** The record repeats an earlier one and moved nothing. */
+  /** True if the record is a retry of an earlier one and moved nothing. */
   readonly replayed: boolean;
   readonly debitHandle: number;
   readonly creditHandle: number;
-  /** Minor units that this record moved; 0 if it was refused or repeats an earlier one. */
+  /** Minor units that this record moved; 0 for a refusal or a retry. */
   readonly amountMoved: bigint;
   readonly ledger: string;
   readonly scale: number;
@@ -182,7 +183,7 @@ export interface LogRecord {
   readonly outcome: Outcome | undefined;
 }
 
-/** Decodes what `recordValue` returns. Undefined if the bytes are not a LogRecord. Used by clients. */
+/** Decodes a value built by `recordValue`. Returns undefined if the bytes are not a LogRecord. Used by clients. */
 export function decodeLogRecord(value: Buffer): LogRecord | undefined {
   const reader = new WireReader();
   reader.reset(value, 0, value.length);

@@ -1,8 +1,8 @@
 /**
- * All results of commands, and how gRPC and HTTP report them.
+ * All command results, and how gRPC and HTTP report them.
  *
- * `ResultCode` has the numbers of `ledger.v1.ResultCode` in proto/ledger/v1/record.proto, which the log and the outcome
- * rows contain. Shape errors have a name but no number, because such commands never reach the log.
+ * `ResultCode` mirrors `ledger.v1.ResultCode` in proto/ledger/v1/record.proto, whose numbers are stored in the log and
+ * in outcome rows. Validation errors have a name but no number, because invalid commands never reach the log.
  */
 
 /** The gRPC status codes that results are mapped to. */
@@ -16,7 +16,7 @@ export interface ResultInfo {
   readonly message: string;
   readonly grpc: ResultGrpcCode;
   readonly http: number;
-  /** Whether the refusal is remembered, so that the same id gets it again for ever. */
+  /** Whether the refusal uses up ("burns") the id, so that every retry with that id gets the same refusal. */
   readonly burns: boolean;
 }
 
@@ -44,7 +44,7 @@ const SHAPE_MESSAGES = {
   amount_invalid: 'The amount must be a plain decimal, such as 12 or 12.50.',
   amount_must_not_be_zero: "The amount must be above zero at the ledger's scale.",
   amount_too_large: "The amount has more than 38 digits at the ledger's scale.",
-  amount_precision: 'The amount has more decimal places than the ledger keeps.',
+  amount_precision: 'The amount has more decimal places than the ledger allows.',
   accounts_must_be_different: 'The debit and credit accounts must be different.',
   flags_invalid: 'The transfer has a kind or flag that is unknown or not allowed here.',
   id_must_carry_time:
@@ -56,7 +56,7 @@ const SHAPE_MESSAGES = {
   balancing_not_allowed: 'Only plain and pending transfers can be balancing.',
   time_invalid:
     'A time is microseconds since the Unix epoch, below 2^53. Seconds, milliseconds and dates in digits are refused.',
-  group_invalid: 'A linked group needs a valid id and 1 to 8,190 consecutive transfers in one call.',
+  group_invalid: 'A transaction (linked group) needs a valid id and 1 to 8,190 consecutive transfers in one call.',
   metadata_too_large: 'Metadata is at most 1,024 bytes.',
   ledger_code_invalid: 'A ledger code is 1 to 32 letters, digits, "_", "-" or ".".',
   scale_invalid: 'A scale is a whole number from 0 to 18.',
@@ -67,9 +67,9 @@ const SHAPE_MESSAGES = {
   batch_empty: 'A batch needs at least one item.',
   batch_too_large: 'A batch has at most 8,190 items.',
   partitions_must_be_same:
-    'A linked group over several partitions of the ledger has up to 1,000 transfers, and all are plain ones. What refers to another transfer of the same call has to follow in a later one.',
-  id_ambiguous: 'Payers in several partitions of the ledger have used this id. Name the accounts of the transfer.',
-  // The names that the REST endpoint of transfers uses for the same faults, with its own sentences.
+    'A transaction that spans several ledger partitions can contain at most 1,000 transfers, and only plain ones. To post, void or reverse a cross-partition transfer, send a separate call after the one that creates it.',
+  id_ambiguous: 'Payers in several partitions of the ledger have used this id. Specify the accounts of the transfer.',
+  // The REST endpoint for transfers reports some of the errors above under these names, with its own messages.
   request_id_invalid: 'transfer request ID must be valid UUID',
   from_required: 'transfer sender account is required',
   to_required: 'transfer recipient account is required',
@@ -78,7 +78,7 @@ const SHAPE_MESSAGES = {
 
 export type ShapeError = keyof typeof SHAPE_MESSAGES;
 
-/** Errors that are found without looking at the state. The command is refused before it reaches the log. */
+/** Errors that can be detected without reading the state. The command is refused before it reaches the log. */
 export const SHAPE_ERRORS = Object.fromEntries(
   Object.entries(SHAPE_MESSAGES).map(([name, message]) => [name, { name, ...malformed(message) }]),
 ) as Readonly<Record<ShapeError, ResultInfo>>;
@@ -139,8 +139,8 @@ export enum ResultCode {
 }
 
 /**
- * The state counts transfers by result, up to but not including this one. The number is part of the state's hash, so it must not
- * change. The results after it are not final, so there is nothing to count.
+ * The state counts transfers per result for all codes below this number. The number is part of the state hash, so it
+ * must not change. Higher codes are not final results and are not counted.
  */
 export const RESULT_CODE_COUNT = 50;
 
@@ -175,12 +175,12 @@ const ANSWERS: Record<ResultCode, Answer> = {
   [ResultCode.ACCOUNTS_MUST_BE_DIFFERENT]: SHAPE_ERRORS.accounts_must_be_different,
   [ResultCode.PENDING_TRANSFER_NOT_FOUND]: refused('There is no pending transfer with this id.'),
   [ResultCode.PENDING_TRANSFER_NOT_PENDING]: refused('The transfer with this id is not a pending one.'),
-  [ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS]: refused('The hold is between other accounts.'),
+  [ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS]: refused('The hold is between different accounts than the ones given.'),
   [ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED]: refused('The amount exceeds what is held.'),
   [ResultCode.PENDING_TRANSFER_ALREADY_POSTED]: refused('The hold has already been posted.'),
   [ResultCode.PENDING_TRANSFER_ALREADY_VOIDED]: refused('The hold has already been voided.'),
   [ResultCode.PENDING_TRANSFER_EXPIRED]: refused('The hold has expired.'),
-  [ResultCode.LINKED_TRANSFER_FAILED]: refused('Another transfer of the group failed, so none of the group was done.'),
+  [ResultCode.LINKED_TRANSFER_FAILED]: refused('Another transfer in the transaction failed, so none of its transfers were applied.'),
   [ResultCode.LIMIT_VIOLATED]: refused("The account's balance, including holds, is outside the new limits."),
   [ResultCode.ID_EXPIRED]: refused('The id is older than the cluster remembers ids, so it may have been used before.'),
   [ResultCode.ACCOUNT_NOT_FOUND]: notFound('The account does not exist.', false),
@@ -196,7 +196,7 @@ const ANSWERS: Record<ResultCode, Answer> = {
   ),
   [ResultCode.EXISTS]: {
     ...exists(''),
-    message: 'A transfer with this id was already made outside this group, so none of the group was done.',
+    message: 'A transfer with this id already exists outside this transaction, so the transaction was not applied.',
   },
   [ResultCode.EXISTS_WITH_DIFFERENT_PENDING_ID]: exists('another pending id'),
   [ResultCode.EXISTS_WITH_DIFFERENT_REVERSES]: exists('another transfer to reverse'),
@@ -207,7 +207,7 @@ const ANSWERS: Record<ResultCode, Answer> = {
   [ResultCode.ID_MUST_CARRY_TIME]: SHAPE_ERRORS.id_must_carry_time,
   [ResultCode.IMPORTED_TIME_IN_FUTURE]: refused("The imported time is later than the ledger's own time."),
   [ResultCode.TRANSFER_UNDER_WAY]: notYet(
-    'The transfer to another partition has begun and may still be done. Repeat it with the same id to hear how it ended.',
+    'The cross-partition transfer is in progress and may still succeed. Retry with the same id to get its result.',
   ),
   [ResultCode.PARTITION_UNAVAILABLE]: notYet(
     'Another partition of the ledger did not answer in time, so nothing was done. Try again.',
@@ -225,7 +225,7 @@ const CODE_BY_NAME = new Map<string, ResultCode>(
   Object.entries(BY_CODE).map(([code, info]) => [info.name, Number(code) as ResultCode]),
 );
 
-/** Throws a RangeError for a number that is not a result, which only a bug can cause. */
+/** Throws a RangeError for an unknown result code, which only a bug can cause. */
 export function resultInfo(code: ResultCode): ResultInfo {
   const info = BY_CODE[code] as ResultInfo | undefined;
   if (info === undefined) throw new RangeError(`There is no result with the number ${String(code)}.`);
@@ -237,22 +237,22 @@ export function isResultCode(code: number): code is ResultCode {
   return code in BY_CODE;
 }
 
-/** `insufficient_funds` for `ResultCode.INSUFFICIENT_FUNDS`. */
+/** Returns the lower-case name of a result, such as `insufficient_funds` for `ResultCode.INSUFFICIENT_FUNDS`. */
 export function resultName(code: ResultCode): string {
   return resultInfo(code).name;
 }
 
-/** Undefined for a shape error and for an unknown name. */
+/** Returns undefined for a validation error, which has no code, and for an unknown name. */
 export function resultCodeByName(name: string): ResultCode | undefined {
   return CODE_BY_NAME.get(name);
 }
 
-/** For results and shape errors. Undefined for an unknown name. */
+/** Looks up a result or a validation error. Returns undefined for an unknown name. */
 export function resultInfoByName(name: string): ResultInfo | undefined {
   return BY_NAME.get(name);
 }
 
-/** Whether a transfer with this result uses up its id: a repeat is refused in the same way for ever. */
+/** Whether a transfer with this result uses up its id, so that every retry gets the same refusal. */
 export function burnsId(code: ResultCode): boolean {
   return BY_CODE[code].burns;
 }

@@ -1,17 +1,18 @@
 /**
- * A step of a transfer between partitions says how far its sender had seen the partitions. So a backup can end each of them where no
- * step is without the one that it follows from; see partitions/consistent-cut.ts.
+ * Each step of a cross-partition transfer records how far its sender had read each partition's log. A backup uses this
+ * to cut the logs so that it never includes a step without the steps that preceded it; see
+ * partitions/consistent-cut.ts.
  */
 import { LogRecordField } from './command-codec';
 import { WireReader, WireType, WireWriter } from './wire';
 
 export interface SeenOffset {
   readonly partition: number;
-  /** All records before it had been seen. */
+  /** The sender had seen all records before this offset. */
   readonly nextOffset: number;
 }
 
-/** @param record a LogRecord */
+/** Returns a copy of an encoded LogRecord with the seen offsets appended. */
 export function withSeen(record: Buffer, seen: readonly SeenOffset[]): Buffer {
   const out = new WireWriter();
   out.raw(record);
@@ -24,7 +25,7 @@ export function withSeen(record: Buffer, seen: readonly SeenOffset[]): Buffer {
   return out.finish();
 }
 
-/** @param record the bytes of a LogRecord; none are found in malformed ones */
+/** Reads the seen offsets of an encoded LogRecord. Returns an empty list if the record is malformed. */
 export function seenIn(record: Buffer): readonly SeenOffset[] {
   const seen: SeenOffset[] = [];
   const reader = new WireReader();

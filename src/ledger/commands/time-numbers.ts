@@ -1,19 +1,22 @@
 /** Plausibility check for times given as a number of microseconds since the Unix epoch. */
 
 /**
- * 1970-03-01. Smaller numbers are almost certainly another unit: until 2131, the current time in seconds, in milliseconds, as
- * digits (20240531) or as a spreadsheet day (45443) is below this.
+ * 1970-03-01 in microseconds. Smaller numbers are almost certainly in another unit: until 2131, the current time is
+ * below this value when written in seconds, in milliseconds, as date digits (20240531) or as a spreadsheet day (45443).
  */
 export const EARLIEST_TIME = 5_097_600_000_000;
 
-/** Some programs use 1, 2, 3… just to order transfers. No unit gives such small numbers for a real time. */
+/**
+ * Some programs use 1, 2, 3… just to order transfers. These are allowed, because no real time is this small in any
+ * unit.
+ */
 const LARGEST_RANK = 999;
 
 /** Range of times written as 14 digits, such as 20240531120000. */
 const LEAST_COMPACT = 19_000_101_000_000;
 const MOST_COMPACT = 21_001_231_235_959;
 
-/** Whether `micros` can be meant as microseconds. Zero, which means no time, passes. */
+/** Whether `micros` is plausible as a time in microseconds. Zero, which means no time, is accepted. */
 export function isTimeNumber(micros: number): boolean {
   if (!Number.isSafeInteger(micros) || micros < 0) return false;
   if (micros < EARLIEST_TIME) return micros <= LARGEST_RANK;

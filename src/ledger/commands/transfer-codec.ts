@@ -50,19 +50,20 @@ const ALTERNATIVES = [
   (1 << Field.REVERSES) | (1 << Field.REVERSES_TEXT_ID),
   (1 << Field.GROUP_ID) | (1 << Field.GROUP_TEXT_ID),
 ];
-/** Numbers whose upper word is this or more are not safe integers. */
+/** A number whose upper word is at least this value is not a safe integer. */
 const UNSAFE_HIGH = 1 << 21;
 
 /**
  * Decodes the TransferCommand in `bytes[start, end)` in place. Returns false if it is malformed:
  * - the bytes are not a message, or a field is unknown or has the wrong type;
- * - a UUID or minor units don't have 16 bytes, a time is not below 2^53, or another number has more than 32 bits;
- * - there is no id, or a group is incomplete;
- * - something is given in two ways: an id as UUID and text, an account by name and handle, an amount as decimal and
- *   minor units.
+ * - a UUID or an amount in minor units is not 16 bytes long;
+ * - a time is 2^53 or more, or another number has more than 32 bits;
+ * - there is no id, or the transaction fields are incomplete;
+ * - a value is given in two ways: an id as UUID and text, an account by name and handle, or an amount as decimal
+ *   and minor units.
  *
- * Unknown fields are refused and not skipped, because they mean something to a newer version. A node that ignored them
- * would get a different state than one that knows them.
+ * Unknown fields are refused instead of skipped, because they may have a meaning in a newer version. A node that
+ * ignored them would end up with a different state than a node that knows them.
  */
 export function decodeTransfer(
   reader: WireReader,
@@ -81,7 +82,7 @@ export function decodeTransfer(
       if (reader.type !== WireType.VARINT || !takeNumber(fields, reader)) return false;
     } else {
       if (reader.type !== WireType.BYTES) return false;
-      // In proto3, an empty field is the same as none.
+      // In proto3, an empty field is the same as an absent one.
       if (reader.length === 0) continue;
       given |= 1 << field;
       if (!takeBytes(fields, reader)) return false;

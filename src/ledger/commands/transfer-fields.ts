@@ -7,8 +7,8 @@ export const IdKind = { NONE: 0, UUID: 1, TEXT: 2 } as const;
 export const AmountForm = { NONE: 0, MINOR: 1, TEXT: 2 } as const;
 
 /**
- * Flags of a transfer, in packed rows and in messages (docs/rules-of-money.md). Without flags, it moves its amount at
- * once.
+ * Flags of a transfer, in packed rows and in messages (docs/rules-of-money.md). A transfer without flags moves its
+ * amount immediately.
  */
 export const TransferFlag = {
   /** Puts the amount on hold, to be posted or voided later. */
@@ -20,12 +20,12 @@ export const TransferFlag = {
   /** Moves (or holds) what is available, at most the amount. */
   BALANCING: 8,
 } as const;
-/** A transfer has at most one of these. */
+/** The flags that determine a transfer's kind. At most one of them may be set. */
 export const KIND_FLAGS = TransferFlag.PENDING | TransferFlag.POST | TransferFlag.VOID;
 export const RESOLVING_FLAGS = TransferFlag.POST | TransferFlag.VOID;
 export const KNOWN_FLAGS = KIND_FLAGS | TransferFlag.BALANCING;
 
-/** How a command names one of its accounts: by name (a range of `source`) or by its 64-bit handle. */
+/** An account reference in a command: either a name (a byte range of `source`) or a 64-bit handle. */
 export class AccountFields {
   nameStart = 0;
   nameLength = 0;
@@ -53,7 +53,7 @@ export class AccountFields {
   }
 }
 
-/** An id in a command: that of the transfer itself, of another transfer, or of a group. */
+/** An id in a command: the transfer's own id, the id of another transfer, or a transaction id. */
 export class IdFields {
   kind: number = IdKind.NONE;
   /** Four words: the bytes of a UUID, or the hash of a text id (see `textIdWords`). */
@@ -80,8 +80,8 @@ export class IdFields {
 }
 
 /**
- * A transfer command, decoded in place: its numbers, and ranges of the bytes that it was read from. The state machine
- * reuses one instance for all records, so that it allocates nothing for a transfer.
+ * A transfer command, decoded in place into numbers and byte ranges of the source buffer. The state machine reuses one
+ * instance for all records, so that decoding a transfer allocates nothing.
  */
 export class TransferFields {
   source: Uint8Array = new Uint8Array(0);
@@ -105,14 +105,14 @@ export class TransferFields {
   readonly pending = new IdFields();
   /** Id of the transfer that is reversed. */
   readonly reverses = new IdFields();
-  /** Id of the linked group, position in it, and its size. The size is 0 if the transfer is not in a group. */
+  /** Id of the transaction, the transfer's index in it, and its size. The size is 0 outside a transaction. */
   readonly group = new IdFields();
   groupIndex = 0;
   groupSize = 0;
-  /** Milliseconds; 0 if there is no timeout. */
+  /** Timeout in milliseconds; 0 if there is none. */
   timeoutLow = 0;
   timeoutHigh = 0;
-  /** Microseconds since the Unix epoch; 0 if not given. */
+  /** Effective and imported times in microseconds since the Unix epoch; 0 if not given. */
   effectiveLow = 0;
   effectiveHigh = 0;
   importedLow = 0;
@@ -154,7 +154,7 @@ export class TransferFields {
     this.flags = words[at + 15] as number;
   }
 
-  /** Whether this posts, voids or reverses another transfer. Then it may take accounts and amount from that one. */
+  /** Whether this transfer posts, voids or reverses another one, from which it may inherit its accounts and amount. */
   get refers(): boolean {
     return (this.flags & RESOLVING_FLAGS) !== 0 || this.reverses.isGiven;
   }
@@ -168,7 +168,7 @@ export class TransferFields {
     return joinWords(this.timeoutLow, this.timeoutHigh);
   }
 
-  /** True also if no id is given. Computes the words of a text id. */
+  /** Whether the id is valid or absent. As a side effect, computes `id.words` for a text id. */
   isIdValid(id: IdFields): boolean {
     if (id.kind === IdKind.NONE) return true;
     if (id.kind === IdKind.UUID) return !id.isReserved();
@@ -192,13 +192,13 @@ const EMPTY = new Uint8Array(0);
 /** Prefix of hashed text ids, so that they differ from anything else that is hashed. */
 const TEXT_ID_DOMAIN = Buffer.from('ledger-node/transfer-text-id/v1\0');
 
-/** Computes the 128 bits that a text id is looked up by: the beginning of its SHA-256. */
+/** Computes the 128-bit lookup key of a text id, which is the first half of its SHA-256 hash. */
 export function textIdWords(text: Uint8Array, target: Uint32Array): void {
   const input = Buffer.allocUnsafe(TEXT_ID_DOMAIN.length + text.length);
   input.set(TEXT_ID_DOMAIN);
   input.set(text, TEXT_ID_DOMAIN.length);
-  // One call that returns text is three times as fast as a Hash object and a Buffer, and hashing is most of a text id's
-  // cost.
+  // The one-shot call with hex output is three times faster than a Hash object with a Buffer, and hashing dominates the
+  // cost of a text id.
   const digest = hash('sha256', input, 'hex');
   for (let i = 0; i < 4; i++) target[i] = parseInt(digest.slice(8 * i, 8 * i + 8), 16);
 }

@@ -1,4 +1,4 @@
-/** The commands of webhooks, as `ledger.v1.CreateWebhook` and so on (proto/ledger/v1/record.proto). */
+/** Encodes and decodes the webhook commands, such as `ledger.v1.CreateWebhook` (proto/ledger/v1/record.proto). */
 import { type WebhookCommand } from './commands';
 import { MessageFields } from './message-fields';
 import { WireWriter } from './wire';
@@ -21,7 +21,7 @@ export function writeWebhookCommand(record: WireWriter, command: WebhookCommand)
       out.string(2, command.url);
       out.bytes(3, command.secret);
       out.bytes(4, command.filter);
-      // So that the first offset differs from none.
+      // The offset is stored plus 1, so that offset 0 can be distinguished from an absent value.
       out.uint(5, command.from === undefined ? 0 : command.from + 1);
       out.string(6, command.createdBy);
       out.bytes(7, encodeOffsets(command.others ?? []));
@@ -39,7 +39,7 @@ export function writeWebhookCommand(record: WireWriter, command: WebhookCommand)
   }
 }
 
-/** Decodes the command of such a field. Undefined if it is malformed. */
+/** Decodes the webhook command in the LogRecord field `field`. Returns undefined if the command is malformed. */
 export function readWebhookCommand(
   field: number,
   bytes: Uint8Array,

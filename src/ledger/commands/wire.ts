@@ -64,7 +64,10 @@ export class WireReader {
     return true;
   }
 
-  /** At most ten bytes. More than 64 bits are malformed and not cut off, so that every reader gets the same number. */
+  /**
+   * Reads a varint of at most ten bytes. A value of more than 64 bits is treated as malformed instead of being
+   * truncated, so that every reader gets the same number.
+   */
   private readVarint(): boolean {
     let low = 0;
     let high = 0;
@@ -102,7 +105,7 @@ export class WireWriter {
     return this.used;
   }
 
-  /** What was written. Later writes don't change it. */
+  /** Returns the bytes written so far. Later writes do not change them. */
   finish(): Buffer {
     return this.buffer.subarray(0, this.used);
   }
@@ -143,7 +146,7 @@ export class WireWriter {
     if (value.length > 0) this.message(field, value);
   }
 
-  /** Writes a field even if it is empty, because an empty message is not the same as none. */
+  /** Writes a field even if it is empty, because an empty message differs from an absent one. */
   message(field: number, value: Uint8Array): void {
     this.tag(field, WireType.BYTES);
     this.varint(value.length);
@@ -156,7 +159,9 @@ export class WireWriter {
     this.used += value.length;
   }
 
-  /** Writes most texts without a call into C++. Returns false and writes nothing for the others. */
+  /**
+   * Fast path for short ASCII strings that avoids a call into C++. Returns false and writes nothing for other strings.
+   */
   private shortAscii(field: number, value: string): boolean {
     if (value.length >= ONE_BYTE_LENGTHS) return false;
     const start = this.used;

@@ -34,7 +34,7 @@ export function highWord(value: number): number {
   return Math.floor(value / WORD) >>> 0;
 }
 
-/** Two words as a signed 64-bit integer. Exact for safe integers. */
+/** Combines two words into a signed 64-bit integer. Exact for safe integers. */
 export function joinSigned(low: number, high: number): number {
   return (high | 0) * WORD + low;
 }
@@ -43,7 +43,7 @@ export function joinWords(low: number, high: number): number {
   return high * WORD + low;
 }
 
-/** -1, 0 or 1 if the 128-bit integer at `a[ai]` is less than, equal to or greater than the one at `b[bi]`. */
+/** Returns -1, 0 or 1 if the 128-bit integer at `a[ai]` is less than, equal to or greater than the one at `b[bi]`. */
 export function compare128(a: Uint32Array, ai: number, b: Uint32Array, bi: number): number {
   for (let i = 3; i >= 0; i--) {
     const left = word(a, ai + i);
@@ -63,7 +63,7 @@ export function add128(target: Uint32Array, ti: number, addend: Uint32Array, ai:
   }
 }
 
-/** target -= subtrahend, which must not be larger. */
+/** target -= subtrahend. The subtrahend must not be larger than the target. */
 export function subtract128(target: Uint32Array, ti: number, subtrahend: Uint32Array, si: number): void {
   let borrow = 0;
   for (let i = 0; i < 4; i++) {
@@ -84,7 +84,7 @@ export function isZero128(array: Uint32Array, at: number): boolean {
   return (word(array, at) | word(array, at + 1) | word(array, at + 2) | word(array, at + 3)) === 0;
 }
 
-/** target = target * factor + addend. Both must be at most 10^6, so that products stay below 2^53. */
+/** target = target * factor + addend. `factor` and `addend` must be at most 10^6, so that products stay below 2^53. */
 export function multiplyAdd128(target: Uint32Array, ti: number, factor: number, addend: number): void {
   let carry = addend;
   for (let i = 0; i < 4; i++) {

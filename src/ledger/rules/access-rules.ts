@@ -14,8 +14,9 @@ export const POLICY_MAX_BYTES = 256 << 10;
 export const KEY_HASH_BYTES = 32;
 
 /**
- * Keeps access keys and the policy. The number of result codes is part of the state's hash, so these commands have none of
- * their own: EXISTS is a taken name, LIMIT_VIOLATED one key too many, ACCOUNT_NOT_FOUND an unknown name.
+ * Applies the commands for access keys and the policy. They reuse existing result codes, because the number of codes is
+ * part of the state hash: EXISTS means that the name is taken, LIMIT_VIOLATED that there are too many keys, and
+ * ACCOUNT_NOT_FOUND that the name is unknown.
  */
 export class AccessRules {
   constructor(private readonly access: AccessTable) {}

@@ -23,7 +23,7 @@ interface Limits {
 }
 
 /**
- * Creates ledgers; opens, changes and closes accounts. These commands have no ids: a repeat is recognised by the
+ * Creates ledgers, and opens, updates and closes accounts. These commands have no ids, so a retry is recognised by the
  * ledger's code or the account's name.
  */
 export class AccountRules {
@@ -93,7 +93,9 @@ export class AccountRules {
     context.write(ResultCode.OK, 0, 0, opened, ledger);
   }
 
-  /** The command states the new limits and status, so repeating it changes nothing and is OK again. */
+  /**
+   * The command contains absolute limits and status, so it is idempotent: a retry changes nothing and succeeds again.
+   */
   updateAccount(command: UpdateAccountCommand, context: ApplyContext): void {
     const { accounts, ledgers, limits } = this.tables;
     if (!isUpdate(command)) {
@@ -173,7 +175,8 @@ export class AccountRules {
   }
 
   /**
-   * Compares in a fixed order: ledger, limits, user data, metadata, imported time. The first difference is the result.
+   * Writes the outcome of opening an account that already exists. The fields are compared in a fixed order (ledger,
+   * limits, user data, metadata, imported time), and the first difference determines the result.
    */
   private answerExisting(
     handle: number,
@@ -207,8 +210,9 @@ export class AccountRules {
   }
 
   /**
-   * The limits that a command asks for, or the reason why the ledger cannot have them: limits are never rounded.
-   * @param present row of the limits that apply if the command says nothing
+   * Returns the limits that a command requests, or a result code if they do not fit the ledger's scale. Limits are
+   * never rounded.
+   * @param currentLimits row of the limit table that applies if the command does not specify a limit
    */
   private readLimits(
     { min, max }: Pick<UpdateAccountCommand, 'min' | 'max'>,
@@ -231,7 +235,7 @@ export class AccountRules {
   }
 }
 
-/** The limit in minor units, or the reason why the ledger cannot have it. */
+/** Returns the limit in minor units, or a result code if it does not fit the ledger's scale. */
 function readLimit(
   spec: LimitSpec,
   side: 'min' | 'max',
@@ -254,8 +258,9 @@ function isLimit(limit: bigint | undefined, sign: bigint): boolean {
 }
 
 /**
- * What the state machine requires of an account name: 1 to 128 bytes of UTF-8 without U+0000. The API also normalises
- * names (see `normaliseName`), but those rules depend on the runtime's Unicode version and these must never change.
+ * The state machine's check of an account name: 1 to 128 bytes of UTF-8 without U+0000. The API also normalises names
+ * (see `normaliseName`). That cannot happen here, because normalisation depends on the runtime's Unicode version and
+ * the state machine's rules must never change.
  */
 export function isAccountName(bytes: Uint8Array, start: number, length: number): boolean {
   if (length === 0 || length > NAME_MAX_BYTES) return false;

@@ -15,7 +15,7 @@ export class ApplyContext {
   rows: Uint32Array = new Uint32Array(0);
   /** Index of the first word of the current record's row. */
   at = 0;
-  /** Who wrote the current record, as the bits of Row.EXTRAS. */
+  /** Number of the subject (caller) that wrote the current record, already shifted into its position in Row.EXTRAS. */
   subject = 0;
   private step = 0;
 
@@ -34,7 +34,7 @@ export class ApplyContext {
     this.at += OUTCOME_ROW_WORDS;
   }
 
-  /** Skips records that are not the ledger's. Their rows stay zero. */
+  /** Skips records that are not ledger commands. Their outcome rows stay zero. */
   skip(records: number): void {
     this.offset += this.step * records;
     this.at += OUTCOME_ROW_WORDS * records;
@@ -57,19 +57,19 @@ export class ApplyContext {
     this.setPlace(this.offset, this.time);
   }
 
-  /** The amount that was moved, held or released; the flags say which. */
+  /** Sets the amount that was moved, held or released. The outcome's flags say which of these applies. */
   setAmount(words: Uint32Array, from: number): void {
     for (let i = 0; i < 4; i++) this.rows[this.at + 8 + i] = words[from + i] as number;
   }
 
-  /** Call this after `write`: the bits of the number share words with other fields, see outcome-row.ts. */
+  /** Call this after `write`, because the hold number shares words with other fields; see outcome-row.ts. */
   setHold(hold: number): void {
     const { at, rows } = this;
     rows[at] = (rows[at] as number) | ((hold >>> 24) << 8);
     rows[at + 14] = (rows[at + 14] as number) | (hold << 8);
   }
 
-  /** Returns to the record applied `records` ago, so that all of them can be answered again. */
+  /** Moves back by `records` records and clears their outcome rows, so that the rows can be rewritten. */
   goBack(records: number): void {
     this.offset -= this.step * records;
     this.at -= OUTCOME_ROW_WORDS * records;

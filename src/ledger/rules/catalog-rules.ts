@@ -8,14 +8,15 @@ import { type ApplyContext } from './apply-context';
 
 export const MOST_STREAMS = 10_000;
 export const MOST_PARTITIONS = 1_024;
-/** Of all streams together, and of the ledger. */
+/** Maximum number of Raft groups in the catalog, counting the partitions of all streams and of the ledger. */
 export const MOST_GROUPS = 16_384;
 export const MOST_GROUP_MEMBERS = 16;
 const NODE_ID_MAX_BYTES = 128;
 
 /**
- * Keeps the catalog. These commands have no result codes of their own, because the number of codes is part of the state's
- * hash: EXISTS is a taken name, LIMIT_VIOLATED too many streams or groups, ACCOUNT_NOT_FOUND an unknown stream or group.
+ * Applies the catalog commands. They reuse existing result codes, because the number of codes is part of the state
+ * hash: EXISTS means that the name is taken, LIMIT_VIOLATED that there are too many streams or groups, and
+ * ACCOUNT_NOT_FOUND that the stream or group is unknown.
  */
 export class CatalogRules {
   constructor(
@@ -23,7 +24,7 @@ export class CatalogRules {
     private readonly positions: PositionTable,
   ) {}
 
-  /** The same command again changes nothing, so it can be repeated if its outcome is unknown. */
+  /** The command is idempotent, so it can be retried if its outcome is unknown. */
   createStream({ name, partitions }: CreateStreamCommand, context: ApplyContext): void {
     const { catalog } = this;
     if (!isStreamName(name) || !(partitions >= 1 && partitions <= MOST_PARTITIONS)) {
@@ -46,7 +47,7 @@ export class CatalogRules {
     answer(context, ResultCode.OK);
   }
 
-  /** Partitions of the ledger come into the catalog by being placed, those of a stream are there before. */
+  /** A ledger partition is added to the catalog by its first placement. A stream's partition must already be there. */
   placeGroup({ group, members }: PlaceGroupCommand, context: ApplyContext): void {
     const { catalog } = this;
     const sorted = [...new Set(members)].sort();

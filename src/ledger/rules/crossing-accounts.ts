@@ -3,15 +3,16 @@ import { type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
 
 /**
- * Accounts in transit. Money for another partition goes to one of them, and there it comes from another one, so every partition sums
- * to zero. Together the two have a balance of zero when nothing is under way.
+ * Manages the in-transit accounts. A cross-partition transfer credits an in-transit account in the payer's partition
+ * and debits the matching account in the payee's, so the balances in each partition sum to zero. The two accounts
+ * cancel out when no transfer is in progress.
  */
 export class AccountsInTransit {
   constructor(private readonly tables: Tables) {}
 
   /**
-   * The handle of the account between this partition and another one. It is opened at first use, without limits. 0 if a user has
-   * opened an account with its name.
+   * Returns the handle of the in-transit account between this partition and another one. The account is opened on first
+   * use, without limits. Returns 0 if a user has already opened an account with the same name.
    */
   between(own: number, other: number, ledger: LedgerEntry, context: ApplyContext): number {
     const { accounts, arena, limits } = this.tables;
@@ -34,7 +35,7 @@ export class AccountsInTransit {
   }
 }
 
-/** @param own the partition that has the account */
+/** @param localPartition the partition that contains the account */
 export function nameInTransit(own: number, other: number, ledger: string): string {
   return `in-transit:${own}:${other}:${ledger}`;
 }

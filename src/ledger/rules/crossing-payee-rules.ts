@@ -25,13 +25,16 @@ import { type TransferRules } from './transfer-rules';
 
 const NOTHING = Buffer.alloc(0);
 
-/** The accounts between which an arriving transfer may move money. */
+/** The accounts of an incoming transfer that passed the payee's checks. */
 interface Admitted extends Pick<ArrivingCrossing, 'debit' | 'credit'> {
-  /** The flag of an outcome if the payee was opened for it. */
+  /** OutcomeFlag.OPENED_CREDIT if the transfer opened the payee's account, and 0 otherwise. */
   readonly opened: number;
 }
 
-/** The payee's side of transfers between partitions. It never decides: it holds what may arrive, and settles as it is told. */
+/**
+ * The payee's side of cross-partition transfers. It checks the payee and reserves the amount, then settles as the
+ * payer's partition instructs.
+ */
 export class CrossingPayeeRules {
   private readonly fields = new TransferFields();
   private readonly wire = new WireReader();
@@ -48,8 +51,8 @@ export class CrossingPayeeRules {
   }
 
   /**
-   * Holds the amount or settles at once, or remembers why not. After the transfer was settled or cancelled the answer is only that: whoever still sends
-   * this is late, and another one has decided.
+   * Puts the amount on hold or settles it immediately, or stores the reason for refusing it. If the transfer is already
+   * settled or cancelled, the command is a late duplicate and only gets an outcome that reports this.
    */
   reserve(command: ReserveCrossingCommand, context: ApplyContext): boolean {
     const { from, start, oldest, amount, transfer } = command;
@@ -80,7 +83,7 @@ export class CrossingPayeeRules {
     this.answer(OutcomeFlag.HOLDS | OutcomeFlag.REPLAYED, debit, credit, amount, context);
   }
 
-  /** Rules 3, 5 and 6 for the payee. */
+  /** Checks the payee: account, closed status and limits (rules 3, 6 and 7 of docs/rules-of-money.md). */
   private admit(command: ReserveCrossingCommand, context: ApplyContext): Admitted | ResultCode {
     const { tables } = this;
     const { from, to, transfer } = command;
@@ -94,7 +97,7 @@ export class CrossingPayeeRules {
     fromBigInt128(this.amount, 0, command.amount);
     const limitResult = this.checkLimits(debit, payee, ledger as LedgerEntry);
     if (limitResult !== ResultCode.OK) {
-      // The account in transit may have been opened for this.
+      // The outcome includes the in-transit account, because this record may have opened it.
       context.write(limitResult, 0, debit, 0, ledger);
       return limitResult;
     }
@@ -124,7 +127,9 @@ export class CrossingPayeeRules {
     if (settles) context.setHold(this.rules.plan.hold);
   }
 
-  /** The transfer has arrived for good. A pending one keeps what is on hold, until `resolve` ends that. */
+  /**
+   * Stores an incoming transfer permanently. The amount of a pending transfer stays on hold until `resolve` is applied.
+   */
   private remember(
     crossing: Omit<ArrivingCrossing, 'status'>,
     fields: TransferFields,
@@ -148,7 +153,7 @@ export class CrossingPayeeRules {
     { transfer, scale }: ReserveCrossingCommand,
   ): ResultCode {
     const { accounts } = this.tables;
-    // As in one partition, a ledger opens accounts only for transfers that name it.
+    // As within a single partition, an account is opened automatically only if the transfer specifies the ledger.
     const opens = ledger !== undefined && ledger.autoOpen && transfer.ledger !== '';
     if (payee === 0 && !opens) return ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     const isSameLedger =
@@ -166,8 +171,9 @@ export class CrossingPayeeRules {
   }
 
   /**
-   * Posts or releases what is held. A cancelled transfer may never have arrived: then a mark stays, so that it cannot arrive later.
-   * The other results mean that the payer's partition has decided to post what was never held here, which only damage can cause.
+   * Posts or releases the amount on hold. If a cancellation arrives before its transfer, a tombstone is stored so that
+   * the transfer is refused later. A refusal here means that the two partitions disagree about the transfer, which only
+   * corruption can cause.
    */
   settle({ from, start, oldest, posts }: SettleCrossingCommand, context: ApplyContext): boolean {
     const { crossings } = this.tables;
@@ -203,8 +209,8 @@ export class CrossingPayeeRules {
   }
 
   /**
-   * Posts or releases a hold as the payer's partition has done it. The results other than OK mean that there is no such hold, which
-   * only damage can cause.
+   * Posts or releases a hold in the same way as the payer's partition did. A result other than OK means that there is
+   * no matching hold, which only corruption can cause.
    */
   resolve(command: ResolveCrossingCommand, context: ApplyContext): boolean {
     const { from, start, oldest } = command;
@@ -245,7 +251,9 @@ export class CrossingPayeeRules {
     context.setHold(hold);
   }
 
-  /** Plans the transfer as one of this partition. It is found under the words of its place, see placeWords. */
+  /**
+   * Fills in the plan as if the transfer were local. Its lookup key is derived from its origin; see `writeOriginKey`.
+   */
   private plan(
     { from, start, debit, credit, amount }: Omit<ArrivingCrossing, 'status' | 'result' | 'transfer'>,
     transfer: Buffer,
@@ -280,7 +288,7 @@ export class CrossingPayeeRules {
   }
 }
 
-/** The command with its id as a text, because ids are unique only in the payer's partition. */
+/** Encodes the command with its id as text, because ids are unique only within the payer's partition. */
 function arrivedBytes(transfer: CrossingTransfer): Buffer {
   return encodeTransfer({ ...transfer, id: { kind: 'text', text: formatId(transfer.id) } });
 }

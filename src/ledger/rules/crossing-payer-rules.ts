@@ -31,7 +31,7 @@ import { type Posting } from './posting';
 import { SpreadGroupRules } from './spread-group-rules';
 import { type TransferRules } from './transfer-rules';
 
-/** The payer's side of transfers between partitions. Here they are decided, and remembered under their ids. */
+/** The payer's side of cross-partition transfers. It records the decision and stores each transfer under its id. */
 export class CrossingPayerRules {
   private readonly fields = new TransferFields();
   private readonly wire = new WireReader();
@@ -49,7 +49,9 @@ export class CrossingPayerRules {
     this.spread = new SpreadGroupRules(tables, rules);
   }
 
-  /** Holds the amount. The payer's faults are the result at once, as for any transfer. */
+  /**
+   * Puts the amount on hold. If the payer's checks fail, the transfer is refused immediately, like a local transfer.
+   */
   start(command: StartCrossingCommand, context: ApplyContext): boolean {
     const { fields, spread } = this;
     const { transfer } = command;
@@ -96,7 +98,10 @@ export class CrossingPayerRules {
     } else this.begin(command, bytes, group, context);
   }
 
-  /** Another partition decides about the transfer. It is told of every refusal once and for all, because its messages can be late. */
+  /**
+   * Starts a transfer that another partition coordinates. Every refusal is stored, because a late duplicate of the
+   * coordinator's message must get the same result.
+   */
   private startProposed(
     command: StartCrossingCommand,
     group: SpreadGroup,
@@ -110,7 +115,8 @@ export class CrossingPayerRules {
       result === ResultCode.TRANSFER_UNDER_WAY ||
       (result === ResultCode.OK && this.unsettled(rules.first) !== undefined);
     if (isBusy) {
-      // Nobody knows yet how the other transfer with this id ends, and two groups must not wait for one another.
+      // Another transfer with this id is still in progress. Refuse instead of waiting, so that two transactions cannot
+      // deadlock.
       rules.answerRefusal(ResultCode.PARTITION_UNAVAILABLE, context);
       return spread.answered(proposal, ResultCode.PARTITION_UNAVAILABLE, context);
     }
@@ -125,8 +131,9 @@ export class CrossingPayerRules {
   }
 
   /**
-   * A repeat is not answered as done before the payee has the money: whoever hears the answer may look. Undefined if the transfer was
-   * refused or is settled, or if the row is -1.
+   * Returns the open transfer for `row` if the payee's side is not settled yet. A retry must not report success before
+   * then, because the caller may read the payee's balance next. Returns undefined if the transfer was refused or is
+   * settled, or if `row` is -1.
    */
   private unsettled(row: number): OpenCrossing | undefined {
     const { crossings, transfers } = this.tables;
@@ -134,7 +141,10 @@ export class CrossingPayerRules {
     return crossings.openAt(transfers.readExtras(row, this.extras).crossingStart);
   }
 
-  /** Whether an earlier transfer of the group has failed already. Those before that one are cancelled by whoever decides. */
+  /**
+   * Whether an earlier transfer in the transaction has already failed. The coordinator cancels the transfers that
+   * started before the failure.
+   */
   private followsRefusal(group: CrossingGroup | undefined, start: number): boolean {
     return group !== undefined && start !== group.first && this.memberAt(start - 1, group) === undefined;
   }
@@ -144,7 +154,10 @@ export class CrossingPayerRules {
     return crossing?.group?.first === group.first ? crossing : undefined;
   }
 
-  /** Holds what the plan of the rules says. What ends a hold does so only when it is decided. */
+  /**
+   * Puts the planned amount on hold and records the transfer as open. A post or void changes no balance until it is
+   * decided.
+   */
   private begin(
     { transfer, from, to, spread }: StartCrossingCommand,
     bytes: Buffer,
@@ -180,7 +193,7 @@ export class CrossingPayerRules {
     if (!endsHold(kind)) context.setAmount(plan.moved, 0);
   }
 
-  /** The first decision in the log counts. Others are answered with it. */
+  /** The first decision in the log is final. Later decisions get the first one as their outcome. */
   decide({ start, result, finishes = false }: DecideCrossingCommand, context: ApplyContext): boolean {
     if (!isResultCode(result) || result === ResultCode.TRANSFER_UNDER_WAY) return false;
     const { crossings } = this.tables;
@@ -193,13 +206,13 @@ export class CrossingPayerRules {
   }
 
   /**
-   * The first decision about a linked group is that about all of it, whatever later ones say: it is either posted or cancelled. It
-   * can only be posted if all of its transfers are under way.
+   * The first decision in a transaction applies to all of its transfers, regardless of later decisions, so they are all
+   * posted or all cancelled. A transaction can be posted only if all of its transfers are in progress.
    */
   private resultInGroup({ group, start }: OpenCrossing, result: ResultCode): ResultCode {
     if (group === undefined) return result;
     const cancelled = result === ResultCode.OK ? ResultCode.LINKED_TRANSFER_FAILED : result;
-    // They are decided in their order, so the one before this one usually knows.
+    // Transfers are decided in order, so the previous transfer usually has the decision already.
     let decided = this.memberAt(start - 1, group)?.decision;
     for (let other = group.first; decided === undefined && other < group.first + group.size; other++) {
       const member = this.memberAt(other, group);
@@ -214,7 +227,7 @@ export class CrossingPayerRules {
     const { fields, rules, spread, tables } = this;
     const { kind, hold } = crossing;
     if (kind === 'proposal') return spread.decide(crossing, proposed, context);
-    // Another transfer may have ended the hold since this one began, or its time may have come.
+    // Since this post or void started, the hold may have expired or been resolved by another transfer.
     const isLate = endsHold(kind) && proposed === ResultCode.OK;
     const result = isLate ? rules.holds.checkStatus(hold, context.time) : proposed;
     const posts = result === ResultCode.OK;
@@ -230,7 +243,7 @@ export class CrossingPayerRules {
     this.answer(decided, decision, 0, context);
   }
 
-  /** The transfer as the command said it. */
+  /** Rebuilds the decoded fields and the plan from the stored command. */
   private plan(crossing: OpenCrossing): void {
     const { fields } = this;
     const { plan } = this.rules;
@@ -245,7 +258,7 @@ export class CrossingPayerRules {
     plan.hold = crossing.hold;
   }
 
-  /** Does on this side what was decided. The transfer gets the next row. */
+  /** Applies an accepted transfer on the payer's side. The transfer will be stored in the next row. */
   private post({ kind, to, start, reversed }: OpenCrossing, context: ApplyContext): void {
     const { crossings, reversals, transfers } = this.tables;
     const { holds, plan } = this.rules;
@@ -271,7 +284,8 @@ export class CrossingPayerRules {
     if (crossing.kind === 'proposal') return this.spread.answerDecision(decision, flags, context);
     const { debit, credit, hold, kind, moved } = crossing;
     const posts = decision.result === ResultCode.OK;
-    // What stays on hold has been counted when it began.
+    // An accepted pending transfer was already counted by its start record, and a cancelled post or void changes
+    // nothing.
     const isVain = posts ? kind === 'pending' : endsHold(kind);
     const effect = isVain ? 0 : posts ? this.effectOf(crossing) : OutcomeFlag.RELEASES;
     context.write(decision.result, effect | flags, debit, credit, this.ledgerOf(crossing));
@@ -287,7 +301,10 @@ export class CrossingPayerRules {
     return OutcomeFlag.POSTS | (isPart ? OutcomeFlag.POSTS_PART : 0);
   }
 
-  /** Has the other partition release a hold that has expired here. Nobody has asked for that, so it is decided from the beginning. */
+  /**
+   * Starts releasing an expired hold in the payee's partition. An expiry cannot be refused, so it is created as already
+   * decided.
+   */
   expired(hold: number, context: ApplyContext): void {
     const { crossings, holds } = this.tables;
     const place = crossings.holdWith(hold);
@@ -303,7 +320,10 @@ export class CrossingPayerRules {
     });
   }
 
-  /** Forgets transfers that are settled on both sides. Undecided ones stay, whatever the record says. */
+  /**
+   * Stops tracking transfers that are settled on both sides. Undecided transfers are kept even if the command lists
+   * them.
+   */
   finish({ starts }: FinishCrossingsCommand, context: ApplyContext): boolean {
     const { crossings } = this.tables;
     for (const start of starts) if (crossings.openAt(start)?.decision !== undefined) crossings.finish(start);

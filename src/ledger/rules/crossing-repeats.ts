@@ -9,15 +9,15 @@ import { type OpenCrossing } from '../tables/crossing-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 
-/** What the names in a command are now; see TransferShape. */
+/** The debit account and the ledger that a command currently resolves to; see TransferValidator. */
 interface NamedNow {
   readonly debit: number;
   readonly ledger: LedgerEntry | undefined;
 }
 
 /**
- * Rule 2 for an id that belongs to an undecided transfer to another partition. RepeatRules takes over with the decision, when the
- * transfer gets its row. The fields are compared in the same order.
+ * Implements rule 2 (duplicate ids) for an id that belongs to an undecided cross-partition transfer. Once the transfer
+ * is decided and has a row, RepeatRules handles its id. Both classes compare the fields in the same order.
  */
 export class CrossingRepeats {
   private readonly first = new TransferFields();
@@ -29,7 +29,7 @@ export class CrossingRepeats {
     private readonly decimal: DecimalBytes,
   ) {}
 
-  /** @param hash of the id, see TransferTable */
+  /** @param hash hash of the id; see TransferTable */
   find(hash: number, id: IdFields): OpenCrossing | undefined {
     const found = this.tables.crossings.undecidedWith(hash);
     return found.find((crossing) => {
@@ -43,7 +43,9 @@ export class CrossingRepeats {
     decodeTransfer(this.wire, this.first, transfer, 0, transfer.length);
   }
 
-  /** TRANSFER_UNDER_WAY for the same transfer; otherwise what differs. */
+  /**
+   * Returns TRANSFER_UNDER_WAY if the command is the same transfer, or else the result code for the first difference.
+   */
   compare(crossing: OpenCrossing, fields: TransferFields, now: NamedNow): ResultCode {
     const { first, tables } = this;
     this.read(crossing);
@@ -64,10 +66,13 @@ export class CrossingRepeats {
     return this.compareDetails(fields);
   }
 
-  /** Undefined if the ledger cannot have such an amount. The shape has scanned a decimal. */
+  /**
+   * Returns the amount in minor units, or undefined if it does not fit the ledger's scale. TransferValidator must
+   * already have scanned a decimal amount.
+   */
   private minorOf(fields: TransferFields, ledger: LedgerEntry, hold: number): bigint | undefined {
     const { decimal, minor } = this;
-    // Without an amount, all of the hold is meant.
+    // A command without an amount refers to the whole hold.
     if (fields.amountForm === AmountForm.NONE) return hold === 0 ? undefined : this.tables.holds.amount(hold);
     if (fields.amountForm === AmountForm.MINOR) copy128(minor, 0, fields.amount, 0);
     else if (decimal.readMinor(ledger.scale, ledger.halfUp, minor, 0) !== ResultCode.OK) return undefined;
@@ -94,7 +99,7 @@ export class CrossingRepeats {
   }
 }
 
-/** The words of a text id are only known once it was checked. */
+/** Compares text ids by their bytes, because `words` is computed only when an id is validated. */
 function isSameId(one: IdFields, source: Uint8Array, other: IdFields, otherSource: Uint8Array): boolean {
   if (one.kind !== other.kind) return false;
   if (one.kind !== IdKind.TEXT) return one.words.every((word, i) => word === other.words[i]);

@@ -13,17 +13,17 @@ import { CrossingPayerRules } from './crossing-payer-rules';
 import { type Posting } from './posting';
 import { type TransferRules } from './transfer-rules';
 
-/** Partitions of the ledger have smaller numbers. */
+/** Exclusive upper bound for the number of a ledger partition. */
 const PARTITION_LIMIT = 0x1_0000;
-/** Rows have 48 bits for an offset. */
+/** Exclusive upper bound for offsets, which rows store as signed 48-bit integers. */
 const OFFSET_LIMIT = 2 ** 47;
-/** Size limit of a linked group that crosses partitions. */
+/** Maximum number of transfers in a transaction that spans several partitions. */
 export const MOST_LINKED_CROSSINGS = 1_000;
 
 /**
- * Transfers between two partitions (src/partitions/crossing.ts has the steps). Every step can be repeated, and late or repeated
- * records change nothing: `start` names the transfer, the first decision counts, and each side remembers what it did until it
- * cannot be asked again.
+ * Rules for cross-partition transfers (src/partitions/cross-transfer.ts describes the protocol). Every step is
+ * idempotent, so late or duplicate records change nothing: `start` identifies the transfer, the first decision is
+ * final, and each side keeps its result until no more retries are possible.
  */
 export class CrossingRules {
   private readonly payer: CrossingPayerRules;
@@ -34,7 +34,7 @@ export class CrossingRules {
     this.payee = new CrossingPayeeRules(tables, accountRules, posting, transferRules);
   }
 
-  /** Returns false if the command is malformed: then nothing was done or answered. */
+  /** Returns false if the command is malformed. In that case nothing is changed and no outcome is written. */
   apply(command: CrossingCommand, context: ApplyContext): boolean {
     if (!isValid(command)) return false;
     switch (command.kind) {
@@ -73,7 +73,10 @@ function isValid(command: CrossingCommand): boolean {
   }
 }
 
-/** In a linked group, transfers within the payers' partition take the same steps as the others, and so do their reversals. */
+/**
+ * In a transaction, transfers within the payer's partition also use the cross-partition protocol, and so do their
+ * reversals. Only these may have `from` equal to `to`.
+ */
 function mayCross({ from, to, transfer }: StartCrossingCommand | ReserveCrossingCommand): boolean {
   const kind = kindOf(transfer);
   const isAllowed =
@@ -83,7 +86,7 @@ function mayCross({ from, to, transfer }: StartCrossingCommand | ReserveCrossing
   return isAllowed && from < PARTITION_LIMIT && to < PARTITION_LIMIT;
 }
 
-/** Only a linked group can have payers in several partitions. */
+/** Checks the multi-payer fields, which are allowed only on a transfer that belongs to a transaction. */
 function isSpread({ spread, transfer }: StartCrossingCommand): boolean {
   if (spread === undefined) return true;
   const { proposal } = spread;
@@ -94,7 +97,7 @@ function isPlace({ from, start, oldest }: { from: number; start: number; oldest:
   return from < PARTITION_LIMIT && start < OFFSET_LIMIT && oldest <= start;
 }
 
-/** Each partition has handles of its own. */
+/** Both accounts must be given by name, because handles are local to a partition. */
 function namesBoth({ debit, credit }: CrossingTransfer): boolean {
   return 'name' in debit && 'name' in credit;
 }

@@ -16,18 +16,18 @@ const LENGTH_BYTES = 4;
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * Linked groups: either all transfers of a group are done or none (docs/rules-of-money.md, "Linked groups"). The
- * records of a group follow one another in one chunk. Each has the group's id, its own position and the size of the
- * group.
+ * Rules for transactions, in which either all transfers are applied or none (see docs/rules-of-money.md). The records
+ * of a transaction are consecutive and in a single chunk. Each record contains the transaction's id, its own index and
+ * the transaction's size.
  */
 export class GroupRules {
   private readonly fields = new TransferFields();
   private readonly range = new CommandRange();
   private readonly wire = new WireReader();
   private readonly digest: GroupDigest;
-  /** For each member, where its TransferCommand begins and ends. */
+  /** Start and end of each transfer's TransferCommand in the chunk, as two entries per transfer. */
   private readonly places: number[] = [];
-  /** Id of the group, from its first member. */
+  /** Id of the transaction, taken from its first transfer. */
   private groupId: Uint8Array = NO_BYTES;
 
   constructor(
@@ -38,11 +38,11 @@ export class GroupRules {
   }
 
   /**
-   * Applies the group that begins with the record at `at`.
-   * @param at index in `body` of the record's length
-   * @param left number of records in the chunk, counted from this one
-   * @returns the number of records in the group, or 0 if they don't form a valid group: then nothing was done or
-   * answered
+   * Applies the transaction that begins with the record at `at`.
+   * @param at index in `body` of the record's length prefix
+   * @param remaining number of records left in the chunk, including this one
+   * @returns the number of records in the transaction, or 0 if they do not form a valid transaction, in which case
+   * nothing is changed and no outcome is written
    */
   apply(body: Buffer, at: number, left: number, context: ApplyContext): number {
     const size = this.readMembers(body, at, left);
@@ -60,7 +60,7 @@ export class GroupRules {
     return size;
   }
 
-  /** Checks that the group is complete and computes its digest. Returns its size, or 0 if it is not valid. */
+  /** Checks that the transaction is complete and computes its digest. Returns its size, or 0 if it is not valid. */
   private readMembers(body: Buffer, at: number, left: number): number {
     const { fields, digest, places } = this;
     places.length = 0;
@@ -91,7 +91,7 @@ export class GroupRules {
     const start = this.places[2 * member] as number;
     const end = this.places[2 * member + 1] as number;
     const isTransfer = decodeTransfer(this.wire, this.fields, body, start, end);
-    // Also computes the words of a text id, which are needed to look up the group.
+    // This call computes the words of a text id, which are needed to look up the transaction.
     if (isTransfer) this.fields.isIdValid(this.fields.group);
     return isTransfer;
   }
@@ -114,7 +114,8 @@ export class GroupRules {
       tables.uncount(ResultCode.OK, i);
       context.goBack(i);
       this.refuse(i, size, result, context);
-      // If the member's id had been refused before, it always will be, so the group need not be remembered.
+      // Store the transaction only if this failure newly uses up the transfer's id. An id that was used before fails
+      // again on a retry anyway.
       if (!burnsId(result) || rules.first >= 0) return;
       tables.groups.add({ id: fields.group, source: body, digest, offset, time, firstRow, size, failed: i, result });
       return;
@@ -126,8 +127,8 @@ export class GroupRules {
   }
 
   /**
-   * A member whose id was used before makes the group fail: with its earlier refusal, with what differs, or with
-   * EXISTS.
+   * A transfer whose id was used before makes the transaction fail. The result is the earlier refusal, the code for the
+   * field that differs, or EXISTS.
    */
   private decideMember(context: ApplyContext): ResultCode {
     const { rules, tables } = this;
@@ -138,8 +139,8 @@ export class GroupRules {
   }
 
   /**
-   * Answers all members after one has failed. The failed one gets its own result, and its id is used up if that result
-   * burns ids. The ids of the others remain free.
+   * Writes the outcomes of all transfers after one has failed. The failed transfer gets its own result, which may use
+   * up its id. The ids of the other transfers remain available.
    */
   private refuse(failed: number, size: number, result: ResultCode, context: ApplyContext): void {
     const { fields, rules, tables } = this;
@@ -148,7 +149,7 @@ export class GroupRules {
         context.write(ResultCode.LINKED_TRANSFER_FAILED, 0, 0, 0, undefined);
         tables.count(ResultCode.LINKED_TRANSFER_FAILED);
       } else {
-        // If the id was known before, its refusal is in the table already.
+        // If the id was already known, its result is already in the table.
         if (burnsId(result) && rules.first < 0) rules.remember(result, fields, context, tables.groups.count + 1);
         rules.answerRefusal(result, context);
       }
@@ -165,8 +166,8 @@ export class GroupRules {
   }
 
   /**
-   * Whether a group that was done before is the same as this one although the digests differ: an account may be given
-   * by handle instead of name, or an amount in minor units instead of as a decimal.
+   * Whether this transaction equals an earlier successful one although their digests differ. An account may be given by
+   * handle instead of by name, or an amount in minor units instead of as a decimal.
    */
   private isSameGroup(body: Buffer, group: number, size: number, context: ApplyContext): boolean {
     const { rules } = this;
@@ -180,7 +181,7 @@ export class GroupRules {
     return true;
   }
 
-  /** Gives every member the answer that it got the first time. */
+  /** Writes the original outcome of every transfer in the transaction. */
   private repeatAnswers(group: number, context: ApplyContext): void {
     const { groups } = this.tables;
     const failed = groups.failed(group);
@@ -203,8 +204,8 @@ export class GroupRules {
 const DIGEST_DOMAIN = 'ledger-node/linked-group/v1\0';
 
 /**
- * SHA-256 over the fields of all members, in order. It uses only what the commands say and nothing that the ledger
- * looks up, so it never changes. Only insignificant zeros of a decimal amount are ignored.
+ * SHA-256 over the fields of all transfers, in order. It uses only the content of the commands and no ledger state, so
+ * it never changes. Only insignificant zeros of a decimal amount are ignored.
  */
 class GroupDigest {
   private hash: Hash = createHash('sha256');

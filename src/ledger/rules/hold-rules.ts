@@ -43,7 +43,8 @@ export class HoldRules {
     );
     if (accountResult !== ResultCode.OK) return accountResult;
     const hold = transfers.hold(row);
-    // A hold between two partitions has to end in both.
+    // A cross-partition hold must be resolved in both partitions, so only a cross-partition transfer can post or void
+    // it.
     const isBetween = transfers.readExtras(row, this.extras).crossingStart >= 0;
     if (isBetween !== (plan.remote !== undefined)) return ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS;
     holds.copyAmount(hold, this.held);
@@ -54,7 +55,10 @@ export class HoldRules {
     return this.checkStatus(hold, time);
   }
 
-  /** A hold expires by the time of the batch, even if the record that releases it has not been applied yet. */
+  /**
+   * A hold counts as expired once the batch time reaches its expiry, even if the record that releases it is not applied
+   * yet.
+   */
   checkStatus(hold: number, time: number): ResultCode {
     const { holds } = this.tables;
     switch (holds.status(hold)) {
@@ -73,8 +77,8 @@ export class HoldRules {
   }
 
   /**
-   * Creates the hold of the pending transfer in `row`. The caller queues its expiry, because a linked group does that
-   * only once all of its transfers are done.
+   * Creates the hold of the pending transfer in `row`. The caller queues its expiry, because a transaction does that
+   * only after all of its transfers have succeeded.
    */
   create(row: number, fields: TransferFields, plan: TransferPlan, time: number): void {
     const { timeout } = fields;
@@ -83,7 +87,7 @@ export class HoldRules {
     plan.hold = this.tables.holds.add(row, plan.debit, plan.credit, plan.moved, expiresAt);
   }
 
-  /** Makes a hold of what a pending transfer between partitions has on hold already. */
+  /** Creates the hold entry for a pending cross-partition transfer, whose amount is already in the pending totals. */
   keep(row: number, timeout: number, plan: TransferPlan, time: number): void {
     const expiresAt = timeout === 0 ? 0 : time + timeout * MICROS_PER_MILLI;
     plan.hold = this.tables.holds.add(row, plan.debit, plan.credit, plan.moved, expiresAt);
@@ -92,7 +96,7 @@ export class HoldRules {
 
   /**
    * Posts the plan's amount for the transfer in `row` and releases the rest of the hold.
-   * @returns whether it was less than the whole hold
+   * @returns whether less than the whole hold was posted
    */
   post(row: number, plan: TransferPlan, offset: number): boolean {
     const { holds } = this.tables;

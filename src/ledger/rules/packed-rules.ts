@@ -10,7 +10,7 @@ import { type TransferRules } from './transfer-rules';
 import { Row, TRANSFER_PAGE_SHIFT, TRANSFER_WORDS } from '../tables/transfer-row';
 import { word } from '../commands/words';
 
-/** Number of rows whose memory is read ahead: enough to overlap cache misses, few enough to stay in the cache. */
+/** Number of rows to prefetch at a time: enough to overlap cache misses, and few enough to stay in the cache. */
 const BLOCK = 64;
 const HOT_MASK = (1 << HOT_PAGE_SHIFT) - 1;
 const TRANSFER_MASK = (1 << TRANSFER_PAGE_SHIFT) - 1;
@@ -20,15 +20,14 @@ const ROW_IS_SET = OutcomeFlag.ROW_IS_SET << 16;
 const IS_REPLAYED = (OutcomeFlag.ROW_IS_SET | OutcomeFlag.REPLAYED) << 16;
 
 /**
- * Packed transfers. The common cases have a fast path here: a new transfer of a small amount between two existing
- * accounts that no rule forbids, and an exact repeat of such a transfer. `TransferRules`, which implements all rules,
- * decides every other row. The fast path changes nothing until it is certain that it applies, so the two cannot
- * disagree.
+ * Applies packed transfers. The common cases have a fast path here: a new, valid transfer of a small amount between two
+ * existing accounts, and an exact retry of such a transfer. `TransferRules`, which implements all rules, decides every
+ * other row. The fast path changes nothing until it is certain that it applies, so the two cannot disagree.
  */
 export class PackedRules {
   private readonly hashes = new Int32Array(BLOCK);
   private readonly fields = new TransferFields();
-  /** Written by `touch`, so that its reads are not optimised away. */
+  /** Written by `prefetch`, so that its reads are not optimised away. */
   touched = 0;
 
   constructor(
@@ -53,8 +52,8 @@ export class PackedRules {
   }
 
   /**
-   * Hashes the ids of a block and reads one word of everything that applying it will need. Each loop does very little,
-   * so that the processor can overlap the cache misses of many iterations.
+   * Hashes the ids of a block, and reads one word from each index slot and account row that the block will need. Each
+   * loop does very little, so that the processor can overlap the cache misses of many iterations.
    */
   private touch(words: Uint32Array, start: number, count: number): void {
     const { accounts, transfers } = this.tables;
@@ -106,7 +105,7 @@ export class PackedRules {
       credit > last ||
       // If ids are remembered for a limited time, their age has to be checked first.
       this.tables.dedupAge !== 0 ||
-      // The id may be that of a transfer to another partition that is not decided yet.
+      // The id may belong to a cross-partition transfer that is not decided yet.
       this.tables.crossings.mayHave(hash)
     ) {
       return false;
@@ -139,7 +138,8 @@ export class PackedRules {
   }
 
   /**
-   * Repeats the first answer if the first transfer with this id succeeded, has no flags or extras, and is identical.
+   * Writes the original outcome if the original transfer with this id succeeded, has no flags or extras, and is
+   * identical to this row. Returns false otherwise.
    */
   private answerSame(first: number, words: Uint32Array, at: number, context: ApplyContext): boolean {
     const { transfers } = this.tables;

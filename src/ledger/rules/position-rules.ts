@@ -5,15 +5,19 @@ import { type CatalogTable } from '../tables/catalog-table';
 import { type PositionTable } from '../tables/position-table';
 import { type ApplyContext } from './apply-context';
 
-/** Partitions times consumers, of all streams together. */
+/** Maximum number of stored positions (one per consumer and partition), across all streams. */
 export const MOST_POSITIONS = 100_000;
-/** Of the ledger, and so of the default stream. Their number is not in the state. */
+/**
+ * Maximum number of partitions of the ledger, and thus of the default stream. The state does not store the actual
+ * number.
+ */
 export const MOST_LEDGER_PARTITIONS = 64;
 const MAX_EPOCH = 0xffff_ffff;
 
 /**
- * Keeps the positions of consumers. Result codes as in CatalogRules; EXISTS: another member has taken over one of the
- * partitions, and its position stays. The others count all the same.
+ * Applies the commands for consumer positions. Result codes are reused as in CatalogRules. EXISTS means that another
+ * member has taken over one of the partitions: that position is unchanged, but the command's other positions are
+ * stored.
  */
 export class PositionRules {
   constructor(
@@ -53,7 +57,7 @@ export class PositionRules {
   }
 }
 
-/** At least as many as the command names. */
+/** Returns the smallest partition count that includes every partition in the command, capped at the maximum. */
 function ledgerPartitions(positions: readonly PartitionPosition[]): number {
   const named = Math.max(0, ...positions.map(({ partition }) => partition)) + 1;
   return Math.min(named, MOST_LEDGER_PARTITIONS);

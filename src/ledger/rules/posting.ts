@@ -21,15 +21,15 @@ const SMALL_HIGH = 1 << 20;
 const NOT_POSTED = 'After a transfer is posted, the table must contain the new totals of both accounts.';
 const NOT_HELD = 'After a hold is changed, the table must contain the new totals of both accounts.';
 
-/** Where in `scratch` the numbers of a check are. */
+/** Indexes into `scratch` of the operands of a comparison. */
 const LEFT = 0;
 const RIGHT = 4;
 const LARGEST = 8;
 
 /**
- * Balances: the limits that a transfer must respect (rule 6 of docs/rules-of-money.md), and every change of an
- * account's posted and pending totals. Comparisons are between sums of non-negative numbers, each below 2·10^38 and so
- * below 2^128: nothing overflows.
+ * Checks the balance limits (rule 7 of docs/rules-of-money.md), and makes every change to an account's posted and
+ * pending totals. Comparisons are between sums of non-negative numbers. Each sum is below 2·10^38 and thus below 2^128,
+ * so nothing overflows.
  */
 export class Posting {
   private readonly scratch = new Uint32Array(12);
@@ -189,8 +189,8 @@ export class Posting {
   }
 
   /**
-   * Takes an amount out of the pending totals of both accounts.
-   * @param counts whether this alone is a new version of the balances; if the amount is posted next, posting counts it
+   * Subtracts an amount from the pending totals of both accounts.
+   * @param bumpsVersion whether to increment the balance versions; false if a post follows, which increments them
    */
   release(debit: number, credit: number, amount: Uint32Array, counts: boolean): void {
     const { cold } = this.tables.accounts;
@@ -219,7 +219,7 @@ export class Posting {
     this.markHolds(credit, counts);
   }
 
-  /** Keeps the account's ACCOUNT_HAS_HOLDS flag up to date, which tells the fast path to leave it alone. */
+  /** Updates the account's ACCOUNT_HAS_HOLDS flag, which makes the fast path skip the account. */
   private markHolds(handle: number, counts: boolean): void {
     const { accounts, journal } = this.tables;
     const { cold, hot } = accounts;
@@ -234,7 +234,7 @@ export class Posting {
     if (counts) countVersion(page, start);
   }
 
-  /** Infinity if there is no limit; -Infinity if the limit is not a small number, so that `postSmall` gives up. */
+  /** Returns Infinity if there is no limit, and -Infinity if the limit is not small, so that `postSmall` declines. */
   private smallLimit(row: number, has: number, at: number): number {
     const page = this.tables.limits.rows.pages[row >>> LIMIT_PAGE_SHIFT] as Uint32Array;
     const start = (row & LIMIT_MASK) * LIMIT_WORDS;
@@ -244,7 +244,7 @@ export class Posting {
   }
 }
 
-/** A 128-bit number as a double if it is small, otherwise -1. */
+/** Returns a 128-bit number as a double if it is small, and -1 otherwise. */
 function small(page: Uint32Array, at: number): number {
   const high = word(page, at + 1);
   if ((word(page, at + 2) | word(page, at + 3)) !== 0 || high >= SMALL_HIGH) return -1;

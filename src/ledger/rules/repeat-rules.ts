@@ -17,15 +17,16 @@ import { Row, RowFlag } from '../tables/transfer-row';
 import { type ApplyContext } from './apply-context';
 
 /**
- * Rule 2: is this command the same as the first one with its id? The fields are compared in a fixed order, and the
- * first one that differs determines the result: flags, pending id, reverses, debit account, credit account, ledger (if
- * the command names one), amount, code, user data, metadata, timeout, effective time, imported time.
+ * Rule 2: checks whether a command is identical to the original command with the same id. The fields are compared in a
+ * fixed order, and the first difference determines the result: flags, pending id, reverses, debit account, credit
+ * account, ledger (if the command specifies one), amount, code, user data, metadata, timeout, effective time, imported
+ * time.
  *
- * When the first command was refused, an account or the ledger may have been unknown. Then what it said is compared, so
- * that the answer stays the same after the account has been opened.
+ * If the original command was refused, an account or the ledger may have been unknown at the time. In that case the
+ * names and handles in the commands are compared, so that the result stays the same after the account is opened.
  */
 export class RepeatRules {
-  /** Extras of the first transfer. */
+  /** Extras of the original transfer. */
   private readonly first = new TransferExtras();
   private readonly minor = new Uint32Array(4);
 
@@ -35,9 +36,9 @@ export class RepeatRules {
   ) {}
 
   /**
-   * @param row of the first transfer with this id
-   * @param debit,credit handles that the command's accounts have now, or 0
-   * @param ledger the ledger that the command's ledger code or accounts have now
+   * @param row row of the original transfer with this id
+   * @param debit,credit handles that the command's accounts currently resolve to, or 0
+   * @param ledger the ledger that the command's ledger code or accounts currently resolve to
    */
   compare(
     row: number,
@@ -67,7 +68,7 @@ export class RepeatRules {
     return this.compareDetails(row, fields);
   }
 
-  /** The fields that have no influence on balances. */
+  /** Compares the fields that do not affect balances. */
   private compareDetails(row: number, fields: TransferFields): ResultCode {
     const { transfers } = this.tables;
     const { first } = this;
@@ -90,8 +91,7 @@ export class RepeatRules {
   }
 
   /**
-   * Writes the answer that the first transfer got: result, offset, time, and the amount that was moved, held or
-   * released.
+   * Writes the outcome of the original transfer: result, offset, time, and the amount that was moved, held or released.
    */
   answer(row: number, context: ApplyContext): void {
     const { holds, transfers } = this.tables;
@@ -119,7 +119,7 @@ export class RepeatRules {
     this.tables.replayed++;
   }
 
-  /** The ledger of a remembered transfer. Undefined for a refusal that knew none. */
+  /** Returns the ledger of a stored transfer, or undefined if the transfer was refused before its ledger was known. */
   private ledgerOf(row: number): LedgerEntry | undefined {
     const { accounts, ledgers, transfers } = this.tables;
     const debit = transfers.debit(row);
@@ -136,7 +136,7 @@ export class RepeatRules {
     handle: number,
     fields: TransferFields,
   ): boolean {
-    // Both take the account from the transfer that they refer to, and `compare` has checked that it is the same one.
+    // The command inherits the account from the referenced transfer, which `compare` has already found to be the same.
     if (!given.isGiven) return kind === RefKind.IN_ROW || kind === RefKind.NONE;
     if (kind === RefKind.IN_ROW) return handle === stored;
     if (kind === RefKind.NONE) return false;
@@ -156,7 +156,7 @@ export class RepeatRules {
     return given.nameLength === length && sameBytes(fields.source, given.nameStart, page, start, length);
   }
 
-  /** A command that names no ledger means the one of its accounts, so there is nothing to compare. */
+  /** A command without a ledger code uses the ledger of its accounts, so there is nothing to compare. */
   private isSameLedger(row: number, fields: TransferFields): boolean {
     if (fields.ledgerLength === 0) return true;
     const named = this.tables.ledgers.findBytes(fields.source, fields.ledgerStart, fields.ledgerLength);
@@ -178,7 +178,7 @@ export class RepeatRules {
     if (fields.amountForm === AmountForm.NONE) return this.isAll(row, fields);
     const isText = fields.amountForm === AmountForm.TEXT;
     if (isDecimal && isText) {
-      // Compared as decimals: the first one was refused before it was rounded to the scale of a ledger.
+      // Compare as decimals, because the original was refused before its amount was rounded to a ledger's scale.
       this.decimal.readCoefficient(this.minor, 0);
       return this.decimal.fractionDigits === this.first.decimalDigits && compare128(this.minor, 0, page, at) === 0;
     }
@@ -193,7 +193,8 @@ export class RepeatRules {
   }
 
   /**
-   * A command without an amount means all of the transfer that it refers to. Did the first command have that amount?
+   * Whether the original transfer was for the full amount of the referenced transfer, which is what a command without
+   * an amount requests.
    */
   private isAll(row: number, fields: TransferFields): boolean {
     const { holds, transfers } = this.tables;
@@ -205,7 +206,7 @@ export class RepeatRules {
     return amount === (fields.reverses.isGiven ? transfers.moved(other) : holds.amount(transfers.hold(other)));
   }
 
-  /** For a refusal that was remembered as a decimal and is repeated in minor units: rare enough to use bigints. */
+  /** For a refusal that was stored as a decimal and is retried in minor units. This is rare enough to use bigints. */
   private decimalEqualsMinor(coefficient: bigint, digits: number, ledger: LedgerEntry, amount: Uint32Array): boolean {
     const dropped = digits - ledger.scale;
     if (dropped > 0 && !ledger.halfUp) return false;

@@ -7,9 +7,9 @@ import { type Tables } from '../tables/tables';
 import { type TransferPlan } from './transfer-plan';
 
 /**
- * A transfer that reverses another one goes from its payee back to its payer. There may be several, as long as together
- * they don't exceed what was moved. Otherwise a reversal is an ordinary transfer: closed accounts and limits can
- * prevent it.
+ * A reversal moves money from a transfer's payee back to its payer. A transfer can have several reversals, as long as
+ * their total does not exceed the amount it moved. In all other respects a reversal is an ordinary transfer, which
+ * closed accounts and limits can prevent.
  */
 export class ReversalRules {
   private readonly moved = new Uint32Array(4);
@@ -19,7 +19,7 @@ export class ReversalRules {
 
   /**
    * Rule 4: finds the transfer to reverse and puts its accounts and the amount into the plan.
-   * @param start where it began, if that was in another partition
+   * @param start the start offset of the transfer to reverse, if it came from another partition
    */
   check(fields: TransferFields, plan: TransferPlan, start: number | undefined): ResultCode {
     const { accounts, ledgers, transfers } = this.tables;
@@ -54,12 +54,12 @@ export class ReversalRules {
     return findArrived(transfers, from, start, id);
   }
 
-  /** Checks this amount plus that of earlier reversals against what the transfer moved. */
+  /** Checks that this reversal and all earlier ones together do not exceed the amount that the transfer moved. */
   private checkSum(row: number, plan: TransferPlan): ResultCode {
     const { crossings, reversals } = this.tables;
     const entry = reversals.find(row);
     plan.reversed = row;
-    // Those that are under way to another partition count as well.
+    // Undecided cross-partition reversals count as well.
     fromBigInt128(this.sum, 0, crossings.reversedSoon(row));
     add128(this.sum, 0, plan.amount, 0);
     if (entry >= 0) {

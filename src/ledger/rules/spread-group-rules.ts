@@ -18,8 +18,9 @@ import { type ApplyContext } from './apply-context';
 import { type TransferRules } from './transfer-rules';
 
 /**
- * Linked groups whose payers are in several partitions (src/partitions/crossing.ts has the steps). The partition of the first payer keeps
- * proposals and decides. Those of the payers begin the transfers as others do, but answer each proposal only once, and remember the group.
+ * Rules for transactions whose payers are in several partitions (src/partitions/cross-transfer.ts describes the
+ * protocol). The first payer's partition is the coordinator, which stores the proposals and makes the decision. Each
+ * payer's partition starts its transfers as usual, but processes each proposal only once and stores the transaction.
  */
 export class SpreadGroupRules {
   private readonly amount = new Uint32Array(4);
@@ -31,10 +32,10 @@ export class SpreadGroupRules {
   ) {}
 
   /**
-   * Keeps a transfer until the group is decided. A group that is under way already is joined. Returns false if the records don't form a
-   * group.
-   * @param bytes the transfer
-   * @param group where its group begins
+   * Stores a proposed transfer until its transaction is decided. A retry joins the transaction that is already in
+   * progress. Returns false if the records do not form a transaction.
+   * @param bytes the encoded transfer
+   * @param group the offset range of the transaction's records
    */
   propose(
     { from, to, spread, transfer }: StartCrossingCommand,
@@ -64,7 +65,7 @@ export class SpreadGroupRules {
     return true;
   }
 
-  /** Nothing is held for a proposal, so it only gets its result. */
+  /** A proposal has no amount on hold, so deciding it only records the result. */
   decide(proposal: OpenCrossing, result: ResultCode, context: ApplyContext): void {
     const decision = { result, offset: context.offset, time: context.time };
     this.tables.crossings.putOpen({ ...proposal, decision });
@@ -76,7 +77,7 @@ export class SpreadGroupRules {
     context.setPlace(offset, time);
   }
 
-  /** Repeats the answer to a proposal. Returns false if there was none. */
+  /** Writes the original response to a proposal that was already processed. Returns false if the proposal is new. */
   answerAgain({ partition, start, oldest }: ProposalPlace, context: ApplyContext): boolean {
     const { crossings } = this.tables;
     crossings.finishBefore(partition, oldest);
@@ -94,15 +95,18 @@ export class SpreadGroupRules {
     return true;
   }
 
-  /** @param result OK if the transfer has begun here */
+  /**
+   * Stores this partition's response to a proposal.
+   * @param result OK if the transfer was started in this partition
+   */
   answered({ partition, start: proposal }: ProposalPlace, result: ResultCode, context: ApplyContext): void {
     const start = result === ResultCode.OK ? context.offset : -1;
     this.tables.crossings.proposals.putAnswer({ partition, proposal, start, result });
   }
 
   /**
-   * Compares the group with what this partition remembers of the first one with its id. Returns true if that refuses the transfer: then it
-   * is answered.
+   * Compares the transaction with the stored transaction that has the same id. If the transfer must be refused as a
+   * result, writes the refusal and returns true.
    */
   isOther(fields: TransferFields, { digest }: SpreadGroup, context: ApplyContext): boolean {
     const { groups } = this.tables;
@@ -123,21 +127,22 @@ export class SpreadGroupRules {
   }
 
   /**
-   * Refuses a transfer of a group whose payers are all here, if a group with payers in several partitions has the same id: it can only be a
-   * part of that one. Returns true if it was answered.
+   * Refuses a transfer of a transaction whose payers are all local if its transaction id belongs to a stored
+   * multi-payer transaction, because the request can only be a subset of that one. Returns true if a refusal was
+   * written.
    */
   isPart(fields: TransferFields, context: ApplyContext): boolean {
     const { groups, transfers } = this.tables;
     const { group, source } = fields;
     if (!group.isGiven || !fields.isIdValid(group)) return false;
     const known = groups.find(source, group);
-    // Groups within one partition are remembered in the same table.
+    // Single-partition transactions are stored in the same table, so check that this one is cross-partition.
     const isSpread = known >= 0 && transfers.readExtras(groups.firstRow(known), this.extras).place !== undefined;
     if (isSpread) this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
     return isSpread;
   }
 
-  /** Call it when the transfer was stored under its id. */
+  /** Stores the transaction. Call this right after the transfer was stored under its id. */
   remember(fields: TransferFields, digest: Buffer, result: ResultCode, { offset, time }: ApplyContext): void {
     const { groups, transfers } = this.tables;
     const { group: id, groupIndex, groupSize: size, source } = fields;

@@ -5,31 +5,31 @@ import { copy128 } from '../commands/words';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type RemoteSide } from '../tables/transfer-extras';
 
-/** What the rules have found out about the transfer being decided. A single instance is reused for every transfer. */
+/** The values that the rules compute while deciding a transfer. A single instance is reused for every transfer. */
 export class TransferPlan {
-  /** Handles. 0 if the account does not exist yet, or if the command leaves it to the transfer that it refers to. */
+  /** Account handles. 0 if the account does not exist yet, or if it is inherited from the referenced transfer. */
   debit = 0;
   credit = 0;
   /** Undefined while the ledger is not known. */
   ledger: LedgerEntry | undefined;
   /**
-   * The requested amount in minor units. If the transfer is refused before its ledger is known, the digits of the
-   * decimal amount as an integer.
+   * The requested amount in minor units. If the transfer is refused before its ledger is known, this holds the digits
+   * of the decimal amount as an integer.
    */
   readonly amount = new Uint32Array(4);
   /** The amount to move or hold, in minor units. A balancing transfer moves less than `amount` if less is available. */
   readonly moved = new Uint32Array(4);
-  /** Set for a balancing transfer, which is remembered with both `amount` and `moved`. */
+  /** True for a balancing transfer, which is stored with both `amount` and `moved`. */
   movesOther = false;
   /** Number of the hold that is created, posted or voided; 0 if there is none. */
   hold = 0;
   /** Row of the transfer that is reversed; -1 if there is none. */
   reversed = -1;
-  /** Row of the previous transfer that reversed the same one, plus 1; 0 if this is the first. */
+  /** Row of the previous reversal of the same transfer, plus 1; 0 if this is the first reversal. */
   previousReversal = 0;
-  /** Set if the other account is in another partition. Then its handle here is that of an account in transit. */
+  /** Set if one account is in another partition. Its handle in this plan is then that of an in-transit account. */
   remote: RemoteSide | undefined;
-  /** Whether `amount` is in minor units, although an account was not found: another partition has looked for it. */
+  /** True if `amount` is in minor units even if an account was not found, because another partition did that lookup. */
   isInMinorUnits = false;
 
   constructor(private readonly decimal: DecimalBytes) {}
@@ -46,9 +46,9 @@ export class TransferPlan {
   }
 
   /**
-   * Takes accounts and ledger from the transfer that the command refers to. The command may name them as well, but then
-   * they must be the same.
-   * @param ifDifferent the result if the command names other accounts
+   * Copies the accounts and the ledger from the referenced transfer. If the command also specifies them, they must
+   * match.
+   * @param mismatchResult the result to return if the command specifies different accounts
    */
   takeAccounts(debit: number, credit: number, ledger: LedgerEntry | undefined, ifDifferent: ResultCode): ResultCode {
     if ((this.debit !== 0 && this.debit !== debit) || (this.credit !== 0 && this.credit !== credit)) return ifDifferent;
@@ -61,7 +61,7 @@ export class TransferPlan {
 
   /**
    * Reads the amount at the scale of the ledger, which must be known by now.
-   * @param all the amount to use if the command gives none
+   * @param fullAmount the amount to use if the command has none
    */
   readAmount(fields: TransferFields, all = fields.amount): ResultCode {
     if (fields.amountForm === AmountForm.TEXT) {
@@ -74,9 +74,9 @@ export class TransferPlan {
   }
 
   /**
-   * Clears what the transfer would have done if it had not been refused. If its linked group was rolled back, accounts
-   * that the group opened no longer exist.
-   * @param accounts number of accounts that exist now
+   * Clears the planned effects of a transfer that was refused. If its transaction was rolled back, the accounts that
+   * the transaction opened no longer exist, so their handles are cleared too.
+   * @param accountCount number of accounts that exist now
    */
   refuse(accounts: number): void {
     if (this.debit > accounts) this.debit = 0;

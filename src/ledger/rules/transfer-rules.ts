@@ -29,26 +29,26 @@ import { TransferShape } from './transfer-shape';
 
 /** A payee in another partition. */
 export interface RemotePayee extends RemoteSide {
-  /** Handle of the account in transit to that partition; 0 if a user's account has its name. */
+  /** Returns the handle of the in-transit account for that partition, or 0 if a user's account has taken its name. */
   accountIn(ledger: LedgerEntry): number;
-  /** For a reversal: where the reversed transfer began, in that partition. */
+  /** For a reversal: the offset in the payee's partition at which the reversed transfer started. */
   readonly reversed?: number | undefined;
 }
 
 /**
- * The rules for transfers, in the order of docs/rules-of-money.md: the first one that refuses a transfer decides its
- * result. One instance handles one transfer at a time and keeps what it learns in its fields, so that deciding
- * allocates nothing.
+ * The rules for transfers, in the order of docs/rules-of-money.md. The first rule that refuses a transfer determines
+ * its result. An instance handles one transfer at a time and keeps intermediate results in its fields, so that deciding
+ * a transfer allocates nothing.
  */
 export class TransferRules {
   readonly decimal = new DecimalBytes();
   readonly shape: TransferShape;
   readonly holds: HoldRules;
   readonly repeats: RepeatRules;
-  /** After `decide`: row of the first transfer with this id, or -1 if the id is new. */
+  /** Set by `decide`: the row of the original transfer with this id, or -1 if the id is new. */
   first = -1;
   readonly plan = new TransferPlan(this.decimal);
-  /** After `decide`: the undecided transfer to another partition that has this id. */
+  /** Set by `decide`: the undecided cross-partition transfer that has this id, if any. */
   private underWay: OpenCrossing | undefined;
   private readonly reversals: ReversalRules;
   private readonly crossings: CrossingRepeats;
@@ -73,7 +73,10 @@ export class TransferRules {
     if (!this.answerAtOnce(result, fields, context)) this.perform(fields, context, 0);
   }
 
-  /** Answers a repeat or a refusal. Returns false if the transfer is new and accepted, so that it has to be carried out. */
+  /**
+   * Writes the outcome of a retry or a refusal. Returns false if the transfer is new and accepted, and must be
+   * executed.
+   */
   answerAtOnce(result: ResultCode, fields: TransferFields, context: ApplyContext): boolean {
     if (this.first >= 0) this.answerRepeat(result, context);
     else if (result === ResultCode.OK) return false;
@@ -86,9 +89,9 @@ export class TransferRules {
   }
 
   /**
-   * Evaluates all rules without changing the state. If the id was used before, `first` is its row and the result is OK
-   * for the same transfer, or says what differs.
-   * @param payee if the payee is in another partition
+   * Evaluates all rules without changing the state. If the id was used before, `originalRow` is set, and the result is
+   * OK for an identical transfer or else the code for the first difference.
+   * @param payee set if the payee is in another partition
    */
   decide(fields: TransferFields, time: number, payee?: RemotePayee): ResultCode {
     const { shape, plan, tables } = this;
@@ -113,9 +116,9 @@ export class TransferRules {
   }
 
   /**
-   * Refuses ids that may already have been forgotten, if the cluster remembers ids for a limited time. This comes
-   * before the id is looked up, so that the result does not depend on whether a node still has it.
-   * @param time of the batch
+   * Refuses ids that may already have been forgotten, if the cluster remembers ids for a limited time. This check runs
+   * before the id is looked up, so that the result does not depend on whether a node still has the id.
+   * @param time time of the batch
    */
   checkAge(source: Uint8Array, id: IdFields, time: number): ResultCode {
     const { dedupAge } = this.tables;
@@ -126,7 +129,7 @@ export class TransferRules {
     return time - created > dedupAge ? ResultCode.ID_EXPIRED : ResultCode.OK;
   }
 
-  /** Rules 3 to 6. Leaves the amounts of the plan in minor units, unless the accounts are refused first. */
+  /** Rules 3 to 7. Leaves the plan's amounts in minor units, unless the account checks refuse the transfer first. */
   private checkNew(fields: TransferFields, time: number): ResultCode {
     const { plan } = this;
     const accountResult = this.checkAccounts(fields);
@@ -139,7 +142,7 @@ export class TransferRules {
     if (amountResult !== ResultCode.OK) return amountResult;
     const { accounts } = this.tables;
     if (plan.debit !== 0 && accounts.isClosed(plan.debit)) return ResultCode.DEBIT_ACCOUNT_CLOSED;
-    // To everybody else, accounts in transit are closed.
+    // In-transit accounts are marked as closed, but cross-partition transfers may use them.
     const isClosed = plan.credit !== 0 && plan.remote === undefined && accounts.isClosed(plan.credit);
     if (isClosed) return ResultCode.CREDIT_ACCOUNT_CLOSED;
     return this.checkLimits(fields, plan.ledger as LedgerEntry);
@@ -150,7 +153,7 @@ export class TransferRules {
     const { debit, credit, ledger } = this.plan;
     if (debit === 0 && this.isMissing(fields, fields.debit)) return ResultCode.DEBIT_ACCOUNT_NOT_FOUND;
     if (credit === 0 && this.isMissing(fields, fields.credit)) return ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
-    // A transfer that refers to another one may name neither accounts nor a ledger.
+    // A transfer that refers to another one may omit both the accounts and the ledger.
     if (ledger === undefined && fields.refers && fields.ledgerLength === 0) return ResultCode.OK;
     const differs =
       ledger === undefined ||
@@ -160,9 +163,9 @@ export class TransferRules {
   }
 
   /**
-   * Whether an account that does not exist makes the transfer fail. A ledger with auto_open creates the account
-   * instead, if the command names that ledger and gives the account's name: handles are assigned on opening. A transfer
-   * that refers to another one never opens accounts, since the accounts of that one exist.
+   * Whether a nonexistent account makes the transfer fail. A ledger with auto_open opens the account instead, provided
+   * that the command specifies that ledger and gives the account by name. A transfer that refers to another one never
+   * opens accounts, because the referenced transfer's accounts already exist.
    */
   private isMissing(fields: TransferFields, account: AccountFields): boolean {
     if (fields.refers) return account.isGiven;
@@ -194,7 +197,7 @@ export class TransferRules {
     if (!isLimited || compare128(moved, 0, amount, 0) > 0) copy128(moved, 0, amount, 0);
   }
 
-  /** Carries out a transfer that `decide` has accepted. */
+  /** Executes a transfer that `decide` has accepted. */
   perform(fields: TransferFields, context: ApplyContext, group: number): void {
     const { plan } = this;
     const opened = this.openMissing(fields, context);
@@ -208,8 +211,8 @@ export class TransferRules {
   }
 
   /**
-   * Opens the accounts of a transfer that `decide` has accepted, and returns the outcome flags that say so. They are opened only
-   * now, so that a refused transfer leaves none behind.
+   * Opens the missing accounts of a transfer that `decide` has accepted, and returns the corresponding outcome flags.
+   * Accounts are opened this late so that a refused transfer never opens any.
    */
   openMissing(fields: TransferFields, context: ApplyContext): number {
     const { plan } = this;
@@ -226,7 +229,7 @@ export class TransferRules {
     return flags;
   }
 
-  /** Changes the balances and returns the outcome flags that say how. */
+  /** Updates the balances and returns the outcome flags that describe the change. */
   private move(row: number, fields: TransferFields, context: ApplyContext): number {
     const { holds, plan, tables } = this;
     const { debit, credit, moved } = plan;
@@ -258,7 +261,7 @@ export class TransferRules {
     this.tables.count(result);
   }
 
-  /** Answers a repeat of a transfer to another partition that is not settled yet. The row has the offset of its beginning. */
+  /** Writes the outcome for a retry of an unsettled cross-partition transfer, with the offset of its start record. */
   answerUnderWay({ start, time, debit, credit }: OpenCrossing, context: ApplyContext): void {
     const ledger = this.tables.ledgers.byNumber(this.tables.accounts.ledgerOf(debit));
     context.write(ResultCode.TRANSFER_UNDER_WAY, OutcomeFlag.REPLAYED, debit, credit, ledger);
@@ -267,8 +270,8 @@ export class TransferRules {
   }
 
   /**
-   * Stores a transfer between partitions once it is decided. The plan says what it did here.
-   * @param subject number of who asked for it; the record of the decision is the system's
+   * Stores a cross-partition transfer once it is decided. The plan describes its effect in this partition.
+   * @param subject subject number of the original caller, because the decision record is written by the system
    */
   rememberDecided(result: ResultCode, fields: TransferFields, subject: number, context: ApplyContext): void {
     const { subject: writer } = context;
@@ -278,18 +281,18 @@ export class TransferRules {
     context.subject = writer;
   }
 
-  /** Stores the transfer under its id, with its result. For a refused one only what the command says is stored. */
+  /** Stores the transfer and its result under its id. For a refused transfer, only the command's fields are stored. */
   remember(result: ResultCode, fields: TransferFields, context: ApplyContext, group: number): void {
     const { transfers } = this.tables;
     const { plan } = this;
     if (result !== ResultCode.OK) plan.refuse(this.tables.accounts.count);
-    // These are refused before the ledger is known, so a decimal amount has no minor units yet.
+    // These refusals happen before the ledger is known, so a decimal amount has not been converted to minor units.
     const isBeforeLedger =
       !plan.isInMinorUnits &&
       (result === ResultCode.DEBIT_ACCOUNT_NOT_FOUND || result === ResultCode.CREDIT_ACCOUNT_NOT_FOUND);
     const isDecimal = isBeforeLedger && fields.amountForm === AmountForm.TEXT;
     if (isDecimal) this.decimal.readCoefficient(plan.amount, 0);
-    // Zero if the command leaves the amount to another transfer.
+    // The amount is zero if the command inherits it from the referenced transfer.
     else if (isBeforeLedger) copy128(plan.amount, 0, fields.amount, 0);
     const row = transfers.append(this.hash, fields);
     const page = transfers.rows.pageOf(row);
@@ -307,7 +310,7 @@ export class TransferRules {
     transfers.setOutcome(row, result, flags, context.offset, context.time);
   }
 
-  /** Rule 2: repeats the first answer, or refuses because the transfer differs from the first one with this id. */
+  /** Rule 2: writes the original outcome, or a refusal if the transfer differs from the original with this id. */
   private answerRepeat(difference: ResultCode, context: ApplyContext): void {
     if (difference !== ResultCode.OK) return this.answerRefusal(difference, context);
     this.repeats.answer(this.first, context);

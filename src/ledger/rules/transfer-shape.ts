@@ -19,21 +19,21 @@ import { isAccountName, METADATA_MAX_BYTES } from './account-rules';
 
 const MAX_AMOUNT = new Uint32Array(4);
 fromBigInt128(MAX_AMOUNT, 0, MAX_MINOR);
-/** A hundred years. Added to any time in the log, the sum is still a safe integer. */
+/** 100 years. Adding this to any time in the log still gives a safe integer. */
 export const MAX_TIMEOUT_MS = 100 * 366 * 24 * 3600 * 1000;
 
 /**
- * Rule 1: a transfer must be well formed. The API has checked that already, but the state machine must be able to apply
- * whatever is in the log. This also looks up the accounts and the ledger, because a name that is found needs no other
- * check.
+ * Rule 1: a transfer must be well formed. The API has already checked this, but the state machine must be able to apply
+ * anything that is in the log. This class also looks up the accounts and the ledger, because a name that is found needs
+ * no further validation.
  */
 export class TransferShape {
   /** Handles, or 0 for an account that does not exist. Valid after `check` returned OK. */
   debit = 0;
   credit = 0;
-  /** The ledger that the command names, if it exists. */
+  /** The ledger that the command specifies, if it exists. */
   named: LedgerEntry | undefined;
-  /** The ledger that the command names, otherwise that of an account that exists. */
+  /** The ledger that the command specifies, or else the ledger of one of its existing accounts. */
   ledger: LedgerEntry | undefined;
 
   constructor(
@@ -41,7 +41,7 @@ export class TransferShape {
     private readonly decimal: DecimalBytes,
   ) {}
 
-  /** Also scans a decimal amount, and computes the words of text ids. */
+  /** Validates the transfer. As side effects, scans a decimal amount and computes the words of text ids. */
   check(fields: TransferFields): ResultCode {
     const result = this.checkFields(fields);
     if (result !== ResultCode.OK) {
@@ -69,7 +69,7 @@ export class TransferShape {
     return sameHandle || hasSameName(fields) ? ResultCode.ACCOUNTS_MUST_BE_DIFFERENT : ResultCode.OK;
   }
 
-  /** A transfer that refers to another one may leave the amount out; a void has none. */
+  /** A transfer that refers to another one may omit the amount. All other transfers need one. */
   private checkAmount(fields: TransferFields): ResultCode {
     const { amount } = fields;
     switch (fields.amountForm) {
@@ -85,7 +85,7 @@ export class TransferShape {
     }
   }
 
-  /** Whether the flags are known and fit together with the other fields. */
+  /** Whether the flags are known and consistent with the other fields. */
   private areFlagsValid(fields: TransferFields): boolean {
     const { flags, timeout } = fields;
     const kind = flags & KIND_FLAGS;
@@ -100,7 +100,7 @@ export class TransferShape {
       !(balances && fields.refers) &&
       !(fields.reverses.isGiven && kind !== 0) &&
       !(kind === TransferFlag.VOID && fields.amountForm !== AmountForm.NONE) &&
-      // A timeout starts at the ledger's own time, which means nothing for a hold that was made elsewhere.
+      // A timeout counts from the ledger's own timestamp, which is meaningless for an imported hold.
       (timeout === 0 || (kind === TransferFlag.PENDING && timeout <= MAX_TIMEOUT_MS && !isImported)) &&
       fields.isIdValid(fields.pending) &&
       fields.isIdValid(fields.reverses) &&

@@ -20,14 +20,14 @@ export const WEBHOOK_FILTER_MAX_BYTES = 64 << 10;
 export const WEBHOOK_REASON_MAX_BYTES = 500;
 export const WEBHOOK_SECRET_BYTES = 32;
 export const MAX_SECRET_OVERLAP_MS = 30 * 86_400_000;
-/** Each one adds a signature to every request. A further rotation drops the oldest. */
+/** Each old secret adds a signature to every request. Beyond this limit, a rotation drops the oldest secret. */
 export const MAX_OLD_SECRETS = 10;
 const CONSUMER_PREFIX = 'webhook.';
 const MICROS_PER_MS = 1_000;
 const MICROS_PER_SECOND = 1_000_000;
 const STATES: ReadonlySet<number> = new Set(Object.values(WebhookState));
 
-/** The named consumer that keeps how far a webhook is. */
+/** Returns the name of the consumer that stores a webhook's delivery position. */
 export function consumerOfWebhook(name: string): string {
   return CONSUMER_PREFIX + name;
 }
@@ -37,8 +37,8 @@ export function isConsumerOfWebhook(consumer: string): boolean {
 }
 
 /**
- * Keeps the webhooks. Without result codes of their own: EXISTS is a taken name, LIMIT_VIOLATED one too many,
- * ACCOUNT_NOT_FOUND an unknown name.
+ * Applies the webhook commands. They reuse existing result codes: EXISTS means that the name is taken, LIMIT_VIOLATED
+ * that there are too many webhooks, and ACCOUNT_NOT_FOUND that the name is unknown.
  */
 export class WebhookRules {
   constructor(private readonly tables: Tables) {}
@@ -79,7 +79,7 @@ export class WebhookRules {
     const consumer = consumerOfWebhook(name);
     const position = positions.widen(positions.find(consumer, '') ?? positions.add(consumer, '', 1), partitions);
     position.offsets.set([Math.min(from ?? nextOffset, nextOffset), ...others]);
-    // Higher than that of an earlier webhook of this name, which may still be sending.
+    // The epoch must exceed that of any earlier webhook with this name, which may still be delivering.
     const epoch = Math.floor(time / MICROS_PER_SECOND) % 2 ** 32;
     position.epochs.forEach((before, partition) => (position.epochs[partition] = Math.max(before, epoch)));
     answer(context, ResultCode.OK);
@@ -93,7 +93,7 @@ export class WebhookRules {
     answer(context, ResultCode.OK);
   }
 
-  /** Keeps all secrets that have not expired: the receiver may never have got the latest one. */
+  /** Keeps all unexpired secrets, because the receiver may never have received the latest one. */
   private rotate({ name, secret, overlapMs }: RotateWebhookSecretCommand, context: ApplyContext): void {
     if (secret.length !== WEBHOOK_SECRET_BYTES || overlapMs > MAX_SECRET_OVERLAP_MS) {
       return answer(context, ResultCode.MALFORMED_RECORD);

@@ -1,9 +1,9 @@
 /**
- * The catalog in a snapshot is one protobuf message, cut between its fields into frames:
+ * In a snapshot, the catalog is one protobuf message that is split into frames at field boundaries:
  * ```
  * 1 number of the next group
  * 2 stream  { 1 name, 2 created at, 3 first group, 4 number of partitions }
- * 3 group   { 1 number, 2 stream, 3 partition, 4 a member (repeated), 5 whether these are the first members }
+ * 3 group   { 1 number, 2 stream, 3 partition, 4 a member (repeated), 5 whether these are the bootstrap members }
  * ```
  */
 import { MessageFields } from '../commands/message-fields';
@@ -15,7 +15,9 @@ const FRAME_BYTES = 64 << 10;
 
 const Field = { NEXT_GROUP: 1, STREAM: 2, GROUP: 3 } as const;
 
-/** Nothing as long as the catalog is empty: then the state and its hash are those of earlier rules. */
+/**
+ * Returns no frames for an empty catalog, so that the state and its hash are the same as under earlier rules versions.
+ */
 export function encodeCatalog(catalog: CatalogTable): readonly Buffer[] {
   if (catalog.isEmpty) return [];
   const frames: Buffer[] = [];
@@ -49,7 +51,7 @@ function encodeGroup({ group, stream, partition, members, isFounding }: CatalogP
   return out.finish();
 }
 
-/** Adds the content of one frame. */
+/** Adds the content of one frame to the catalog. */
 export function decodeCatalog(frame: Buffer, catalog: CatalogTable): void {
   const reader = new WireReader();
   const message = new MessageFields();
@@ -70,5 +72,5 @@ export function decodeCatalog(frame: Buffer, catalog: CatalogTable): void {
       });
     } else throw new SnapshotFormatError('The catalog in the snapshot has a field that this version does not know.');
   }
-  if (reader.malformed) throw new SnapshotFormatError('The catalog in the snapshot is damaged.');
+  if (reader.malformed) throw new SnapshotFormatError('The catalog in the snapshot is corrupt.');
 }

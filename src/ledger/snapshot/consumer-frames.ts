@@ -1,6 +1,9 @@
 /**
- * A consumer's positions in one stream, little-endian:
- * `u8 length of its name, u8 length of the stream's, u16 0, u32 partitions, u32 epochs, f64 offsets, names`.
+ * Snapshot frame with a consumer's positions in one stream, little-endian:
+ * ```
+ * u8 length of the consumer name, u8 length of the stream name, u16 0, u32 number of partitions,
+ * u32 epoch per partition, f64 offset per partition, consumer name, stream name
+ * ```
  */
 import { type ConsumerPositions } from '../tables/position-table';
 import { SnapshotFormatError } from './snapshot-format';
@@ -21,7 +24,7 @@ export function decodeConsumer(frame: Buffer): ConsumerPositions {
   const offsetsAt = HEAD_BYTES + 4 * partitions;
   const namesAt = offsetsAt + 8 * partitions;
   if (frame.length < namesAt || frame.length !== namesAt + frame.readUInt8(0) + frame.readUInt8(1)) {
-    throw new SnapshotFormatError('A consumer in the snapshot is cut short.');
+    throw new SnapshotFormatError('A consumer in the snapshot is truncated.');
   }
   const streamAt = namesAt + frame.readUInt8(0);
   return {

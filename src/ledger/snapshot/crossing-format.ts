@@ -16,17 +16,19 @@ import { type ProposalAnswer } from '../tables/proposal-table';
 import { type Tables } from '../tables/tables';
 
 /**
- * Transfers between partitions that are under way, as frames of a snapshot:
+ * Snapshot frames for the cross-partition transfers that are in progress:
  *
  * ```
- * OPEN      u64 start  u64 time  u32 to  u32 debit  u32 credit  u32 subject  u128 amount  u128 moved  4 × u32 id
- *           u8 1 if it is decided, else 0  u8 result  i64 offset  u64 time of the decision  then the TransferCommand
- * FINISHED  u32 partition  u64 offset
- * ARRIVING  u64 start  u32 from  u32 debit  u32 credit  u32 subject  u128 amount  u8 status  u8 result  then the TransferCommand
- * REFERS    u64 start of the OPEN  u64 start of the pending transfer  u32 hold  u32 row that is reversed, plus 1
- * HOLD      u64 start  u32 the other partition  u32 hold  u8 1 in the payer's partition, else 0
- * SPREAD    u64 start of the OPEN  u8 1 if it is a proposal, else 0  u32 the payer's partition  32 bytes digest of the group
- * ANSWER    u32 the partition that proposed  u64 offset there  i64 start, or -1  u8 result
+ * OPEN         u64 start  u64 time  u32 to  u32 debit  u32 credit  u32 subject  u128 amount  u128 moved  4 × u32 id
+ *              u8 1 if decided, else 0  u8 result  i64 offset  u64 time of the decision  then the TransferCommand
+ * FINISHED     u32 partition  u64 offset
+ * INCOMING     u64 start  u32 from  u32 debit  u32 credit  u32 subject  u128 amount  u8 status  u8 result
+ *              then the TransferCommand
+ * REFERENCE    u64 start of the OPEN  u64 start of the pending transfer  u32 hold  u32 row that is reversed, plus 1
+ * HOLD         u64 start  u32 the other partition  u32 hold  u8 1 in the payer's partition, else 0
+ * MULTI_PAYER  u64 start of the OPEN  u8 1 for a proposal, else 0  u32 the payer's partition
+ *              32 bytes digest of the transaction
+ * RESPONSE     u32 the coordinating partition  u64 offset of the proposal  i64 start, or -1  u8 result
  * ```
  */
 export const CrossingFrame = {
@@ -46,7 +48,10 @@ const SPREAD_BYTES = 45;
 const ANSWER_BYTES = 21;
 const STATUSES: readonly ArrivingStatus[] = ['held', 'refused', 'posted', 'cancelled'];
 
-/** The kinds and contents of the frames. None as long as no transfer has crossed, so that older states hash as before. */
+/**
+ * Yields the kind and body of each frame. Yields nothing if there has never been a cross-partition transfer, so that
+ * older states keep their hash.
+ */
 export function* crossingFrames({ crossings }: Tables): Generator<readonly [kind: number, body: Buffer]> {
   for (const crossing of crossings.open()) yield [CrossingFrame.OPEN, encodeOpen(crossing)];
   for (const [partition, offset] of crossings.finished()) {
@@ -66,7 +71,7 @@ export function* crossingFrames({ crossings }: Tables): Generator<readonly [kind
   for (const answer of crossings.proposals.answers()) yield [CrossingFrame.ANSWER, encodeAnswer(answer)];
 }
 
-/** Returns false if the body is cut short or the kind is another one. */
+/** Restores one frame. Returns false if the body is truncated or the frame kind is not one of the kinds above. */
 export function restoreCrossing({ crossings }: Tables, kind: number, body: Buffer): boolean {
   if (kind === CrossingFrame.OPEN && body.length >= OPEN_BYTES) crossings.putOpen(decodeOpen(body));
   else if (kind === CrossingFrame.ARRIVING && body.length >= ARRIVING_BYTES)
@@ -97,7 +102,7 @@ function restoreSpread(crossings: CrossingTable, body: Buffer): boolean {
     id: formatId(command.group.id),
     from: body.readUInt32LE(9),
   };
-  // Another partition decides about what is no proposal, so nothing is linked here.
+  // A transfer that is not a proposal is decided by the coordinator, so it has no local transaction.
   const role = isProposal ? ({ kind: 'proposal' } as const) : { group: undefined };
   crossings.putOpen({ ...crossing, ...role, spread });
   return true;
@@ -142,7 +147,7 @@ function encodeOpen(crossing: OpenCrossing): Buffer {
   return Buffer.concat([head, crossing.transfer]);
 }
 
-/** With copies of everything, because the frame's buffer is used again. */
+/** Copies all data, because the frame's buffer is reused. */
 function decodeOpen(body: Buffer): OpenCrossing {
   const isDecided = body.readUInt8(80) === 1;
   const start = readInteger(body, 0);

@@ -1,10 +1,10 @@
 /**
- * Producers in a snapshot, little-endian and in the order of their last record:
+ * Snapshot format of the producers, little-endian and ordered by each producer's last record:
  * ```
  * u64 id, u32 epoch, u32 number of runs, u64 next sequence, u64 time
  * each run: u64 sequence, u64 offset, u64 count
  * ```
- * The frames with their keys are the pages of KeyMemory.
+ * Idempotency keys are stored in separate frames, which are the pages of IdempotencyKeyTable.
  */
 import { type ProducerState, type ProducerTable } from '../tables/producer-table';
 import { SnapshotFormatError } from './snapshot-format';
@@ -45,13 +45,13 @@ function encodeProducer(id: bigint, { epoch, next, time, runs }: ProducerState):
   return bytes;
 }
 
-/** Adds the content of one frame. */
+/** Adds the producers in one frame to the table. */
 export function decodeProducers(frame: Buffer, producers: ProducerTable): void {
   const integer = (at: number): number => Number(frame.readBigUInt64LE(at));
   for (let at = 0; at < frame.length;) {
     const runsAt = at + HEAD_BYTES;
     const end = runsAt > frame.length ? Infinity : runsAt + frame.readUInt32LE(at + 12) * RUN_BYTES;
-    if (end > frame.length) throw new SnapshotFormatError('A producer in the snapshot is cut short.');
+    if (end > frame.length) throw new SnapshotFormatError('A producer in the snapshot is truncated.');
     const runs = Array.from({ length: (end - runsAt) / RUN_BYTES }, (_, i) => {
       const run = runsAt + i * RUN_BYTES;
       return { sequence: integer(run), offset: integer(run + 8), count: integer(run + 16) };

@@ -1,27 +1,32 @@
 /**
- * The snapshot of a ledger's state is a sequence of frames. Each has a 4-byte kind, a 4-byte length and its content,
- * all little-endian. Rows are stored as they are in memory. Indexes are not included, but rebuilt from the rows.
+ * A snapshot of the ledger's state is a sequence of frames. Each frame has a 4-byte kind, a 4-byte length and its
+ * content, all little-endian. Rows are stored as they are in memory. Indexes are not stored, but rebuilt from the rows.
+ * The frames appear in this order:
  *
  * ```
- * HEAD 1       "LNST", version, offset, time, counts, rules, number of transfers by result   one frame
- * LEDGER 2     one frame for each ledger
- * LIMITS 3, HOT 4, COLD 5, ARENA 6, TRANSFERS 7, HOLDS 8, REVERSALS 9, GROUPS 10
- *                                               one frame for each page; only the last page of a kind is not full
- * ACCESS_KEY 13, ACCESS_POLICY 14               after GROUPS: a frame for each key, and one for the policy if there is one
- * SUBJECTS 15                                   after them: many in a frame, each a u8 length and its bytes
- * CATALOG 16                                    after them: see catalog-frames.ts; none while there are no streams
- * PRODUCERS 17, PRODUCER_KEYS 18                after it: see producer-frames.ts; none while there are no producers
- * CONSUMER 19                                  after them: one frame for each, see consumer-frames.ts
- * WEBHOOK 20                                   after them: one frame for each, see webhook-frames.ts
- * KEY_DIGESTS 21                               after them, since rules 4: one for each PRODUCER_KEYS, see key-memory.ts
- * 30 to 34                                      after them: transfers between partitions, see crossing-format.ts
- * EXTRAS 12    after TRANSFERS: the extras of rows that contain the length of their extras; only whole entries in a frame
- * END 11       empty; without it the snapshot is incomplete
+ * HEAD 1            one frame: "LNST", version, offset, time, counts, rules, number of transfers by result
+ * LEDGER 2          one frame per ledger
+ * LIMITS 3, HOT 4, COLD 5, ARENA 6, TRANSFERS 7
+ *                   one frame per page; only the last page of a kind can be partial
+ * EXTRAS 12         extras of the rows that store their extras' length; an entry never spans frames
+ * HOLDS 8, REVERSALS 9, TRANSACTIONS 10
+ *                   one frame per page
+ * ACCESS_KEY 13     one frame per key
+ * ACCESS_POLICY 14  one frame if there is a policy
+ * SUBJECTS 15       many subjects per frame, each a u8 length and its bytes
+ * CATALOG 16        see catalog-frames.ts; absent while the catalog is empty
+ * PRODUCERS 17, PRODUCER_KEYS 18
+ *                   see producer-frames.ts; absent while there are no producers
+ * CONSUMER 19       one frame per consumer, see consumer-frames.ts
+ * WEBHOOK 20        one frame per webhook, see webhook-frames.ts
+ * KEY_DIGESTS 21    since rules version 4: one frame per PRODUCER_KEYS frame, see idempotency-key-table.ts
+ * 30 to 36          cross-partition transfers, see cross-transfer-frames.ts
+ * END 11            empty; a snapshot without this frame is incomplete
  * ```
- * TRANSFERS begins with the first row that is not in the archive. The head says how many rows the archive must have,
- * and the files of the archive have to be kept with the snapshot (docs/internals/ids.md).
+ * TRANSFERS begins with the first row that is not in the archive. The HEAD frame says how many rows the archive must
+ * have, and the archive's files must be kept with the snapshot (docs/internals/ids.md).
  *
- * There are no checksums here. The file that contains the snapshot has one for its whole content.
+ * Frames have no checksums, because the file that contains the snapshot has one for its whole content.
  */
 import { type AccessKey } from '../tables/access-table';
 import { type LedgerEntry } from '../tables/ledger-table';
@@ -53,7 +58,7 @@ export const FrameKind = {
   KEY_DIGESTS: 21,
 } as const;
 
-/** Frames are sorted by this. */
+/** Returns the sort key that determines the order of frames in a snapshot. */
 export function frameOrder(kind: number): number {
   if (kind === FrameKind.EXTRAS) return FrameKind.TRANSFERS + 0.5;
   return kind > FrameKind.EXTRAS ? FrameKind.GROUPS + kind / 100 : kind;
@@ -66,18 +71,18 @@ export const MAX_FRAME_BYTES = 2 << 20;
 const MAGIC = 0x54534e4c;
 const VERSION = 4;
 /**
- * Still written under version 1 of the rules, when all extras are in the arena. The number is part of the state's hash,
- * so it must not change.
+ * Format version that is still written under rules version 1, where all extras are in the arena. The number is part of
+ * the state hash, so it must not change.
  */
 const WITHOUT_EXTRAS = 3;
-/** In this version the rows of holds had no accounts, and there was no archive. */
+/** Oldest readable format version. Its hold rows have no accounts, and it has no archive. */
 const OLDEST_VERSION = 2;
-/** Size of the head without the counts by result. */
+/** Size of the HEAD frame, excluding the counts by result. */
 const HEAD_BYTES = 96;
-/** The same up to version WITHOUT_EXTRAS. */
+/** Size of the HEAD frame, excluding the counts by result, in format versions up to VERSION_WITHOUT_EXTRAS. */
 const OLD_HEAD_BYTES = 88;
 
-/** These bytes are not a snapshot of a ledger's state, or one that this version cannot read. */
+/** The bytes are not a ledger snapshot, or have a format that this version cannot read. */
 export class SnapshotFormatError extends Error {
   constructor(message: string) {
     super(message);
@@ -102,7 +107,7 @@ export interface SnapshotCounts {
 }
 
 /**
- * Encodes everything that is not in a table. The state's hash begins with these bytes too, but always with 0 archived
+ * Encodes all state that is not in a table. The state hash also begins with these bytes, but always with 0 archived
  * rows, because nodes may archive rows at different times.
  */
 export function encodeHead(tables: Tables, archived = 0): Buffer {
@@ -140,7 +145,7 @@ function headBytes(version: number): number {
 /** Restores everything that is not in a table, and returns how many rows the tables must have. */
 export function decodeHead(head: Buffer, tables: Tables): SnapshotCounts {
   if (head.length < OLD_HEAD_BYTES || head.readUInt32LE(0) !== MAGIC) {
-    throw new SnapshotFormatError('This is not a snapshot of a ledger: it does not begin as one.');
+    throw new SnapshotFormatError('This is not a snapshot of a ledger: its header is missing or invalid.');
   }
   const version = head.readUInt32LE(4);
   const results = head.readUInt32LE(56);
@@ -190,7 +195,7 @@ export function encodeLedger(ledger: LedgerEntry): Buffer {
 }
 
 export function decodeLedger(bytes: Buffer): Omit<LedgerEntry, 'number' | 'codeBytes'> {
-  if (bytes.length <= LEDGER_BYTES) throw new SnapshotFormatError('A ledger in the snapshot is cut short.');
+  if (bytes.length <= LEDGER_BYTES) throw new SnapshotFormatError('A ledger in the snapshot is truncated.');
   const flags = bytes.readUInt8(1);
   return {
     code: bytes.toString('latin1', LEDGER_BYTES),
@@ -205,7 +210,7 @@ export function decodeLedger(bytes: Buffer): Omit<LedgerEntry, 'number' | 'codeB
 
 const ACCESS_KEY_BYTES = 41;
 
-/** u64 time, 32 bytes of hash, u8 length of the name, name, creator. */
+/** Layout: u64 creation time, 32 bytes of hash, u8 length of the name, name, creator. */
 export function encodeAccessKey({ name, hash, createdAt, createdBy }: AccessKey): Buffer {
   const head = Buffer.alloc(ACCESS_KEY_BYTES);
   writeInteger(head, createdAt, 0);
@@ -215,11 +220,11 @@ export function encodeAccessKey({ name, hash, createdAt, createdBy }: AccessKey)
 }
 
 export function decodeAccessKey(bytes: Buffer): AccessKey {
-  if (bytes.length <= ACCESS_KEY_BYTES) throw new SnapshotFormatError('An access key in the snapshot is cut short.');
+  if (bytes.length <= ACCESS_KEY_BYTES) throw new SnapshotFormatError('An access key in the snapshot is truncated.');
   const nameEnd = ACCESS_KEY_BYTES + bytes.readUInt8(40);
   return {
     createdAt: readInteger(bytes, 0),
-    // A copy: the frame is used again.
+    // Copy the bytes, because the frame's buffer is reused.
     hash: Buffer.from(bytes.subarray(8, 40)),
     name: bytes.toString('utf8', ACCESS_KEY_BYTES, nameEnd),
     createdBy: bytes.toString('utf8', nameEnd),
@@ -228,7 +233,7 @@ export function decodeAccessKey(bytes: Buffer): AccessKey {
 
 const SUBJECTS_FRAME_BYTES = 64 << 10;
 
-/** The subjects from one number on, in pieces of about 64 KiB. */
+/** Encodes the subjects numbered `first` to `last`, in pieces of about 64 KiB. */
 export function* encodeSubjects(subjects: SubjectTable, first: number, last: number): Generator<Buffer> {
   let piece: Buffer[] = [];
   let bytes = 0;
@@ -247,7 +252,7 @@ export function decodeSubjects(bytes: Buffer, subjects: SubjectTable): void {
   for (let at = 0; at < bytes.length;) {
     const end = at + 1 + bytes.readUInt8(at);
     if (end > bytes.length || subjects.numberOf(bytes.toString('utf8', at + 1, end)) !== subjects.count) {
-      throw new SnapshotFormatError('The subjects in the snapshot are cut short, or one is there twice.');
+      throw new SnapshotFormatError('The subjects in the snapshot are truncated or contain a duplicate.');
     }
     at = end;
   }

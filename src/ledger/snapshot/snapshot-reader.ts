@@ -31,7 +31,7 @@ export class SnapshotReader {
   private readonly tables: Tables;
   private digestPages = 0;
   private counts: SnapshotCounts | undefined;
-  /** The frame being received. Not from Node's buffer pool, because its content must be aligned to words. */
+  /** The frame being received. It is allocated outside Node's buffer pool, because its content must be word-aligned. */
   private frame = Buffer.allocUnsafeSlow(FIRST_FRAME_BYTES);
   private filled = 0;
   private lastKind = 0;
@@ -62,7 +62,7 @@ export class SnapshotReader {
     }
   }
 
-  /** Length of the current frame, whose header is complete. Makes sure that the frame fits into the buffer. */
+  /** Returns the length of the current frame, whose header must be complete, and grows the buffer to fit the frame. */
   private frameBytes(): number {
     const length = this.frame.readUInt32LE(4);
     if (length > MAX_FRAME_BYTES) throw new SnapshotFormatError(`A frame of ${length} bytes is longer than any page.`);
@@ -79,7 +79,7 @@ export class SnapshotReader {
     const { tables, counts } = this;
     const { accounts, arena, groups, holds, ledgers, limits, reversals, transfers } = tables;
     if (this.lastKind !== FrameKind.END || this.filled > 0 || counts === undefined) {
-      throw new SnapshotFormatError('The snapshot is not complete: it stops before its end.');
+      throw new SnapshotFormatError('The snapshot is not complete: its end marker is missing.');
     }
     const complete =
       ledgers.count === counts.ledgers &&
@@ -93,7 +93,7 @@ export class SnapshotReader {
       reversals.count === counts.reversals &&
       groups.count === counts.groups &&
       counts.accounts > 0;
-    if (!complete) throw new SnapshotFormatError('The snapshot does not have as many rows as its head says.');
+    if (!complete) throw new SnapshotFormatError('The snapshot does not have as many rows as its header says.');
     accounts.indexAll();
     transfers.indexAll();
     reversals.indexAll();
@@ -171,7 +171,7 @@ export class SnapshotReader {
         return;
       default:
         if (restoreCrossing(tables, kind, body)) return;
-        throw new SnapshotFormatError(`A frame of kind ${kind} is not known to this version, or cut short.`);
+        throw new SnapshotFormatError(`A frame of kind ${kind} is not known to this version, or is truncated.`);
     }
   }
 }
@@ -188,7 +188,7 @@ function takeRows(table: PagedRows, body: Buffer): void {
 }
 
 function badPage(length: number): SnapshotFormatError {
-  return new SnapshotFormatError(`A page of ${length} bytes in the snapshot is not a page of its table.`);
+  return new SnapshotFormatError(`A page of ${length} bytes in the snapshot does not fit its table.`);
 }
 
 const OLD_HOLD_WORDS = 12;
@@ -210,7 +210,7 @@ function convertOldHolds(body: Buffer, transfers: TransferTable): Buffer {
     holds[at + OLD_HOLD_WORDS] = transfers.debit(transfer);
     holds[at + OLD_HOLD_WORDS + 1] = transfers.credit(transfer);
   }
-  // An incomplete row at the end is kept, so that `takeRows` refuses the page.
+  // An incomplete row at the end is kept, so that `restoreRows` refuses the page.
   rest.copy(bytes, rows * HOLD_WORDS * 4);
   return bytes;
 }

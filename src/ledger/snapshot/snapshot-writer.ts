@@ -16,9 +16,9 @@ import { STORES_KEY_DIGESTS, type Tables } from '../tables/tables';
 import { encodeWebhook } from './webhook-frames';
 
 /**
- * The state at the moment of the call, as frames. Nothing is copied in advance: rows that never change are read in
- * place, and other rows are copied when they change for the first time (see FrozenRows). Read to the end or call
- * `return()` on the iterator, otherwise changed rows are copied for ever.
+ * Returns the state at the time of the call as a sequence of frames. Nothing is copied in advance: immutable rows are
+ * read in place, and other rows are copied on their first write (see FrozenRows). The caller must read to the end or
+ * call `return()` on the iterator. Otherwise, copy-on-write stays active forever.
  */
 export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const { accounts, limits, transfers, arena } = tables;
@@ -42,7 +42,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const digests = tables.rulesVersion >= STORES_KEY_DIGESTS ? tables.producers.keys.captureDigests() : [];
   const consumers = tables.positions.all().map(encodeConsumer);
   const webhooks = tables.webhooks.all().map(encodeWebhook);
-  // Names never change, so those that there are now can be read later.
+  // Subject names never change, so the ones that exist now can be encoded lazily.
   const subjects = encodeSubjects(tables.subjects, 1, tables.subjects.count);
   const crossings = Array.from(crossingFrames(tables), ([kind, body]) => frame(kind, body));
   function* frames(): Generator<Buffer> {
@@ -85,8 +85,8 @@ function accessFrames({ access }: Tables): readonly Buffer[] {
 }
 
 /**
- * Passes the pieces on and calls `atEnd` once when reading has ended. A generator that is ended before its first piece
- * would skip its `finally` block, so this one is started here.
+ * Yields `pieces` and calls `cleanup` once when iteration ends. The generator is started here, because a generator that
+ * is closed before it starts would skip its `finally` block.
  */
 export function endingWith(pieces: Generator<Buffer>, atEnd: () => void): Iterable<Buffer> {
   function* guarded(): Generator<Buffer> {
@@ -104,7 +104,7 @@ export function endingWith(pieces: Generator<Buffer>, atEnd: () => void): Iterab
 
 const NO_BYTES = Buffer.alloc(0);
 
-/** @param first row to begin with */
+/** @param first the first row to write */
 function* rowFrames(kind: number, captured: CapturedRows, table: PagedRows, first = 0): Generator<Buffer> {
   const rowsPerPage = 1 << table.pageShift;
   const bytesPerRow = table.wordsPerRow * 4;

@@ -10,8 +10,8 @@ import { encodeWebhook } from './webhook-frames';
 import { encodeAccessKey, encodeHead, encodeLedger, encodeSubjects } from './snapshot-format';
 
 /**
- * SHA-256 of the whole state, over everything that a snapshot contains except the digests of KeyMemory. Full pages that
- * never change are hashed only once. So a later call hashes what was added since, and all accounts and holds.
+ * Computes the SHA-256 hash of the whole state: everything in a snapshot except the digests in IdempotencyKeyTable.
+ * Full immutable pages are hashed only once, so a later call hashes only the new data plus all accounts and holds.
  */
 export class StateHasher {
   private readonly arena = new RunningHash();
@@ -47,7 +47,7 @@ export class StateHasher {
     return total.digest('hex');
   }
 
-  /** Nothing as long as nobody was authenticated. */
+  /** Adds nothing to the hash while there are no subjects, that is, before the first authenticated write. */
   private updateSubjects(total: Hash): void {
     const { subjects } = this.tables;
     if (subjects.count === 0) return;
@@ -57,7 +57,7 @@ export class StateHasher {
   }
 }
 
-/** SHA-256 over pages of which only the last can still change. */
+/** Incremental SHA-256 over a list of pages, of which only the last can still change. */
 class RunningHash {
   private readonly complete: Hash = createHash('sha256');
   private pages = 0;
@@ -73,7 +73,7 @@ class RunningHash {
   }
 }
 
-/** The catalog is large and seldom changes, so its hash is kept. */
+/** Caches the hash of the catalog, which is large and rarely changes. */
 class CatalogHash {
   private digest: Buffer | undefined;
   private revision = 0;
@@ -92,7 +92,7 @@ class CatalogHash {
   }
 }
 
-/** Nothing as long as there are no keys and no policy: then the hash is that of earlier rules. */
+/** Adds nothing while there are no keys and no policy, so that the hash is the same as under earlier rules versions. */
 function updateAccess(hash: Hash, { access }: Tables): void {
   for (const key of access.keys()) hash.update(encodeAccessKey(key));
   if (access.policy !== '') hash.update(access.policy);
@@ -110,7 +110,7 @@ function bytesInLastPage(table: PagedRows): number {
   return (table.rows - before) * table.wordsPerRow * 4;
 }
 
-/** Nothing as long as there are neither consumers nor webhooks. */
+/** Adds nothing while there are no consumers and no webhooks. */
 function updatePositions(hash: Hash, { positions, webhooks }: Tables): void {
   for (const consumer of positions.all()) hash.update(encodeConsumer(consumer));
   for (const webhook of webhooks.all()) hash.update(encodeWebhook(webhook));
@@ -121,10 +121,10 @@ function bytesOf(page: Uint8Array | Uint32Array): Uint8Array {
 }
 
 /**
- * SHA-256 of one part of the state at a time. So nodes can compare their whole memory with each other in small steps,
- * without a long pause. The rows in a slice depend only on its number and on the tables, so they are the same on every
- * node. Texts and transfers are left out, because they never change: `StateHasher` covers them, and the outcomes show
- * what transfers did.
+ * Hashes the state one slice at a time, so that nodes can compare their memory in small steps without a long pause. The
+ * rows in a slice depend only on the slice number and the tables, so they are the same on every node. Texts and
+ * transfers are left out because they never change: `StateHasher` covers them, and the outcomes show the effects of
+ * transfers.
  */
 export class StateSlices {
   private readonly catalog: CatalogHash;
@@ -148,10 +148,11 @@ export class StateSlices {
     this.catalog.addTo(hash);
     updatePositions(hash, this.tables);
     const { producers } = this.tables;
-    // All of them would take too long, and they come from the log without any decision.
+    // Only the counts are hashed. Hashing all producers would take too long, and they are copied from the log without
+    // any decision.
     if (!producers.isEmpty) hash.update(`${producers.count} ${producers.keys.count}`);
     for (const [, body] of crossingFrames(this.tables)) hash.update(body);
-    // So that two slices with identical rows have different hashes.
+    // Include the position, so that two slices with identical rows have different hashes.
     hash.update(String(from));
     let before = 0;
     for (const table of tables) {

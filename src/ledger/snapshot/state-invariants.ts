@@ -56,13 +56,14 @@ function assertFindable(tables: Tables, handle: number): void {
   const name = Buffer.from(tables.accounts.name(handle), 'utf8');
   invariant(
     tables.accounts.findName(name, 0, name.length) === handle,
-    `Account ${handle} is not found under its name; two accounts have it, or the index is damaged.`,
+    `Account ${handle} is not found under its name; two accounts have it, or the index is corrupt.`,
   );
 }
 
 /**
- * The totals of every account must equal the sums of the remembered transfers, and its pending totals the sums of its
- * pending holds and of undecided transfers between partitions. So each id took effect exactly once.
+ * Checks that each account's posted totals equal the sums of its stored transfers, and that its pending totals equal
+ * the sums of its pending holds and undecided cross-partition transfers. This shows that each id took effect exactly
+ * once.
  */
 function assertPosted(tables: Tables): void {
   const { accounts, holds, transfers } = tables;
@@ -78,13 +79,13 @@ function assertPosted(tables: Tables): void {
     const row = holds.transfer(hold);
     invariant(transfers.hold(row) === hold, `Hold ${hold} is not the hold of the transfer that created it.`);
     const sameAccounts = transfers.debit(row) === holds.debit(hold) && transfers.credit(row) === holds.credit(hold);
-    invariant(sameAccounts, `Hold ${hold} has other accounts than the transfer that created it.`);
+    invariant(sameAccounts, `Hold ${hold} has different accounts than the transfer that created it.`);
     if (holds.status(hold) !== HoldStatus.PENDING) continue;
     addTo(debitsHeld, holds.debit(hold), holds.amount(hold));
     addTo(creditsHeld, holds.credit(hold), holds.amount(hold));
   }
   for (const { debit, credit, moved, decision, kind } of tables.crossings.open()) {
-    // What ends a hold holds nothing itself.
+    // A post or void puts no amount on hold itself.
     if (decision !== undefined || kind === 'post' || kind === 'void') continue;
     addTo(debitsHeld, debit, moved);
     addTo(creditsHeld, credit, moved);
@@ -97,7 +98,7 @@ function assertPosted(tables: Tables): void {
   for (let handle = 1; handle <= accounts.count; handle++) {
     invariant(
       debits[handle] === accounts.debitsPosted(handle) && credits[handle] === accounts.creditsPosted(handle),
-      `The balance of account ${handle} is not the sum of its remembered transfers.`,
+      `The balance of account ${handle} is not the sum of its stored transfers.`,
     );
     invariant(
       debitsHeld[handle] === accounts.debitsPending(handle) && creditsHeld[handle] === accounts.creditsPending(handle),
@@ -106,7 +107,7 @@ function assertPosted(tables: Tables): void {
     const hasHolds = debitsHeld[handle] !== 0n || creditsHeld[handle] !== 0n;
     invariant(
       hasHolds === accounts.hasHolds(handle),
-      `The flag of account ${handle} that says if it has holds is wrong.`,
+      `The ACCOUNT_HAS_HOLDS flag of account ${handle} does not match its holds.`,
     );
   }
 }

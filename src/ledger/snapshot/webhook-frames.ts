@@ -31,7 +31,7 @@ export function encodeWebhook(webhook: Webhook): Buffer {
 export function decodeWebhook(frame: Buffer): Webhook {
   const message = new MessageFields();
   if (!message.read(frame, 0, frame.length, 'bbbbnbnbnb')) {
-    throw new SnapshotFormatError('A webhook in the snapshot is damaged.');
+    throw new SnapshotFormatError('A webhook in the snapshot is corrupt.');
   }
   return {
     name: message.text(1),
@@ -50,6 +50,6 @@ export function decodeWebhook(frame: Buffer): Webhook {
 function decodeOldSecret(bytes: Buffer): OldSecret {
   const message = new MessageFields();
   if (!message.read(bytes, 0, bytes.length, 'bn'))
-    throw new SnapshotFormatError('A webhook in the snapshot is damaged.');
+    throw new SnapshotFormatError('A webhook in the snapshot is corrupt.');
   return { secret: message.bytes(1), expiresAt: message.number(2) };
 }

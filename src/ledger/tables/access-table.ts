@@ -1,17 +1,17 @@
-/** A key that opens the doors of every node. The key itself is nowhere: only its hash. */
+/** An access key, which is valid on every node. Only its hash is stored, never the key itself. */
 export interface AccessKey {
   readonly name: string;
   /** SHA-256 of the key. */
   readonly hash: Buffer;
   /** Microseconds since the Unix epoch. */
   readonly createdAt: number;
-  /** Who created it; empty if nobody was authenticated. */
+  /** The caller that created the key, or empty if the caller was not authenticated. */
   readonly createdBy: string;
 }
 
-/** Who may enter: the cluster's access keys and its policy. The ledger only keeps them; the doors decide by them. */
+/** The cluster's access keys and access policy. The ledger only stores them, and the API servers enforce them. */
 export class AccessTable {
-  /** Empty if there is none. */
+  /** Empty if there is no policy. */
   policy = '';
   private readonly byName = new Map<string, AccessKey>();
   private readonly byHash = new Map<string, AccessKey>();

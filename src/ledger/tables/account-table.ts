@@ -5,8 +5,8 @@ import { PagedRows } from './paged-rows';
 import { highWord, joinSigned, joinWords, lowWord, toBigInt128, toBigInt64, word } from '../commands/words';
 
 /**
- * The fields that every transfer reads or writes. A row is as long as a cache line, but a page may start 16 bytes into
- * one. So the fields that every transfer needs are in the first 48 bytes, and rarely needed ones follow.
+ * The hot table has the fields that every transfer reads or writes. A row is as long as a cache line, but a page may
+ * start 16 bytes into a line. The fields that every transfer needs are therefore in the first 48 bytes of the row.
  */
 export const HOT_WORDS = 16;
 export const HOT_PAGE_SHIFT = 14;
@@ -24,10 +24,10 @@ export const Hot = {
 export const ACCOUNT_CLOSED = 1;
 /** Set while the account has holds, so that a plain transfer doesn't have to read the cold row. */
 export const ACCOUNT_HAS_HOLDS = 2;
-/** An account in transit to another partition. It is closed for good: only transfers between partitions use it. */
+/** Marks an in-transit account. It is permanently closed, so that only cross-partition transfers can use it. */
 export const ACCOUNT_IN_TRANSIT = 4;
 
-/** The fields that few transfers need. */
+/** The cold table has the fields that few transfers need. */
 const COLD_WORDS = 16;
 const COLD_PAGE_SHIFT = 14;
 export const Cold = {
@@ -188,7 +188,7 @@ export class AccountTable {
     return joinWords(this.coldWord(handle, Cold.OPENED_AT), this.coldWord(handle, Cold.OPENED_AT + 1));
   }
 
-  /** Offset of the record that opened the account; -1 if that record took none. */
+  /** Offset of the record that opened the account; -1 if that record has no offset. */
   offset(handle: number): number {
     return joinSigned(this.coldWord(handle, Cold.OFFSET), this.coldWord(handle, Cold.OFFSET + 1));
   }
@@ -197,7 +197,7 @@ export class AccountTable {
     return this.coldWord(handle, Cold.NAME);
   }
 
-  /** 0 if there is no metadata. */
+  /** Reference to the metadata in the arena; 0 if there is none. */
   metadataRef(handle: number): number {
     return this.coldWord(handle, Cold.METADATA);
   }
@@ -211,7 +211,7 @@ export class AccountTable {
     for (let handle = 1; handle <= this.count; handle++) this.indexName(handle);
   }
 
-  /** Removes the accounts with handles above `count`, which a linked group opened before it failed. */
+  /** Removes the accounts with handles above `count`, which a transaction opened before it was rolled back. */
   truncate(count: number): void {
     for (let handle = this.count; handle > count; handle--) this.names.remove(this.hashOfName(handle), handle);
     this.hot.truncate(count + 1);

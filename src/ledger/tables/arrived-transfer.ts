@@ -3,10 +3,10 @@ import { IdFields, IdKind } from '../commands/transfer-fields';
 import { type TransferTable } from './transfer-table';
 
 /**
- * Finds a transfer that came from another partition: it has its id as a text, but is found by its place.
+ * Finds a transfer that came from another partition. Its row stores the id as text, but is indexed by its origin.
  * @param from the payer's partition
- * @param start offset of its `start_crossing` there
- * @returns its row, or -1
+ * @param start offset of the `start_crossing` record in that partition
+ * @returns the transfer's row, or -1
  */
 export function findArrived(transfers: TransferTable, from: number, start: number, id: Uint8Array): number {
   const place = new IdFields();

@@ -16,8 +16,8 @@ interface CapturedArena {
 }
 
 /**
- * Byte strings of any length that are appended and never changed: names, text ids, metadata. A reference is a 32-bit
- * number, so that it fits into one word of a row; counting units of 8 bytes, it can address 32 GiB.
+ * Append-only storage for byte strings of any length: names, text ids and metadata. A reference is a 32-bit number, so
+ * that it fits into one word of a row. It counts units of 8 bytes and can therefore address 32 GiB.
  */
 export class ByteArena {
   private readonly pages: Uint8Array[] = [];
@@ -86,7 +86,7 @@ export class ByteArena {
     return { pages: this.pages.slice(), lastUsed: this.lastUsed };
   }
 
-  /** Removes all entries that were added since `this.bytes` had this value. */
+  /** Removes all entries that were added since `this.bytes` was equal to `bytes`. */
   truncate(bytes: number): void {
     if (bytes === this.bytes) return;
     const pages = Math.ceil(bytes / ARENA_PAGE_BYTES);
@@ -113,7 +113,7 @@ export class ByteArena {
   }
 }
 
-/** Compares without allocating a view. For short ranges, of a few hundred bytes at most. */
+/** Compares two byte ranges without allocating a view. Intended for short ranges of a few hundred bytes at most. */
 export function sameBytes(a: Uint8Array, ai: number, b: Uint8Array, bi: number, length: number): boolean {
   for (let i = 0; i < length; i++) if (a[ai + i] !== b[bi + i]) return false;
   return true;

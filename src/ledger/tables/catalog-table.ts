@@ -1,22 +1,23 @@
-/** The groups below are partitions of the ledger, whose numbers are fixed when the cluster is made. */
+/** Lower group numbers are reserved for ledger partitions, whose numbers are fixed when the cluster is created. */
 export const FIRST_STREAM_GROUP = 65_536;
 
-/** Its one partition is the log of group 0. */
+/** The default stream. Its single partition is the log of group 0. */
 const DEFAULT_STREAM = '';
 
 /** One partition of a stream: a Raft group with a log of its own. */
 export interface CatalogPartition {
-  /** Number of the group. A number is never used a second time. */
+  /** Number of the Raft group. Group numbers are never reused. */
   readonly group: number;
-  /** Name of its stream. Empty for a partition of the ledger, whose number is that of its group. */
+  /** Name of the stream. Empty for a ledger partition, whose partition number equals its group number. */
   readonly stream: string;
-  /** Its number in the stream, from 0 on. */
+  /** Zero-based number of the partition within its stream. */
   readonly partition: number;
-  /** Ids of the nodes that hold it, sorted; empty until it has been placed. */
+  /** Sorted ids of the nodes that host the partition. Empty until the partition has been placed. */
   readonly members: readonly string[];
   /**
-   * Whether these members are the first ones, so that each of them may begin the group. Later, a member without the
-   * group's data must wait for the group's leader: otherwise new members could begin a second history.
+   * Whether `members` is the initial placement, so that each member may bootstrap the group. After a later placement, a
+   * member without the group's data must wait for the leader. Otherwise, new members could start a second, conflicting
+   * log.
    */
   readonly isFounding: boolean;
 }
@@ -37,18 +38,18 @@ interface StreamEntry {
 }
 
 /**
- * Which streams there are, and which nodes hold their partitions. Only group 0 has a catalog; every node follows it to
- * open and close its groups.
+ * The streams, and the nodes that host their partitions. Only group 0 has a catalog. Every node watches it to open and
+ * close its own groups.
  */
 export class CatalogTable {
-  /** Number of the next group. */
+  /** Number that the next stream partition's group will get. */
   nextGroup = FIRST_STREAM_GROUP;
-  /** Increases with every change. Not part of the state: only to know whether something derived from it is still right. */
+  /** Increases with every change. It is not replicated state, and only serves to invalidate derived data. */
   revision = 0;
   private readonly byName = new Map<string, StreamEntry>();
   private readonly byGroup = new Map<number, CatalogPartition>();
 
-  /** Whether nothing was ever in it. Once there was a stream, the next number must be remembered. */
+  /** Whether the catalog has always been empty. After a stream is deleted, `nextGroup` must still be preserved. */
   get isEmpty(): boolean {
     return this.nextGroup === FIRST_STREAM_GROUP && this.byGroup.size === 0;
   }
@@ -66,7 +67,7 @@ export class CatalogTable {
     return entry && this.viewOf(entry);
   }
 
-  /** How many partitions the stream has; undefined if there is none of this name. */
+  /** Returns the stream's number of partitions, or undefined if there is no such stream. */
   partitionsOf(name: string): number | undefined {
     return name === DEFAULT_STREAM ? 1 : this.byName.get(name)?.partitions;
   }
@@ -80,12 +81,12 @@ export class CatalogTable {
     return this.byGroup.get(number);
   }
 
-  /** In the order in which they came into the catalog. */
+  /** In the order in which the groups were added to the catalog. */
   groups(): readonly CatalogPartition[] {
     return [...this.byGroup.values()];
   }
 
-  /** Adds a stream whose partitions get the next numbers. They are not placed yet. */
+  /** Adds a stream and assigns the next group numbers to its partitions. The partitions are not placed yet. */
   create(name: string, partitions: number, createdAt: number): void {
     this.restoreStream({ name, partitions, createdAt, firstGroup: this.nextGroup });
     for (let partition = 0; partition < partitions; partition++) {
@@ -107,7 +108,7 @@ export class CatalogTable {
     this.revision++;
   }
 
-  /** Adds a stream from a snapshot. Its groups follow with `setGroup`. */
+  /** Adds a stream from a snapshot. The caller then adds its groups with `setGroup`. */
   restoreStream(entry: StreamEntry): void {
     this.byName.set(entry.name, entry);
     this.revision++;

@@ -3,141 +3,146 @@ import { type ResultCode } from '../commands/result-codes';
 import { TransferFlag } from '../commands/transfer-fields';
 import { ProposalTable } from './proposal-table';
 
-/** What was decided, and the offset and the time of the record that did. */
+/** The decision on a cross-partition transfer, with the offset and time of the record that made it. */
 export interface CrossingDecision {
-  /** OK if the transfer was posted, otherwise why not. */
+  /** OK if the transfer was posted, and otherwise the reason for cancelling it. */
   readonly result: ResultCode;
   readonly offset: number;
   readonly time: number;
 }
 
-/** The linked group of a crossing. Its records follow one another, so `first` and `size` name them all. */
+/**
+ * The transaction of a cross-partition transfer. Its records are consecutive, so `first` and `size` identify them all.
+ */
 export interface CrossingGroup {
-  /** Offset of the record that began the first transfer of the group. */
+  /** Offset of the record that started the transaction's first transfer. */
   readonly first: number;
   readonly size: number;
 }
 
-/** Of a linked group whose payers are in several partitions. */
+/** Additional data of a transfer that belongs to a multi-payer transaction. */
 export interface SpreadCrossing {
-  /** SHA-256 over all transfers of the group. */
+  /** SHA-256 hash of all transfers in the transaction. */
   readonly digest: Buffer;
-  /** The id of the group as a text. */
+  /** Id of the transaction, as text. */
   readonly id: string;
   /** The payer's partition. */
   readonly from: number;
 }
 
 /**
- * `expiry`: a hold between partitions has expired, and the other one has to release it too. `proposal`: this partition decides about a
- * linked group with payers in several partitions. It holds nothing for that.
+ * Besides the usual transfer kinds, there are two special ones:
+ * - `expiry`: a cross-partition hold has expired, and the payee's partition must release it too.
+ * - `proposal`: this partition coordinates a multi-payer transaction. A proposal puts nothing on hold.
  */
 export type CrossingKind = 'plain' | 'pending' | 'post' | 'void' | 'reversal' | 'expiry' | 'proposal';
 
-/** A transfer to another partition, in the payer's partition: from its `start_crossing` until it is finished. */
+/** A cross-partition transfer in the payer's partition, from its `start_crossing` record until it is finished. */
 export interface OpenCrossing {
-  /** Offset of the record that began it, which names it in both partitions. */
+  /** Offset of the record that started the transfer, which identifies the transfer in both partitions. */
   readonly start: number;
-  /** Time of that record's batch, in microseconds. */
+  /** Time of the start record's batch, in microseconds. */
   readonly time: number;
   /** The payee's partition. */
   readonly to: number;
-  /** The payer, and the account in transit to the other partition. */
+  /** Handles of the payer and of the in-transit account for the payee's partition. */
   readonly debit: number;
   readonly credit: number;
-  /** Minor units: what was asked for, and what is held. They differ only for a balancing transfer. */
+  /** The requested amount and the amount on hold, in minor units. They differ only for a balancing transfer. */
   readonly amount: bigint;
   readonly moved: bigint;
-  /** Number of who asked for it, see SubjectTable. */
+  /** Subject number of the caller that requested the transfer; see SubjectTable. */
   readonly subject: number;
-  /** Four words of its id; those of a text id are its hash. */
+  /** The id as four words. For a text id, these are its hash. */
   readonly id: Uint32Array;
   readonly kind: CrossingKind;
-  /** The `ledger.v1.TransferCommand`; empty for an expiry. */
+  /** The encoded `ledger.v1.TransferCommand`; empty for an expiry. */
   readonly transfer: Buffer;
   readonly group: CrossingGroup | undefined;
-  /** Number of the hold that it has made, posts or releases; 0 if there is none. */
+  /** Number of the hold that the transfer created, posts or releases; 0 if there is none. */
   readonly hold: number;
-  /** For what ends a hold: the offset where the pending transfer began. */
+  /** For a post, void or expiry: the offset at which the pending transfer started. */
   readonly heldSince: number;
-  /** Row of the transfer that it reverses; -1 if there is none. */
+  /** Row of the transfer that this one reverses; -1 if there is none. */
   readonly reversed: number;
-  /** Undefined until it is decided. */
+  /** Undefined until the transfer is decided. */
   readonly decision: CrossingDecision | undefined;
-  /** Another transfer decides about this one, or it is a proposal. Then, unless it is one, `group` is undefined. */
+  /**
+   * Set for a proposal, and for a transfer that was started by a proposal. In the latter case, `group` is undefined.
+   */
   readonly spread?: SpreadCrossing | undefined;
 }
 
-/** `cancelled` also stands for a transfer that was cancelled before its `reserve_crossing` arrived. */
+/** `cancelled` also covers a transfer that was cancelled before its `reserve_crossing` arrived. */
 export type ArrivingStatus = 'held' | 'refused' | 'posted' | 'cancelled';
 
-/** A pending hold whose other account is in another partition. Both partitions have one, with the same place. */
+/** A pending hold whose other account is in another partition. Both partitions have an entry with the same `start`. */
 export interface CrossingHold {
   readonly hold: number;
-  /** Whether the payer is here. */
+  /** Whether the payer is in this partition. */
   readonly isPayers: boolean;
   /** The other partition. */
   readonly partition: number;
-  /** Where the pending transfer began, in the payer's partition. */
+  /** Offset in the payer's partition at which the pending transfer started. */
   readonly start: number;
 }
 
-/** The same transfer in the payee's partition. */
+/** A cross-partition transfer in the payee's partition. */
 export interface ArrivingCrossing {
-  /** The payer's partition, and the offset of `start_crossing` there. */
+  /** The payer's partition, and the offset of the `start_crossing` record in it. */
   readonly from: number;
   readonly start: number;
   readonly status: ArrivingStatus;
-  /** Why it was refused; otherwise OK. */
+  /** The reason if the transfer was refused, and otherwise OK. */
   readonly result: ResultCode;
-  /** The account in transit from the other partition, and the payee. 0 if nothing was held. */
+  /** Handles of the in-transit account for the payer's partition and of the payee. 0 if nothing was put on hold. */
   readonly debit: number;
   readonly credit: number;
   /** Minor units. */
   readonly amount: bigint;
   readonly subject: number;
-  /** The `ledger.v1.TransferCommand` with its id as a text; empty if nothing is held. */
+  /** The encoded `ledger.v1.TransferCommand` with its id as text; empty if nothing is on hold. */
   readonly transfer: Buffer;
 }
 
 /**
- * Transfers between partitions that are under way. Rows are replaced and never changed. There are as many as the drivers have begun
- * and not finished, and they limit that.
+ * The cross-partition transfers that are in progress. Entries are immutable and are replaced on update. The table stays
+ * small because the leaders limit how many transfers they have in flight.
  */
 export class CrossingTable {
   private readonly openByStart = new Map<number, OpenCrossing>();
-  /** Those that are not decided yet, by the hash of their id. Two ids can have the same hash. */
+  /** The undecided transfers, by the hash of their id. Two ids can have the same hash. */
   private readonly undecided = new Map<number, readonly OpenCrossing[]>();
   private readonly arrivingFrom = new Map<number, Map<number, ArrivingCrossing>>();
-  /** By partition: transfers that it began before this offset are finished, and forgotten here. */
+  /** For each partition, the offset before which all of its transfers have finished and can be discarded here. */
   private readonly finishedBefore = new Map<number, number>();
 
-  /** Pending holds by their number, and those from other partitions by their place. */
+  /** Pending holds by hold number, and the numbers of incoming holds by origin (partition and start offset). */
   private readonly holds = new Map<number, CrossingHold>();
   private readonly holdsFrom = new Map<string, number>();
-  /** What undecided reversals are about to move back, by the row of the transfer that they reverse. */
+  /** Total amount of the undecided reversals, by the row of the transfer that they reverse. */
   private readonly reversing = new Map<number, bigint>();
   readonly proposals = new ProposalTable();
 
-  /** @param hashOf the hash of an id, see TransferTable */
+  /** @param hashOf computes the hash of an id; see TransferTable */
   constructor(private readonly hashOf: (id: Uint32Array) => number) {}
 
   get isEmpty(): boolean {
     return this.openByStart.size === 0 && this.finishedBefore.size === 0;
   }
 
-  /** Offsets of the records that began the open ones, oldest first. */
+  /** Returns the start offsets of the open transfers, oldest first. */
   starts(): readonly number[] {
     return [...this.openByStart.keys()];
   }
 
-  /** Offset of the record that began the oldest open one. */
+  /** Start offset of the oldest open transfer. */
   get oldest(): number | undefined {
     for (const start of this.openByStart.keys()) return start;
     return undefined;
   }
 
-  /** In the order of their beginning. */
+  /** Returns the open transfers in the order in which they started. */
   open(): IterableIterator<OpenCrossing> {
     return this.openByStart.values();
   }
@@ -146,17 +151,20 @@ export class CrossingTable {
     return this.openByStart.get(start);
   }
 
-  /** Whether `undecidedWith` has any. Cheap enough to ask for every transfer. */
+  /** Whether any undecided transfer has an id with this hash. Cheap enough to call for every transfer. */
   mayHave(hash: number): boolean {
     return this.undecided.size > 0 && this.undecided.has(hash);
   }
 
-  /** Those whose id has this hash and that are not decided. Ids of others are in the table of transfers, or free again. */
+  /**
+   * Returns the undecided transfers whose id has this hash. Once decided, an id is either in TransferTable or free
+   * again.
+   */
   undecidedWith(hash: number): readonly OpenCrossing[] {
     return this.undecided.get(hash) ?? NONE;
   }
 
-  /** Adds a crossing, or replaces the one with the same start. */
+  /** Adds an open transfer, or replaces the one with the same start offset. */
   putOpen(crossing: OpenCrossing): void {
     const { start, id } = crossing;
     this.countReversal(this.openByStart.get(start), -1n);
@@ -164,7 +172,7 @@ export class CrossingTable {
     this.openByStart.set(start, crossing);
     const hash = this.hashOf(id);
     const others = this.undecidedWith(hash).filter((one) => one.start !== start);
-    // A proposal does not use the id, which belongs to the payer's partition.
+    // A proposal does not reserve the transfer's id, because the id belongs to the payer's partition.
     const isProposal = crossing.kind === 'proposal';
     const all = crossing.decision === undefined && !isProposal ? [...others, crossing] : others;
     if (isProposal && crossing.group?.first === start) this.proposals.begin(crossing.spread?.id ?? '', start);
@@ -184,7 +192,7 @@ export class CrossingTable {
     return this.reversing.get(row) ?? 0n;
   }
 
-  /** In the order of their numbers. */
+  /** Returns the pending cross-partition holds, ordered by hold number. */
   pendingHolds(): IterableIterator<CrossingHold> {
     return this.holds.values();
   }
@@ -193,7 +201,7 @@ export class CrossingTable {
     return this.holds.get(number);
   }
 
-  /** Number of the hold that a pending transfer from another partition has made here; 0 if it is not pending. */
+  /** Returns the number of the local hold created by an incoming pending transfer, or 0 if that hold is not pending. */
   holdFrom(partition: number, start: number): number {
     return this.holdsFrom.get(`${partition} ${start}`) ?? 0;
   }
@@ -203,21 +211,24 @@ export class CrossingTable {
     if (!hold.isPayers) this.holdsFrom.set(`${hold.partition} ${hold.start}`, hold.hold);
   }
 
-  /** Call it when the hold is posted or released. */
+  /** Removes a hold after it has been posted or released. */
   endHold(number: number): void {
     const hold = this.holds.get(number);
     this.holds.delete(number);
     if (hold?.isPayers === false) this.holdsFrom.delete(`${hold.partition} ${hold.start}`);
   }
 
-  /** Forgets a crossing that is decided. */
+  /** Removes a transfer that has been decided. */
   finish(start: number): void {
     const { group, kind, spread } = this.openByStart.get(start) ?? {};
     if (kind === 'proposal' && group?.first === start) this.proposals.end(spread?.id ?? '');
     this.openByStart.delete(start);
   }
 
-  /** By partition, and then in the order of the log. A snapshot has no partitions without rows, so their own order can differ. */
+  /**
+   * Yields the incoming transfers by partition, and then in log order. The partitions are sorted because a snapshot
+   * omits those without entries, so their insertion order can differ between nodes.
+   */
   *arriving(): Generator<ArrivingCrossing> {
     const partitions = [...this.arrivingFrom.keys()].sort((a, b) => a - b);
     for (const from of partitions) yield* this.arrivingFrom.get(from)?.values() ?? [];
@@ -232,7 +243,7 @@ export class CrossingTable {
     this.arrivingFrom.set(crossing.from, rows.set(crossing.start, crossing));
   }
 
-  /** Pairs of a partition and the offset before which its transfers are finished. */
+  /** Returns each partition together with the offset before which its transfers have finished. */
   finished(): IterableIterator<[number, number]> {
     return this.finishedBefore.entries();
   }
@@ -241,7 +252,10 @@ export class CrossingTable {
     return start < (this.finishedBefore.get(from) ?? 0);
   }
 
-  /** Returns a function that brings back everything as it is now. Rows are replaced and never changed, so it keeps only the maps. */
+  /**
+   * Returns a function that restores the table to its current state. Entries are immutable, so only the maps are
+   * copied.
+   */
   keep(): () => void {
     const { arrivingFrom, finishedBefore, openByStart, undecided, holds, holdsFrom, reversing } = this;
     const [pending, places, soon] = [[...holds], [...holdsFrom], [...reversing]];
@@ -260,13 +274,17 @@ export class CrossingTable {
     };
   }
 
-  /** Forgets what partition `from` began before `oldest`. Offsets only ever rise, because messages can be late. */
+  /**
+   * Discards the transfers that partition `from` started before `oldest`. The stored offset never decreases, because
+   * messages can arrive late.
+   */
   finishBefore(from: number, oldest: number): void {
     this.finishedBefore.set(from, Math.max(oldest, this.finishedBefore.get(from) ?? 0));
     this.proposals.finishBefore(from, oldest);
     const rows = this.arrivingFrom.get(from);
     if (rows === undefined) return;
-    // They are almost sorted. Those behind a later one go when that one does, and `isFinished` counts before them.
+    // The entries are almost sorted, so stop at the first one that must stay. Finished entries after it are removed by
+    // a later call, and `isFinished` already reports them as finished.
     for (const { start, status } of rows.values()) {
       if (!this.isFinished(from, start) || status === 'held') return;
       rows.delete(start);
@@ -275,7 +293,7 @@ export class CrossingTable {
 }
 
 const NONE: readonly OpenCrossing[] = [];
-/** For a transfer that has nothing to do with a hold or an earlier transfer. */
+/** Field values for a transfer that refers to neither a hold nor an earlier transfer. */
 export const REFERS_TO_NOTHING = { hold: 0, heldSince: 0, reversed: -1 } as const;
 
 /** @param transfer undefined for an expiry */
@@ -290,7 +308,7 @@ function refill<Key, Value>(map: Map<Key, Value>, entries: Iterable<readonly [Ke
   for (const [key, value] of entries) map.set(key, value);
 }
 
-/** @param start offset of the record that began the transfer */
+/** @param start offset of the record that started the transfer */
 export function groupOf(start: number, place: GroupPlace | undefined): CrossingGroup | undefined {
   return place && { first: start - place.index, size: place.size };
 }

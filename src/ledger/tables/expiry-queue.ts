@@ -68,7 +68,7 @@ export class ExpiryQueue {
   }
 
   private order(): void {
-    // A sorted list is a heap.
+    // A sorted array is a valid heap.
     this.heap.sort((a, b) => (this.isBefore(a, b) ? -1 : 1));
     this.cleanUpAt = Math.max(MIN_CLEANUP, 2 * this.heap.length);
   }

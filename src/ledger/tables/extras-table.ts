@@ -4,7 +4,7 @@ import { invariant } from '../invariant';
 export const EXTRAS_PAGE_BYTES = 1 << 20;
 /** Size limit of one entry. */
 export const EXTRAS_MAX_BYTES = EXTRAS_PAGE_BYTES / 2;
-/** The positions of entries are kept in blocks for 2^shift rows. */
+/** The addresses of entries are stored in blocks that each cover 2^BLOCK_SHIFT rows. */
 const PLACES_SHIFT = 14;
 const PLACES = 1 << PLACES_SHIFT;
 
@@ -16,20 +16,20 @@ interface Page {
 }
 
 /**
- * Entries of any length for some of the rows of a table, stored one after the other in row order. The oldest entries
- * can be dropped. The length of an entry is in its row. Where entries are in memory can differ between nodes and has no
- * influence on results or hashes.
+ * Variable-length entries for some of the rows of a table, stored consecutively in row order. The oldest entries can be
+ * dropped. Each row stores the length of its entry. The memory layout of the entries can differ between nodes and
+ * affects neither results nor hashes.
  */
 export class ExtrasTable {
   private readonly pages: Page[] = [];
   /** Number of pages that have been dropped. */
   private dropped = 0;
   /**
-   * For each row the place of its entry, plus 1, or 0 if it has none. A place counts bytes from the very first page,
-   * including dropped ones.
+   * For each row, the address of its entry plus 1, or 0 if it has no entry. An address is a byte offset from the start
+   * of the very first page, counting dropped pages too.
    */
   private readonly places: (Float64Array | undefined)[] = [];
-  /** Blocks of `places` before this one have been dropped. */
+  /** The blocks of `addresses` before this index have been dropped. */
   private firstPart = 0;
   private total = 0;
 
@@ -38,7 +38,9 @@ export class ExtrasTable {
     return this.total;
   }
 
-  /** Adds an entry of zeros for a row, which must come after all rows that have one. Returns the place of the entry. */
+  /**
+   * Adds a zero-filled entry for a row, which must come after all rows that have entries. Returns the entry's address.
+   */
   reserve(row: number, length: number): number {
     const fits = length > 0 && length <= EXTRAS_MAX_BYTES;
     invariant(fits, `The extras of a transfer have 1 to 524,288 bytes, not ${length}.`);
@@ -55,7 +57,7 @@ export class ExtrasTable {
     return place;
   }
 
-  /** Place of a row's entry, which must be in memory. */
+  /** Returns the address of a row's entry, which must be in memory. */
   placeOf(row: number): number {
     const place = this.places[row >>> PLACES_SHIFT]?.[row % PLACES] ?? 0;
     invariant(place > 0, `The extras of row ${row} must be in memory.`);
@@ -66,7 +68,7 @@ export class ExtrasTable {
     return this.at(place).bytes;
   }
 
-  /** Index of a place in its page. */
+  /** Converts an address to an index within its page. */
   startOf(place: number): number {
     return place % EXTRAS_PAGE_BYTES;
   }
@@ -76,7 +78,7 @@ export class ExtrasTable {
     return this.places[row >>> PLACES_SHIFT] !== undefined;
   }
 
-  /** `length` bytes of entries, beginning with the entry of `row`. */
+  /** Returns `length` bytes of consecutive entries, beginning with the entry of `row`. */
   from(row: number, length: number): Uint8Array {
     let place = this.placeOf(row);
     const { bytes, used } = this.at(place);
@@ -141,7 +143,7 @@ export class ExtrasTable {
     this.places.at(-1)?.fill(0, row % PLACES);
   }
 
-  /** The place of the first entry that belongs to `row` or a later row; -1 if there is none. */
+  /** Returns the address of the first entry that belongs to `row` or a later row, or -1 if there is none. */
   private firstFrom(row: number): number {
     for (let part = row >>> PLACES_SHIFT; part < this.places.length; part++) {
       const places = this.places[part];
@@ -156,7 +158,7 @@ export class ExtrasTable {
 
   private at(place: number): Page {
     const page = this.pages[Math.floor(place / EXTRAS_PAGE_BYTES) - this.dropped];
-    invariant(page !== undefined, 'A place of extras must have come from this table and not have been dropped.');
+    invariant(page !== undefined, 'An address of extras must come from this table and must not have been dropped.');
     return page;
   }
 }

@@ -12,10 +12,10 @@ const Word = {
   DIGEST: 4,
   OFFSET: 12,
   TIMESTAMP: 14,
-  /** Row of the first member. For a refused group, the row of the member that failed. */
+  /** Row of the first transfer. For a refused transaction, the row of the transfer that failed. */
   FIRST: 16,
   SIZE: 17,
-  /** Position of the member that failed, plus 1; 0 if the group was done. */
+  /** Index of the transfer that failed, plus 1; 0 if the transaction succeeded. */
   FAILED: 18,
   RESULT: 19,
   /** Reference to a text id in the arena; 0 if the id is a UUID. */
@@ -30,12 +30,12 @@ interface NewGroup {
   readonly time: number;
   readonly firstRow: number;
   readonly size: number;
-  /** Position of the member that failed; -1 if the group was done. */
+  /** Index of the transfer that failed; -1 if the transaction succeeded. */
   readonly failed: number;
   readonly result: number;
 }
 
-/** Linked groups by id: those that were done, and those whose refusal must be remembered. Rows never change. */
+/** Transactions by id: those that succeeded, and those whose refusal is permanent. Rows never change. */
 export class GroupTable {
   readonly rows = new PagedRows(GROUP_WORDS, GROUP_PAGE_SHIFT);
   private readonly ids = new HashIndex();
@@ -49,7 +49,7 @@ export class GroupTable {
     return this.rows.rows;
   }
 
-  /** Row of the group with this id, or -1. Text ids are compared byte by byte, not just by hash. */
+  /** Returns the row of the transaction with this id, or -1. Text ids are compared byte by byte, not just by hash. */
   find(source: Uint8Array, id: IdFields): number {
     return this.ids.find(this.hashOf(id.words, 0), (number) => this.hasId(number - 1, source, id)) - 1;
   }
@@ -89,12 +89,12 @@ export class GroupTable {
     return this.wordOf(row, Word.FIRST);
   }
 
-  /** Position of the member that failed, or -1 if the group was done. */
+  /** Returns the index of the transfer that failed, or -1 if the transaction succeeded. */
   failed(row: number): number {
     return this.wordOf(row, Word.FAILED) - 1;
   }
 
-  /** Offset of the first member's record; -1 if it took none. */
+  /** Offset of the first transfer's record; -1 if that record has no offset. */
   offset(row: number): number {
     return joinSigned(this.wordOf(row, Word.OFFSET), this.wordOf(row, Word.OFFSET + 1));
   }

@@ -1,15 +1,17 @@
 import { invariant } from '../invariant';
 
-/** Few, since the tables of a stream stay empty. */
+/** The initial size is small, because the tables of a stream partition stay empty. */
 const FIRST_SLOTS = 1 << 3;
 /** A segment has at most 256 KiB. Splitting it moves about 20,000 slots, which takes a fraction of a millisecond. */
 const MAX_SLOTS = 1 << 15;
-/** With 2^20 segments, segments grow instead of being split. Only badly distributed hashes can lead there. */
+/** Once there are 2^20 segments, they grow instead of being split. Only badly distributed hashes can cause this. */
 const MAX_DEPTH = 20;
 /** Irrational steps spread the fill limits of segments evenly, however often the segments are split. */
 const LOWER_STEP = Math.sqrt(5) - 2;
 const UPPER_STEP = Math.SQRT2 - 1;
-/** How full segments become if the number of entries is known in advance, so that few of them are split soon after. */
+/**
+ * Target load factor if the number of entries is known in advance, chosen so that few segments are split soon after.
+ */
 const RESERVED_SHARE = 0.6;
 /**
  * A sweep must leave a segment at most this full, relative to its limit. Otherwise it is split, to keep sweeps rare.
@@ -40,9 +42,9 @@ export class HashIndex {
   private slots: Int32Array[] = this.directory.map((segment) => segment.slots);
   private forgotten = 0;
 
-  /** Allocates room for `count` numbers in an empty index. */
+  /** Preallocates capacity for `count` numbers in an empty index. */
   reserve(count: number): void {
-    invariant(this.depth === 0, 'Room can only be reserved in an empty index.');
+    invariant(this.depth === 0, 'Capacity can only be reserved in an empty index.');
     const depth = Math.max(0, Math.ceil(Math.log2(count / (MAX_SLOTS * RESERVED_SHARE))));
     if (depth === 0 || depth > MAX_DEPTH) return;
     this.depth = depth;
@@ -57,7 +59,7 @@ export class HashIndex {
     return this.slots[this.entryOf(hash)] as Int32Array;
   }
 
-  /** The first number under this hash whose key `matches`, or 0. */
+  /** Returns the first number with this hash for which `matches` is true, or 0. */
   find(hash: number, matches: (number: number) => boolean): number {
     const slots = this.slotsOf(hash);
     const mask = (slots.length >>> 1) - 1;
@@ -77,14 +79,14 @@ export class HashIndex {
     segment.put(hash, number);
   }
 
-  /** Removes a number that was inserted under this hash, because a linked group is rolled back. */
+  /** Removes a number that was inserted under this hash. Used when a transaction is rolled back. */
   remove(hash: number, number: number): void {
     (this.directory[this.entryOf(hash)] as Segment).remove(hash, number);
   }
 
   /**
-   * Numbers up to this one are no longer needed. They are removed together when their segment is full. Removing them
-   * one by one would cost more than inserting them did, because their slots are no longer in the cache.
+   * Marks all numbers up to `upTo` as no longer needed. They are removed in bulk when their segment is full. Removing
+   * them one by one would cost more than inserting them did, because their slots are no longer in the cache.
    */
   forget(upTo: number): void {
     this.forgotten = upTo;
@@ -131,7 +133,7 @@ class Segment {
     readonly depth: number,
     /** All zero, two words for each slot. */
     slots: Int32Array,
-    /** From 0 to 1 and different for each segment: how full it may become. */
+    /** A value from 0 to 1 that varies the maximum load factor between segments. */
     private readonly tolerance: number,
   ) {
     this.slots = slots;
@@ -147,14 +149,14 @@ class Segment {
   }
 
   /**
-   * Between 1/2 and 3/4 of the slots. All segments fill up at the same rate, so with a single limit they would all be
-   * split at the same time.
+   * Returns the fill limit, between 1/2 and 3/4 of the slots. All segments fill up at the same rate, so with a single
+   * limit they would all be split at the same time.
    */
   private mostSlots(): number {
     return Math.floor(this.capacity * (0.5 + 0.25 * this.tolerance));
   }
 
-  /** Removes all numbers up to this one. @returns whether that freed enough slots */
+  /** Removes all numbers up to `upTo`. Returns whether that freed enough slots. */
   sweep(upTo: number): boolean {
     if (upTo === this.sweptTo || this.capacity > MAX_SLOTS) return false;
     this.sweptTo = upTo;
@@ -254,7 +256,9 @@ function moveAbove(old: Int32Array, limit: number, to: Int32Array): number {
   return moved;
 }
 
-/** A signed 32-bit hash of a 128-bit key. Each node has a secret seed, so that nobody can choose ids that collide. */
+/**
+ * A signed 32-bit hash of a 128-bit key. Each node has a secret seed, so that an attacker cannot choose colliding ids.
+ */
 export function hashWords(a: number, b: number, c: number, d: number, seed: number): number {
   let hash = mixWord(seed, a);
   hash = mixWord(hash, b);

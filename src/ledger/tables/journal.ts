@@ -1,11 +1,11 @@
 import { type PagedRows } from './paged-rows';
 
 /**
- * Copies of rows from before they were changed by something that may be undone: a linked group, or a dry run that
- * contains linked groups. Rows that were appended need no copy, they are cut off (see `Tables.rollBack`).
+ * An undo log: copies of rows from before they were changed by a transaction or a dry run, which may be rolled back.
+ * Appended rows need no copy, because a rollback truncates them (see `Tables.rollBack`).
  */
 export class Journal {
-  /** How deeply such changes are nested at the moment. */
+  /** Current nesting depth. A dry run can contain transactions. */
   private depth = 0;
   private readonly kept: { readonly table: PagedRows; readonly row: number; readonly words: Uint32Array }[] = [];
 
@@ -22,7 +22,9 @@ export class Journal {
     this.kept.push({ table, row, words: table.pageOf(row).slice(start, start + table.wordsPerRow) });
   }
 
-  /** Restores the rows that were kept since `begin`, newest first, so that each row ends up as it was originally. */
+  /**
+   * Restores the rows that were saved since `begin`, newest first, so that each row ends up with its original content.
+   */
   undo(from: number): void {
     for (const { table, row, words } of this.kept.splice(from).reverse()) {
       if (row < table.rows) table.writablePageOf(row).set(words, table.startOf(row));
@@ -30,7 +32,7 @@ export class Journal {
     this.end();
   }
 
-  /** Keeps the changes. The copies are needed until the outermost change has ended. */
+  /** Commits the changes. The saved rows are retained until the outermost level has ended. */
   end(): void {
     this.depth--;
     if (this.depth === 0) this.kept.length = 0;

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 
 const PAGE_BYTES = 64 << 10;
-/** u64 offset, u64 time, u8 length of the key. */
+/** Size of an entry's header: u64 offset, u64 time, u8 length of the key. */
 const HEAD_BYTES = 17;
 const KEY_MAX_BYTES = 255;
-/** Enough to notice a caller's mistake, and exact as a number. */
+/** 48 bits are enough to detect accidental reuse of a key, and fit exactly into a JavaScript number. */
 const DIGEST_BYTES = 6;
 
 /** Identifies the content of an encoded record. Never 0, which stands for an unknown digest. */
@@ -13,26 +13,26 @@ export function recordDigest(record: Buffer): number {
 }
 
 interface Page {
-  /** Number of the page, counted from the first one ever. */
+  /** Sequence number of the page, counting dropped pages too. */
   readonly number: number;
   readonly bytes: Buffer;
   /** The digests of the records, see `digestAt`. */
   readonly digests: Buffer;
   used: number;
-  /** Time of its last key. */
+  /** Time of the page's last key. */
   time: number;
 }
 
 /**
- * The keys of records, with the offsets of the records, for a limited time. Pages are only ever appended to and dropped as
- * a whole, so a snapshot can read them later.
+ * Maps idempotency keys to the offsets of their records, for a limited time. Pages are append-only and are dropped as a
+ * whole, so a snapshot can read them lazily.
  *
- * The digests of the records are not part of the state's hash, and the rules never read them: snapshots from before version
- * 4 of the rules have none, so nodes may differ in which digests they know. Only the leader's ProducerCheck uses them.
+ * The record digests are not part of the state hash, and the rules never read them. Snapshots from before rules version
+ * 4 contain no digests, so nodes may differ in which digests they know. Only the leader's ProducerCheck uses them.
  */
 export class KeyMemory {
   private readonly pages: Page[] = [];
-  /** Where each key is: number of the page times PAGE_BYTES, plus its place there. */
+  /** The address of each key: its page number times PAGE_BYTES, plus its position in the page. */
   private readonly places = new Map<string, number>();
 
   constructor(private readonly lifeMicros: number) {}
@@ -41,12 +41,12 @@ export class KeyMemory {
     return this.pages.length === 0;
   }
 
-  /** Includes some that have expired. */
+  /** Number of stored keys, including some that have expired. */
   get count(): number {
     return this.places.size;
   }
 
-  /** Offset of the record with this key, unless it is too long ago at `time`. */
+  /** Returns the offset of the record with this key, unless the key has expired at `time`. */
   find(key: string, time: number): number | undefined {
     const place = this.places.get(key);
     if (place === undefined) return undefined;
@@ -62,7 +62,7 @@ export class KeyMemory {
     return this.pageAt(place).digests.readUIntLE(digestAt(place % PAGE_BYTES), DIGEST_BYTES);
   }
 
-  /** Keys of more than 255 bytes are not remembered. Nobody can produce one. */
+  /** Keys of more than 255 bytes are ignored. The API never accepts such a key. */
   add(key: string, offset: number, time: number, digest: number): void {
     while (this.pages[0] && this.pages[0].time < time - this.lifeMicros) this.drop(this.pages.shift()!);
     const name = Buffer.from(key, 'utf8');
@@ -75,7 +75,7 @@ export class KeyMemory {
     this.append(key, entry, time, digest);
   }
 
-  /** The keys as they are now. What is added later is not in these views. */
+  /** Returns views of the current pages. Keys that are added later do not appear in these views. */
   capture(): readonly Buffer[] {
     return this.pages.map(({ bytes, used }) => bytes.subarray(0, used));
   }
@@ -85,7 +85,7 @@ export class KeyMemory {
     return this.pages.map(({ digests, used }) => digests.subarray(0, digestAt(used)));
   }
 
-  /** Adds what `captureDigests` has returned for the page at this index. Returns false if it does not fit the page. */
+  /** Restores the output of `captureDigests` for the page at `index`. Returns false if it does not fit the page. */
   restoreDigests(index: number, digests: Buffer): boolean {
     const page = this.pages[index];
     if (page === undefined || digests.length !== digestAt(page.used)) return false;
@@ -132,7 +132,7 @@ export class KeyMemory {
     return page;
   }
 
-  /** A key that was used again since is in a later page. */
+  /** Removes a page's keys from the index, except keys that have since been reused and now point to a later page. */
   private drop({ number, bytes, used }: Page): void {
     for (let at = 0; at < used;) {
       const end = at + HEAD_BYTES + bytes.readUInt8(at + HEAD_BYTES - 1);
@@ -143,7 +143,10 @@ export class KeyMemory {
   }
 }
 
-/** The position of the digest of the entry at `at`. Every entry has at least HEAD_BYTES, so no two entries share one. */
+/**
+ * Returns the position of the digest for the entry at `at`. Entries have at least HEADER_BYTES, so positions are
+ * unique.
+ */
 function digestAt(at: number): number {
   return Math.floor(at / HEAD_BYTES) * DIGEST_BYTES;
 }

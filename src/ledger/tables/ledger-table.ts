@@ -2,7 +2,7 @@ import { sameBytes } from './byte-arena';
 
 /** A ledger (an asset). It never changes. */
 export interface LedgerEntry {
-  /** 1, 2, 3 … */
+  /** Numbered from 1 in order of creation. */
   readonly number: number;
   readonly code: string;
   readonly codeBytes: Uint8Array;
@@ -12,7 +12,7 @@ export interface LedgerEntry {
   /** Row of the limit table. */
   readonly defaultLimits: number;
   readonly createdAt: number;
-  /** Offset of the record that created it; -1 if the system did. */
+  /** Offset of the record that created the ledger; -1 if a system record created it. */
   readonly offset: number;
 }
 
@@ -47,7 +47,7 @@ export class LedgerTable {
     if (last !== undefined && last.codeBytes.length === length && sameBytes(last.codeBytes, 0, bytes, start, length)) {
       return last;
     }
-    // Codes are ASCII, so other bytes never match one.
+    // Codes are ASCII, so decoding as Latin-1 is safe: non-ASCII bytes never match a code.
     const found = this.byCode.get(Buffer.from(bytes.subarray(start, start + length)).toString('latin1'));
     if (found !== undefined) this.lastFound = found;
     return found;

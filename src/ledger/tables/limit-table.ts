@@ -16,7 +16,10 @@ export const MAXIMUM = 5;
 export class LimitTable {
   readonly rows = new PagedRows(LIMIT_WORDS, LIMIT_PAGE_SHIFT);
 
-  /** Minor units; undefined means no limit. The minimum is never positive and the maximum never negative. */
+  /**
+   * Adds a row and returns its number. Limits are in minor units, and undefined means no limit. The minimum is never
+   * positive and the maximum never negative.
+   */
   add(minimum: bigint | undefined, maximum: bigint | undefined): number {
     const row = this.rows.append();
     const page = this.rows.writablePageOf(row);

@@ -1,9 +1,9 @@
 import { rarelyCountedMemory } from '../../platform/rarely-counted-memory';
 import { invariant } from '../invariant';
 
-/** Row numbers must fit into a 32-bit word, also with 1 added. */
+/** Row numbers must fit into a 32-bit word, even after adding 1. */
 const MAX_ROWS = 0xffff_fff0;
-/** Takes the place of a page whose rows were dropped. */
+/** Placeholder for a page whose rows were dropped. */
 const DROPPED = new Uint32Array(0);
 
 function newPage(words: number): Uint32Array {
@@ -15,7 +15,7 @@ function newPage(words: number): Uint32Array {
  * without gaps. A snapshot can freeze the rows and read them as they were, while the table continues to change.
  */
 export class PagedRows {
-  /** For reading. To write, get the page from `writablePageOf`. */
+  /** Use only for reading. To write, get the page from `writablePageOf`. */
   readonly pages: Uint32Array[] = [];
   /** Frozen rows that are still being read. */
   private freezes: readonly FrozenRows[] = [];
@@ -43,8 +43,8 @@ export class PagedRows {
   }
 
   /**
-   * Adds row 0 to an empty table that never uses it. Memory for others comes with row 1, since the tables of a stream
-   * stay empty.
+   * Adds an unused row 0 to an empty table. The full page is allocated only when row 1 is added, because the tables of
+   * a stream partition stay empty.
    */
   skipFirst(): void {
     invariant(this.used === 0 && this.pages.length === 0, 'Only an empty table can skip its first row.');
@@ -55,7 +55,7 @@ export class PagedRows {
   /** Appends a row of zeros and returns its number. */
   append(): number {
     const row = this.used;
-    invariant(row < MAX_ROWS, 'A table of the ledger is full: it has as many rows as a 32-bit number can name.');
+    invariant(row < MAX_ROWS, 'A table of the ledger is full: it has reached the maximum number of rows for 32-bit row numbers.');
     if (row >>> this.pageShift === this.pages.length) {
       this.pages.push(newPage(this.wordsPerRow << this.pageShift));
     }
@@ -81,14 +81,16 @@ export class PagedRows {
     return this.pages[row >>> this.pageShift] as Uint32Array;
   }
 
-  /** The rows as they are now, for tables whose rows change. Call `thaw` when they have been read. */
+  /**
+   * Returns a copy-on-write view of the current rows, for tables whose rows change. Call `thaw` after reading the view.
+   */
   freeze(): FrozenRows {
     const frozen = new FrozenRows(this.pages.slice(), this.used, this.wordsPerRow, this.pageShift);
     this.freezes = [...this.freezes, frozen];
     return frozen;
   }
 
-  /** The frozen rows are no longer needed. */
+  /** Releases a view returned by `freeze`. */
   thaw(frozen: FrozenRows): void {
     this.freezes = this.freezes.filter((one) => one !== frozen);
   }
@@ -108,12 +110,12 @@ export class PagedRows {
     this.firstRow = this.used = row;
   }
 
-  /** The rows that exist now, for tables whose rows never change. */
+  /** Returns a view of the current rows, for tables whose rows never change. */
   capture(): CapturedRows {
     return new RowsOfPages(this.used, this.pages.slice());
   }
 
-  /** Removes the rows from `rows` on. Frozen rows keep them. */
+  /** Removes all rows numbered `rows` or higher. Frozen views still contain them. */
   truncate(rows: number): void {
     for (let row = rows; row < this.used; row++) {
       const start = this.startOf(row);
@@ -130,9 +132,9 @@ export class PagedRows {
   }
 
   /**
-   * Adds the next page of a snapshot. If the table begins in the middle of a page, the first one has only the rest of
-   * it.
-   * @returns false if these are not whole rows, or the previous page was not full
+   * Adds the next page of a snapshot. If the table begins in the middle of a page, the first page contains only the
+   * rows from that point on.
+   * @returns false if the words are not whole rows, or the previous page was not full
    */
   restorePage(words: Uint32Array): boolean {
     const rows = words.length / this.wordsPerRow;
@@ -170,16 +172,17 @@ class RowsOfPages implements CapturedRows {
   }
 }
 
-/** Copies are allocated in pieces of so many rows, so that no single allocation takes long. */
+/** Row copies are allocated in blocks of this many rows, so that no single allocation takes long. */
 const PIECE_ROWS = 4_096;
 
 /**
- * Rows as they were when they were frozen, although the table continues to change. The first write to a row copies it,
- * unless its page has already been read. So the cost is spread over the rows that change, and no batch has to copy a
- * whole page.
+ * A copy-on-write view of a table's rows at the time they were frozen. The first write to a row copies it, unless its
+ * page has already been read. This spreads the cost over the rows that change, so no batch has to copy a whole page.
  */
 export class FrozenRows implements CapturedRows {
-  /** For each page that has copied rows: the number of the copy for each row, from 1; 0 if the row has not changed. */
+  /**
+   * For each page with copied rows, maps each row to the number of its copy, starting at 1, or to 0 if it is unchanged.
+   */
   private readonly images: (Uint32Array | undefined)[];
   private readonly read: boolean[];
   private readonly pieces: Uint32Array[] = [];
@@ -216,7 +219,10 @@ export class FrozenRows implements CapturedRows {
     images[inPage] = this.kept;
   }
 
-  /** A copy of a page as it was. Each page can be read only once, because its copied rows are released then. */
+  /**
+   * Returns a copy of a page as it was when frozen. Each page can be read only once, because its copy index is then
+   * released.
+   */
   page(number: number): Uint32Array {
     invariant(this.read[number] === false, 'A page of frozen rows must exist, and can be read only once.');
     this.read[number] = true;

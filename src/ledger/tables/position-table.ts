@@ -1,18 +1,18 @@
-/** How far a named consumer is in the partitions of one stream. */
+/** A named consumer's positions in the partitions of one stream. */
 export interface ConsumerPositions {
   readonly consumer: string;
   /** Empty for the default stream. */
   readonly stream: string;
-  /** By partition: raised whenever another member gets it. 0: nobody ever had it. */
+  /** Ownership epoch of each partition, increased whenever another member takes over. 0 if it was never assigned. */
   readonly epochs: Uint32Array;
-  /** By partition: everything before this offset is done. */
+  /** For each partition, the offset before which all records have been processed. */
   readonly offsets: Float64Array;
 }
 
 /** The positions of consumers. Only group 0 has any. */
 export class PositionTable {
   private readonly byStream = new Map<string, Map<string, ConsumerPositions>>();
-  /** Of all consumers together. */
+  /** Total number of positions, summed over all consumers. */
   partitions = 0;
 
   find(consumer: string, stream: string): ConsumerPositions | undefined {
@@ -27,7 +27,7 @@ export class PositionTable {
     return [...this.byStream.values()].flatMap((consumers) => [...consumers.values()]);
   }
 
-  /** A new consumer, which begins at the first record of every partition. */
+  /** Adds a consumer that starts at the first record of every partition. */
   add(consumer: string, stream: string, partitions: number): ConsumerPositions {
     const positions = {
       consumer,
@@ -39,7 +39,7 @@ export class PositionTable {
     return positions;
   }
 
-  /** Gives a consumer at least so many partitions. In further ones it begins at the first record. */
+  /** Extends a consumer to at least `partitions` partitions. In the added partitions, it starts at the first record. */
   widen(positions: ConsumerPositions, partitions: number): ConsumerPositions {
     const { consumer, stream, epochs, offsets } = positions;
     if (epochs.length >= partitions) return positions;
@@ -63,7 +63,8 @@ export class PositionTable {
     this.partitions -= this.find(consumer, stream)?.epochs.length ?? 0;
     const consumers = this.byStream.get(stream);
     consumers?.delete(consumer);
-    // As after a snapshot, which has only consumers. The hash of the state depends on their order.
+    // Remove the empty stream entry, as restoring a snapshot would, because the state hash depends on the order of the
+    // entries.
     if (consumers?.size === 0) this.byStream.delete(stream);
   }
 

@@ -1,9 +1,9 @@
 import { type ProducerSequence } from '../../log/produced-record';
 import { KeyMemory } from './key-memory';
 
-/** Of each producer, so many runs of records are remembered with their offsets. */
+/** Number of recent runs of records whose offsets are stored for each producer. */
 export const REMEMBERED_RUNS = 5;
-/** A producer that has written nothing for a day is forgotten, and so is a key. In microseconds of log time. */
+/** How long idle producers and idempotency keys are retained: one day, in microseconds of log time. */
 export const PRODUCER_MEMORY_MICROS = 86_400_000_000;
 
 /** Records of one producer that follow each other directly in the log. */
@@ -15,21 +15,21 @@ export interface ProducerRun {
 
 export interface ProducerState {
   readonly epoch: number;
-  /** Sequence number of its next record. All records before have been appended. */
+  /** Sequence number of the producer's next record. All earlier records have been appended. */
   next: number;
-  /** Time of its last record. */
+  /** Time of the producer's last record. */
   time: number;
-  /** The last ones, in order. */
+  /** The most recent runs, oldest first. */
   readonly runs: ProducerRun[];
 }
 
 /**
- * What producers have written, so that the leader recognises a repeated record before it appends it. Everything comes from
- * the log, and is therefore the same on every node.
+ * Tracks what producers have written, so that the leader can detect a duplicate record before appending it. All data is
+ * derived from the log and is therefore the same on every node.
  */
 export class ProducerTable {
   readonly keys = new KeyMemory(PRODUCER_MEMORY_MICROS);
-  /** In the order of their last record. */
+  /** Ordered by the time of each producer's last record. */
   private readonly byId = new Map<bigint, ProducerState>();
 
   get isEmpty(): boolean {
@@ -48,7 +48,7 @@ export class ProducerTable {
     return this.byId;
   }
 
-  /** Notes a record that is in the log now. The leader has checked it, so there is nothing to decide. */
+  /** Registers a record that is now in the log. The leader has already checked it, so there is nothing to decide. */
   append({ id, epoch, sequence }: ProducerSequence, offset: number, time: number): void {
     const known = this.byId.get(id);
     const isOld = known !== undefined && (epoch < known.epoch || (epoch === known.epoch && sequence < known.next));
@@ -64,7 +64,7 @@ export class ProducerTable {
     this.forget(time - PRODUCER_MEMORY_MICROS);
   }
 
-  /** Puts a producer at the end. */
+  /** Stores a producer's state and moves it to the end of the map, as the most recently active. */
   restore(id: bigint, state: ProducerState): void {
     this.byId.delete(id);
     this.byId.set(id, state);

@@ -1,27 +1,27 @@
 import { type ResultCode } from '../commands/result-codes';
 
-/** What a payer's partition has answered to the partition that decides about a linked group, for one transfer of the group. */
+/** The response of a payer's partition to the coordinator, for one transfer of a multi-payer transaction. */
 export interface ProposalAnswer {
-  /** The partition that decides, and the offset there of the record that proposed the transfer. */
+  /** The coordinating partition, and the offset in it of the record that proposed the transfer. */
   readonly partition: number;
   readonly proposal: number;
-  /** Offset of the record that began it here; -1 if it was refused. */
+  /** Offset of the record that started the transfer in this partition; -1 if the transfer was refused. */
   readonly start: number;
-  /** Why it was refused; otherwise OK. */
+  /** The reason if the transfer was refused, and otherwise OK. */
   readonly result: ResultCode;
 }
 
 /**
- * Linked groups whose payers are in several partitions. Messages between these can be late or come twice, so an answer is kept until the
- * group is finished.
+ * State of multi-payer transactions. Messages between partitions can be late or duplicated, so each response is stored
+ * until its transaction has finished.
  */
 export class ProposalTable {
-  /** In the partition that decides: offset of the first record of an open group, by the group's id. */
+  /** In the coordinating partition: the offset of each open transaction's first record, by transaction id. */
   private readonly firstById = new Map<string, number>();
-  /** In the payers' partitions: by partition, and then by proposal. */
+  /** In a payer's partition: the responses by coordinating partition, and then by proposal offset. */
   private readonly answersTo = new Map<number, Map<number, ProposalAnswer>>();
 
-  /** Where the open group with this id begins. */
+  /** Returns the offset of the first record of the open transaction with this id. */
   firstOf(group: string): number | undefined {
     return this.firstById.get(group);
   }
@@ -34,7 +34,7 @@ export class ProposalTable {
     this.firstById.delete(group);
   }
 
-  /** By partition, and then in the order of the log. */
+  /** Yields the responses by partition, and then in log order. */
   *answers(): Generator<ProposalAnswer> {
     const partitions = [...this.answersTo.keys()].sort((a, b) => a - b);
     for (const partition of partitions) yield* this.answersTo.get(partition)?.values() ?? [];
@@ -49,13 +49,13 @@ export class ProposalTable {
     this.answersTo.set(answer.partition, answers.set(answer.proposal, answer));
   }
 
-  /** Forgets the answers to what the partition proposed before this offset. */
+  /** Discards the responses to all proposals that the partition made before offset `oldest`. */
   finishBefore(partition: number, oldest: number): void {
     const answers = this.answersTo.get(partition);
     for (const proposal of answers?.keys() ?? []) if (proposal < oldest) answers?.delete(proposal);
   }
 
-  /** Returns a function that brings back everything as it is now. */
+  /** Returns a function that restores the table to its current state. */
   keep(): () => void {
     const groups = [...this.firstById];
     const answers = [...this.answers()];

@@ -1,18 +1,21 @@
 import { invariant } from '../invariant';
 
-/** The rows of old transfers, which are on the disk instead of in memory (docs/internals/ids.md). They never change. */
+/**
+ * The rows of old transfers, which are stored on disk instead of in memory (docs/internals/ids.md). They never change.
+ */
 export interface RowArchive {
   /** The archive contains rows 0 to `rows` - 1. */
   readonly rows: number;
   /** The chained hash of all these rows, see RowChain. `rows` is a multiple of CHAIN_ROWS. */
   readonly chain: Uint8Array;
   /**
-   * The words of a row. This and the methods below block on the disk, so they are not used while a batch is applied.
+   * Reads the words of a row. This method and the ones below block on disk I/O, so they are not used while a batch is
+   * applied.
    */
   readRow(row: number): Uint32Array;
-  /** The extras of a row that says how long they are. */
+  /** Reads the extras of a row that stores the length of its extras. */
   readExtras(row: number): Uint8Array;
-  /** Rows whose id has the four words at `at`. */
+  /** Returns the rows whose id equals the four words at `at`. */
   findRows(words: Uint32Array, at: number): readonly number[];
 }
 
@@ -20,16 +23,16 @@ export interface RowArchive {
 export interface ArchivedRow {
   readonly row: number;
   readonly words: Uint32Array;
-  /** Undefined if it has none. */
+  /** Undefined if the row has no extras. */
   readonly extras: Uint8Array | undefined;
 }
 
-/** Rows that were read to answer queries are cached up to this number. */
+/** Maximum number of rows that are cached after being read for queries. */
 const MAX_CACHED = 8_192;
 
 /**
- * The archived rows that are in memory at the moment: those that the next batch needs, which are looked up before it is
- * applied, and a cache of rows that were read to answer queries.
+ * The archived rows that are currently in memory: the rows that were preloaded for the next batch, and a cache of rows
+ * that were read for queries.
  */
 export class RecalledRows {
   private rows = new Map<number, ArchivedRow>();
@@ -39,7 +42,7 @@ export class RecalledRows {
 
   constructor(private readonly archive: RowArchive | undefined) {}
 
-  /** @param hash of the row's id */
+  /** @param hash hash of the row's id */
   add(hash: number, archived: ArchivedRow): void {
     const { row } = archived;
     if (this.rows.has(row)) return;
@@ -60,7 +63,7 @@ export class RecalledRows {
     return this.byHash.get(hash) ?? NONE;
   }
 
-  /** @param reads whether the row may be read from the archive if it was not added */
+  /** @param mayRead whether the row may be read from the archive if it was not preloaded */
   row(row: number, reads: boolean): Uint32Array | undefined {
     const known = this.rows.get(row)?.words;
     if (known || !reads || !this.archive) return known;
@@ -73,7 +76,10 @@ export class RecalledRows {
     return words;
   }
 
-  /** The extras of an archived row. @param reads as for `row` */
+  /**
+   * Returns the extras of an archived row.
+   * @param mayRead whether the extras may be read from the archive if they were not preloaded
+   */
   extras(row: number, reads: boolean): Uint8Array {
     const known = this.rows.get(row)?.extras ?? (reads ? this.archive?.readExtras(row) : undefined);
     invariant(known !== undefined, 'The extras of archived rows must be looked up before a batch that needs them.');

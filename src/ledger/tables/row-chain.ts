@@ -2,7 +2,7 @@ import { createHash, hash } from 'node:crypto';
 import { invariant } from '../invariant';
 import { type PagedRows } from './paged-rows';
 
-/** Rows are hashed in units of this many. The hash of the state depends on it, so it must never change. */
+/** Number of rows that are hashed as one unit. The state hash depends on this value, so it must never change. */
 export const CHAIN_ROWS = 64;
 export const CHAIN_BYTES = 32;
 
@@ -12,12 +12,12 @@ export function chainStart(): Buffer {
 }
 
 /**
- * The chained hash after one more unit: SHA-256 over the previous hash, the rows of the unit, and the extras of those
- * rows that say how long their extras are.
+ * Extends the chained hash by one unit: SHA-256 over the previous hash, the unit's rows, and the extras of the rows
+ * that store the length of their extras.
  */
 export function chainBehind(before: Uint8Array, unit: Uint8Array, extras: Uint8Array): Buffer {
   const bytes = CHAIN_BYTES + unit.length + extras.length;
-  // One call for a few kilobytes takes two thirds of the time that a hash object needs for its parts.
+  // For a few kilobytes, one call on concatenated input takes two thirds of the time that a Hash object needs.
   if (bytes > joined.length) return createHash('sha256').update(before).update(unit).update(extras).digest();
   joined.set(before);
   joined.set(unit, CHAIN_BYTES);
@@ -25,12 +25,12 @@ export function chainBehind(before: Uint8Array, unit: Uint8Array, extras: Uint8A
   return hash('sha256', joined.subarray(0, bytes), 'buffer');
 }
 
-/** The parts of one unit, unless its extras are long. */
+/** Scratch buffer for concatenating the input of one unit. Units with long extras do not fit and bypass it. */
 const joined = Buffer.alloc(8_192);
 
 /**
- * The hash of a table whose rows never change, computed unit by unit. So rows can be dropped from memory once they are
- * hashed, and all nodes get the same hash, whatever each of them has in memory.
+ * The hash of a table whose rows never change, computed unit by unit. Rows can therefore be dropped from memory once
+ * they are hashed, and all nodes get the same hash regardless of which rows they have in memory.
  */
 export class RowChain {
   private done = 0;
@@ -38,7 +38,7 @@ export class RowChain {
 
   constructor(
     private readonly table: PagedRows,
-    /** The extras of consecutive rows in one page. */
+    /** Returns the extras of consecutive rows in one page. */
     private readonly extrasOf: (row: number, rows: number) => Uint8Array,
   ) {
     invariant((1 << table.pageShift) % CHAIN_ROWS === 0, 'A unit of rows must not span two pages.');

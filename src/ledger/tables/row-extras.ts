@@ -10,16 +10,16 @@ import { invariant } from '../invariant';
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * Finds the extras of transfers: everything that does not fit into a row. Under version 1 of the rules they were stored
- * in the arena, and the row contains a reference. Since version 2, from row `lengthsFrom` on, the row contains only
- * their length, so that extras can be hashed, archived and dropped from memory together with their row.
+ * Locates the extras of transfers, meaning all data that does not fit into a row. Under rules version 1, extras are
+ * stored in the arena and the row contains a reference. From version 2 on, starting at row `lengthsFrom`, the row
+ * contains only their length, so that extras can be hashed, archived and dropped from memory together with their row.
  */
 export class RowExtras {
   readonly table = new ExtrasTable();
   /** The first row that contains the length of its extras; Infinity under version 1 of the rules. */
   lengthsFrom = Infinity;
   private readonly reserved: ReservedExtras = { page: NO_BYTES, start: 0 };
-  /** While a snapshot is restored: no row before this one still lacks its extras. */
+  /** Used while a snapshot is restored: all rows before this one already have their extras. */
   private awaited = 0;
 
   constructor(
@@ -47,8 +47,8 @@ export class RowExtras {
   }
 
   /**
-   * Reserves room for the extras of the newest row and writes their length or reference to it. Valid until the next
-   * call.
+   * Allocates space for the extras of the newest row, and writes their length or reference into the row. The result is
+   * valid until the next call.
    */
   reserve(row: number, length: number): ReservedExtras {
     const { arena, reserved, rows, table } = this;
@@ -59,7 +59,7 @@ export class RowExtras {
     reserved.start = asReference ? arena.startOf(place) : table.startOf(place);
     const page = rows.pageOf(row);
     const at = rows.startOf(row) + Row.EXTRAS;
-    // The subject is there already.
+    // The word already contains the subject number, which must be preserved.
     page[at] = asReference ? place : word(page, at) | length;
     return reserved;
   }
@@ -70,7 +70,7 @@ export class RowExtras {
     return extrasBytes(this.rows.pageOf(row), this.rows.startOf(row), row, rows, this.lengthsFrom);
   }
 
-  /** The extras of these rows, one after the other. */
+  /** Returns the concatenated extras of consecutive rows. */
   entriesOf(row: number, rows: number): Uint8Array {
     const length = this.bytesOf(row, rows);
     if (length === 0) return NO_BYTES;

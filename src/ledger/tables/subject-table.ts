@@ -1,7 +1,10 @@
-/** So many fit into the bits that a row has for them. Of later ones, only the log has the name. */
+/** A row has 20 bits for the subject number. Subjects beyond this limit are recorded only in the log. */
 export const MOST_SUBJECTS = (1 << 20) - 1;
 
-/** Who wrote transfers. Each name is stored once, and a row has only its number. */
+/**
+ * The subjects (authenticated callers) that wrote transfers. Each name is stored once, and rows contain only its
+ * number.
+ */
 export class SubjectTable {
   private readonly names: string[] = [];
   private readonly numbers = new Map<string, number>();
@@ -10,13 +13,16 @@ export class SubjectTable {
     return this.names.length;
   }
 
-  /** 1, 2, 3 … in the order of their first write; 0 for an empty name, and if there is no room for a new one. */
+  /**
+   * Returns the subject's number, assigning the next one on first use. Returns 0 for an empty name or if the table is
+   * full.
+   */
   numberOf(name: string): number {
     if (name === '') return 0;
     return this.numbers.get(name) ?? this.add(name);
   }
 
-  /** Empty for 0. */
+  /** Returns an empty string for number 0. */
   name(number: number): string {
     return this.names[number - 1] ?? '';
   }

@@ -19,22 +19,22 @@ import { SubjectTable } from './subject-table';
 import { TransferTable } from './transfer-table';
 import { WebhookTable } from './webhook-table';
 
-/** Since this version of the rules, extras are stored with their rows; see RowExtras. */
+/** First rules version in which extras are stored with their rows; see RowExtras. */
 export const EXTRAS_GO_WITH_ROWS = 2;
-/** Since this version of the rules, the state holds access keys and a policy, and knows who wrote a transfer. */
+/** First rules version that stores access keys, the policy, and the caller that wrote each transfer. */
 export const KEEPS_ACCESS = 3;
-/** Since this version of the rules, there are streams: group 0 has their catalog, and producers' records can have keys. */
+/** First rules version with streams: group 0 stores their catalog, and produced records can have keys. */
 export const KEEPS_STREAMS = 3;
-/** Since this version of the rules, there are transfers between partitions. */
+/** First rules version with cross-partition transfers. */
 export const CROSSES_PARTITIONS = 3;
 
-/** Since this version of the rules, there are webhooks. */
+/** First rules version with webhooks. */
 export const KEEPS_WEBHOOKS = 3;
-/** Since this version of the rules, the secret of a webhook can be rotated. */
+/** First rules version in which a webhook's secret can be rotated. */
 export const ROTATES_SECRETS = 4;
-/** Since this version of the rules, consumers can be reset and deleted. */
+/** First rules version in which consumers can be reset and deleted. */
 export const CHANGES_CONSUMERS = 4;
-/** Since this version of the rules, snapshots contain the digests of records with idempotency keys. */
+/** First rules version whose snapshots contain the digests of records with idempotency keys. */
 export const STORES_KEY_DIGESTS = 4;
 
 /** The sizes of the tables at one moment, to roll back to. */
@@ -50,7 +50,7 @@ interface TableMark {
   readonly kept: number;
 }
 
-/** The whole state of the ledger. It only stores: the rules are elsewhere. */
+/** The whole state of the ledger. This class only stores data; the rules are in src/ledger/rules. */
 export class Tables {
   readonly arena = new ByteArena();
   readonly limits = new LimitTable();
@@ -69,7 +69,7 @@ export class Tables {
   readonly producers = new ProducerTable();
   readonly subjects = new SubjectTable();
   readonly crossings: CrossingTable;
-  /** Number of transfers by result, not counting repeats. */
+  /** Number of transfers by result, not counting retries. */
   readonly transfersByResult: Float64Array = new Float64Array(RESULT_CODE_COUNT);
   replayed = 0;
   /** Offset of the next record. */
@@ -78,14 +78,14 @@ export class Tables {
   lastTime = 0;
   /** Version of the rules for the next batch; see RULES_VERSIONS. */
   rulesVersion = 1;
-  /** How long ids are remembered, in microseconds; 0 means for ever. */
+  /** How long ids are remembered, in microseconds; 0 means forever. */
   dedupAge = 0;
   /** Whether all changes will be undone, see `dryRun`. */
   isDryRun = false;
 
   /**
-   * @param hashSeed seed of the hash indexes: any 32-bit number. Each node should have its own secret one, so that
-   * nobody can choose ids and names that collide. It has no influence on results, snapshots or hashes.
+   * @param hashSeed seed of the hash indexes: any 32-bit number. Each node should have its own secret seed, so that an
+   * attacker cannot choose ids and names that collide. It does not affect results, snapshots or hashes.
    * @param archive contains the oldest transfers, if not all of them are kept in memory
    */
   constructor(
@@ -117,7 +117,9 @@ export class Tables {
     this.rulesVersion = Math.max(this.rulesVersion, version);
   }
 
-  /** Begins changes that can be rolled back: a linked group, or a dry run. Groups can be nested in a dry run. */
+  /**
+   * Begins a set of changes that can be rolled back: a transaction or a dry run. A dry run can contain transactions.
+   */
   begin(): TableMark {
     return {
       kept: this.journal.begin(),
@@ -134,8 +136,8 @@ export class Tables {
   /** Restores the tables exactly as they were at `begin`. New holds are not in the expiry queue yet: see `commit`. */
   rollBack(mark: TableMark): void {
     this.journal.undo(mark.kept);
-    // Removing a row from an index needs everything the row refers to. So rows are removed before the rows and texts
-    // that they refer to.
+    // Removing a row from an index reads the data that the row refers to. Rows are therefore removed before the rows
+    // and texts that they refer to.
     this.groups.truncate(mark.groups);
     this.reversals.truncate(mark.reversals);
     this.holds.rows.truncate(mark.holds);
@@ -145,7 +147,7 @@ export class Tables {
     this.arena.truncate(mark.arenaBytes);
   }
 
-  /** Ends a linked group that was done, and queues the holds that it created. */
+  /** Commits a successful transaction, and queues the holds that it created for expiry. */
   commit(mark: TableMark): void {
     this.journal.end();
     for (let hold = mark.holds + 1; hold <= this.holds.count; hold++) this.queueExpiry(hold);
@@ -157,8 +159,8 @@ export class Tables {
   }
 
   /**
-   * Runs `work` and undoes everything that it changed. It may apply transfers, linked groups, steps of transfers between
-   * partitions, and commands that open accounts; nothing else can be undone.
+   * Runs `work` and then undoes all of its changes. It may apply transfers, transactions, steps of cross-partition
+   * transfers, and commands that open accounts. Other commands cannot be undone.
    */
   dryRun<T>(work: () => T): T {
     invariant(!this.isDryRun, 'A dry run cannot contain another one.');

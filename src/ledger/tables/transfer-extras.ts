@@ -3,24 +3,25 @@ import { joinWords, toBigInt128 } from '../commands/words';
 import { sameBytes } from './byte-arena';
 
 /**
- * The extras of a remembered transfer: everything that does not fit into its row. These are a text id, metadata,
- * relations to other transfers and, for a refused transfer, names that could not be resolved at that time.
+ * The extras of a stored transfer are all data that does not fit into its row: a text id, metadata, relations to other
+ * transfers and, for a refused transfer, names that could not be resolved at the time.
  *
  * ```
  *  0 u8 length of the text id      1 u8 digits after the point of a decimal amount   2 u16 length of the metadata
  *  4 u8 debit kind (see RefKind)   5 u8 credit kind   6 u8 debit length   7 u8 credit length
  *  8 u32 ledger number (0: see the code)   12 u8 length of the ledger code   13 u8 parts   14 u16 zero
  * 16 text id, metadata, debit, credit, ledger code, then each part whose bit is set in `parts`, in this order:
- *    1 u128 what was moved or held, if it is not the amount    2 u32 number of the hold
- *    4 u64 timeout in ms    8 the id that it posts, voids or reverses: u8 kind, u8 length, bytes
- *   16 u64 effective time, µs   32 u64 imported time, µs   64 u32 group   128 u32 the previous reversal, plus 1
+ *    1 u128 amount moved or held by a balancing transfer    2 u32 number of the hold
+ *    4 u64 timeout in ms    8 id of the posted, voided or reversed transfer: u8 kind, u8 length, bytes
+ *   16 u64 effective time, µs   32 u64 imported time, µs   64 u32 transaction   128 u32 previous reversal, plus 1
  * ```
  */
 export const EXTRAS_HEADER_BYTES = 16;
 /**
- * How the extras name an account. NONE: the command left it to the transfer that it posts, voids or reverses. REMOTE: the account
- * is in another partition, and the row has the account in transit to or from it. First comes where the transfer began (u16
- * partition of the account, u48 offset of `start_crossing`), then the name.
+ * How the extras identify an account.
+ * - NONE: the command inherits the account from the transfer that it posts, voids or reverses.
+ * - REMOTE: the account is in another partition, and the row contains the in-transit account. The extras store a
+ *   location (u16 partition of the account, u48 offset of `start_crossing`), followed by the name.
  */
 export const RefKind = { IN_ROW: 0, NAME: 1, HANDLE: 2, NONE: 3, REMOTE: 4 } as const;
 export const REMOTE_PLACE_BYTES = 8;
@@ -54,11 +55,11 @@ export class TransferExtras {
   ledgerStart = 0;
   ledgerLength = 0;
   private movedStart = 0;
-  /** Whether all fields are empty already, so that `readNothing` has nothing to do. */
+  /** Whether all fields are already empty, so that `clear` can return early. */
   private isEmpty = false;
-  /** 0 if there is none. */
+  /** Number of the hold; 0 if there is none. */
   hold = 0;
-  /** Milliseconds; 0 if there is none. */
+  /** Timeout in milliseconds; 0 if there is none. */
   timeout = 0;
   referenceKind: number = IdKind.NONE;
   referenceStart = 0;
@@ -66,9 +67,9 @@ export class TransferExtras {
   /** Microseconds since the Unix epoch; 0 if not given. */
   effectiveTime = 0;
   importedTime = 0;
-  /** Row of the group, plus 1; 0 if there is none. */
+  /** Row in TransactionTable, plus 1; 0 if the transfer is not in a transaction. */
   group = 0;
-  /** Row of the previous transfer that reversed the same one, plus 1; 0 if there is none. */
+  /** Row of the previous reversal of the same transfer, plus 1; 0 if there is none. */
   previousReversal = 0;
 
   /** Clears all fields, for a transfer without extras. */
@@ -124,7 +125,9 @@ export class TransferExtras {
     if ((parts & Part.REVERSAL) !== 0) this.previousReversal = readWord(page, at);
   }
 
-  /** Only for a balancing transfer, whose amount may differ from what it moved or held. */
+  /**
+   * Amount that was moved or held. Valid only for a balancing transfer, where it may differ from the requested amount.
+   */
   get moved(): bigint {
     const words = new Uint32Array(4);
     this.copyMoved(words, 0);
@@ -157,12 +160,14 @@ export class TransferExtras {
     return Buffer.from(this.page.subarray(start, start + length));
   }
 
-  /** Offset of the `start_crossing` that began the transfer, if the credit account is in another partition; otherwise -1. */
+  /**
+   * Offset of the transfer's `start_crossing` record if the credit account is in another partition, and otherwise -1.
+   */
   get crossingStart(): number {
     return this.creditKind === RefKind.REMOTE ? this.placeAt(this.creditStart).start : -1;
   }
 
-  /** Of a transfer between partitions. */
+  /** For a cross-partition transfer: the other partition and the start offset. Undefined for a local transfer. */
   get place(): { readonly partition: number; readonly start: number } | undefined {
     if (this.creditKind === RefKind.REMOTE) return this.placeAt(this.creditStart);
     return this.debitKind === RefKind.REMOTE ? this.placeAt(this.debitStart) : undefined;
@@ -191,7 +196,7 @@ function readLong(page: Uint8Array, at: number): number {
   return joinWords(readWord(page, at), readWord(page, at + 4));
 }
 
-/** Room for extras: zeros in `page`, beginning at `start`. */
+/** Space allocated for extras: zero-filled bytes in `page`, beginning at `start`. */
 export interface ReservedExtras {
   page: Uint8Array;
   start: number;
@@ -220,7 +225,7 @@ export interface DecidedTransfer {
 interface OtherExtras {
   /** Number of decimal places if the amount in the row is a decimal; undefined if it is in minor units. */
   readonly decimalDigits: number | undefined;
-  /** Row of the group, plus 1; 0 if there is none. */
+  /** Row in TransactionTable, plus 1; 0 if the transfer is not in a transaction. */
   readonly group: number;
 }
 

@@ -1,12 +1,12 @@
 /**
- * The row of a remembered transfer: 72 bytes with everything that is needed to answer a repeat or a query without the
- * log. Rows never change.
+ * The row of a stored transfer: 72 bytes with everything needed to answer a retry or a query without reading the log.
+ * Rows never change.
  */
 export const TRANSFER_WORDS = 18;
 export const TRANSFER_PAGE_SHIFT = 14;
 export const Row = {
   ID: 0,
-  /** Handles; 0 if the account did not exist and the extras say what the command named. */
+  /** Account handles. 0 if the account did not exist, in which case the extras contain the command's name or handle. */
   DEBIT: 4,
   CREDIT: 5,
   /** Minor units; with RowFlag.DECIMAL_AMOUNT the digits of a decimal as an integer. */
@@ -27,7 +27,7 @@ export const Row = {
 export const EXTRAS_LENGTH_MASK = 0xfff;
 export const SUBJECT_SHIFT = 12;
 
-/** The bits after these are the transfer's own flags (`TransferFlag`). */
+/** The lowest two flag bits of a row. The higher bits are the transfer's own flags (`TransferFlag`). */
 export const RowFlag = { TEXT_ID: 1, DECIMAL_AMOUNT: 2 } as const;
 export const ROW_TRANSFER_FLAGS_SHIFT = 2;
 

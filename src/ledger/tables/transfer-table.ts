@@ -17,13 +17,13 @@ import {
 } from './transfer-row';
 import { highWord, joinSigned, joinWords, lowWord, toBigInt128, word } from '../commands/words';
 
-/** Number of rows whose slots are read ahead while the index is built. */
+/** Number of rows whose index slots are prefetched at a time while the index is built. */
 const INDEX_BLOCK = 64;
 
 /**
- * Remembered transfers by id, in the order of the log: those that were done, and refused ones whose ids are used up.
- * The oldest rows may exist only in the archive (docs/internals/ids.md). `recalled` contains those that the current
- * batch needs.
+ * The stored transfers by id, in log order: successful transfers, and refused transfers whose ids are used up. The
+ * oldest rows may exist only in the archive (docs/internals/ids.md). `archiveCache` contains the archived rows that the
+ * current batch needs.
  */
 export class TransferTable {
   /** The rows in memory. Rows before `rows.first` are only in the archive. */
@@ -31,12 +31,12 @@ export class TransferTable {
   readonly recalled: RecalledRows;
   readonly extras: RowExtras;
   readonly chain: RowChain;
-  /** True while a batch is applied. Then nothing is read from the archive. */
+  /** True while a batch is being applied, during which nothing is read from the archive. */
   isApplying = false;
   private readonly ids = new HashIndex();
   private readonly scratch = new TransferExtras();
   private readonly touch = new Int32Array(INDEX_BLOCK);
-  /** Written by `touchSlots`, so that its reads are not optimised away. */
+  /** Written by `prefetchSlots`, so that its reads are not optimised away. */
   touched = 0;
 
   constructor(
@@ -63,7 +63,7 @@ export class TransferTable {
     return hashWords(word(words, at), word(words, at + 1), word(words, at + 2), word(words, at + 3), this.seed);
   }
 
-  /** The slots to search for a hash; used to read memory ahead. */
+  /** Returns the index slots to search for a hash. Used for prefetching. */
   slotsOf(hash: number): Int32Array {
     return this.ids.slotsOf(hash);
   }
@@ -87,7 +87,8 @@ export class TransferTable {
   }
 
   /**
-   * Archived rows that may have this id. While a batch is applied, every id that it names has been looked up already.
+   * Returns the archived rows that may have this id. While a batch is applied, all of its ids have already been
+   * preloaded.
    */
   private candidates(hash: number, words: Uint32Array, from: number): readonly number[] {
     return this.isApplying ? this.recalled.withHash(hash) : this.recalled.find(words, from);
@@ -123,7 +124,8 @@ export class TransferTable {
 
   private hasText(row: number, source: Uint8Array, id: IdFields): boolean {
     if ((this.flags(row) & RowFlag.TEXT_ID) === 0) return false;
-    // A transfer that arrived from another partition has the text of its id, but is found under other words (crossing-rules.ts).
+    // An incoming cross-partition transfer stores its id as text but is indexed by its origin (see `writeOriginKey`),
+    // so the key must match too.
     if (this.wordOf(row, Row.ID) !== id.words[0] || this.wordOf(row, Row.ID + 1) !== id.words[1]) return false;
     return this.readExtras(row, this.scratch).isTextId(source, id.textStart, id.textLength);
   }
@@ -213,7 +215,7 @@ export class TransferTable {
     return this.readExtras(row, this.scratch).hold;
   }
 
-  /** Number of who wrote it, see SubjectTable; 0 if it is not known. */
+  /** Returns the subject number of the caller that wrote the transfer (see SubjectTable), or 0 if it is not known. */
   subject(row: number): number {
     return row < this.extras.lengthsFrom ? 0 : this.wordOf(row, Row.EXTRAS) >>> SUBJECT_SHIFT;
   }
@@ -237,7 +239,7 @@ export class TransferTable {
   }
 
   /**
-   * Drops archived rows from memory, oldest first, but keeps at least the newest `kept` rows unless their extras take
+   * Drops archived rows from memory, oldest first. Keeps at least the newest `keptRows` rows, unless their extras take
    * more than about `keptBytes` bytes.
    */
   dropArchived(kept: number, keptBytes: number): void {
@@ -250,7 +252,7 @@ export class TransferTable {
     this.extras.table.dropBefore(end);
   }
 
-  /** Removes the rows from `count` on, because a linked group is rolled back. */
+  /** Removes the rows from `count` on. Used when a transaction is rolled back. */
   truncate(count: number): void {
     for (let row = this.count - 1; row >= count; row--) {
       this.ids.remove(this.hashOf(this.rows.pageOf(row), this.rows.startOf(row)), row + 1);
@@ -279,8 +281,8 @@ export class TransferTable {
   }
 
   /**
-   * Writes the hashes of some rows to `touch` and reads one word of each slot ahead. Slots are spread over all of the
-   * index; in such a small loop the processor can overlap the cache misses.
+   * Writes the hashes of a block of rows to `blockHashes`, and reads one word of each row's index slot. The slots are
+   * scattered across the index, and in such a small loop the processor can overlap the cache misses.
    */
   private touchSlots(first: number, count: number): void {
     const { ids, rows, touch } = this;

@@ -1,8 +1,8 @@
-/** Where records are posted to. Only group 0 has any. */
+/** An HTTP endpoint that receives ledger records. Webhooks are stored only in group 0. */
 export interface Webhook {
   readonly name: string;
   readonly url: string;
-  /** Signs what is sent. Every node has to know it. */
+  /** The secret used to sign requests. It is replicated because every node must be able to sign. */
   readonly secret: Buffer;
   /** Secrets from before a rotation, newest first. Some may have expired. */
   readonly oldSecrets: readonly OldSecret[];
@@ -10,12 +10,12 @@ export interface Webhook {
   readonly filter: Buffer;
   /** Microseconds since the Unix epoch. */
   readonly createdAt: number;
-  /** Empty if nobody was authenticated. */
+  /** The caller that created the webhook, or empty if the caller was not authenticated. */
   readonly createdBy: string;
   readonly state: WebhookState;
-  /** Why it is not active; empty if nobody said. */
+  /** Why the webhook is failing or paused. Empty if no reason was given. */
   readonly reason: string;
-  /** Since when it has this state, in microseconds since the Unix epoch. */
+  /** When the webhook entered its current state, in microseconds since the Unix epoch. */
   readonly since: number;
 }
 
@@ -45,7 +45,7 @@ export class WebhookTable {
     return this.byName.get(name);
   }
 
-  /** Adds it, or replaces the one of this name in its place. */
+  /** Adds the webhook, or replaces the one with the same name without changing the order. */
   set(webhook: Webhook): void {
     this.byName.set(webhook.name, webhook);
   }

@@ -3,14 +3,14 @@ import { resultName } from '../../../src/ledger/commands/result-codes';
 import { type LedgerReader } from '../../../src/ledger/reader';
 import { type Facts, type ModelOutcome } from '../model/facts';
 
-/** What a row of outcomes says, in the model's words. */
+/** Converts an outcome row to the model's representation. */
 export function outcomeAt(rows: Buffer, i: number): ModelOutcome {
   const row = decodeOutcomeRow(rows, i * OUTCOME_ROW_BYTES);
   const { replayed, amount, effect, hold, offset, timestamp: time } = row;
   return { result: resultName(row.result), replayed, amount, effect, hold, offset, time };
 }
 
-/** Throws an Error that says what is not as it must be. */
+/** Throws an Error that describes the difference if the values are not equal. */
 export function expectEqual(found: unknown, expected: unknown, what: string): void {
   const [left, right] = [text(found), text(expected)];
   if (left !== right) throw new Error(`It must be ${right}, but is ${left}: ${what}.`);
@@ -20,7 +20,7 @@ function text(value: unknown): string {
   return JSON.stringify(value, (_, part: unknown) => (typeof part === 'bigint' ? `${part}n` : part)) ?? 'undefined';
 }
 
-/** Balances and holds, as the model has them. */
+/** Checks that the balances and holds match the model. */
 export function expectFacts(reader: LedgerReader, { accounts, holds }: Facts): void {
   accounts.forEach((account, i) => {
     const { debitsPosted, creditsPosted, debitsPending, creditsPending } = reader.balance(i + 1) ?? {};

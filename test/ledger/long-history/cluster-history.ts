@@ -20,7 +20,7 @@ import { ModelOfLog } from '../model/model-of-log';
 import { expectEqual } from './agreement';
 import { Operations } from './operations';
 
-/** Milliseconds. A projection may have all of it to catch up with, on a machine that does something else as well. */
+/** The timeout is long because a projection may have to catch up with the whole history on a busy machine. */
 const PATIENCE = 900_000;
 const SUBMIT_MILLIS = 60_000;
 const ATTEMPTS = 10;
@@ -35,9 +35,11 @@ export interface ClusterTally {
 }
 
 /**
- * The same operations through three real nodes; one is away for a third of it, and leads in the end. Each is projected into a database
- * of its own on a real Postgres. What the log then says is given to the model and to a state from zero: every outcome, the
- * hash of every node and the rows of every database have to be theirs. Throws an Error that says what differs.
+ * Runs the random operations on three real nodes. One node is down for a third of the run and ends up as the leader.
+ * Each node projects into its own database on a real Postgres server.
+ *
+ * The resulting log is then replayed on the model and on an empty state. Every outcome, every node's hash and every
+ * database's rows must match the replay. Throws an Error that describes the first difference.
  */
 export class ClusterHistory {
   private readonly folder = mkdtempSync(join(tmpdir(), 'ledger-history-'));
@@ -122,7 +124,10 @@ export class ClusterHistory {
     await Promise.all(Array.from({ length: IN_FLIGHT }, worker));
   }
 
-  /** Through a node that may have to forward it. What an election left in doubt is written again: only the log says what happened. */
+  /**
+   * Submits through a node that may have to forward the write. A write whose outcome is unknown after an election is
+   * retried, because only the log is checked.
+   */
   private async submit(commands: readonly Command[]): Promise<void> {
     const count = commands.length;
     this.sent += count;
@@ -139,7 +144,7 @@ export class ClusterHistory {
     }
   }
 
-  /** @returns the hash of the state that all nodes have come to, with nothing left that expires */
+  /** Waits until all nodes have the same state and no hold is waiting to expire. Returns the state hash. */
   private async agreed(): Promise<string> {
     let hash = '';
     await until('one state on all nodes', PATIENCE, async () => {
@@ -155,7 +160,7 @@ export class ClusterHistory {
     return hash;
   }
 
-  /** Holds the log, the nodes and their databases against what the model says. */
+  /** Compares the log, the nodes and their databases with the model. */
   private async hold(hash: string, progress: (text: string) => void): Promise<ClusterTally> {
     const state = new LedgerState(new Tables(0));
     const model = new ModelOfLog();
@@ -183,7 +188,7 @@ export class ClusterHistory {
     return { operations: this.sent, entries: last, transfersInPostgres };
   }
 
-  /** What the projection's process does with what a node gives it, in this process. */
+  /** Runs the projection of one node in this process instead of a separate one. */
   private async project(n: number, last: number): Promise<void> {
     const [answer] = await this.client.status({});
     const clusterId = answer?.status?.clusterId ?? '';

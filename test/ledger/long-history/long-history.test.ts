@@ -14,8 +14,8 @@ test('a history of some thousand operations agrees with the model, a replay and 
 
 test('comes to every result that a random history can come to', () => {
   const { results } = new LongHistory(1).run(20_000);
-  // Of shape, of the record's bytes, of bounded memory, of several partitions, or of openings with content that these histories do
-  // not vary.
+  // Results that these histories cannot produce: validation errors, malformed records, the deduplication window,
+  // multiple partitions, and conflicts in fields that the histories do not vary.
   const others =
     /malformed|under_way|unavailable|id_|precision|not_be_zero|too_large|in_future|options|scale|ledger_not_found|different_(user_data|metadata|ledger|effective|imported|timeout|reverses|pending)/;
   const names = Object.values(ResultCode).filter((code): code is ResultCode => typeof code === 'number');
@@ -23,7 +23,10 @@ test('comes to every result that a random history can come to', () => {
   expect(missing).toEqual([]);
 });
 
-/** What the command prints. Where it finds something, all of that is the failure: the difference, and how to repeat it. */
+/**
+ * Runs the command and returns its output. If it finds a difference, the test fails with the whole output, which
+ * includes how to reproduce it.
+ */
 async function printed(...args: string[]): Promise<string[]> {
   const lines: string[] = [];
   const status = await main(args, (text) => void lines.push(text));

@@ -9,16 +9,16 @@ import { Operations } from './operations';
 export interface Tally {
   operations: number;
   batches: number;
-  /** How often each result came, repeats apart. */
+  /** How often each result occurred, not counting retries. */
   readonly results: Map<string, number>;
 }
 
-/** How often on the way a snapshot is taken, restored, and given what follows. */
+/** Number of times during the run that a snapshot is taken, restored, and fed the following batches. */
 const SNAPSHOTS = 10;
 
 /**
- * One long random history: every answer is what the model says, and in the end the state, a replay from zero and what was
- * restored from snapshots on the way have the same hash. Throws an Error that says what differs, and where.
+ * One long random history. Every outcome must match the model. At the end, the state, a replay from the beginning and
+ * the states restored from snapshots must all have the same hash. Throws an Error that says what differs and where.
  */
 export class LongHistory {
   readonly tally: Tally = { operations: 0, batches: 0, results: new Map() };

@@ -5,7 +5,7 @@ import { projectHistory } from './projected-history';
 
 const DEFAULT_OPERATIONS = 1_000_000;
 
-/** `--operations N --seed S --postgres --cluster`. The exit status: 0 where everything agrees. */
+/** Accepts `--operations N --seed S --postgres --cluster`. Returns the exit status, which is 0 if all checks pass. */
 export async function main(args: readonly string[], write: (text: string) => void): Promise<number> {
   const { values } = parseArgs({
     args: [...args],

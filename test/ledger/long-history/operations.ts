@@ -16,10 +16,10 @@ import {
 
 const ACCOUNTS = 24;
 const LEDGERS = ['USD', 'JPY', 'WEI', 'DEV'];
-/** Commands that may be said again, and transfers that may be posted, voided or reversed: the newest ones. */
+/** Number of recent commands kept for retries, and of recent transfers kept for posts, voids and reversals. */
 const REMEMBERED = 400;
 
-/** Operations of every kind from a seed: new ones, repeats, groups, and what refers to what was done before. */
+/** Generates operations of every kind from a seed: new transfers, retries, transactions, posts, voids and reversals. */
 export class Operations {
   private readonly said: Command[][] = [];
   private readonly made: string[] = [];
@@ -41,7 +41,7 @@ export class Operations {
     ];
   }
 
-  /** The commands of one batch: at most `most` single ones and whole groups. */
+  /** Returns the commands of one batch: at most `maxUnits` single commands or whole transactions. */
   batch(most = 300): Command[] {
     const commands: Command[] = [];
     for (let left = 1 + this.below(most); left > 0; left--) commands.push(...this.unit());
@@ -144,7 +144,9 @@ export class Operations {
     return this.made[this.below(REMEMBERED)] ?? 'nothing';
   }
 
-  /** A whole number below `end`. Mulberry32, by Tommy Ettinger: 32 bits of state are enough to choose operations. */
+  /**
+   * Returns a random integer below `end`. Uses Mulberry32 by Tommy Ettinger, whose 32 bits of state are enough here.
+   */
   private below(end: number): number {
     this.state = (this.state + 0x6d2b79f5) >>> 0;
     let mixed = Math.imul(this.state ^ (this.state >>> 15), this.state | 1);

@@ -9,7 +9,9 @@ import { type LongHistory } from './long-history';
 const IDENTITY = { clusterId: '0123456789abcdef0123456789abcdef', group: 0, projector: 'long history' };
 const RECORDS_PER_TRANSACTION = 20_000;
 
-/** Projects the whole history into a real Postgres and holds its rows against the state. Throws where they differ. */
+/**
+ * Projects the whole history into a real Postgres database and compares its rows with the state. Throws if they differ.
+ */
 export async function projectHistory(history: LongHistory): Promise<Comparison> {
   const server = await start();
   try {

@@ -1,4 +1,4 @@
-/** Decimal text and minor units, the long way. */
+/** Simple, unoptimised conversions between decimal text and minor units. */
 import { type AmountSpec } from '../../../src/ledger/commands/command-codec';
 
 export const LARGEST = 10n ** 38n - 1n;
@@ -13,7 +13,7 @@ export function readDecimal(text: string): Decimal {
   return { coefficient: BigInt(whole + fraction), digits: fraction.length };
 }
 
-/** Without zeros that say nothing, so that equal decimals are equal texts. */
+/** Removes insignificant zeros, so that equal decimals have equal text. */
 export function strip(text: string): string {
   const [whole = '', fraction = ''] = text.split('.');
   return `${whole.replace(/^0+/, '')}.${fraction.replace(/0+$/, '')}`;
@@ -30,7 +30,7 @@ export function toMinor({ coefficient, digits }: Decimal, scale: number, halfUp:
   return minor > LARGEST ? 'amount_too_large' : minor;
 }
 
-/** Minor units of an amount in a ledger, or why it has none. */
+/** Converts an amount to a ledger's minor units, or returns the reason why it is invalid. */
 export function minorOf(amount: AmountSpec, ledger: { scale: number; halfUp: boolean }): bigint | AmountFault {
   return 'minor' in amount ? amount.minor : toMinor(readDecimal(amount.text), ledger.scale, ledger.halfUp);
 }

@@ -1,4 +1,4 @@
-/** What the model remembers: plain objects that can be copied as a whole. */
+/** The model's state, as plain objects that can be copied as a whole. */
 import {
   type AccountRef,
   type AmountSpec,
@@ -13,10 +13,10 @@ export type Effect = 'none' | 'held' | 'posted' | 'posted_part' | 'released';
 export interface ModelOutcome {
   result: string;
   replayed: boolean;
-  /** What was moved, held or let go. */
+  /** The amount that was moved, held or released. */
   amount: bigint;
   effect: Effect;
-  /** Number of the hold; 0: none. */
+  /** Number of the hold, or 0 if there is none. */
   hold: number;
   offset: number;
   time: number;
@@ -50,7 +50,7 @@ export interface ModelAccount {
   time: number;
 }
 
-/** What a transfer says, whatever its kind, in values that can be compared and copied. */
+/** The fields of a transfer of any kind, as values that can be compared and copied. */
 export interface Content {
   id: string;
   kind: 'plain' | 'pending' | 'post' | 'void' | 'reverse';
@@ -73,18 +73,18 @@ export interface Remembered {
   content: Content;
   debit: ModelAccount | undefined;
   credit: ModelAccount | undefined;
-  /** As far as it was known. */
+  /** Undefined if the ledger was not known. */
   ledger: ModelLedger | undefined;
-  /** What was asked for in minor units, unless the ledger had not been asked yet when it was refused. */
+  /** The requested amount in minor units. Undefined if the transfer was refused before its ledger was known. */
   minor: bigint | undefined;
-  /** What it moved. */
+  /** The amount that the transfer moved. */
   moved: bigint;
-  /** What of it was reversed. */
+  /** The part of the moved amount that has been reversed. */
   reversed: bigint;
 }
 
 export interface ModelHold {
-  /** 1, 2, 3 … in the order of making. */
+  /** Numbered from 1 in order of creation. */
   number: number;
   transfer: string;
   amount: bigint;
@@ -102,12 +102,12 @@ export interface ModelGroup {
 
 export interface Facts {
   ledgers: Map<string, ModelLedger>;
-  /** In the order of opening: the n-th has handle n + 1. */
+  /** In order of opening. The account at index n has handle n + 1. */
   accounts: ModelAccount[];
   transfers: Map<string, Remembered>;
-  /** In the order of making: the n-th has number n + 1. */
+  /** In order of creation. The hold at index n has number n + 1. */
   holds: ModelHold[];
-  /** By the id of the transfer that made it. */
+  /** Holds by the id of the transfer that created them. */
   holdOf: Map<string, ModelHold>;
   groups: Map<string, ModelGroup>;
 }

@@ -7,15 +7,15 @@ import { expectEqual, expectFacts, outcomeAt } from '../long-history/agreement';
 import { type ModelOutcome } from './facts';
 import { Model } from './model';
 
-/** Gives the entries of a log to the model, and compares what a node decided about them with what the model decides. */
+/** Feeds log entries to the model, and compares a node's outcomes with the model's. */
 export class ModelOfLog {
   private readonly model = new Model();
 
   /**
-   * Throws an Error that names the record and both outcomes where they differ.
-   * @param outcomes none where the node gives none, as for the system's own records
-   * @param time under which the records were decided
-   * @returns the commands of the entry; undefined in the place of what producers wrote
+   * Throws an Error with the record and both outcomes if they differ.
+   * @param outcomes empty if the node provides none, as for system records
+   * @param time the time at which the records were applied
+   * @returns the commands of the entry, with undefined for each record that a producer wrote
    */
   take(batch: Buffer, outcomes: Buffer, time = readHeader(batch).time): readonly (Command | undefined)[] {
     const { index, kind, baseOffset } = readHeader(batch);
@@ -34,20 +34,20 @@ export class ModelOfLog {
     for (const [i, outcome] of expected.entries()) {
       if (!outcome) continue;
       const found = outcomeAt(outcomes, i);
-      // The system's records have no offsets.
+      // System records have no offsets.
       const offset = isSystem ? found.offset : outcome.offset;
       expectEqual(found, { ...outcome, offset }, `the outcome of record ${i} of entry ${index}`);
     }
     return commands;
   }
 
-  /** Throws an Error where a balance or a hold is not as the model has it. */
+  /** Throws an Error if a balance or a hold differs from the model. */
   expectState(reader: LedgerReader): void {
     expectFacts(reader, this.model.facts);
   }
 }
 
-/** They move no money, and are written apart from what does. */
+/** Catalog commands move no money, and are never in the same batch as commands that do. */
 function isOfCatalog({ kind }: Command): boolean {
   return ['create_stream', 'delete_stream', 'place_group', 'commit_positions'].includes(kind);
 }

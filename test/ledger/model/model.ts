@@ -24,8 +24,8 @@ type Of<K extends Command['kind']> = Extract<Command, { kind: K }>;
 type AnyTransfer = TransferCommand | ReferringCommand;
 
 /**
- * The rules of money once more, slow and obvious, written from docs/rules-of-money.md and not from the code: objects, maps
- * and bigints. What it says is what the state machine must say.
+ * A slow and simple reference implementation of the ledger rules, using objects, maps and bigints. It is based on
+ * docs/rules-of-money.md, not on the code. The state machine must produce the same outcomes.
  */
 export class Model {
   facts: Facts = {
@@ -40,7 +40,7 @@ export class Model {
   private time = 0;
   private last: Decision | undefined;
 
-  /** A batch: what it answers to each command. Members of a group stand together in it. */
+  /** Applies a batch and returns the outcome of each command. The transfers of a transaction must be consecutive. */
   applyAll(commands: readonly Command[], base: number, time: number): ModelOutcome[] {
     const outcomes: ModelOutcome[] = [];
     while (outcomes.length < commands.length) {
@@ -266,7 +266,9 @@ export class Model {
     return outcomes;
   }
 
-  /** Remembers a refusal of a group's member, in the state before the group: accounts that the group opened are not there. */
+  /**
+   * Stores the refusal of a transfer after its transaction was rolled back, so accounts that it opened no longer exist.
+   */
   private burn(content: Content, result: string): void {
     const { last } = this;
     if (last === undefined) throw new Error('A member that is burned was decided.');

@@ -9,14 +9,14 @@ import {
   type Remembered,
 } from './facts';
 
-/** A transfer as the rules found it: a result, and what it would do. */
+/** The result of evaluating a transfer, and the effects that it would have. */
 export interface Decision {
   result: string;
   debit: ModelAccount | undefined;
   credit: ModelAccount | undefined;
   ledger: ModelLedger | undefined;
   minor: bigint | undefined;
-  /** What is moved or held: less than was asked for where it is balancing. */
+  /** The amount to move or hold. For a balancing transfer, it can be less than the requested amount. */
   amount: bigint;
   hold: ModelHold | undefined;
   reversed: Remembered | undefined;
@@ -27,7 +27,7 @@ export function find(facts: Facts, ref: AccountRef | undefined): ModelAccount | 
   return 'handle' in ref ? facts.accounts[ref.handle - 1] : facts.accounts.find((one) => one.name === ref.name);
 }
 
-/** Rule 1, as far as the random histories break it. */
+/** The parts of rule 1 (validation) that the random histories can violate. */
 export function shapeFault(facts: Facts, content: Content): string | undefined {
   const { amount, debit, credit } = content;
   if (amount !== undefined) {
@@ -92,7 +92,7 @@ function amountFault(content: Content, decision: Decision): string {
   return 'ok';
 }
 
-/** Takes accounts and ledger over from the transfer that is referred to, unless it has others. */
+/** Copies the accounts and the ledger from the referenced transfer, unless the command specifies different accounts. */
 function takeOver(decision: Decision, from: ModelAccount, to: ModelAccount, different: string): string {
   const { debit = from, credit = to, ledger = from.ledger } = decision;
   if (debit !== from || credit !== to) return different;
@@ -150,7 +150,7 @@ function limitFault(content: Content, decision: Decision): string {
   return debits > LARGEST || credits > LARGEST ? 'overflow' : 'ok';
 }
 
-/** Rule 2: what of a known id's content is another, or undefined. */
+/** Rule 2: returns the first difference from the original transfer with this id, or undefined if there is none. */
 export function difference(facts: Facts, first: Remembered, content: Content): string | undefined {
   const then = first.content;
   const kind = (one: Content): string => (one.kind === 'reverse' ? 'plain' : one.kind);
@@ -169,7 +169,7 @@ export function difference(facts: Facts, first: Remembered, content: Content): s
   return then.imported === content.imported ? undefined : 'imported_time';
 }
 
-/** The same account, or the same words for one that did not exist then. */
+/** Whether both refer to the same account, or use the same name or handle for an account that did not exist. */
 function sameAccount(
   facts: Facts,
   then: ModelAccount | undefined,
@@ -204,7 +204,7 @@ function sameAmount(facts: Facts, first: Remembered, content: Content): boolean 
   return before !== undefined && before === inMinor(asked);
 }
 
-/** What a transfer that says no amount comes to: all of what it refers to. */
+/** Returns the amount of a transfer that specifies none: the full amount of the referenced transfer. */
 function allOf(facts: Facts, content: Content): bigint | undefined {
   if (content.kind === 'reverse') return facts.transfers.get(content.to)?.moved;
   return facts.holdOf.get(content.to)?.amount;

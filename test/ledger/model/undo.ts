@@ -1,8 +1,8 @@
 import { type Content, type Facts } from './facts';
 
 /**
- * What is needed to put the facts back as they are now, after transfers with these contents were done or tried: copies of
- * everything that they can change. Objects stay the same objects, since others point to them.
+ * Saves everything that the given transfers can change, and returns a function that restores it. Objects are restored
+ * in place, because other objects refer to them.
  */
 export function rememberFacts(facts: Facts, contents: readonly Content[]): () => void {
   const { accounts, holdOf, holds, transfers } = facts;
