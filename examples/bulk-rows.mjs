@@ -1,4 +1,5 @@
-// Many transfers at once, as packed rows of 64 bytes: what the client packs here is what lies on the disks of all nodes.
+// Sends many transfers at once as packed rows of 64 bytes. The bytes that the client packs are stored unchanged on
+// every node.
 //
 //   node examples/bulk-rows.mjs [ADDRESS] [BATCHES]
 import { performance } from 'node:perf_hooks';
@@ -16,7 +17,7 @@ try {
   const handles = accounts.map((account) => account.handle);
   const handle = (/** @type {number} */ n) => handles[n % ACCOUNTS] ?? 0n;
 
-  // Ids are made while packing: keep the rows until they are answered, and what is sent again is the same.
+  // Packing generates the ids. Keep the rows until they are acknowledged, so that a retry sends the same ids.
   const packed = Array.from({ length: Number(batches) }, (_, batch) =>
     packTransfers(
       Array.from({ length: ROWS }, (_, n) => ({

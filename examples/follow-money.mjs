@@ -1,5 +1,5 @@
-// Following the money: a balance as it changes, the records of one account, and the proof of a payment, checked here with the
-// keys that the nodes have published.
+// Follows the money in three ways: watches a balance, reads the records of one account, and verifies the proof of a
+// payment with the nodes' published keys.
 //
 //   node examples/follow-money.mjs [ADDRESS]
 import { LedgerClient, decodeLedgerRecord, verifyProof } from '../dist/client/index.js';
@@ -14,7 +14,7 @@ try {
   ]);
   const { nextOffset: start } = await client.logRange();
 
-  // Each answer of the watch leads to the next payment, so that none of them is passed over.
+  // Make the next payment only after each update, so that the watch does not skip any of them.
   let id = '';
   let payments = 0;
   for await (const { balances } of client.watchBalances(['follow:till'])) {
@@ -26,7 +26,7 @@ try {
     await client.produce('something else'); // records that are not about the till
   }
 
-  // Only the till's records leave the node.
+  // The node applies the filter, so only the till's records are sent.
   const { nextOffset: end } = await client.logRange();
   let records = 0;
   for await (const record of client.consumeStream(start, { filter: { accounts: ['follow:till'] }, until: end })) {
@@ -36,7 +36,7 @@ try {
   }
   console.log(`${records} of ${end - start} records are about follow:till`);
 
-  // Keys are worth something when they were kept from before; here they are asked for now.
+  // A real verifier should use keys that it saved earlier. For simplicity, this example fetches them now.
   const keys = new Map();
   let clusterId = '';
   for (const { status } of await client.status()) {

@@ -1,5 +1,5 @@
-// Balances from the log alone. Every record of the ledger carries its outcome, so that a reader needs no rule of money: it
-// adds what moved. At the end the result is compared with what the ledger says.
+// Rebuilds all balances from the log alone. Every ledger record includes its outcome, so a reader doesn't need to know
+// the ledger's rules and only adds up the amounts moved. The result is then compared with the ledger's own balances.
 //
 //   node examples/rebuild-balances.mjs [ADDRESS]
 import { LedgerClient, decodeLedgerRecord } from '../dist/client/index.js';
@@ -19,7 +19,7 @@ function add(handle, change) {
 
 /** @param {import('../dist/client/index.js').LedgerRecord} record */
 function follow({ command, fields, outcome }) {
-  // A repeat changed nothing: its first record is in the log, too.
+  // Skip refusals and duplicates, which changed nothing. The original of a duplicate is also in the log.
   if (outcome === undefined || outcome.result !== 'ok' || outcome.replayed) return;
   const [debit, credit] = [String(outcome.debit_handle), String(outcome.credit_handle)];
   if (command === 'open_account') {
@@ -27,7 +27,7 @@ function follow({ command, fields, outcome }) {
     add(credit, 0n);
   }
   if (command !== 'transfer') return;
-  // With auto_open an account begins with its first transfer.
+  // With auto_open, an account is opened by its first transfer.
   if (outcome.opened_debit) names.set(debit, String(fields.debit_account));
   if (outcome.opened_credit) names.set(credit, String(fields.credit_account));
   const moved = BigInt(String(outcome.amount_moved).replace('.', ''));
@@ -35,7 +35,7 @@ function follow({ command, fields, outcome }) {
   add(credit, moved);
 }
 
-/** How the ledger itself stands at the moment. */
+/** Returns all accounts with their current balances according to the ledger. */
 async function everyAccount() {
   const found = [];
   let pageToken = '';
@@ -51,7 +51,7 @@ try {
   const { firstOffset, nextOffset } = await client.logRange();
   if (firstOffset > 0) throw new Error(`The log begins at offset ${firstOffset}: what came before was dropped.`);
   for (let offset = 0; offset < nextOffset;) {
-    // The stream has no end: leave it where the log ended when this program began.
+    // The stream never ends by itself, so stop at the offset where the log ended when this program started.
     for await (const record of client.consumeStream(offset)) {
       if (record.type === 1) follow(decodeLedgerRecord(record.value));
       offset = record.offset + 1;

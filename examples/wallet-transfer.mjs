@@ -1,5 +1,5 @@
-// A payment that is made once, however often it is sent. The id belongs to the order, not to the attempt: whoever retries,
-// this program, its next run or another machine, sends the same id and gets the first answer again.
+// A payment that is applied only once, however often it is sent. The id identifies the order, not the attempt, so a
+// retry from this run, a later run or another machine sends the same id and gets the original result.
 //
 //   node examples/wallet-transfer.mjs [ADDRESS] [ORDER]
 import { setTimeout as pause } from 'node:timers/promises';
@@ -9,8 +9,8 @@ const [address = 'localhost:8300', order = 'books-1'] = process.argv.slice(2);
 const client = await LedgerClient.connect({ addresses: [address] });
 
 /**
- * Sends one payment until the ledger has answered it. A refusal such as `insufficient_funds` is an answer; an exception
- * means that there was none, and then the payment may have happened: only the same id makes it safe to send it again.
+ * Retries one payment until the ledger responds. A refusal such as `insufficient_funds` is a response. An exception
+ * means that there was none and the payment may have been applied, so it is safe to retry only with the same id.
  * @param {{ id: string, debitAccount: string, creditAccount: string, amount: string }} payment
  */
 async function pay(payment) {
@@ -46,7 +46,7 @@ try {
   const tooMuch = await pay({ ...payment, id: `${order}-too-much`, amount: '1000.00' });
   console.log(`more than there is: ${tooMuch.result}`);
 
-  // Not older than what this client has just done, whichever node answers.
+  // `at-least` makes the read reflect this client's own writes, whichever node responds.
   const { posted } = await client.balance('wallets:ann', { consistency: 'at-least' });
   console.log(`wallets:ann has ${posted}`);
 } finally {

@@ -1,9 +1,9 @@
-/** Tells which parts of dist/ were built from the current sources, so that a build can skip them. */
+/** Records which parts of dist/ were built from the current sources, so that a build can skip them. */
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
-/** Everything besides src/ that decides what a build makes. The lock file stands for the tools. */
+/** The files outside src/ that affect the build output. The lock file covers the versions of the tools. */
 const SETTINGS = [
   'package.json',
   'package-lock.json',
@@ -14,13 +14,14 @@ const SETTINGS = [
 ];
 
 export class BuildStamp {
-  /** Reads the sources now, so that a file which is edited during the build causes another one. */
+  /** Hashes the sources immediately, so that editing a file during the build triggers another build. */
   constructor(root) {
     this.root = root;
     this.path = join(root, 'dist', '.build-stamp');
     // npm leaves the lock file out of some copies of a project.
     const sources = [...SETTINGS.filter((name) => existsSync(join(root, name))), ...this.filesIn('src')];
-    // Contents count and times do not, because git changes the times of files whose contents stay the same.
+    // Hash contents rather than modification times, because git changes the times of files whose contents stay the
+    // same.
     this.sources = this.hash(sources, (path) => createHash('sha256').update(readFileSync(path)).digest('hex'));
     const [sourcesThen, outputsThen, ...parts] = existsSync(this.path)
       ? readFileSync(this.path, 'utf8').split(' ')
@@ -35,7 +36,7 @@ export class BuildStamp {
     return this.currentParts.includes(part);
   }
 
-  /** A build that is interrupted must not count as complete. */
+  /** Removes the stamp, so that an interrupted build does not count as complete. */
   remove() {
     rmSync(this.path, { force: true });
   }
@@ -56,7 +57,7 @@ export class BuildStamp {
     return hash.digest('hex');
   }
 
-  /** Leaves out hidden files, such as this stamp and the compiler's cache. */
+  /** Lists the files in a folder, except hidden ones such as this stamp and the compiler's cache. */
   filesIn(folder) {
     if (!existsSync(join(this.root, folder))) return [];
     return readdirSync(join(this.root, folder), { recursive: true, withFileTypes: true })

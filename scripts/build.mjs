@@ -1,9 +1,11 @@
 /**
- * `npm run build`: compiles src/ to dist/, bundles the node and the console, removes from dist/ what no longer has a source,
- * and makes the commands executable. It does nothing if dist/ is current. dist/ is never emptied first, so a cluster that
- * was started from it keeps running during a build. Messages go to stderr, because `npm pack --json` runs this too.
+ * `npm run build`: compiles src/ to dist/, bundles the node and the console, removes files from dist/ whose source is
+ * gone, and makes the commands executable. It does nothing if dist/ is up to date. dist/ is never emptied first, so a
+ * cluster that was started from it keeps running during a build. Messages go to stderr, because `npm pack --json` also
+ * runs this script.
  *
- * `--no-types` leaves out the type check and the declarations, which take most of the time. The programs are the same.
+ * `--no-types` skips the type check and the declarations, which take most of the time. The JavaScript output is the
+ * same.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -40,7 +42,7 @@ function markExecutable() {
 }
 
 async function run(program, ...args) {
-  // The compiler makes many short-lived objects, and a larger young generation saves it most collections.
+  // The compiler allocates many short-lived objects, and a larger young generation avoids most garbage collections.
   const command = ['--max-semi-space-size=64', join(root, program), ...args];
   const [status] = await once(spawn(process.execPath, command, { cwd: root, stdio: ['ignore', 2, 2] }), 'exit');
   return status === 0;
@@ -69,7 +71,8 @@ async function buildTypes() {
 }
 
 const { values } = parseArgs({ options: { 'no-types': { type: 'boolean', default: false } } });
-// `npm ci` prepares a checkout for running. Packing and installing from git use other commands, and need the types.
+// `npm ci` only prepares a checkout for running. Packing and installing from git use other npm commands, and need the
+// types.
 const wantsTypes = !values['no-types'] && process.env.npm_command !== 'ci';
 const stamp = new BuildStamp(root);
 const needsPrograms = !stamp.has('programs');
@@ -78,7 +81,7 @@ if (needsPrograms || needsTypes) {
   console.error(needsPrograms ? 'Building ledger-node ...' : 'Checking the types of ledger-node ...');
   mkdirSync(join(dist, 'projection'), { recursive: true });
   stamp.remove();
-  // The compiler trusts its caches, and would not write a missing file again.
+  // Delete the compiler's caches, because it trusts them and would not regenerate a missing file.
   if (!stamp.isIntact) for (const cache of [TYPES_CACHE, PROGRAMS_CACHE]) rmSync(join(root, cache), { force: true });
   removeOrphans();
   const [hasPrograms, hasAssets, hasTypes] = await Promise.all([

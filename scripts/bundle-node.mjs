@@ -1,13 +1,16 @@
 /**
- * Puts all that a running node executes into one file, dist/node/run.js. Calls between modules cost less there than through
- * the objects of their exports, and a start reads one file instead of hundreds.
+ * Bundles all code that a running node executes into one file, dist/node/run.js. Calls between modules are cheaper in a
+ * bundle than through export objects, and startup reads one file instead of hundreds.
  */
 import { dirname, join, relative, sep } from 'node:path';
 import { rolldown } from 'rolldown';
 
-/** Errors that somebody outside of this file tells from others by their classes, which have to be the same there. */
+/**
+ * Modules that stay outside the bundle, because other code checks their error classes with `instanceof` and must see
+ * the same classes.
+ */
 const SHARED = ['platform/startup-error', 'node/config/units', 'ledger/invariant', 'security/refused'];
-/** Loaded only by nodes that need them. */
+/** Modules that stay outside the bundle because only some nodes load them. */
 const ON_DEMAND = ['security/issuer-tokens'];
 
 export async function bundleNode(root) {

@@ -10,10 +10,10 @@ const { openBrowser } = require('../test/console/browser.ts');
 
 const FOLDER = join(module.path, '..', 'docs', 'pictures');
 const SIZE = { width: 1100, height: 700 };
-/** How long the charts of the overview grow, in seconds. */
+/** How long traffic runs to fill the overview's charts, in seconds. */
 const WATCHED = 20;
 
-/** A shop's takings, so that there is something to see. */
+/** Makes some sample payments to a shop, so that the screenshots have content. */
 async function pay(client) {
   const names = ['bank', 'shop:sales', 'wallets:alice', 'wallets:bob'];
   await client.openAccounts(

@@ -1,6 +1,6 @@
 'use strict';
 
-/** Loads test/damage as it is: each source is compiled when it is needed, as jest does it for the tests. */
+/** Runs test/damage without a build. Each source file is compiled on demand, as jest does for the tests. */
 const { readFileSync } = require('node:fs');
 const Module = require('node:module');
 const { transformSync } = require('@swc/core');

@@ -1,6 +1,6 @@
 /**
- * Part of `npm run build`: makes the database with which every new embedded Postgres begins, dist/projection/empty-postgres.tgz.
- * It is made again when PGlite has another version.
+ * Part of `npm run build`: creates dist/projection/empty-postgres.tgz, the template for every new embedded Postgres
+ * database. It is recreated when the version of PGlite changes.
  */
 import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,6 @@
 'use strict';
 
-/** `./scripts/bench ids`: what ids on the disk cost. See docs/internals/ids.md. */
+/** `./scripts/bench ids`: measures the cost of storing transfer ids on disk. See docs/internals/ids.md. */
 require('./load-typescript.cjs');
 
 /** @type {typeof import('../test/ids/id-bench-main')} */

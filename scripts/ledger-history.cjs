@@ -1,6 +1,8 @@
 'use strict';
 
-/** Loads test/ledger/long-history as it is: each source is compiled when it is needed, as jest does it for the tests. */
+/**
+ * Runs test/ledger/long-history without a build. Each source file is compiled on demand, as jest does for the tests.
+ */
 const { readFileSync } = require('node:fs');
 const Module = require('node:module');
 const { transformSync } = require('@swc/core');

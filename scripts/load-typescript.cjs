@@ -1,6 +1,6 @@
 'use strict';
 
-/** From here on, `require` of a TypeScript source compiles it when it is needed, as jest does it for the tests. */
+/** Makes `require` compile TypeScript source files on demand, as jest does for the tests. */
 const { readFileSync } = require('node:fs');
 const Module = require('node:module');
 const { transformSync } = require('@swc/core');

@@ -1,4 +1,4 @@
-// The demonstration behind ./scripts/quickstart; everything in it goes through the same client that users have.
+// The demonstration that ./scripts/quickstart runs. It uses the same client library as any application.
 import { createSocket } from 'node:dgram';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -19,7 +19,7 @@ const DATABASE_DEADLINE = 300_000;
 const HOST = '127.0.0.1';
 const HTTP_TIMEOUT = 10_000;
 const CERTIFICATE_DAYS = 90;
-/** Of the secured cluster: root may do everything, and Bob see his account and pay from it. */
+/** The access policy for --secure: root has all permissions, and Bob may read his account and pay from it. */
 const POLICY = `p, root, *, admin
 p, root, *, open
 p, root, *, transfer
@@ -69,7 +69,7 @@ function udpIsFree(port) {
 }
 
 /**
- * The ports that the documentation uses, where they are free; else any.
+ * Returns the ports that the documentation uses if they are free, and otherwise any free ports.
  * @param {number} node
  * @returns {Promise<number[]>}
  */
@@ -80,7 +80,7 @@ async function portsOf(node) {
 }
 
 /**
- * Certificates for the nodes and two clients, and who may do what.
+ * Creates the access policy, and the certificates for the nodes and two clients.
  * @param {string} folder
  */
 async function secured(folder) {
@@ -151,7 +151,7 @@ async function demonstrate(client) {
 }
 
 /**
- * What Bob may not do is refused.
+ * Shows that a transfer for which Bob lacks permission is refused.
  * @param {Node[]} nodes @param {Credentials} bob
  */
 async function showRefusal(nodes, bob) {
@@ -191,7 +191,8 @@ async function showBalances(nodes, credentials) {
 }
 
 /**
- * The embedded databases need some seconds for their first start; nothing else waits for them.
+ * Waits for the projections. The embedded databases take several seconds on their first start, and nothing else waits
+ * for them.
  * @param {Node[]} nodes @param {Credentials | undefined} credentials
  */
 async function untilProjected(nodes, credentials) {
@@ -248,7 +249,7 @@ void interrupted.then(async () => {
 });
 
 try {
-  console.log(`Starting three nodes on loopback${secure ? ', with TLS and rights' : ''} ...`);
+  console.log(`Starting three nodes on loopback${secure ? ', with TLS and access control' : ''} ...`);
   for (const node of nodes) node.start();
   await Promise.all(nodes.map((node) => node.untilReady(START_DEADLINE)));
   const client = await LedgerClient.connect({ addresses: nodes.map((node) => node.addresses.rpc), ...security?.root });

@@ -11,7 +11,7 @@ import { parseArgs } from 'node:util';
 import { isUnitTest, nameOf } from '../test/support/tiers.cjs';
 
 const SLOWEST_SHOWN = 10;
-/** The sum of the durations of the unit tests in the quick tier. With three workers, that is two and a half minutes. */
+/** Maximum total duration of the unit tests in the quick tier. With three workers, they take two and a half minutes. */
 const QUICK_BUDGET_SECONDS = 450;
 
 /**

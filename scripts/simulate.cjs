@@ -1,8 +1,9 @@
 'use strict';
 
 /**
- * Bundles test/simulator with the sources that it runs, in memory, and starts it. One file loads faster than hundreds, and calls
- * between its modules cost less. With `--mutate`, a bug of test/simulator/mutations is put into the text of the sources first.
+ * Bundles test/simulator and the server's sources in memory, and runs the bundle. One file loads faster than hundreds,
+ * and calls between its modules are cheaper. With `--mutate`, a bug from test/simulator/mutations is first injected
+ * into the source text.
  */
 const { readFileSync } = require('node:fs');
 const Module = require('node:module');
@@ -64,7 +65,7 @@ async function run() {
   }
   const { mutate, worker, seeds } = values;
   const edit = typeof mutate === 'string' ? (await loadMutations()).editorOf(mutate, ROOT) : undefined;
-  // A source map costs time at the start and for errors. It is needed when a single seed is repeated.
+  // A source map slows down startup and the creation of errors, so it is generated only when a single seed is rerun.
   const options = { edit, hasSourceMap: seeds === undefined && !worker };
   const simulator = /** @type {typeof import('../test/simulator/main')} */ (await load('main.ts', options));
   return worker ? simulator.serveSeeds() : simulator.main(argv, print, SCRIPT);

@@ -6,7 +6,8 @@ require('./load-typescript.cjs');
 const { main } = Reflect.apply(require, undefined, ['../test/soak/main.ts']);
 
 main(process.argv.slice(2), (text) => process.stdout.write(text)).then(
-  // At once when all of it is printed: a socket that was reset in an unlucky moment is one that Node waits for in vain.
+  // Exit as soon as the output is flushed, because Node can wait forever for a socket that was reset at an unlucky
+  // moment.
   (status) => process.stdout.write('', () => process.exit(status)),
   (error) => {
     console.error(error);

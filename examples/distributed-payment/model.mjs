@@ -1,5 +1,5 @@
-// Explores every order in which the programs of this example can do their steps and crash, for a few requests: what TLA+
-// would do for a specification, with the rules that the programs themselves use (lib/payments.mjs).
+// A model checker: for a few requests, it explores every interleaving of the programs' steps and crashes. It does what
+// TLA+ does for a specification, but with the rules that the programs themselves use (lib/payments.mjs).
 //
 //   node examples/distributed-payment/model.mjs
 import { pathToFileURL } from 'node:url';
@@ -7,7 +7,7 @@ import { cents, decimal, identityOf, paymentsOf, settle } from './lib/payments.m
 
 const MOST_CRASHES = 2;
 
-/** The same id twice for Bob, and once for Carol; then another request. */
+/** Three requests with the same id (two to Bob and one to Carol), followed by a request with a different id. */
 const REQUESTS = [
   { request_id: '1', from: 'Alice', amount: '0.50', to: 'Bob' },
   { request_id: '1', from: 'Alice', amount: '0.50', to: 'Carol' },
@@ -16,10 +16,10 @@ const REQUESTS = [
 ];
 
 export const OURS = { identityOf, remembersRequests: true };
-/** The pipeline that this one stands in for: payments are told apart by the id of their request, and only by accountants. */
+/** The rules of the original pipeline, in which only accountants detect duplicates, and only by request id. */
 export const ORIGINAL = { identityOf: ({ request_id }) => request_id, remembersRequests: false };
 
-/** Where accounts can be: all together, one of them apart, or each in a partition of its own. */
+/** The placements of accounts in partitions: all together, one separate from the others, or all separate. */
 const PLACEMENTS = [
   { Alice: 0, Bob: 0, Carol: 0 },
   { Alice: 0, Bob: 0, Carol: 1 },
@@ -31,7 +31,7 @@ const PLACEMENTS = [
 /**
  * @param {typeof OURS} rules
  * @param {string} [minBalance] as for `paymentd -min-balance`
- * @returns {{ states: number, faults: Map<string, string[]> }} each kind of fault, with the shortest way to it
+ * @returns {{ states: number, faults: Map<string, string[]> }} each kind of violation, with the shortest path to it
  */
 export function explore(rules, minBalance) {
   const faults = new Map();
@@ -67,7 +67,10 @@ export function explore(rules, minBalance) {
   return { states, faults };
 }
 
-/** Everything that can happen next. What a process has made, but not remembered, is made again after its crash. */
+/**
+ * Returns all possible next steps. After a crash, a process repeats any output that it had produced but not yet
+ * recorded.
+ */
 function stepsFrom(state, { rules, minBalance, placement }) {
   const steps = [];
   const step = (name, change, isCrash = false) => {
@@ -134,7 +137,10 @@ function stepsFrom(state, { rules, minBalance, placement }) {
   return steps;
 }
 
-/** What is wrong once everything is done: Bob got 0.50 once and gave 0.20, unless a limit forbade that. */
+/**
+ * Checks a final state, and returns the violation if there is one. Bob must have received 0.50 once and paid 0.20,
+ * unless a limit prevented it.
+ */
 function faultOf({ accountants }, minBalance) {
   const balances = Object.assign({}, ...accountants.map((accountant) => accountant.balances));
   const sum = Object.values(balances).reduce((total, balance) => total + cents(balance), 0n);

@@ -1,11 +1,11 @@
-/** Sells for money that customers have in their wallets. */
+/** A shop whose customers pay from their wallets. */
 class Shop {
   /** @param {import('ledger-node').LedgerClient} ledger */
   constructor(ledger) {
     this.ledger = ledger;
   }
 
-  /** Returns whether the customer could pay. The same order never takes the money twice. */
+  /** Returns whether the customer could pay. Repeating an order never charges the customer twice. */
   async sell(orderId, customer, price) {
     const transfer = { id: orderId, debitAccount: `wallets:${customer}`, creditAccount: 'shop:sales', amount: price };
     const { result } = await this.ledger.transfer(transfer);

@@ -11,9 +11,12 @@ import { onInterrupt } from './program.mjs';
 const NODE = join(dirname(fileURLToPath(import.meta.url)), '..', '..', 'dist', 'cli', 'ledger-node.js');
 const TIMEOUT_MS = 60_000;
 
-/** What `run` of an example needs: a node, a temporary folder, and programs that end with it. */
+/**
+ * The environment for an example's `run` script: a node, a temporary folder, and child programs that are stopped at the
+ * end.
+ */
 export class Demonstration {
-  /** @param {string} name of the example's folder */
+  /** @param {string} name the name of the example's folder */
   static async begin(name, { timeoutMs = TIMEOUT_MS } = {}) {
     const [rpc, gossip] = await Promise.all([freePort(), freePort()]);
     const demonstration = new Demonstration(name, `localhost:${rpc}`);
@@ -41,12 +44,12 @@ export class Demonstration {
     onInterrupt(() => this.end());
   }
 
-  /** Starts a program of the example, which runs until the end. */
+  /** Starts one of the example's programs in the background. It runs until `end` is called. */
   start(program, ...args) {
     return this.spawn(join(this.programs, program), args, ['ignore', 'inherit', 'inherit']);
   }
 
-  /** Runs a program of the example to its end, as a reader would. */
+  /** Prints the command line of one of the example's programs, and runs the program to completion. */
   async show(program, args, { shown = args, input } = {}) {
     console.log(`$ ${['./' + program, ...shown].join(' ')}`);
     const child = this.spawn(join(this.programs, program), args, [input ? 'pipe' : 'ignore', 'inherit', 'inherit']);
@@ -57,7 +60,7 @@ export class Demonstration {
 
   spawn(command, args, stdio) {
     if (this.hasEnded) throw new Error('The demonstration has ended.');
-    // The node keeps its data in TMPDIR, and so `end` removes that too.
+    // The node stores its data in TMPDIR, so `end` removes that data too.
     const child = spawn(command, args, {
       env: { ...process.env, LEDGER_ADDR: this.address, TMPDIR: this.folder },
       stdio,
@@ -67,7 +70,10 @@ export class Demonstration {
     return child;
   }
 
-  /** Uses SIGKILL, because a program that hangs would ignore anything else, and nothing here has to be kept. */
+  /**
+   * Stops all programs and removes the folder. It uses SIGKILL, because a hung program would ignore other signals and
+   * no data needs saving.
+   */
   async end() {
     this.hasEnded = true;
     await Promise.all([...this.running].map((child) => (child.kill('SIGKILL'), once(child, 'exit'))));
@@ -81,7 +87,7 @@ export async function until(what, condition, { timeoutMs = TIMEOUT_MS, everyMs =
     if (performance.now() > end) throw new Error(`Waited ${timeoutMs} ms for ${what}.`);
 }
 
-/** Whether something listens on a port of this machine. */
+/** Returns true if a process is listening on this local port. */
 export async function isListening(port) {
   const socket = connect(port, '127.0.0.1');
   try {

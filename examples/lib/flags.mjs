@@ -1,9 +1,9 @@
 /**
- * Reads flags as the original programs take them: `-partition=1`, `-partition 1` or `-debug`. An unknown one ends the
- * process with status 2.
+ * Parses flags in the style of the original programs: `-partition=1`, `-partition 1` or `-debug`. An unknown flag exits
+ * the process with status 2.
  * @param {string} program
  * @param {Readonly<Record<string, { help: string, value?: string | number, isSwitch?: boolean }>>} known
- * @returns {Record<string, any>} a number where the default is one, true for a switch that is given
+ * @returns {Record<string, any>} the values: a number if the default is a number, and true for a switch that is set
  */
 export function readFlags(program, known) {
   const values = Object.fromEntries(Object.entries(known).map(([name, { value }]) => [name, value]));

@@ -4,7 +4,7 @@ import { onInterrupt } from './program.mjs';
 const require = createRequire(import.meta.url);
 
 /**
- * Starts a Postgres in a temporary folder: this machine's, or the one that the checkout's packages bring.
+ * Starts Postgres in a temporary folder, using either the system's installation or the one from the npm dependencies.
  * @param {{ port?: number, settings?: Record<string, string | number> }} [options]
  */
 export async function startPostgres(options) {

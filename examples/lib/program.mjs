@@ -1,7 +1,9 @@
 import { constants } from 'node:os';
 import { LedgerClient } from '../../dist/client/index.js';
 
-/** For values that have ids of their own, so that a call whose outcome is unknown can be repeated. */
+/**
+ * Produce options for values that contain their own ids, so that a call with an unknown outcome can safely be retried.
+ */
 export const APPEND = { atLeastOnce: true, timeoutMs: 60_000 };
 
 /** @param {string} [addresses] some nodes of the cluster, separated by commas */
@@ -13,7 +15,7 @@ export function connectTo(addresses = 'localhost:8300') {
 /** @type {(() => Promise<unknown>)[]} */
 const cleanups = [];
 
-/** Registers how to stop something that this program has started, in case a signal or an error ends the program. */
+/** Registers a cleanup function that runs if a signal or an error ends the program. */
 export function onInterrupt(cleanup) {
   cleanups.push(cleanup);
 }

@@ -37,7 +37,7 @@ const maxLinesPerTestFunction = {
   meta: {
     type: 'suggestion',
     schema: [{ type: 'object', properties: { max: { type: 'integer' } }, additionalProperties: false }],
-    messages: { long: 'This function has {{lines}} lines; at most {{max}} are allowed. Split what it does.' },
+    messages: { long: 'This function has {{lines}} lines; at most {{max}} are allowed. Split it into smaller functions.' },
   },
   create(context) {
     const { max } = context.options[0];
@@ -53,7 +53,7 @@ const maxLinesPerTestFunction = {
   },
 };
 
-/** These words say where something was put instead of what it is. */
+/** Words that are too vague to describe the contents of a file. */
 const VAGUE_WORDS = new Set(['util', 'utils', 'utilities', 'helper', 'helpers', 'common', 'misc', 'shared']);
 
 /** @type {import('eslint').Rule.RuleModule} */
@@ -61,7 +61,7 @@ const noVagueFileNames = {
   meta: {
     type: 'suggestion',
     schema: [],
-    messages: { vague: 'The name "{{name}}" does not say what is in it. Name the idea.' },
+    messages: { vague: 'The name "{{name}}" is too vague. Name the file or folder after its contents.' },
   },
   create: (context) => ({
     Program() {
@@ -75,7 +75,7 @@ const noVagueFileNames = {
 };
 
 /**
- * @param {RegExp} pattern what no comment may contain
+ * @param {RegExp} pattern matches the text that is forbidden in comments
  * @param {string} advice
  * @returns {import('eslint').Rule.RuleModule}
  */

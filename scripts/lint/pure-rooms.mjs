@@ -1,9 +1,9 @@
 /**
- * The rules of the pure rooms (src/raft/core, and src/ledger): same input, same output, on every
- * node and on every replay. So nothing in them may see the clock, chance, the process or a device.
+ * ESLint rules for the deterministic modules (src/raft/core and src/ledger). They must produce the same output from the
+ * same input on every node and in every replay, so they may not use the clock, randomness, the process or any I/O.
  */
 
-const PURE = 'A pure room takes no input but its arguments: let the caller pass this in.';
+const PURE = 'A pure module may depend only on its arguments: have the caller pass this in.';
 
 const FORBIDDEN_GLOBALS = [
   'Date',
@@ -83,6 +83,6 @@ export const pureRoomRules = {
   'no-restricted-syntax': [
     'error',
     { selector: 'ImportExpression', message: PURE },
-    { selector: 'AwaitExpression', message: 'A pure room computes and returns; what waits belongs to its caller.' },
+    { selector: 'AwaitExpression', message: 'A pure module must be synchronous: move the await to its caller.' },
   ],
 };

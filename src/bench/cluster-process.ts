@@ -35,7 +35,7 @@ export interface ClusterOptions {
 
 /**
  * A cluster of real `ledger-node` processes on free loopback ports, with a temporary folder. Nodes are numbered from 0.
- * It ends only processes that it has started.
+ * It only ever stops processes that it started itself.
  */
 export class ClusterProcess {
   private constructor(
@@ -57,7 +57,8 @@ export class ClusterProcess {
     const nodes = await createNodes(folder, options, credentials, certificates);
     const cluster = new ClusterProcess(folder, nodes, options.startTimeoutMs ?? START_DEADLINE, credentials);
     try {
-      // Start the first node alone: others would only wait for a retry until there is a cluster.
+      // Start the first node alone. The others could not join before the cluster exists, and would have to wait for a
+      // retry.
       nodes[0]!.start();
       await nodes[0]!.untilReady(cluster.startTimeoutMs);
       for (const node of nodes.slice(1)) node.start();
@@ -97,7 +98,7 @@ export class ClusterProcess {
     await this.node(i).untilReady(this.startTimeoutMs);
   }
 
-  /** Resolves to the number of the leader as soon as a running node is known as the leader. */
+  /** Resolves to the index of the leader, as soon as the cluster reports a leader that is running. */
   async leader(): Promise<number> {
     let leader = -1;
     await this.anyRunning().until('a leader that is running', this.startTimeoutMs, async () => {
@@ -118,7 +119,7 @@ export class ClusterProcess {
     });
   }
 
-  /** The members according to the first node that answers; empty if none does. */
+  /** Returns the members according to the first node that responds, or an empty list if none does. */
   private async members(): Promise<MembersResponse['members']> {
     for (const node of this.nodes.filter((one) => one.isRunning)) {
       const members = await membersOf(node.addresses.rpc, this.credentials);
@@ -149,7 +150,7 @@ export class ClusterProcess {
   }
 }
 
-/** Retries, because the embedded Postgres of a killed node can create files until it has ended. */
+/** Retries, because the embedded Postgres of a killed node may still create files until it has exited. */
 async function removeFolder(folder: string): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -162,7 +163,7 @@ async function removeFolder(folder: string): Promise<void> {
   }
 }
 
-/** Validity of the certificates. */
+/** Validity period of the certificates. */
 const DAYS = 60;
 
 async function rootOf(certificates: CertificateFolder): Promise<CredentialOptions> {

@@ -4,21 +4,23 @@ import { createServer, type Server } from 'node:net';
 
 const MAX_PORTS = 64;
 /**
- * Ports below those that systems give to outgoing connections (from 32768 on Linux, from 49152 elsewhere): one of these could
- * be taken by a connection before a server uses it. Browsers refuse 10080.
+ * The range lies below the ephemeral ports (from 32768 on Linux, from 49152 elsewhere), because an outgoing connection
+ * could take one of those before the server binds it. It starts above 10080, which browsers block.
  */
 const LOWEST = 10_100;
 const HIGHEST = 32_767;
-/** Into which the ports are divided among the processes of Jest, which run tests side by side and are numbered from 1. */
+/**
+ * Number of slices into which the range is divided among Jest's workers, which run in parallel and are numbered from 1.
+ */
 const PARTS = 16;
 
-/** Ports that were found before: their servers may be stopped for a moment, and need them again. */
+/** Ports that were already handed out. They are not reused, because their servers may only be stopped temporarily. */
 const given = new Set<number>();
 
 /**
- * Finds ports of 127.0.0.1 that are free for both TCP and UDP. All are kept open until enough are found, so that they
- * differ. Another process may still take one before it is used, but no other test: neither one in this process nor one in
- * another process of Jest is given the same.
+ * Finds ports of 127.0.0.1 that are free for both TCP and UDP. They are all kept open until enough have been found, so
+ * that they are distinct. An unrelated process may still take one before it is used, but no other test gets the same
+ * port, whether it runs in this Jest worker or another.
  */
 export async function freePorts(count: number): Promise<number[]> {
   if (!Number.isInteger(count) || count < 0 || count > MAX_PORTS) {
@@ -49,7 +51,7 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** The first port for this process, and the one behind the last. 0: it is none of Jest's. */
+/** Returns this process's port range, with an exclusive end. `worker` is 0 outside Jest. */
 function range(worker: number): [lowest: number, end: number] {
   if (worker === 0) return [LOWEST, HIGHEST + 1];
   const size = Math.floor((HIGHEST + 1 - LOWEST) / PARTS);

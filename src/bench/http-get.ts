@@ -8,7 +8,9 @@ export interface HttpAnswer {
   readonly text: string;
 }
 
-/** GET with certificates of our own, which `fetch` doesn't take. Without `caFile` it is plain HTTP. */
+/**
+ * Makes a GET request with custom certificates, which `fetch` does not support. Without `caFile` it uses plain HTTP.
+ */
 export function httpGet(
   address: string,
   path: string,

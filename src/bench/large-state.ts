@@ -1,4 +1,7 @@
-/** Measures whether packed rows get slower as the state grows, if one account pays all, or if ids are random. */
+/**
+ * Measures whether packed rows get slower when the state grows, when one account pays for every transfer, or when ids
+ * are random.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { ClusterProcess } from './cluster-process';
 import { median, medianRatio, type Rounds, runByTurns } from './load/by-turns';
@@ -7,7 +10,7 @@ import { untilQuiet } from './load/quiet-machine';
 import { runStep } from './load/suite';
 import { Workload } from './load/workload';
 
-/** With so many, a node has begun to move ids to the disk. */
+/** With this many transfers, a node has started to move ids to disk. */
 const SMALL_STATE = 2_000_000;
 const ACCOUNTS = 1_000;
 const PATIENCE = 600_000;
@@ -18,13 +21,13 @@ interface LargeStateOptions extends Rounds {
 }
 
 interface LargeStateRun {
-  /** Transfers in each state before the first round. */
+  /** Number of transfers in each state before the first round. */
   readonly smallState: number;
   readonly largeState: number;
-  /** What the node wrote to its disk for each transfer of the large state. Undefined if the system does not tell. */
+  /** Bytes that the node wrote to disk per transfer of the large state. Undefined if the system does not report it. */
   readonly bytesPerTransfer: number | undefined;
   readonly small: readonly LoadResult[];
-  /** These three are from the node with the large state. */
+  /** This field and the next two are measured on the node with the large state. */
   readonly large: readonly LoadResult[];
   readonly hot: readonly LoadResult[];
   readonly randomIds: readonly LoadResult[];
@@ -46,10 +49,11 @@ async function compare(small: FilledNode, large: FilledNode, options: LargeState
   await untilQuiet();
   const written = bytesWrittenBy(large.pid);
   const load = (node: FilledNode, step: string) => (seconds: number) => runStep(node.workload, step, seconds);
-  options.onStep('both by turns');
+  options.onStep('both, in alternating rounds');
   const timed = [load(small, 'packed-8'), load(large, 'packed-8'), load(large, 'hot-8')];
   const [ofSmall = [], ofLarge = [], hot = []] = await runByTurns(timed, options);
-  // Last, because the filters of runs with random ids can't be skipped by any later id.
+  // Run this last: once an id run contains random ids, no later lookup can skip its filter, which would slow down the
+  // other loads.
   options.onStep('random ids');
   const [randomIds = []] = await runByTurns([load(large, 'random-ids-8')], options);
   return {
@@ -85,7 +89,7 @@ async function withFilledNode<T>(
   }
 }
 
-/** Only Linux tells, and only if its kernel keeps count. */
+/** Available only on Linux, and only if the kernel has I/O accounting. */
 function bytesWrittenBy(pid: number | undefined): number | undefined {
   const path = `/proc/${pid}/io`;
   const [, bytes] = (existsSync(path) && /^write_bytes: (\d+)$/m.exec(readFileSync(path, 'utf8'))) || [];

@@ -1,5 +1,5 @@
 /**
- * The program of `./scripts/bench`. By default it measures the limits of this machine and then clusters of one and
+ * The entry point of `./scripts/bench`. By default it measures the limits of this machine and then clusters of one and
  * three nodes. Its subcommands measure failover, catching up, restarts, a large state and the projection.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -29,7 +29,7 @@ const DEFAULT_ROUNDS = 5;
 const LARGE_STATE_ROUNDS = { rounds: 15, seconds: 2 };
 const CATCH_UP_SECONDS = 15;
 const CATCH_UP_PATIENCE = 1_800;
-/** Callers of single transfers over partitions. */
+/** Number of concurrent callers in the --partitions benchmark. */
 const IN_FLIGHT = 64;
 const EXIT_USAGE = 2;
 const EXIT_INTERRUPTED = 130;
@@ -48,7 +48,7 @@ interface Options {
   readonly rounds?: string;
 }
 
-/** Makes the action of a command, which only chooses what to run. */
+/** Creates a command's action. The action only selects the measurement, which runs after parsing. */
 type Does = <T>(run: (options: T, signal: AbortSignal) => Promise<string>) => (options: T) => void;
 
 /** Parses the command line. Returns the measurement to run, which resolves to the text to print. */
@@ -65,11 +65,11 @@ function parse(): (signal: AbortSignal) => Promise<string> {
     .option('--nodes <n,...>', 'sizes of the clusters to measure', '1,3')
     .option('--accounts <n>', 'number of accounts', '1000')
     .option('--database <off|embedded|url>', 'the projection of every node', 'off')
-    .option('--partitions <n,...>', 'only single transfers, over so many partitions of the ledger, such as 1,2,4')
+    .option('--partitions <n,...>', 'measure only single transfers, with these partition counts, such as 1,2,4')
     .option('--crossing <share>', 'with --partitions: share of the transfers across partitions (default: 0.5)')
-    .option(`--peer <${Object.keys(PEERS).join('|')}>`, 'another system to measure by turns with this one')
-    .option('--peer-command <program>', 'the program of its server (default: the one on the path)')
-    .option('--rounds <n>', `with --peer: how often both are measured (default: ${DEFAULT_ROUNDS})`)
+    .option(`--peer <${Object.keys(PEERS).join('|')}>`, 'another system to compare with, in alternating rounds')
+    .option('--peer-command <program>', 'its server executable (default: found on PATH)')
+    .option('--rounds <n>', `with --peer: number of rounds (default: ${DEFAULT_ROUNDS})`)
     .allowExcessArguments(false)
     .exitOverride()
     .action(does(suite));
@@ -90,7 +90,7 @@ function addCommands(program: Command, does: Does): void {
     .command('catch-up')
     .description('how long a node takes to catch up after it was away, and how this affects writes')
     .option('--gigabytes <n>', 'GB by which the log grows while the node is away', '10')
-    .option('--nice <n>', 'priority of the returning node, 0 to 19; 19 is close to a machine of its own', '0')
+    .option('--nice <n>', 'priority of the returning node, 0 to 19; 19 approximates a separate machine', '0')
     .option('--transfers <n>', 'transfers in the state, which determine the size of the snapshot', '2000000')
     .action(does(catchUp));
   program
@@ -102,16 +102,16 @@ function addCommands(program: Command, does: Does): void {
   program
     .command('large-state')
     .description(
-      'packed rows on a node with many transfers beside one with few, with a hot account and with random ids',
+      'throughput of packed rows with a large and a small state, with a hot account and with random ids',
     )
     .option('--transfers <n>', 'transfers in the large state', '50000000')
     .action(does(largeState));
   program
     .command('idle-groups')
-    .description('what three nodes cost without work, alone and with many groups')
+    .description('CPU and memory use of three idle nodes, without and with many groups')
     .option('--groups <n>', 'partitions of a stream', '1000')
     .option('--for <seconds>', 'length of each of the two measurements', '30')
-    .option('--settle <seconds>', 'wait before each of them', '20')
+    .option('--settle <seconds>', 'time to wait before each measurement', '20')
     .action(does(idleGroups));
   program
     .command('rolling-restart')
@@ -289,7 +289,7 @@ function onStep(name: string): void {
 async function main(): Promise<number> {
   optimiseEarly();
   const interrupted = new AbortController();
-  // Ends the current step and then the nodes, which also get the terminal's signal themselves.
+  // Abort the current step and then stop the nodes, which also receive the terminal's signal directly.
   process.once('SIGINT', () => interrupted.abort());
   process.once('SIGTERM', () => interrupted.abort());
   try {

@@ -1,16 +1,16 @@
 /** Counters of the nodes, read from their metrics. */
 export interface Counters {
-  /** On the leader. */
+  /** Number of fsyncs on the leader. */
   readonly fsyncs: number;
-  /** On the leader. */
+  /** Number of batches appended on the leader. */
   readonly batches: number;
-  /** Processor time of all nodes together. */
+  /** Total CPU time of all nodes. */
   readonly serverCpuSeconds: number;
 }
 
 /**
  * @param leader the text of the leader's /metrics
- * @param all those of all nodes, including the leader
+ * @param all the texts of /metrics of all nodes, including the leader
  */
 export function countersIn(leader: string, all: readonly string[]): Counters {
   return {

@@ -6,11 +6,13 @@ import { httpGet } from './http-get';
 
 /** The path is the same from src/bench and dist/bench. */
 const PROGRAM = resolve(__dirname, '..', '..', 'dist', 'cli', 'ledger-node.js');
-/** Milliseconds between two checks of a condition. */
+/** Interval between two checks of a condition. */
 const POLL = 25;
-/** A node ends by itself 10 s after SIGTERM. If it takes longer than this, it is killed and reported. */
+/**
+ * A node exits on its own within 10 s of SIGTERM. If it takes longer than this, it is killed and an error is reported.
+ */
 const STOP_DEADLINE = 60_000;
-/** How much of the end of a node's log goes into error messages. */
+/** Number of bytes from the end of a node's log that are included in error messages. */
 const LOG_TAIL = 8_192;
 
 export interface NodeAddresses {
@@ -47,9 +49,9 @@ export class NodeProcess {
     readonly addresses: NodeAddresses,
     folder: string,
     private readonly flags: readonly string[],
-    /** Flags for finding its cluster, at the first start and at later ones. */
+    /** The flags with which the node finds its cluster, on its first start and on later starts. */
     private readonly joining: { readonly first: readonly string[]; readonly again: readonly string[] },
-    /** For a node with TLS. */
+    /** Client credentials for calling a node that uses TLS. */
     private readonly credentials?: CredentialOptions,
   ) {
     this.dataDir = join(folder, name);
@@ -124,7 +126,7 @@ export class NodeProcess {
     try {
       return (await httpGet(this.addresses.http, '/readyz', 2_000, this.credentials)).status === 200;
     } catch {
-      // It does not listen yet or is too busy to answer. `until` has a deadline.
+      // The node is not listening yet, or is too busy to respond. `until` enforces the deadline.
       return false;
     }
   }
@@ -167,7 +169,7 @@ export class NodeProcess {
     this.child?.kill('SIGCONT');
   }
 
-  /** The end of the node's output from all its starts. */
+  /** Returns the end of the node's output, which accumulates across restarts. */
   log(maxBytes = LOG_TAIL): string {
     if (!existsSync(this.logFile)) return '';
     const file = openSync(this.logFile, 'r');

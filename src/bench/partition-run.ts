@@ -7,7 +7,7 @@ import { Latencies } from './load/latencies';
 interface PartitionRunOptions {
   readonly nodes: number;
   readonly partitions: number;
-  /** Share of the transfers whose accounts are in two partitions. */
+  /** Fraction of the transfers whose accounts are in different partitions. */
   readonly crossing: number;
   readonly accounts: number;
   readonly inFlight: number;
@@ -25,15 +25,18 @@ export interface PartitionRun {
   readonly partitions: number;
   readonly perSecond: number;
   readonly inside: KindFigures;
-  /** Undefined if there were none. */
+  /** Undefined if there were no cross-partition transfers. */
   readonly across: KindFigures | undefined;
 }
 
 const OPEN_AT_ONCE = 1_000;
-/** Times the measured seconds. A new process runs the many steps of transfers between partitions slowly at first. */
+/**
+ * Warm-up time as a multiple of the measured time. Cross-partition transfers have many steps, which are slow until V8
+ * has optimized them.
+ */
 const WARM_UP = 3;
 
-/** Measures single transfers within partitions and between them, mixed, on a cluster of its own. */
+/** Starts a cluster and measures a mix of single transfers within and across partitions. */
 export async function runPartitions(options: PartitionRunOptions): Promise<PartitionRun> {
   const { nodes, partitions, seconds } = options;
   const flags = ['--log-level', 'warn', '--partitions', String(partitions)];
@@ -41,7 +44,8 @@ export async function runPartitions(options: PartitionRunOptions): Promise<Parti
   try {
     const connect = (): Promise<LedgerClient> =>
       LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 30_000 });
-    // A client sends transfers together, and then the fast ones are answered with the slow ones.
+    // Use two clients. A client batches its transfers, so with one client the fast transfers would wait for the slow
+    // ones.
     const clients = { inside: await connect(), across: await connect() };
     try {
       const places = await openAccounts(clients.inside, options);
@@ -57,7 +61,7 @@ export async function runPartitions(options: PartitionRunOptions): Promise<Parti
   }
 }
 
-/** @returns the names of the accounts in each partition, at least two */
+/** @returns the names of the accounts in each partition, at least two per partition */
 async function openAccounts(client: LedgerClient, { accounts, partitions }: PartitionRunOptions): Promise<string[][]> {
   const places = Array.from({ length: partitions }, (): string[] => []);
   const each = Math.max(2, Math.ceil(accounts / partitions));
@@ -82,7 +86,7 @@ async function load(
   const [inside, across] = [new Latencies(), new Latencies()];
   const call = async (n: number): Promise<number> => {
     const from = n % partitions;
-    // Spreads them evenly: this is true for the given share of all numbers.
+    // This is true for the given fraction of all call numbers, evenly spaced.
     const crosses = partitions > 1 && Math.floor((n + 1) * crossing) > Math.floor(n * crossing);
     const to = crosses ? (from + 1 + (Math.floor(n / partitions) % (partitions - 1))) % partitions : from;
     const nameIn = (partition: number, i: number): string => {

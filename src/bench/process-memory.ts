@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 export interface ProcessMemory {
   /** Resident memory in MiB. */
   readonly now: number;
-  /** The peak since the start, in MiB. */
+  /** Peak resident memory since the process started, in MiB. */
   readonly most: number;
 }
 

@@ -93,7 +93,7 @@ function resultRow(report: Report, nodes: number, step: SuiteStep): string[] {
   ];
 }
 
-/** The result relative to the ceiling that limits this load most. */
+/** Returns the result as a fraction of the machine limit that constrains this load most. */
 export function shareOfCeiling(report: Pick<Report, 'disk' | 'grpc'>, step: SuiteStep): number {
   const { perSecond } = step.result;
   if (/^(packed|hot|random-ids)-/.test(step.name))

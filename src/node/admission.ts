@@ -16,16 +16,19 @@ import type { NodeCertificates } from './certificates';
 import type { NodeConfig } from './config/node-config';
 import { FIRST_GROUP } from './data/data-directory';
 
-/** How often the files are read again. */
+/** Interval at which the policy files are reread. */
 const LOOK_MILLIS = 2_000;
 
 export interface NodeAdmission {
   readonly admission: Admission;
-  /** Ends the watch over the files. */
+  /** Stops watching the policy files. */
   stop(): void;
 }
 
-/** Decides by the configuration who may call this node. Rejects with a StartupError if a file cannot be used. */
+/**
+ * Sets up authentication and authorization from the configuration. Rejects with a StartupError if a file cannot be
+ * used.
+ */
 export async function openNodeAdmission(
   config: NodeConfig,
   { server }: NodeCertificates,
@@ -59,7 +62,9 @@ export async function openNodeAdmission(
   return { admission, stop: files ? watch(files) : () => undefined };
 }
 
-/** The policy and the access keys are in the first group, so the other partitions need not have caught up. */
+/**
+ * The policy and the access keys are stored in the first group, so the other partitions do not need to have caught up.
+ */
 function accessState(port: NodePort, needsCredentials: () => boolean): AccessState {
   return {
     identity: () => port.group(FIRST_GROUP).ledger,
@@ -90,7 +95,7 @@ function watch(policy: PolicyFiles): () => void {
 }
 
 async function openTokens(issuer: IssuerOptions, events: EventLog): Promise<IssuerTokens> {
-  // Loaded only where tokens are used: it takes a tenth of the time that a node needs to start.
+  // Load this module only if OIDC is configured, because it accounts for a tenth of a node's startup time.
   const { IssuerTokens } = await import('../security/issuer-tokens.js');
   const tokens = new IssuerTokens(issuer, events);
   try {

@@ -7,14 +7,14 @@ import { LiveCertificates, type CertificateEnd } from '../security/live-certific
 import type { TlsFiles, TlsUse } from '../security/tls-material';
 import type { NodeConfig } from './config/node-config';
 
-/** How often the files are read again. */
+/** Interval at which the certificate files are reread. */
 const LOOK_MILLIS = 2_000;
 
 function isNamed(certificate: X509Certificate, host: string): boolean {
   return (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
 }
 
-/** The certificates that this node shows, to clients and to other nodes. */
+/** The certificates that this node presents to clients and to other nodes. */
 export class NodeCertificates {
   private constructor(
     readonly server: LiveCertificates | undefined,
@@ -33,7 +33,7 @@ export class NodeCertificates {
     return certificates;
   }
 
-  /** Takes changed files from now on. The returned function ends that. */
+  /** Starts reloading the files when they change. Returns a function that stops watching. */
   watch(): () => void {
     let looking = false;
     return upkeepTimers.every(LOOK_MILLIS, () => {
@@ -45,7 +45,7 @@ export class NodeCertificates {
     });
   }
 
-  /** What the node can start with, and somebody should mend. */
+  /** Warns about problems that don't prevent startup but that the operator should fix. */
   private warnOfMistakes(config: NodeConfig, events: EventLog): void {
     for (const file of [config.serverTls?.key, config.peerTls?.key]) {
       const mode = file && openKeyMode(file);

@@ -1,7 +1,7 @@
 import type { GroupRuntime } from '../group/group-runtime';
 import type { CatalogReader, LedgerReader } from '../ledger/reader';
 
-/** How far a named consumer is behind in the partitions of a stream that this node leads. */
+/** The lag of a named consumer, summed over the partitions of a stream that this node leads. */
 export interface ConsumerLag {
   /** Empty for the default stream. */
   readonly stream: string;
@@ -16,10 +16,10 @@ interface Partition {
 }
 
 /**
- * The leader alone knows the end of a log, so each node counts the partitions that it leads, and the sum over the nodes is the lag.
- * Consumers without a partition here are left out.
+ * Only the leader knows the end of a log, so each node counts the partitions that it leads, and the total lag is the
+ * sum over all nodes. Consumers of streams in which this node leads no partition are omitted.
  * @param ledgerPartitions number of partitions of the ledger
- * @param groupOf a group that this node holds
+ * @param groupOf returns the state of a group if this node has a replica of it
  */
 export function consumerLags(
   { catalog }: Pick<LedgerReader, 'catalog'>,

@@ -9,7 +9,8 @@ import { type IncomingCall, type PeerTransport } from '../raft/transport';
 const SESSION_MILLIS = 6_000;
 
 /**
- * The desk for named consumers of a node, whose members on other nodes reach it through the transport.
+ * Creates this node's coordinator for named consumers. Members that are connected to other nodes reach it through the
+ * peer transport.
  * @param ledgerPartitions number of partitions of the ledger
  */
 export function openConsumerDesk(

@@ -10,7 +10,7 @@ import { openNodeAdmission } from './admission';
 import type { NodeCertificates } from './certificates';
 import type { NodeConfig } from './config/node-config';
 
-/** Creates the gRPC and HTTP servers of a node. They share each caller's quotas. */
+/** Creates the gRPC and HTTP servers of a node. The two servers share each caller's quotas. */
 export class Doors {
   private readonly quota: RefusalQuota;
   private readonly limiter: Limiter;
@@ -27,8 +27,8 @@ export class Doors {
   }
 
   /**
-   * Has to come first. Rejects with a StartupError if a file cannot be used.
-   * @returns what ends the watch over the files
+   * Must be called before `grpc` and `http`. Rejects with a StartupError if a file cannot be used.
+   * @returns a function that stops watching the policy files
    */
   async openAdmission(certificates: NodeCertificates): Promise<() => void> {
     const opened = await openNodeAdmission(this.config, certificates, this.port, this.events);
@@ -36,7 +36,7 @@ export class Doors {
     return () => opened.stop();
   }
 
-  /** Refused calls by reason. */
+  /** Returns the number of refused calls for each reason. */
   refused(): ReadonlyMap<string, number> {
     return new Map([...(this.admission?.refused() ?? []), ...this.limiter.refused()]);
   }
@@ -66,7 +66,7 @@ export class Doors {
   }
 
   private opened(): Admission {
-    if (!this.admission) throw new Error('A door was opened before it was known who may come in.');
+    if (!this.admission) throw new Error('An API server was created before openAdmission() was called.');
     return this.admission;
   }
 
@@ -75,7 +75,7 @@ export class Doors {
   };
 }
 
-/** The advertised host names, which HTTP requests to this node may contain. */
+/** Returns the advertised host names, which are allowed in the Host header of HTTP requests. */
 function advertisedHosts(config: NodeConfig): string[] {
   const addresses = [config.advertiseAddr, config.advertiseRpcAddr, config.advertiseHttpAddr];
   return addresses.flatMap((address) => (address ? [address.host] : []));

@@ -3,17 +3,18 @@ import pino, { type Logger } from 'pino';
 import { redactJson } from '../platform/redact';
 import type { NodeConfig } from './config/node-config';
 
-/** Logs to stderr, as JSON or in a readable format. Standard output is for the results of commands. */
+/** Logs to stderr, as JSON or in a human-readable format. Standard output is reserved for the results of commands. */
 export function nodeLogger(config: Pick<NodeConfig, 'logLevel' | 'logFormat' | 'nodeName'>): Logger {
   const options = {
     level: config.logLevel,
     base: { node: config.nodeName },
     timestamp: pino.stdTimeFunctions.isoTime,
-    // Errors of libraries quote URLs with their credentials.
+    // Redact every line, because errors from libraries may quote URLs that contain credentials.
     hooks: { streamWrite: redactJson },
   };
   if (config.logFormat === 'json') return pino(options, pino.destination({ dest: 2, sync: false, minLength: 0 }));
-  // A transport in another thread could lose the last line before an exit, which matters most.
+  // Write synchronously. A transport in another thread could lose the last line before an exit, which is often the most
+  // important one.
   return pino({ ...options, base: null }, prettyStream());
 }
 

@@ -18,12 +18,15 @@ const FIGURES: readonly [name: string, help: string, figure: (lags: Histogram) =
   ['nodejs_eventloop_lag_p99_seconds', 'The 99th percentile of the delays.', (lags) => lags.percentile(99)],
 ];
 
-/** For `collectDefaultMetrics`, whose own measurement would wake an idle node a hundred times a second. */
+/**
+ * A sampling interval that effectively disables the event loop monitor of `collectDefaultMetrics`, which would wake an
+ * idle node 100 times a second.
+ */
 export const NEVER_MILLIS = 2 ** 30;
 
 /**
- * Replaces the default metrics on how late the event loop is, by which an operator sees that a node is too slow. They
- * cover the time since the last scrape. The returned function ends the measurement.
+ * Replaces the default event loop lag metrics, which show an operator that a node is overloaded. They cover the time
+ * since the last scrape. Returns a function that stops the measurement.
  */
 export function addEventLoopLag(registry: Registry): () => void {
   const lags = createHistogram();

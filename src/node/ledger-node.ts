@@ -40,14 +40,19 @@ import { SpanExporter } from './tracing/span-exporter';
 import { programVersion } from './version';
 import { WebhookDesk } from '../webhooks/webhook-desk';
 
-/** Replaces parts of the program. Tests use it for older versions, smaller files and other limits. */
+/**
+ * Overrides for parts of the node. Tests use them to simulate older versions and to set smaller files and other limits.
+ */
 export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids'> {
-  /** Keeps everything in memory, in files with this total length, instead of in the data directory. */
+  /** If set, all data is kept in in-memory files of at most this total size, instead of in the data directory. */
   readonly memoryBytes?: number;
-  /** The cluster is this node alone, so that a new one begins without a search for others. */
+  /** If true, this node is the whole cluster, so it bootstraps without searching for other nodes. */
   readonly alone?: boolean;
   readonly dryRuns?: Partial<DryRunOptions>;
-  /** For the variables of OpenTelemetry. A ledger that is embedded in another program reads none. */
+  /**
+   * The environment from which OpenTelemetry's variables are read. A ledger that is embedded in another program reads
+   * none.
+   */
   readonly environment?: NodeJS.ProcessEnv;
 }
 
@@ -59,7 +64,7 @@ const DOOR_GRACE_MILLIS = 3_000;
 const LEAVE_MILLIS = 30_000;
 const HAND_OVER_MILLIS = 2_000;
 
-/** Milliseconds since the Unix epoch, with fractions. */
+/** Returns milliseconds since the Unix epoch, with a fractional part. */
 const wallMillis = (): number => systemClock.wallMicros() / 1_000;
 
 /** Starts the parts of a node in order, and stops them in reverse order. */
@@ -74,7 +79,7 @@ export class LedgerNode {
   private certificates: NodeCertificates | undefined;
   private gossip: Gossip | undefined;
   private entry: ClusterEntry | undefined;
-  /** Members of clusters that connected to this node while it had none; one for each cluster. */
+  /** Members of other clusters that connected to this node before it had a cluster, one per cluster. */
   private readonly callers = new Map<string, Identity>();
   private group: GroupRuntime | undefined;
   private groups: NodeGroups | undefined;
@@ -137,7 +142,7 @@ export class LedgerNode {
     this.doors = new Doors(this.service, config, events, this.tracer);
   }
 
-  /** Where the node can be reached once it serves. */
+  /** The addresses at which the node can be reached once it is serving. */
   get addresses(): { readonly rpc: string; readonly http: string | undefined } {
     return { rpc: this.rpcAddr, http: this.httpAddr };
   }
@@ -146,7 +151,7 @@ export class LedgerNode {
     return this.stopping;
   }
 
-  /** Resolves when the node serves. Rejects with StartupError or another error. */
+  /** Resolves when the node is serving. Rejects with a StartupError or another error. */
   start(): Promise<void> {
     this.starting = this.startParts();
     return this.starting;
@@ -182,7 +187,7 @@ export class LedgerNode {
     this.startMembership(data, group, gossip, rpc, addresses);
     this.startProjection(data);
     this.startWebhooks(group);
-    // These close first, so that pending calls can still be forwarded to the next leader.
+    // Registered last so that the servers close first, while pending calls can still be forwarded to the next leader.
     const close = (door?: GrpcServer | HttpServer): Promise<void> | undefined => door?.close(DOOR_GRACE_MILLIS);
     this.lifecycle.started('doors', () => Promise.all([close(grpc), close(http)]).then(() => undefined));
     events.info(
@@ -199,7 +204,9 @@ export class LedgerNode {
     );
   }
 
-  /** Call this before `stop` where the node was removed: some of its groups can't go on without its consent. */
+  /**
+   * Call this before `stop` if the node was removed, because some of its groups cannot commit the removal without it.
+   */
   async leaveGroups(): Promise<void> {
     await this.groups?.leave(LEAVE_MILLIS);
   }
@@ -208,7 +215,7 @@ export class LedgerNode {
   async stop(): Promise<void> {
     this.stopping = true;
     this.stopAsked.abort();
-    // A start in progress ends after its current step, which needs the parts that are already open.
+    // Wait for a start in progress. It ends after its current step, which still needs the parts that are already open.
     await this.starting?.catch(() => undefined);
     const others = this.groups?.handOverBeforeStop(HAND_OVER_MILLIS);
     try {
@@ -324,7 +331,7 @@ export class LedgerNode {
     const keyring = await loadKeyring(config);
     if (!keyring && !isLoopback(config.bindAddr.host)) {
       const why =
-        'gossip is not encrypted: whoever reaches it can read and forge who is alive. Make a key: ledger-node keygen';
+        'gossip is not encrypted: anyone who can reach it can read and forge membership data. Make a key: ledger-node keygen';
       this.events.warn({ address: formatAddress(config.bindAddr) }, why);
     }
     const gossip = await listening('--bind-addr', config.bindAddr, () =>
@@ -346,7 +353,7 @@ export class LedgerNode {
     return gossip;
   }
 
-  /** Resolves at once if the node already belongs to a cluster. */
+  /** Bootstraps or joins a cluster. Resolves immediately if the node already belongs to one. */
   private async enterCluster(data: DataDirectory, desk: JoinDesk, rpc: RpcPort, gossip: Gossip): Promise<void> {
     if (data.clusterId !== '') return;
     this.entry = new ClusterEntry({
@@ -438,7 +445,7 @@ export class LedgerNode {
     return group;
   }
 
-  /** Lets the page of one node go on with the others. */
+  /** Collects the console URLs of the other nodes, so that this node's console can fail over to them. */
   private watchPages(data: DataDirectory, rpc: RpcPort, gossip: Gossip): PageUrls {
     const pages = new PageUrls({
       self: data.nodeId,
@@ -467,7 +474,7 @@ export class LedgerNode {
     });
   }
 
-  /** A founder creates the ledger `USD`. Only the first start waits for it. */
+  /** A bootstrap member creates the `USD` ledger. Only the first start waits for that. */
   private async makeFirstLedger(
     data: DataDirectory,
     group: GroupRuntime,
@@ -478,12 +485,12 @@ export class LedgerNode {
     if (!needsFirstLedger(group, pointer?.index === 0 ? pointer.configuration : undefined)) return;
     const follow = (): void =>
       addresses.follow(group.replica.status().configuration.servers, gossip.members(), data.clusterId);
-    // The other founders are needed for this, and may have new addresses.
+    // This needs the other bootstrap members, whose addresses may have changed.
     const stopFollowing = systemScheduler.every(FOLLOW_MILLIS, follow);
     const made = createFirstLedger(group, this.config, this.events).finally(stopFollowing);
     const { configuration, lastIndex } = group.replica.status();
     if (configuration.voters.length === 1 || lastIndex === 0) return made;
-    // After the first start, the node can already serve stale reads while the others are down.
+    // On later starts, don't wait: the node can serve stale reads while the others are down.
     made.catch((error: unknown) => {
       if (!this.stopping) this.fatal(error);
     });
@@ -539,7 +546,10 @@ export class LedgerNode {
     });
   }
 
-  /** Parts that the step has started are already registered, so `stop` closes them. */
+  /**
+   * Awaits a startup step, and aborts the start if the node is stopping. The step has already registered its parts, so
+   * `stop` closes them.
+   */
   private async unlessStopping<T>(step: Promise<T>): Promise<T> {
     const result = await step;
     if (this.stopping) throw new StartupError('stopped while it was starting', 1);
@@ -547,7 +557,7 @@ export class LedgerNode {
   }
 }
 
-/** @param actual number of partitions of the ledger, which the cluster was created with */
+/** @param actual the number of ledger partitions that the cluster was created with */
 function checkPartitions({ database, partitions }: NodeConfig, actual: number, events: EventLog): void {
   if (partitions > 1 && partitions !== actual) {
     events.warn({}, `--partitions ${partitions} has no effect: the cluster was created with ${actual}`);
@@ -557,7 +567,7 @@ function checkPartitions({ database, partitions }: NodeConfig, actual: number, e
   }
 }
 
-/** Turns an error of `open` into a message for the operator. */
+/** Runs `open`, and turns a failure into a StartupError that names the option and the address. */
 async function listening<T>(option: string, address: HostPort, open: () => Promise<T>): Promise<T> {
   try {
     return await open();

@@ -5,7 +5,7 @@ interface Part {
   readonly stop: () => Promise<void> | void;
 }
 
-/** Stops parts in the reverse order of their start, each of them once, even if others fail to stop. */
+/** Stops parts in reverse order of their start. Each part is stopped exactly once, even if others fail to stop. */
 export class Lifecycle {
   private readonly parts: Part[] = [];
   private stopping: Promise<void> | undefined;
@@ -43,7 +43,7 @@ export class Lifecycle {
       await part.stop();
       this.events.debug({ part: part.name }, 'stopped');
     } catch (error) {
-      // The other parts must release their files and sockets too.
+      // Continue, because the other parts must still release their files and sockets.
       this.events.error({ part: part.name, err: error }, 'did not stop cleanly');
     }
   }

@@ -8,7 +8,7 @@ import type { NodeProjection } from './projection';
 
 interface Measured {
   readonly group: () => GroupRuntime | undefined;
-  /** The groups besides the first one. */
+  /** The groups other than group 0. */
   readonly others: () => Pick<NodeGroups, 'all' | 'get'> | undefined;
   readonly ledgerPartitions: () => number;
   readonly projection: () => NodeProjection | undefined;
@@ -20,7 +20,7 @@ interface Measured {
   readonly webhookPosts: MetricsSource['webhookPosts'];
 }
 
-/** Reads the values where they are counted. */
+/** Creates the MetricsSource, which reads each value from the component that maintains it. */
 export function metricsSource({
   group,
   others,

@@ -5,7 +5,7 @@ import type { WriteTimes } from '../group/write-times';
 import type { PostCounts } from '../webhooks/webhook-desk';
 import type { CertificateEnd } from '../security/live-certificates';
 
-/** Source of the metrics. It is only read when they are scraped, so that counting stays cheap. */
+/** The source of the metrics. It is read only during a scrape, so that counting stays cheap. */
 export interface MetricsSource {
   groups(): readonly GroupMetrics[];
   transferResults(): ReadonlyMap<string, number>;
@@ -16,13 +16,13 @@ export interface MetricsSource {
   disk(): { readonly full: boolean; readonly freeBytes: number } | undefined;
   /** Undefined until the node belongs to a cluster. */
   cluster(): { readonly id: string; readonly name: string } | undefined;
-  /** Of the partitions that this node leads. */
+  /** Consumer lag in the partitions that this node leads. */
   consumerLags(): readonly ConsumerLag[];
-  /** Requests of webhooks since the node started, by the name of the webhook. */
+  /** Number of webhook requests since the node started, by webhook name. */
   webhookPosts(): ReadonlyMap<string, PostCounts>;
-  /** When the certificates of each file end. */
+  /** The expiry time of the certificates in each file. */
   certificateEnds(): readonly CertificateEnd[];
-  /** Calls refused for who was asking, by reason. */
+  /** Number of calls refused because of the caller's identity, permissions or quotas, by reason. */
   callsRefused(): ReadonlyMap<string, number>;
   /** Number of dropped datagrams and messages by reason. */
   gossipDropped(): ReadonlyMap<string, number>;
@@ -55,7 +55,7 @@ const COUNTERS: readonly [Figure, string, string][] = [
   ['fsyncs', 'ledger_log_fsyncs_total', 'Times the log made appended batches durable (fdatasync).'],
   ['batches', 'ledger_log_batches_total', 'Batches appended to the log.'],
   ['bytes', 'ledger_log_bytes_total', 'Bytes of batches appended to the log.'],
-  ['damage', 'ledger_log_damage_total', 'Damaged places found in the log since the node started.'],
+  ['damage', 'ledger_log_damage_total', 'Corrupt ranges found in the log since the node started.'],
 ];
 
 const GAUGES: readonly [Figure, string, string][] = [
@@ -67,7 +67,7 @@ const GAUGES: readonly [Figure, string, string][] = [
   ['lastIndex', 'ledger_raft_last_index', 'Last Raft index in the log.'],
   ['nextOffset', 'ledger_log_next_offset', 'Offset that the next record will take.'],
   ['snapshotIndex', 'ledger_raft_snapshot_index', 'Raft index of the newest snapshot.'],
-  ['diverged', 'ledger_state_diverged', '1 once the state was not that of the majority: this node serves nothing.'],
+  ['diverged', 'ledger_state_diverged', '1 if the state has diverged from the majority, in which case this node serves nothing.'],
   [
     'comparedIndex',
     'ledger_state_compared_index',
@@ -82,7 +82,7 @@ const GAUGES: readonly [Figure, string, string][] = [
 export class NodeMetrics {
   readonly close: () => void;
   private readonly registry = new Registry();
-  /** Read once for each scrape, since there may be thousands. */
+  /** Read once per scrape, because there may be thousands of groups. */
   private groups: readonly GroupMetrics[] = [];
 
   constructor(private readonly source: MetricsSource) {
@@ -132,7 +132,7 @@ export class NodeMetrics {
     this.registry.registerMetric(
       new Gauge({
         name: 'ledger_consumer_lag_records',
-        help: 'Records that a named consumer has not done, in the partitions that this node leads.',
+        help: 'Records that a named consumer has not processed, in the partitions that this node leads.',
         labelNames: ['stream', 'consumer'],
         registers: [],
         collect() {
@@ -163,7 +163,7 @@ export class NodeMetrics {
 
   private addDisk(source: MetricsSource): void {
     const figures: readonly [string, string, (disk: { full: boolean; freeBytes: number }) => number][] = [
-      ['ledger_disk_full', '1 while the disk has no room: no writes are taken.', ({ full }) => Number(full)],
+      ['ledger_disk_full', '1 while the disk is full and writes are rejected.', ({ full }) => Number(full)],
       ['ledger_disk_free_bytes', 'Bytes that are free on the disk of the data directory.', (disk) => disk.freeBytes],
     ];
     for (const [name, help, figure] of figures) {
@@ -173,7 +173,7 @@ export class NodeMetrics {
         registers: [],
         collect() {
           const disk = source.disk();
-          // Until the storage is open, a zero would look like a full disk.
+          // Omit the metric until the storage is open, because a zero would look like a full disk.
           this.remove();
           if (disk) this.set(figure(disk));
         },
@@ -211,7 +211,7 @@ export class NodeMetrics {
     this.registry.registerMetric(
       new Counter({
         name: 'ledger_calls_refused_total',
-        help: 'Calls refused for who was asking, by reason.',
+        help: 'Calls refused because of credentials, permissions or quotas, by reason.',
         labelNames: ['reason'],
         registers: [],
         collect() {
@@ -262,7 +262,7 @@ export class NodeMetrics {
       labelNames: ['group'],
       registers: [],
       collect() {
-        // A group that was deleted must not stay.
+        // Reset first, so that deleted groups disappear from the output.
         this.reset();
         for (const group of groups()) this.set({ group: String(group.group) }, Number(group[figure]));
       },
@@ -273,7 +273,10 @@ export class NodeMetrics {
 
 const WRITES = 'ledger_write_duration_seconds';
 
-/** Written here because the histograms of prom-client count only what they observe themselves, which costs more. */
+/**
+ * Formats the histogram by hand, because prom-client's histograms can only be filled through `observe`, which is
+ * slower.
+ */
 function histogramText({ bounds, counts, sum }: ReturnType<MetricsSource['writeTimes']>): string {
   let total = 0;
   const buckets = [...counts].map((count, i) => `${WRITES}_bucket{le="${bounds[i] ?? '+Inf'}"} ${(total += count)}\n`);

@@ -55,16 +55,16 @@ export interface ServedGroup
 
 type ShownGroup = Pick<GroupRuntime, 'replica' | 'machine' | 'snapshotIndex'> & Partial<Pick<GroupRuntime, 'snapshot'>>;
 
-/** The groups besides the first one. */
+/** The groups other than group 0. */
 interface OtherGroups {
   all(): Iterable<ShownGroup & Pick<GroupRuntime, 'id'>>;
   /** Undefined if the group is not open on this node. */
   get(group: number): (AnsweringGroup & Pick<GroupRuntime, 'backup' | 'takeSnapshot'>) | undefined;
-  /** For a group that is not open on this node. */
+  /** Returns the port for a group that is not open on this node. */
   elsewhere(group: number): GroupPort;
-  /** Of a group that is not open on this node. Rejects with NodeError. */
+  /** Gets the backup of a group that is not open on this node. Rejects with a NodeError. */
   backupElsewhere(group: number, deadlineMs: number): Promise<RunningBackup>;
-  /** Wakes those who wait for a record. */
+  /** Wakes all readers that are waiting for a record. */
   wake(): void;
 }
 
@@ -82,7 +82,10 @@ interface NodeServiceOptions {
 const LEADER_POLL_MILLIS = 20;
 const LEARN_COMMIT_MILLIS = 2_000;
 
-/** What gRPC and HTTP call. Until the node belongs to a cluster, it refuses all calls and says why. */
+/**
+ * The service that the gRPC and HTTP servers call. Until the node belongs to a cluster, it rejects all calls with an
+ * explanation.
+ */
 export class NodeService implements NodePort {
   readonly writeTimes = new WriteTimes();
   private served: ServedGroup | undefined;
@@ -95,7 +98,9 @@ export class NodeService implements NodePort {
   private open = false;
   private stopping = false;
   private commitAtStart: number | undefined;
-  /** The state that showed `commitAtStart`. The reference is weak, because a snapshot may replace the state. */
+  /**
+   * The state in which `commitAtStart` was reached. The reference is weak, because a snapshot may replace the state.
+   */
   private caughtUpState: WeakRef<LedgerReader> | undefined;
   private readonly dryRuns: DryRunDesk;
 
@@ -110,14 +115,14 @@ export class NodeService implements NodePort {
     });
   }
 
-  /** Called when the node belongs to a cluster and its replica runs. */
+  /** Called once the node belongs to a cluster and its replica is running. */
   attach(group: ServedGroup, cluster: ClusterView, others?: OtherGroups): void {
     this.served = group;
     this.cluster = cluster;
     this.others = others;
   }
 
-  /** Called before the doors open, if the ledger has several partitions. */
+  /** Called before `startServing`, if the ledger has several partitions. */
   servePartitions(count: number, time?: CrossingTime): void {
     this.partitioned = new PartitionedLedger({
       count,
@@ -140,7 +145,7 @@ export class NodeService implements NodePort {
     return this.options.webhookTargets;
   }
 
-  /** A partition of the ledger, which every member holds. Throws a NodeError if it is not open yet. */
+  /** Returns a ledger partition. Every member has all of them. Throws a NodeError if the partition is not open yet. */
   partition(number: number): GroupPort {
     if (number === FIRST_GROUP) return this.firstGroup;
     this.running();
@@ -148,18 +153,18 @@ export class NodeService implements NodePort {
     return this.group(number);
   }
 
-  /** Called before the doors open. */
+  /** Called before `startServing`. */
   serveConsumers(consumers: Pick<ConsumerDesk, 'join' | 'change'>): void {
     this.consumers = consumers;
   }
 
-  /** From now on, reads and writes are accepted. */
+  /** Starts accepting reads and writes. */
   openDoors(): void {
     this.open = true;
     void this.learnCommit();
   }
 
-  /** From now on, new calls are refused. The parts that stop finish pending ones. */
+  /** Starts rejecting new calls. Pending calls are completed by the parts as they stop. */
   beginStop(): void {
     this.stopping = true;
     this.dryRuns.stop(stoppingError());
@@ -167,7 +172,7 @@ export class NodeService implements NodePort {
     this.others?.wake();
   }
 
-  /** Throws a NodeError if this node answers no calls now. */
+  /** Throws a NodeError if this node is not currently serving calls. */
   assertRunning(): void {
     this.running();
   }
@@ -202,7 +207,10 @@ export class NodeService implements NodePort {
     return this.partitioned?.ledger ?? this.firstGroup.ledger;
   }
 
-  /** With several partitions, this writes to the log of partition 0 only: `partitions.submit` finds the right ones. */
+  /**
+   * With several partitions, this writes only to partition 0. Use `partitions.submit` to route writes to the right
+   * partitions.
+   */
   submit(request: SubmitRequest, deadlineMs: number): Promise<Committed> {
     return this.firstGroup.submit(request, deadlineMs);
   }
@@ -213,13 +221,13 @@ export class NodeService implements NodePort {
 
   async joinConsumer(consumer: string, stream: string, deadlineMs: number): Promise<ConsumerMembership> {
     this.running();
-    if (!this.consumers) throw new Error('The service runs without a desk for consumers.');
+    if (!this.consumers) throw new Error('The service has no consumer coordinator.');
     return this.consumers.join(consumer, stream, deadlineMs);
   }
 
   async changeConsumer(change: ConsumerChange, deadlineMs: number): Promise<void> {
     this.running();
-    if (!this.consumers) throw new Error('The service runs without a desk for consumers.');
+    if (!this.consumers) throw new Error('The service has no consumer coordinator.');
     return this.consumers.change(change, deadlineMs);
   }
 
@@ -369,7 +377,7 @@ export class NodeService implements NodePort {
 
   async takeSnapshot(): Promise<number> {
     const index = await this.running().takeSnapshot();
-    // One after the other, so that the disk keeps up with the log.
+    // Take the snapshots one at a time, so that the disk can still keep up with the log.
     for (let partition = 1; partition < (this.partitioned?.count ?? 1); partition++) {
       const group = this.others?.get(partition);
       if (!group) throw partitionNotOpen(partition);
@@ -430,7 +438,7 @@ export class NodeService implements NodePort {
     return closed === undefined ? readiness : notReady(`partition ${closed} of the ledger is not open yet`);
   }
 
-  /** The first partition of the ledger that this node can't answer for, because it has no leader or no ledgers yet. */
+  /** Returns the first ledger partition that this node cannot serve yet, because it has no leader or no ledgers. */
   private closedPartition(): number | undefined {
     const { partitioned, others } = this;
     const ledgers = this.firstGroup.ledger.ledgers().length;
@@ -446,7 +454,10 @@ export class NodeService implements NodePort {
     return this.options.metricsText();
   }
 
-  /** A linearizable read shows at least everything that was committed when the node started. */
+  /**
+   * Determines `commitAtStart` with a linearizable read, which reflects at least everything that was committed when the
+   * node started.
+   */
   private async learnCommit(): Promise<void> {
     while (!this.stopping && this.commitAtStart === undefined) {
       try {
@@ -454,7 +465,7 @@ export class NodeService implements NodePort {
         this.commitAtStart = this.running().replica.appliedIndex;
         this.caughtUpState = new WeakRef(this.firstGroup.ledger);
       } catch {
-        // There is no leader yet, and /readyz says so. The pause avoids a busy loop.
+        // There is no leader yet, which /readyz reports. Wait briefly to avoid a busy loop.
         await this.served?.leaderSignal.next(LEADER_POLL_MILLIS);
       }
     }
@@ -490,11 +501,11 @@ function groupClosed(group: number): NodeError {
 interface StartProgress {
   readonly isStopping: boolean;
   readonly isOpen: boolean;
-  /** What was committed when the node started; undefined until it is known. */
+  /** The commit index when the node started. Undefined until it is known. */
   readonly commitAtStart: number | undefined;
 }
 
-/** Whether the node can answer calls, and why not. */
+/** Returns whether the node can serve calls, with the reason. */
 function readinessOf(group: ServedGroup | undefined, { isStopping, isOpen, commitAtStart }: StartProgress): Readiness {
   if (isStopping) return notReady('the node is stopping');
   if (!group) return notReady('the node does not belong to a cluster yet');

@@ -24,8 +24,8 @@ export interface NodeProjection {
   /** Rejects with ReadRefusedError. */
   read(request: ReadRequest, signal?: AbortSignal): Promise<ReadAnswer>;
   /**
-   * Rejects with NodeError.
-   * @param partition of the ledger that the question is about
+   * Runs a history query. Rejects with a NodeError.
+   * @param partition the ledger partition to query
    */
   ask<Q extends HistoryQuestion>(
     question: Q,
@@ -50,7 +50,7 @@ function refused(error: unknown): unknown {
   return new NodeError(code, reason, error.message, { retryAfterMs: RETRY_MILLIS, cause: error });
 }
 
-/** A warning if the log may not reach back far enough to rebuild the projection. */
+/** Returns a warning if the log may not reach back far enough to rebuild the projection. */
 export function doubtOf({
   database,
   retentionBytes,
@@ -63,7 +63,7 @@ export function doubtOf({
   );
 }
 
-/** Keeps the whole log until the projection runs and says what it needs. */
+/** Retains the whole log until the projection is running and reports its position. */
 export function expectProjection({ database }: NodeConfig, { unread }: Pick<GroupRuntime, 'unread'>): void {
   if (database.kind !== 'off') unread.setReader('projection', () => 1);
 }
@@ -75,12 +75,12 @@ interface ProjectedGroup extends Pick<GroupRuntime, 'id' | 'unread' | 'projectio
 interface ProjectionParts {
   readonly config: NodeConfig;
   readonly data: Pick<DataDirectory, 'clusterId' | 'partitions'>;
-  /** A partition of the ledger; undefined while it is not open on this node. */
+  /** Returns a ledger partition, or undefined while it is not open on this node. */
   readonly group: (partition: number) => ProjectedGroup | undefined;
   readonly events: EventLog;
 }
 
-/** Starts a process for each partition of the ledger. Undefined with `--database-url off`. */
+/** Starts one projection process per ledger partition. Returns undefined with `--database-url off`. */
 export function startProjection(parts: ProjectionParts): NodeProjection | undefined {
   const { config, data, events } = parts;
   if (config.database.kind === 'off') return undefined;
@@ -94,11 +94,11 @@ export function startProjection(parts: ProjectionParts): NodeProjection | undefi
   return new LedgerProjection(partitions);
 }
 
-/** What the process of one partition needs and tells. */
+/** Feeds the projection process of one partition, and logs its status. */
 class PartitionProjection {
   readonly process: ProjectionProcess;
   private told = '';
-  /** Its log is kept for this projection. */
+  /** The group whose log is being retained for this projection. */
   private followed: ProjectedGroup | undefined;
 
   constructor(
@@ -117,7 +117,7 @@ class PartitionProjection {
     if (parts.group(partition)) this.openGroup();
   }
 
-  /** Records that the rows do not reflect yet. */
+  /** Number of records that the projection does not reflect yet. */
   get lagRecords(): number {
     const nextOffset = this.parts.group(this.partition)?.machine.nextOffset ?? 0;
     return Math.max(0, nextOffset - 1 - this.process.status().checkpointOffset);
@@ -152,7 +152,9 @@ function targetOf({ database, dataDir }: NodeConfig): ProjectionTarget {
     : { kind: 'embedded', dir: join(dataDir, 'projection') };
 }
 
-/** The processes of all partitions, which write into one database. If one of them fails, the others go on. */
+/**
+ * The projection processes of all partitions, which write to one database. If one of them fails, the others continue.
+ */
 class LedgerProjection implements NodeProjection {
   constructor(private readonly partitions: readonly PartitionProjection[]) {}
 
@@ -201,7 +203,7 @@ class LedgerProjection implements NodeProjection {
   }
 }
 
-/** Error code and reason for the caller. */
+/** Maps each read failure to the error code and reason that the caller gets. */
 const FAULTS: Readonly<Record<ReadFailure, readonly [NodeErrorCode, string]>> = {
   refused: ['INVALID_ARGUMENT', 'SQL_REFUSED'],
   late: ['DEADLINE_EXCEEDED', 'SQL_TIMEOUT'],
@@ -210,7 +212,7 @@ const FAULTS: Readonly<Record<ReadFailure, readonly [NodeErrorCode, string]>> = 
 };
 
 /**
- * Reads rows of the projection, once they reflect the batches at these positions.
+ * Reads rows from the projection once it reflects the batches at these positions.
  * @throws NodeError
  */
 export async function readProjection(

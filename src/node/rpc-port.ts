@@ -24,14 +24,14 @@ export interface RpcPortOptions {
   readonly onLink: (peer: string) => void;
   /** Called when a peer has identified itself, before it is accepted or refused. */
   readonly onPeer: (peer: Identity) => void;
-  /** Called with client connections, from which nothing has been read. */
+  /** Called with each client connection, before anything has been read from it. */
   readonly onClient: (socket: Socket) => void;
   readonly certificates?: NodeCertificates;
 }
 
 export interface RpcPort {
   readonly transport: PeerTransport;
-  /** Resolves to the actual address. */
+  /** Resolves to the address that was actually bound. */
   listen(address: string): Promise<string>;
   close(): Promise<void>;
 }
@@ -46,7 +46,7 @@ export function openRpcPort(options: RpcPortOptions): RpcPort {
       random: systemRandom,
       log: options.events,
       dial: dialTcp,
-      // The acceptor's side is done before the transport gets the connection.
+      // Only the dialer starts TLS here. For accepted connections, TLS is set up before the transport gets them.
       secure: (socket, role) =>
         peer && role === 'dialer' ? securePeer(socket, peer.material) : Promise.resolve(socket),
       admit: (hello, role, connection) => {
@@ -81,7 +81,7 @@ export function openRpcPort(options: RpcPortOptions): RpcPort {
 
 const ADMITTED: Admission = { ok: true };
 
-/** What `take` gets has TLS, unless the other end has none. */
+/** Wraps `handler` so that it gets TLS sockets, except when the other end does not use TLS. */
 function withTls(
   take: (socket: Socket) => void,
   certificates?: LiveCertificates,
@@ -92,7 +92,7 @@ function withTls(
   return (socket) => acceptor.accept(socket);
 }
 
-/** Refuses a peer with this node's own id. The transport has compared the clusters already. */
+/** Refuses a peer that has this node's own id. The transport has already compared the cluster ids. */
 function admit(peer: Hello, own: Identity): Admission {
   if (peer.nodeId !== own.nodeId) return ADMITTED;
   return {

@@ -6,7 +6,7 @@ import type { NodeConfig } from './config/node-config';
 import { nodeLogger } from './event-log';
 import { LedgerNode } from './ledger-node';
 
-/** Time limit for a stop. The next start recovers what was not closed by then. */
+/** Time limit for a shutdown. The next start recovers anything that was not closed by then. */
 const STOP_DEADLINE_MILLIS = 9_500;
 
 /**
@@ -46,7 +46,7 @@ async function runUntilStopped(node: LedgerNode, log: ReturnType<typeof nodeLogg
   return stopped;
 }
 
-/** A removed node must not answer any more. It is told again after a restart. */
+/** A removed node must stop serving. If it is restarted, the leader tells it again that it was removed. */
 async function stopWhenRemoved(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Promise<number> {
   await node.untilRemoved;
   log.fatal(
@@ -76,7 +76,7 @@ function stopOnSignals(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Pr
     };
     process.on('SIGTERM', stop);
     process.on('SIGINT', stop);
-    // A terminal sends SIGHUP when it closes. Without one, a handler would undo the effect of nohup.
+    // A terminal sends SIGHUP when it closes. Without a terminal, installing a handler would undo the effect of nohup.
     if (process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY) process.on('SIGHUP', stop);
   });
 }
@@ -85,10 +85,10 @@ function stopOnSignals(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Pr
 const HEAP_GROWING_PERCENT = 400;
 
 /**
- * Makes full garbage collections less frequent. The live heap is only about 25 MB, since tables, batches and outcomes are outside
- * of it. By default, V8 mistakes passing batches for growth of this small heap, and collects all of it every few batches. That
- * took a quarter of the processor time of a fully loaded node. With this setting it happens a fifth as often, and the maximum
- * memory stays the same.
+ * Makes full garbage collections less frequent. The live heap is only about 25 MB, because tables, batches and outcomes
+ * are stored outside it. By default, V8 treats short-lived batches as growth of this small heap and runs a full
+ * collection every few batches, which uses a quarter of the CPU time of a fully loaded node. With this setting, full
+ * collections are five times less frequent, and peak memory stays the same.
  */
 function letHeapGrow(): void {
   setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);

@@ -2,7 +2,9 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { types } from 'node:util';
 
-/** The version in package.json, which is in a folder above the sources and the build. */
+/**
+ * Returns the version from the nearest package.json above this file, which works for both the sources and the build.
+ */
 export function programVersion(): string {
   for (let dir = __dirname; ; dir = dirname(dir)) {
     try {

@@ -1,7 +1,7 @@
 import { largeStateText } from '../../src/bench/large-state';
 import { medianRatio, runByTurns } from '../../src/bench/load/by-turns';
 
-// Other tests keep the machine busy.
+// Don't wait for a quiet machine, because other tests keep it busy.
 jest.mock('../../src/bench/load/quiet-machine', () => ({ untilQuiet: async () => undefined }));
 
 const result = (perSecond: number) => ({ items: 1, calls: 1, seconds: 1, perSecond, p50Ms: 2, p99Ms: 9 });
@@ -20,7 +20,7 @@ test('loads take turns in changing order, and each gets its own results', async 
 test('two loads are compared round by round', () => {
   const rates = (...values: number[]) => values.map(result);
   expect(medianRatio(rates(90, 100, 360), rates(100, 200, 400))).toBe(0.9);
-  // An interrupted run has one more round of the load that came first.
+  // In an interrupted run, the first load has one more round than the other.
   expect(medianRatio(rates(90, 5), rates(100))).toBe(0.9);
 });
 

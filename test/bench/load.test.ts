@@ -19,7 +19,7 @@ describe('Latencies', () => {
         const latencies = new Latencies();
         milliseconds.forEach((one) => latencies.record(one));
         const exact = [...milliseconds].sort((a, b) => a - b)[Math.ceil(milliseconds.length * share) - 1]!;
-        // Half a microsecond is lost by rounding, however short the time.
+        // Rounding can lose half a microsecond, however short the latency is.
         expect(Math.abs(latencies.percentile(share) - exact)).toBeLessThanOrEqual(exact * 0.016 + 0.0005);
       }),
       { seed: SEED },

@@ -39,7 +39,7 @@ class Source implements MetricsSource {
   gossipDropped = () => new Map([['foreign_cluster', 9]]);
 }
 
-/** Prometheus text exposition format 0.0.4: the samples by name and labels. */
+/** Parses the Prometheus text exposition format 0.0.4 into samples, keyed by name and labels. */
 function samplesOf(text: string): Map<string, number> {
   const samples = new Map<string, number>();
   for (const line of text.split('\n')) {

@@ -10,20 +10,26 @@ import { LedgerNode, type ProgramParts } from '../../src/node/ledger-node';
 import { recordedEvents, type RecordedEvents } from './recorded-events';
 
 const POLL_MILLIS = 25;
-/** A machine with much else to do takes many times as long as one that has not. */
+/** Generous, because a busy machine can be many times slower than an idle one. */
 const CALL_MILLIS = 60_000;
 
-/** Whole nodes in this process, with real sockets and disks, so that each can be built as a program of another age. */
+/**
+ * Runs complete nodes in this process, with real sockets and disks, so that each can simulate a different program
+ * version.
+ */
 export class NodesInProcess {
   readonly folder = mkdtempSync(join(tmpdir(), 'ledger-nodes-'));
 
-  /** @param flags of all nodes, without the leading dashes */
+  /** @param flags the flags for all nodes, without the leading dashes */
   constructor(private readonly flags: Readonly<Record<string, string>> = {}) {}
   private readonly running = new Map<string, LedgerNode>();
   private readonly addresses = new Map<string, readonly [string, string]>();
   readonly failures: unknown[] = [];
 
-  /** Starts a node under this name: the first begins the cluster, the others join it. Rejects as the program's start does. */
+  /**
+   * Starts a node with this name. The first node bootstraps the cluster, and the others join it. Rejects if the node
+   * fails to start.
+   */
   async start(name: string, rules: Rules, parts: Omit<ProgramParts, 'rules'> = {}): Promise<RecordedEvents> {
     const [rpc, gossip] = this.addresses.get(name) ?? (await this.newAddresses(name));
     const others = [...this.addresses].filter(([other]) => other !== name).map(([, [, address]]) => address);
@@ -53,7 +59,7 @@ export class NodesInProcess {
     this.running.delete(name);
   }
 
-  /** The node itself, for a test that does to it what no door would. */
+  /** Returns the node itself, for tests that need more than its API offers. */
   node(name: string): LedgerNode {
     return this.running.get(name) as LedgerNode;
   }
@@ -81,7 +87,7 @@ export class NodesInProcess {
     }
   }
 
-  /** Numbers of the groups that the node leads. */
+  /** Returns the numbers of the groups that the node leads. */
   async groupsLedBy(name: string): Promise<number[]> {
     const client = await this.client(name);
     try {
@@ -92,7 +98,7 @@ export class NodesInProcess {
     }
   }
 
-  /** Waits until every running node says so of itself. */
+  /** Waits until the status of every running node satisfies the condition. */
   async untilAll(what: string, condition: (status: GroupStatus) => boolean, patienceMillis = 100_000): Promise<void> {
     const deadline = performance.now() + patienceMillis;
     for (const name of this.running.keys()) {

@@ -7,7 +7,7 @@ import { LedgerState } from '../../src/ledger/state';
 import { nameOf } from './membership/members';
 import { OneNode } from './one-node';
 
-/** For what comes at once, unless the machine has much else to do. */
+/** A generous timeout for results that are immediate unless the machine is busy. */
 const PATIENCE = 60_000;
 
 const produce = (port: NodePort, ...values: string[]): Promise<Committed> =>
@@ -102,7 +102,8 @@ describe('a cluster of one', () => {
     await createFirstLedger(bounded.group, { dev: false, dedupAge: 60_000 }, bounded.events);
     expect(bounded.service.ledger.dedupAgeMs()).toBe(60_000);
     expect(bounded.service.position().offset).toBe(-1);
-    // Started again before it has read its log it may ask for it once more, and with other flags.
+    // A node that restarts before it has read its log may submit the setting again, with a different value. That must
+    // have no effect.
     bounded.service.openDoors();
     const chunk = encodeValues(1, [encodeCommand({ kind: 'set_dedup_age', ageMs: 5_000 })]);
     await bounded.service.submit({ type: 1, kind: 'system', subject: '', count: 1, chunk }, PATIENCE);

@@ -13,7 +13,10 @@ import { openRpcPort, type RpcPort } from '../../src/node/rpc-port';
 import { CLUSTER, gossiped, nameOf } from './membership/members';
 import { recordedEvents, type RecordedEvents } from './recorded-events';
 
-/** A cluster of one on a temporary folder: real disk, real log, real ledger, real replica; nobody gossips, nobody listens. */
+/**
+ * A single-node cluster in a temporary folder, with a real disk, log, ledger and replica, but without gossip or
+ * listening sockets.
+ */
 export class OneNode {
   readonly events: RecordedEvents = recordedEvents();
   readonly failures: unknown[] = [];
@@ -52,7 +55,7 @@ export class OneNode {
     rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   }
 
-  /** Opens what is in the folder; bootstraps where there is nothing. */
+  /** Opens the data in the folder, or bootstraps a cluster if the folder is empty. */
   static async open(folder: string, flags: RawOptions = {}): Promise<OneNode> {
     const given = { 'node-name': nameOf(1), 'data-dir': join(folder, 'data'), bootstrap: true, 'log-level': 'fatal' };
     const timing = { 'election-timeout': '50ms-100ms', 'heartbeat-interval': '20ms' };

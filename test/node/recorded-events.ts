@@ -11,11 +11,11 @@ export interface RecordedEvent {
 export interface RecordedEvents extends EventLog {
   readonly all: RecordedEvent[];
   of(level: Level): RecordedEvent[];
-  /** The messages of the errors that came as `err`. */
+  /** Returns the messages of the errors that were logged in the `err` field. */
   errors(): string[];
 }
 
-/** An event log that keeps everything. */
+/** Returns an event log that records all events. */
 export function recordedEvents(): RecordedEvents {
   const all: RecordedEvent[] = [];
   const record =
@@ -34,7 +34,7 @@ export function recordedEvents(): RecordedEvents {
   };
 }
 
-/** For whoever must not be ended by what it tests. */
+/** A `fatal` handler for tests, which throws instead of ending the process. */
 export function notFatal(error: unknown): never {
   throw error;
 }

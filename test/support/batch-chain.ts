@@ -4,16 +4,16 @@ import type { LogBoundary, LogStore } from '../../src/log/log-store';
 export interface NextBatch {
   readonly kind?: number;
   readonly term?: number;
-  /** Records that take offsets; 1 where nothing is said and the kind takes offsets. */
+  /** Number of records that occupy offsets. Defaults to 1 for the kinds of batches that have offsets. */
   readonly count?: number;
   readonly payload?: Buffer;
-  /** Microseconds; a millisecond after the batch before where nothing is said. */
+  /** Time in microseconds. Defaults to one millisecond after the previous batch. */
   readonly time?: number;
 }
 
 const START: LogBoundary = { index: 0, term: 0, nextOffset: 0, hash: NO_HASH, time: 0 };
 
-/** Makes batches that continue each other, as a leader does. */
+/** Creates a sequence of hash-chained batches, as a leader does. */
 export class BatchChain {
   end: LogBoundary;
 
@@ -46,7 +46,7 @@ export class BatchChain {
     return Array.from({ length: count }, () => this.next(options));
   }
 
-  /** Another leader's chain, which shares everything up to and including `batch`. */
+  /** Starts another leader's chain, which shares all batches up to and including `batch`. */
   static after(batch: Buffer): BatchChain {
     return new BatchChain(boundaryAfter(batch), readHeader(batch).group);
   }
@@ -57,7 +57,7 @@ export function boundaryAfter(batch: Buffer): LogBoundary {
   return { index, term, nextOffset: baseOffset + count, hash: Buffer.from(hash), time };
 }
 
-/** Everything a log holds, read in several steps. */
+/** Reads all batches of a log, in several steps. */
 export async function readWholeLog(log: LogStore): Promise<Buffer[]> {
   const all: Buffer[] = [];
   for (let from = log.firstIndex; from <= log.lastIndex;) {

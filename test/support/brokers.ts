@@ -1,4 +1,4 @@
-/** Real servers of NATS and Kafka, where their programs are installed. They want TLS and this user. */
+/** Runs real NATS and Kafka servers if they are installed. They require TLS and the user below. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
@@ -9,24 +9,24 @@ import { freePorts } from '../../src/bench/free-ports';
 import { CertificateFolder } from '../../src/security/certificate-folder';
 
 const START_MILLIS = 180_000;
-/** Folder with the jar files of `org.apache.kafka:kafka_2.13` and what it depends on. */
+/** Folder with the jar files of `org.apache.kafka:kafka_2.13` and its dependencies. */
 const KAFKA_JARS = process.env['LEDGER_TEST_KAFKA'];
 export const BROKER_USER = { user: 'relay', password: 'p@ss:word' } as const;
 const KAFKA_MEMORY = ['-Xmx400m', '-Xms128m', '-XX:TieredStopAtLevel=1'];
 
-/** A server that tests can kill and start again with the same data. */
+/** A server that tests can kill and restart with the same data. */
 export class BrokerProcess {
   private child: ChildProcess | undefined;
 
   constructor(
     readonly address: string,
-    /** File with the certificate of its authority. */
+    /** File with the server's CA certificate. */
     readonly ca: string,
     private readonly log: string,
     private readonly command: readonly [string, ...string[]],
   ) {}
 
-  /** Resolves when it takes connections. */
+  /** Resolves when the server accepts connections. */
   async start(): Promise<void> {
     const output = openSync(this.log, 'a');
     const [program, ...args] = this.command;
@@ -63,7 +63,7 @@ function listens(address: string): Promise<boolean> {
   });
 }
 
-/** Why there is no such server here; undefined if there is. */
+/** Returns the reason why NATS is unavailable on this machine, or undefined if it is available. */
 export function whyNoNats(): string | undefined {
   return spawnSync('nats-server', ['--version']).error ? 'there is no program "nats-server" on PATH' : undefined;
 }
@@ -77,7 +77,7 @@ export async function natsServer(folder: string): Promise<BrokerProcess> {
   return new BrokerProcess(`127.0.0.1:${port}`, ca, join(folder, 'nats.log'), ['nats-server', ...flags]);
 }
 
-/** A server without TLS, with these lines in its configuration file. */
+/** Creates a server without TLS, with these lines in its configuration file. */
 export async function natsServerWith(folder: string, configuration: string): Promise<BrokerProcess> {
   const [port] = await freePorts(1);
   const base = join(folder, `nats-${port}`);
@@ -91,13 +91,13 @@ async function certificateOf(folder: string, name: string): Promise<{ ca: string
   return { ca: flags['server-tls-ca-file']!, cert: flags['server-tls-cert-file']!, key: flags['server-tls-key-file']! };
 }
 
-/** Why there is no such server here; undefined if there is. */
+/** Returns the reason why Kafka is unavailable on this machine, or undefined if it is available. */
 export function whyNoKafka(): string | undefined {
   if (KAFKA_JARS === undefined) return 'LEDGER_TEST_KAFKA names no folder with the jar files of Kafka';
   return spawnSync('java', ['-version']).error ? 'there is no program "java" on PATH' : undefined;
 }
 
-/** One broker that is its own controller. */
+/** Creates a single broker that is also its own controller. */
 export async function kafkaServer(folder: string): Promise<BrokerProcess> {
   const [port, controller] = await freePorts(2);
   const settings = join(folder, 'kafka.properties');

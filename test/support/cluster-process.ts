@@ -2,7 +2,7 @@
 export { ClusterProcess, type ClusterOptions } from '../../src/bench/cluster-process';
 
 /**
- * Flags of nodes whose leader stays however busy the machine is, for tests that no election may disturb but those that they
- * cause: a leader whose process ends is replaced as soon as with other flags.
+ * Flags that keep the leader stable however busy the machine is, for tests that must not have unplanned elections. A
+ * leader whose process exits is still replaced as quickly as with the default flags.
  */
 export const STEADY: readonly string[] = ['--election-timeout', '5s-10s'];

@@ -1,4 +1,4 @@
-/** The real doors on real sockets, over a node of one. */
+/** Runs the real API servers on real sockets, in front of a single in-memory node. */
 import { createServer, type AddressInfo, type Server as NetServer, type Socket } from 'node:net';
 import {
   type Client,
@@ -16,12 +16,12 @@ import { type NodePort } from '../../src/group/node-port';
 import { clientDefinition, type ServiceName } from '../../src/proto/load';
 import { statusOf } from '../../src/proto/rpc-status';
 
-/** Whoever reaches the door may do everything. */
+/** Returns an Admission that gives every caller all permissions. */
 export function withoutRights(): Admission {
   return openAdmission({ clock: systemClock, log: { warn: () => undefined } });
 }
 
-/** What the doors did not foresee: a test that did not ask for it fails when it looks here. */
+/** Collects the servers' unexpected errors, so that a test can fail if it did not cause them deliberately. */
 export class Unforeseen {
   readonly errors: { error: unknown; where: string }[] = [];
   readonly note = (error: unknown, where: string): void => {
@@ -66,7 +66,7 @@ export class GrpcDoor {
     const Constructor = makeGenericClientConstructor(clientDefinition(service), service);
     const client = new Constructor(this.address, credentials.createInsecure(), {
       'grpc.max_send_message_length': -1,
-      // Every test its own connection.
+      // Give every test its own connection.
       'grpc.use_local_subchannel_pool': 1,
     });
     this.clients.push(client);
@@ -87,7 +87,7 @@ export interface Answered<T> {
   readonly metadata: Metadata;
 }
 
-/** One unary call. */
+/** Makes one unary call. */
 export function call<Request, Response>(
   client: Client,
   method: MethodDefinition<Request, Response>,
@@ -116,7 +116,7 @@ export function call<Request, Response>(
   });
 }
 
-/** What a failed call says, in one object to compare with. */
+/** Returns the details of a failed call as one object, for use in assertions. */
 export async function failureOf(work: Promise<unknown>): Promise<{
   code: number;
   reason: string | undefined;

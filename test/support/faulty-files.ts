@@ -2,7 +2,7 @@ import { basename, dirname, join } from 'node:path';
 import { type FileSystem, FileSystemError, type OpenMode, type RandomAccessFile } from '../../src/platform/files';
 import { FaultyInode, type Survival } from './faulty-inode';
 
-/** Thrown by everything once the power is gone: nothing the program still does reaches the disk. */
+/** Thrown by every operation after a power loss, so that nothing more reaches the disk. */
 export class PowerLoss extends Error {
   override readonly name = 'PowerLoss';
 }
@@ -10,37 +10,41 @@ export class PowerLoss extends Error {
 export type FileOperation =
   'open' | 'read' | 'write' | 'datasync' | 'sync' | 'truncate' | 'rename' | 'unlink' | 'make folder' | 'sync folder';
 
-/** A change of names: all of it is durable, or nothing. */
+/** A change to directory entries, which becomes durable atomically. */
 type NameChange = ReadonlyMap<string, FaultyInode | undefined>;
 
-/** A place in a file. */
+/** A position in a file. */
 export interface Place {
   readonly path: string;
   readonly position: number;
 }
 
 /**
- * Decides about one operation before it happens: throw to let it fail; wait to let it take its time.
- * @param file what an open file holds, also when its name is gone or another file has it
+ * Called before each operation. Throw to make the operation fail, or return a promise to delay it.
+ * @param file the inode of an open file, even if it has been unlinked or its path now names another file
  */
 export type Intercept = (operation: FileOperation, path: string, file?: FaultyInode) => Promise<void> | void;
 
 /**
- * A file system in memory that keeps apart what programs see and what a disk is sure to have: written sectors until the
- * file is synced, names until their folder is.
+ * An in-memory file system that distinguishes what programs see from what is durable. Written sectors become durable
+ * when the file is synced, and directory entries when their folder is synced.
  */
 export class FaultyFiles implements FileSystem {
-  /** Everything that changes files or names, counted; the moments between them are those at which power can be lost. */
+  /** Number of operations so far that changed files or directories. Power can be lost between any two of them. */
   operations = 0;
   intercept: Intercept | undefined;
-  /** Says where a write goes instead, as on a disk that loses its way; undefined: where it is meant to go. */
+  /**
+   * Simulates misdirected writes. Returns the position that a write goes to instead, or undefined to leave it
+   * unchanged.
+   */
   astray: ((meant: Place, bytes: Buffer) => Place | undefined) | undefined;
-  /** Files that are open at the moment. */
+  /** Number of files that are currently open. */
   openFiles = 0;
   /**
-   * What the disk holds at most: the lengths of all files that have a name or are open. A write that does not fit is done as
-   * far as it fits and then fails with ENOSPC, and so does making a file when nothing is left. Writing over what is there,
-   * renaming, removing and cutting need no room. It may be changed at any time, also to less than is held.
+   * The capacity of the disk, which limits the total length of all files that are linked or open. A write that does not
+   * fit is applied partially and then fails with ENOSPC. Creating a file on a full disk also fails. Overwriting,
+   * renaming, removing and truncating need no free space. The capacity may be changed at any time, even to less than is
+   * in use.
    */
   capacityBytes = Infinity;
   private readonly openInodes = new Map<FaultyInode, number>();
@@ -52,19 +56,22 @@ export class FaultyFiles implements FileSystem {
 
   private readonly folders: Set<string>;
 
-  /** @param inodes what is durable at the start, by path */
+  /** @param inodes the files that are durable at the start, by path */
   constructor(inodes: ReadonlyMap<string, FaultyInode> = new Map(), folders: ReadonlySet<string> = new Set()) {
     this.names = new Map(inodes);
     this.durableNames = new Map(inodes);
     this.folders = new Set(folders);
   }
 
-  /** Power is lost after so many more operations. The one during which it happens is seen by the disk, but not synced. */
+  /**
+   * Schedules a power loss after this many more operations. The interrupted operation reaches the disk, but is not
+   * synced.
+   */
   losePowerAfter(operations: number): void {
     this.operationsLeft = operations;
   }
 
-  /** The file system as it is found when the power is back. */
+  /** Returns the file system as it is after power is restored. */
   afterPowerLoss(survival: Survival): FaultyFiles {
     const names = new Map(this.durableNames);
     for (const change of this.pendingNames) {
@@ -94,12 +101,12 @@ export class FaultyFiles implements FileSystem {
     return Math.min(Number.MAX_SAFE_INTEGER, this.room());
   }
 
-  /** Bytes by which files may still grow. */
+  /** Returns the free space in bytes. */
   room(): number {
     return this.capacityBytes === Infinity ? Infinity : Math.max(0, this.capacityBytes - this.usedBytes);
   }
 
-  /** @internal A handle of the inode was made (1), or is gone (-1). */
+  /** @internal Called when a handle of the inode is opened (1) or closed (-1). */
   handles(inode: FaultyInode, change: 1 | -1): void {
     this.openFiles += change;
     const left = (this.openInodes.get(inode) ?? 0) + change;
@@ -117,12 +124,12 @@ export class FaultyFiles implements FileSystem {
     return inode;
   }
 
-  /** Every file that programs see, in the order of their names. */
+  /** Returns the paths of all visible files, sorted. */
   paths(): string[] {
     return [...this.names.keys()].sort();
   }
 
-  /** What programs see in a folder, without the folder's name. */
+  /** Returns the names of the visible entries in a folder. */
   namesIn(directory: string): string[] {
     const paths = [...this.names.keys()].filter((path) => dirname(path) === directory);
     return paths.map((path) => basename(path)).sort();
@@ -199,19 +206,20 @@ export class FaultyFiles implements FileSystem {
     for (const folder of this.folders) if (folder === directory || isInside(folder)) this.folders.delete(folder);
   }
 
-  /** Lets the intercept have its say. */
+  /** Calls the intercept, if there is one. */
   async happen(operation: FileOperation, path: string, file?: FaultyInode): Promise<void> {
     await this.intercept?.(operation, path, file);
     if (this.dead) throw new PowerLoss(`The power is gone: ${operation} of ${join(path)} does not happen.`);
   }
 
-  /** Counts a change and makes it, unless the power is gone. */
+  /** Counts and applies a change, unless power has been lost. */
   change(operation: FileOperation, path: string, make: () => void): void {
     if (this.dead) throw new PowerLoss(`The power is gone: ${operation} of ${path} does not happen.`);
     this.operations += 1;
     this.operationsLeft -= 1;
     const last = this.operationsLeft < 0;
-    // A sync during which the power goes is not done; any other change may reach the disk or not, as if it had returned.
+    // A sync that is interrupted by the power loss has no effect. Any other change may or may not reach the disk, just
+    // as if it had completed.
     if (!last || !operation.includes('sync')) make();
     if (!last) return;
     this.dead = true;

@@ -1,23 +1,23 @@
 import type { SeededRandom } from './seeded-random';
 
-/** What a disk writes whole or not at all. */
+/** The unit that a disk writes atomically. */
 export const SECTOR_BYTES = 512;
 
 type PendingChange =
   | { readonly kind: 'write'; readonly position: number; readonly bytes: Buffer }
   | { readonly kind: 'truncate'; readonly length: number };
 
-/** How much of what was not synced a loss of power leaves: chosen sector by sector, or an extreme. */
+/** How much unsynced data survives a power loss: a random choice per sector, nothing or everything. */
 export type Survival = SeededRandom | 'nothing' | 'everything';
 
-/** The bytes of one file: as programs see them, and as the disk is sure to have them. */
+/** The contents of one file, both as programs see them and as they are durable on disk. */
 export class FaultyInode {
   private current: Buffer;
   private durable: Buffer;
   private pending: PendingChange[] = [];
-  /** Programs see something that will never be on the disk. */
+  /** True if programs can see data that will never reach the disk. */
   private hasForgotten = false;
-  /** What programs see and what is durable differ in more than the pending writes. */
+  /** True if the visible and durable contents differ by more than the pending writes. */
   private differsElsewhere = false;
 
   constructor(bytes: Buffer = Buffer.alloc(0)) {
@@ -29,7 +29,7 @@ export class FaultyInode {
     return this.current.length;
   }
 
-  /** A copy of what programs see. */
+  /** A copy of the contents that programs see. */
   get bytes(): Buffer {
     return Buffer.from(this.current);
   }
@@ -56,7 +56,7 @@ export class FaultyInode {
     this.pending = [];
   }
 
-  /** Copies no more than was written, since files are long and syncs many. */
+  /** Copies only the written ranges, because files are large and syncs are frequent. */
   private syncWrites(): void {
     this.durable = resized(this.durable, this.current.length);
     for (const change of this.pending) {
@@ -66,26 +66,26 @@ export class FaultyInode {
   }
 
   /**
-   * As after an fsync that failed: the system forgets what it could not write, and calls the pages clean. Programs go on to see
-   * it, and the next fsync succeeds and writes nothing of it.
+   * Simulates a failed fsync: the kernel marks the unwritten pages as clean. Programs still see the data, and the next
+   * fsync succeeds without writing it.
    */
   dropUnsynced(): void {
     this.hasForgotten ||= this.pending.length > 0;
     this.pending = [];
   }
 
-  /** Flips bits in what is durable, as a disk that rots. */
+  /** Flips bits in the durable contents, to simulate bit rot. */
   rot(position: number, mask: number): void {
     this.differsElsewhere = true;
     for (const buffer of [this.current, this.durable]) buffer[position] = buffer[position]! ^ mask;
   }
 
-  /** What is at `position`; undefined behind the end. */
+  /** Returns the byte at `position`, or undefined past the end. */
   byteAt(position: number): number | undefined {
     return this.current[position];
   }
 
-  /** Bytes that were meant for another place arrive here, as far as the file goes, and are durable at once. */
+  /** Applies a misdirected write. It is truncated at the end of the file, and is durable immediately. */
   strike(position: number, bytes: Buffer): void {
     this.differsElsewhere = true;
     for (const buffer of [this.current, this.durable]) bytes.copy(buffer, Math.min(position, buffer.length));
@@ -96,8 +96,8 @@ export class FaultyInode {
   }
 
   /**
-   * What is left after a loss of power. Lengths change in order, so those of a first few changes are kept; of what was
-   * written, any sectors.
+   * Returns what survives a power loss. Length changes are ordered, so a prefix of them is kept. Any subset of the
+   * written sectors may be kept.
    */
   afterPowerLoss(survival: Survival): FaultyInode {
     if (survival === 'nothing') return new FaultyInode(this.durable);
@@ -128,7 +128,10 @@ function written(buffer: Buffer, bytes: Buffer, position: number): Buffer {
   return grown;
 }
 
-/** Memory with zeros behind the one buffer that uses it, so that a file which grows write by write is seldom copied. */
+/**
+ * Allocations with spare zeroed capacity after the single buffer that uses them, so that a growing file is rarely
+ * copied.
+ */
 const roomy = new WeakSet<ArrayBufferLike>();
 
 function resized(buffer: Buffer, length: number): Buffer {
@@ -144,7 +147,7 @@ function resized(buffer: Buffer, length: number): Buffer {
 }
 
 function writeSomeSectors(target: Buffer, bytes: Buffer, position: number, random: SeededRandom): void {
-  // Now and then all or none, which a coin for every sector would hardly ever give.
+  // Sometimes keep all sectors or none, which an independent coin flip per sector would almost never do.
   const probability = [0, 0.5, 0.9, 1][random.below(4)]!;
   const end = Math.min(position + bytes.length, target.length);
   for (let at = position; at < end;) {

@@ -1,7 +1,10 @@
 import { join } from 'node:path';
 import { allocate, FileSystemError, type FileSystem, isDiskFull, isMissing } from '../../src/platform/files';
 
-/** Everything a `FileSystem` has to do that can be seen without a loss of power. `make` gives one, and an empty folder of it. */
+/**
+ * Tests the `FileSystem` behavior that is observable without a power loss. `make` returns a file system and an empty
+ * folder in it.
+ */
 export function describeFileSystem(name: string, make: () => Promise<{ files: FileSystem; root: string }>): void {
   describe(`${name} keeps the contract of a file system`, () => {
     let files: FileSystem;
@@ -24,7 +27,10 @@ export function describeFileSystem(name: string, make: () => Promise<{ files: Fi
   });
 }
 
-/** What a `FileSystem` has to do when its disk is full. `make` gives one on a disk of 8 to 64 MiB, and an empty folder of it. */
+/**
+ * Tests how a `FileSystem` behaves when its disk is full. `make` returns one on a disk of 8 to 64 MiB, and an empty
+ * folder in it.
+ */
 export function describeFullDisk(name: string, make: () => Promise<{ files: FileSystem; root: string }>): void {
   describe(`${name} on a disk that fills up`, () => {
     test('refuses what does not fit with ENOSPC, overwrites all the same, and goes on when there is room', async () => {
@@ -42,7 +48,7 @@ export function describeFullDisk(name: string, make: () => Promise<{ files: File
       await filler.close();
       expect(await files.freeBytes(root)).toBeLessThan(4_000_000);
 
-      // What was allocated can be written.
+      // Space that is already allocated can still be written.
       await file.write([Buffer.alloc(50_000, 2)], 25_000);
       await file.sync();
       await files.unlink(large);
@@ -137,7 +143,7 @@ function describeNames({ files, folder, path }: Context): void {
     await files().unlink(path('b'));
     expect(await files().list(folder())).toEqual([]);
     expect(reader.isInPlace()).toBe(false);
-    // Who has it open reads on.
+    // A reader that has the file open can still read it.
     expect(await reader.read(Buffer.alloc(1), 0)).toBe(1);
     const other = await files().open(path('b'), 'create');
     expect([reader.isInPlace(), other.isInPlace()]).toEqual([false, true]);

@@ -1,6 +1,6 @@
 import type { FileOperation, Intercept } from './faulty-files';
 
-/** Holds operations of one kind until it is opened. */
+/** Blocks operations of one kind until the gate is opened. */
 export class Gate {
   private open: () => void = () => undefined;
   private arrive: () => void = () => undefined;

@@ -15,8 +15,9 @@ if (process.env.NODE_EXTRA_CA_CERTS !== undefined) {
 }
 
 /**
- * Jest's Node.js environment with an ordinary global object. Jest's own is a proxy behind interceptors, so V8 cannot optimize
- * any use of `Math`, `Buffer` or `Infinity`, and code that computes runs up to ten times slower than in production.
+ * Jest's Node.js environment with a plain global object. Jest's default global is a proxy behind interceptors, so V8
+ * cannot optimize any use of `Math`, `Buffer` or `Infinity`, and CPU-bound code runs up to ten times slower than in
+ * production.
  */
 module.exports = class PlainGlobalEnvironment extends TestEnvironment {
   constructor(config, context) {

@@ -5,14 +5,15 @@ import type { StateMachine } from '../../src/raft/replica/state-machine';
 
 const ROW_BYTES = 64;
 
-/** Keeps every value it was given, in order: what two members hold can be compared. */
+/** A state machine that keeps all applied values in order, so that the states of two members can be compared. */
 export class ListMachine implements StateMachine {
   values: string[] = [];
 
   apply(batch: Buffer, header: BatchHeader): Buffer {
     if (header.kind !== 0) return Buffer.alloc(0);
     const found = valuesIn(payloadOf(batch));
-    // As many as the header promised, whatever the payload holds: offsets are counted by it.
+    // Add as many values as the header says, whatever the payload contains, because offsets are based on the header's
+    // count.
     for (let at = 0; at < header.count; at += 1) this.values.push(found[at] ?? '');
     return Buffer.alloc(ROW_BYTES * header.count);
   }

@@ -4,12 +4,14 @@ import type { LogBoundary, LogStore } from '../../src/log/log-store';
 import { BatchChain, boundaryAfter, readWholeLog } from './batch-chain';
 import { describeTimes } from './log-time-contract';
 
-/** Makes an empty log of group 0 that never held anything. The suite closes it. */
+/** Creates a new, empty log for group 0. The suite closes it. */
 export type MakeLog = () => Promise<LogStore>;
 
 const EVERYTHING = 1 << 30;
 
-/** Everything that a `LogStore` has to do, whatever it is made of. Call it from a test file with each implementation. */
+/**
+ * The contract tests that every `LogStore` implementation must pass. Call this from each implementation's test file.
+ */
 export function describeLogStore(name: string, make: MakeLog): void {
   describe(`${name} keeps the contract of a log store`, () => {
     let log: LogStore;

@@ -2,7 +2,7 @@ import { BatchKind, readHeader } from '../../src/log/batch';
 import type { LogStore } from '../../src/log/log-store';
 import { BatchChain } from './batch-chain';
 
-/** What a `LogStore` has to find by time; part of `describeLogStore`. */
+/** The contract tests for lookups by time. They are part of `describeLogStore`. */
 export function describeTimes(log: () => LogStore): void {
   test('every time leads to the first entry at or after it, and to the offset of the first record at or after it', async () => {
     const { log: store, chain } = { log: log(), chain: new BatchChain() };

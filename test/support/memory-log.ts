@@ -8,7 +8,7 @@ interface Held {
   readonly header: BatchHeader;
 }
 
-/** A log that holds everything in memory and nothing on a disk: for tests of what stands above a log. */
+/** An in-memory log, for testing the layers above the log. */
 export class MemoryLog implements LogStore {
   private held: Held[] = [];
   private write: Promise<void> | undefined;
@@ -73,7 +73,7 @@ export class MemoryLog implements LogStore {
     this.bytes += batch.length;
   }
 
-  /** Callers of one turn share a write, as on a disk. */
+  /** Callers in the same event loop iteration share one write, as they do with a real log. */
   async sync(): Promise<number> {
     this.assertOpen('sync');
     this.write ??= Promise.resolve().then(() => {

@@ -1,8 +1,8 @@
 'use strict';
 
 /**
- * Loaded into a program before it starts (`NODE_OPTIONS=--require`), so that a test can set its wall clock: the file named by
- * CLOCK_FILE holds how many milliseconds it is ahead.
+ * Preloaded into a program (`NODE_OPTIONS=--require`) so that a test can set its wall clock. The file named by
+ * CLOCK_FILE contains the clock's offset in milliseconds.
  */
 const { readFileSync } = require('node:fs');
 

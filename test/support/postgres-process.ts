@@ -2,25 +2,31 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import type { RunAs } from './postgres-binaries';
 
-/** A standby takes read-only connections. */
+/** Also matches a standby, which accepts only read-only connections. */
 const READY = /database system is ready to accept (read.only )?connections/;
-/** Milliseconds. Far more than it takes; a start after kill -9 replays the write-ahead log first. */
+/** Much longer than a normal start, because a start after kill -9 first replays the write-ahead log. */
 const START_DEADLINE = 60_000;
 const STOP_DEADLINE = 60_000;
-/** Characters of the server's log that are kept for an error message. */
+/** Number of characters of the server's log that are kept for error messages. */
 const KEPT_LOG = 16_384;
 
-/** The server process of one data folder: at most one at a time, in the foreground, its log read through a pipe. */
+/**
+ * The Postgres server process for one data folder. It runs in the foreground, at most one at a time, and its log is
+ * read through a pipe.
+ */
 export class PostgresProcess {
   private child: ChildProcess | undefined;
-  /** Settles when the server and all its backends are gone: each of them holds the pipe of the log open. */
+  /**
+   * Settles when the server and all its backends have exited, which is detectable because each of them holds the log
+   * pipe open.
+   */
   private gone: Promise<void> = Promise.resolve();
   private log = '';
 
   /**
-   * @param home holds `data` (made by initdb) and `sockets`
-   * @param runAs whom to run it as, or nothing for the user of this process
-   * @param further settings besides those that every test needs
+   * @param home the folder that contains `data` (created by initdb) and `sockets`
+   * @param runAs the user to run the server as, or undefined for the current user
+   * @param further settings in addition to those that every test needs
    */
   constructor(
     private readonly bin: string,
@@ -29,7 +35,7 @@ export class PostgresProcess {
     private readonly further: Readonly<Record<string, string | number>> = {},
   ) {}
 
-  /** Resolves when the server accepts connections; rejects with the end of its log when it ends or hangs before that. */
+  /** Resolves when the server accepts connections. Rejects with the end of its log if it exits or hangs before that. */
   async start(port: number): Promise<void> {
     if (this.child) throw new Error('This Postgres is already running: stop it before it is started again.');
     this.log = '';
@@ -49,7 +55,9 @@ export class PostgresProcess {
     await this.untilReady(child);
   }
 
-  /** Fast shutdown: sessions are ended, everything is flushed. Does nothing when it is not running. */
+  /**
+   * Performs a fast shutdown, which ends all sessions and flushes all data. Does nothing if the server is not running.
+   */
   async stop(): Promise<void> {
     if (!this.child) return;
     const late = setTimeout(() => this.child?.kill('SIGKILL'), STOP_DEADLINE);
@@ -71,7 +79,7 @@ export class PostgresProcess {
       shared_buffers: '32MB',
       max_connections: 50,
       lc_messages: 'C',
-      // What is killed here is the process, never the kernel that holds its writes.
+      // Tests kill only the process, never the kernel, so unsynced writes are not lost.
       fsync: 'off',
       ...this.further,
     };

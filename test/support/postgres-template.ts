@@ -1,4 +1,6 @@
-/** New data folders for Postgres. initdb takes seconds, so its result is kept in node_modules/.cache and copied. */
+/**
+ * Creates data folders for Postgres. initdb takes seconds, so its output is cached in node_modules/.cache and copied.
+ */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -38,7 +40,7 @@ export function createDataFolder(bin: string, home: string, runAs: RunAs | undef
   keep(data, template);
 }
 
-/** The template appears by a rename, so that another worker never copies half of it. */
+/** Publishes the template with a rename, so that another worker never copies a partial one. */
 function keep(data: string, template: string): void {
   mkdirSync(CACHE, { recursive: true });
   const draft = mkdtempSync(join(CACHE, 'draft-'));

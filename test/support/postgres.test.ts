@@ -4,12 +4,12 @@ import { Client } from 'pg';
 import { start, type TestPostgres } from './postgres';
 import { findPostgres, type PostgresSource } from './postgres-binaries';
 
-/** The machine need not have one; the embedded one is there after `npm ci`. */
+/** A system installation is optional. The embedded one is always available after `npm ci`. */
 const sources: PostgresSource[] = findPostgres('system').length > 0 ? ['system', 'embedded'] : ['embedded'];
 
 async function query<Row extends object>(url: string, sql: string): Promise<Row[]> {
   const client = new Client({ connectionString: url });
-  // A server that is killed ends the connection; the query's own rejection is what the test looks at.
+  // Killing the server breaks the connection. Ignore that event, because the test checks the query's own rejection.
   client.on('error', () => undefined);
   await client.connect();
   try {

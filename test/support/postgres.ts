@@ -16,27 +16,29 @@ import { findPostgres, tryToRun, type PostgresBinaries, type PostgresSource, typ
 import { PostgresProcess } from './postgres-process';
 import { createDataFolder } from './postgres-template';
 
-/** A real Postgres of one test's own, on loopback and in a temporary folder. */
+/** A real Postgres server for one test, on loopback and in a temporary folder. */
 export interface TestPostgres {
-  /** `postgres://…` of the superuser; stays the same over {@link TestPostgres.restart}. */
+  /** The superuser's `postgres://…` URL. It stays the same across {@link TestPostgres.restart}. */
   readonly url: string;
   readonly source: PostgresSource;
-  /** A clean shutdown; then the folder is removed. May be called again. */
+  /** Shuts down cleanly and removes the folder. Safe to call more than once. */
   stop(): Promise<void>;
-  /** SIGKILL, as a crash of the machine's software; resolves when the last of its processes is gone. Keeps the data. */
+  /** Simulates a crash with SIGKILL, and keeps the data. Resolves when all the server's processes have exited. */
   kill9(): Promise<void>;
-  /** A clean shutdown that keeps the data. */
+  /** Shuts down cleanly and keeps the data. */
   shutDown(): Promise<void>;
-  /** Starts it again on the same data and port, after a clean shutdown where it still runs. */
+  /** Restarts the server with the same data and port. If it is still running, it is first shut down cleanly. */
   restart(): Promise<void>;
 }
 
 export interface StartOptions {
-  /** Default: the environment variable LEDGER_TEST_POSTGRES, else what the machine has, else the embedded one. */
+  /**
+   * Defaults to the environment variable LEDGER_TEST_POSTGRES, then to the system's Postgres, then to the embedded one.
+   */
   readonly source?: PostgresSource;
-  /** Default: a free one. */
+  /** Default: any free port. */
   readonly port?: number;
-  /** Of postgresql.conf, such as `max_prepared_transactions`. */
+  /** Settings for postgresql.conf, such as `max_prepared_transactions`. */
   readonly settings?: Readonly<Record<string, string | number>>;
 }
 
@@ -76,7 +78,7 @@ function sourcesToTry(wanted: PostgresSource | undefined): PostgresSource[] {
   throw new Error(`LEDGER_TEST_POSTGRES is "${choice}"; expected "system" or "embedded".`);
 }
 
-/** The unprivileged user of this machine: Postgres insists that its user has an entry in the passwd file. */
+/** Returns this machine's unprivileged user. Postgres requires its user to have an entry in the passwd file. */
 function somebodyElse(): RunAs {
   const entries = readFileSync('/etc/passwd', 'utf8')
     .split('\n')
@@ -127,7 +129,7 @@ function chooseBinaries(
   );
 }
 
-/** A checkout below somebody's private folder is out of reach for another user: take the binaries to where he may go. */
+/** Copies the binaries to a folder that the other user can access, in case the checkout is inside a private folder. */
 function copyWithin(home: string, { relocatable }: PostgresBinaries, runAs: RunAs | undefined): string | undefined {
   if (relocatable === undefined || runAs === undefined) return undefined;
   const copy = join(home, 'native');
@@ -138,7 +140,7 @@ function copyWithin(home: string, { relocatable }: PostgresBinaries, runAs: RunA
   return join(copy, 'bin');
 }
 
-/** Between finding a free port and Postgres taking it somebody else may be faster, so this is tried a few times. */
+/** Retries a few times, because another process may take the free port before Postgres binds it. */
 async function startServer(
   server: PostgresProcess,
   wanted: number | undefined,

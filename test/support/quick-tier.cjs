@@ -2,5 +2,5 @@
 
 const { isQuick } = require('./tiers.cjs');
 
-/** For jest's --filter. */
+/** The module for jest's --filter option, which selects the files of the quick tier. */
 module.exports = (paths) => ({ filtered: paths.filter(isQuick) });

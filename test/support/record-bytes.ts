@@ -15,7 +15,7 @@ export function encodePackedRows(transfers: readonly PackedTransfer[]): Buffer {
   return rows;
 }
 
-/** The lower 24 bits of a hold's number are next to the scale. */
+/** The lower 24 bits of a hold's number are stored next to the scale. */
 const HOLD_UPPER = 1 << 24;
 
 const EFFECT_FLAGS: Record<HoldEffect, number> = {
@@ -52,14 +52,14 @@ export function encodeOutcomeRow(row: OutcomeRow): Buffer {
 
 interface FoundRecord {
   readonly type: number;
-  /** Width of its chunk: 0 unless it is a packed row. */
+  /** The row width of the record's chunk, which is 0 unless the record is a packed row. */
   readonly width: number;
   readonly value: Buffer;
 }
 
 /**
- * @param ordinal position among all records of the payload, from 0
- * @returns undefined if there are not so many records
+ * @param ordinal zero-based position among all records of the payload
+ * @returns undefined if the payload has fewer records
  */
 export function recordAt(payload: Buffer, ordinal: number): FoundRecord | undefined {
   let before = 0;

@@ -1,4 +1,4 @@
-/** Mulberry32: small, good enough for tests, and the same on every machine. */
+/** The Mulberry32 generator, which is small, good enough for tests and identical on every machine. */
 export class SeededRandom {
   private state: number;
 

@@ -1,8 +1,9 @@
 'use strict';
 
 /**
- * V8 optimizes the WebAssembly of PGlite in the background, which is two thirds of the processor time of its start. That pays
- * off in a node that runs for hours, but not in a test. With this budget, only very hot functions are optimized.
+ * V8 optimizes PGlite's WebAssembly in the background, which accounts for two thirds of the CPU time of its startup.
+ * That pays off in a node that runs for hours, but not in a test. With this budget, only very hot functions are
+ * optimized.
  */
 function delayWasmOptimization() {
   require('node:v8').setFlagsFromString('--wasm-tiering-budget=1000000000');

@@ -1,6 +1,6 @@
 /**
- * A node of one, in memory: the real ledger behind the real port, without Raft and without a disk. What is submitted is
- * applied at once. Tests may hold it up, make it refuse, or forget the oldest records.
+ * A single in-memory node: the real ledger behind the real port interface, without Raft or a disk. Submitted commands
+ * are applied immediately. Tests can delay calls, make them fail, or discard the oldest records.
  */
 import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
@@ -37,7 +37,7 @@ import { ChangeSignal } from '../../src/group/change-signal';
 import { WriteTimes } from '../../src/group/write-times';
 import { DryRunDesk, type DryRunOptions } from '../../src/group/dry-run/dry-run-desk';
 
-/** What the build made of the thread's program: a thread has no loader of TypeScript. */
+/** The compiled program of the dry run thread, which is needed because worker threads cannot load TypeScript. */
 export const DRY_RUN_PROGRAM = resolve(__dirname, '../../dist/api/grpc/dry-run-program.js');
 
 const FIRST_TIME = 1_700_000_000_000_000;
@@ -47,7 +47,7 @@ const NODE_ID = '00000000000000a1';
 
 export class SingleNodePort implements NodePort {
   readonly info = { clusterId: '0'.repeat(31) + '1', nodeName: 'node-1', nodeId: NODE_ID, version: '0.0.0-test' };
-  /** Awaited before a chunk is committed: throw to refuse it, wait to hold it up. */
+  /** Awaited before a chunk is committed. Throw to reject the chunk, or return a promise to delay it. */
   beforeCommit: (request: SubmitRequest) => Promise<void> | void = () => undefined;
   /** Awaited before a read. */
   beforeRead: (consistency: Consistency) => Promise<void> | void = () => undefined;
@@ -59,10 +59,10 @@ export class SingleNodePort implements NodePort {
   firstOffset = 0;
   webhookTargets: TargetRules | undefined;
 
-  /** Milliseconds by which the clock of named consumers is ahead. */
+  /** Milliseconds by which the consumer coordinator's clock is ahead. */
   ahead = 0;
 
-  /** How dry runs are bounded from the next one on. */
+  /** Runs dry runs. Replacing it changes the limits for subsequent dry runs. */
   dryRuns = new DryRunDesk({ program: DRY_RUN_PROGRAM });
 
   private readonly state = new LedgerState();
@@ -112,7 +112,7 @@ export class SingleNodePort implements NodePort {
     return this.state.reader;
   }
 
-  /** `USD`, as a bootstrap makes it: a system record, which takes no offset. */
+  /** Creates the `USD` ledger as a bootstrap does: with a system record, which occupies no offset. */
   createUsd(options: { autoOpen?: boolean; halfUp?: boolean; noMinimum?: boolean; dedupAgeMs?: number } = {}): void {
     const { autoOpen = false, halfUp = false, noMinimum = false, dedupAgeMs } = options;
     const bound = dedupAgeMs === undefined ? [] : [encodeCommand({ kind: 'set_dedup_age', ageMs: dedupAgeMs })];
@@ -141,7 +141,7 @@ export class SingleNodePort implements NodePort {
     return this.state.dryRun(this.time + 1000, chunk, look);
   }
 
-  /** Bounds dry runs otherwise. */
+  /** Changes the limits for dry runs. */
   boundDryRuns(options: Partial<DryRunOptions>): void {
     this.dryRuns = new DryRunDesk({ program: DRY_RUN_PROGRAM, ...options });
   }
@@ -230,7 +230,7 @@ export class SingleNodePort implements NodePort {
     });
   }
 
-  /** Callers of waitForOffset that still wait. */
+  /** Number of waitForOffset calls that are still waiting. */
   get waiters(): number {
     return this.waiting.size;
   }
@@ -288,7 +288,7 @@ export class SingleNodePort implements NodePort {
     return `# TYPE ledger_raft_applied_index gauge\nledger_raft_applied_index{group="0"} ${this.index}\n`;
   }
 
-  /** Posted balance of an account, as text; undefined where there is none. */
+  /** Returns the posted balance of an account as text, or undefined if the account does not exist. */
   posted(name: string): string | undefined {
     const account = this.ledger.account(name);
     if (account === undefined) return undefined;

@@ -3,7 +3,10 @@
 const { default: Sequencer } = require('@jest/test-sequencer');
 const { isUnitTest, nameOf, SLOW_FILES } = require('./tiers.cjs');
 
-/** Starts the slow files first, so that no worker is left alone with one at the end. In a fresh clone, jest knows only sizes. */
+/**
+ * Starts the slow files first, so that the run does not end with one worker on a slow file. In a fresh clone, jest
+ * knows only file sizes.
+ */
 module.exports = class SlowestFirst extends Sequencer {
   sort(tests) {
     const rank = ({ path }) => (SLOW_FILES.includes(nameOf(path)) ? 0 : isUnitTest(path) ? 2 : 1);

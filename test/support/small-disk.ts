@@ -3,19 +3,19 @@ import { mkdirSync, mkdtempSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** A real file system of its own, in memory, that fills up like any other. */
+/** A real, separate, memory-backed file system that can fill up like any disk. */
 export interface SmallDisk {
   readonly path: string;
-  /** Changes its size. */
+  /** Changes the capacity. */
   resize(bytes: number): void;
-  /** Takes it away with everything on it. */
+  /** Unmounts the disk and discards its contents. */
   unmount(): void;
 }
 
 /**
- * Mounts a disk of so many bytes, where this process may: on Linux, as root, with `mount` at hand.
- * @param at the folder that it becomes, made if it is missing; a temporary one where nothing is said
- * @returns the disk, or why there is none
+ * Mounts a disk of the given size. This requires Linux, root and the `mount` command.
+ * @param at the mount point, which is created if it is missing; a temporary folder by default
+ * @returns the disk, or the reason why it could not be mounted
  */
 export function mountSmallDisk(bytes: number, at?: string): SmallDisk | string {
   if (process.platform !== 'linux') return `a small disk can be mounted on Linux only, and this is ${process.platform}`;
@@ -39,7 +39,7 @@ export function mountSmallDisk(bytes: number, at?: string): SmallDisk | string {
 
 export { reportSkipped as sayNotRun } from './optional-tests';
 
-/** @returns what it complained about; undefined where it did what was asked */
+/** @returns the command's error message, or undefined if it succeeded */
 function run(command: string, ...args: string[]): string | undefined {
   const { status, stderr, error } = spawnSync(command, args, { encoding: 'utf8' });
   if (status === 0) return undefined;

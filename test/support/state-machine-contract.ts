@@ -6,19 +6,21 @@ import { SeededRandom } from './seeded-random';
 
 const ROW_BYTES = 64;
 
-/** A state machine whose states can be told apart. */
+/** A state machine whose states can be compared by hash. */
 export interface HashedMachine extends StateMachine {
   hash(): string;
 }
 
 export interface MachineUnderTest {
-  /** A new one that has applied nothing. `number` is the node's: machines of different nodes must agree. */
+  /**
+   * Creates a machine that has applied nothing. `number` identifies the node; machines of different nodes must agree.
+   */
   readonly make: (number: number) => HashedMachine;
-  /** Batches that mean something to this machine; the suite mixes them with what means nothing. */
+  /** Batches that are valid for this machine. The suite mixes them with irrelevant and malformed batches. */
   readonly meaningful: readonly NextBatch[];
 }
 
-/** What any node may find in its log, meant or not. */
+/** Irrelevant and malformed batches that any node may find in its log. */
 const MEANINGLESS: readonly NextBatch[] = [
   { count: 3, payload: Buffer.alloc(0) },
   { count: 3, payload: Buffer.from('this is no chunk at all') },
@@ -31,7 +33,10 @@ const MEANINGLESS: readonly NextBatch[] = [
   { kind: BatchKind.Version, payload: Buffer.alloc(0) },
 ];
 
-/** Everything that a `StateMachine` has to do, whatever it decides. Call it from a test file with each implementation. */
+/**
+ * The contract tests that every `StateMachine` implementation must pass. Call this from each implementation's test
+ * file.
+ */
 export function describeStateMachine(name: string, { make, meaningful }: MachineUnderTest): void {
   describe(`${name} keeps the contract of a state machine`, () => {
     const log = logOf(name, meaningful);
@@ -148,7 +153,7 @@ function describeSnapshots(make: MachineUnderTest['make'], log: readonly Buffer[
   });
 }
 
-/** The meaningful batches in their order, the others strewn among them; the same for the same name. */
+/** Returns the valid batches in order, with the others mixed in. The result is deterministic for a given name. */
 function logOf(name: string, meaningful: readonly NextBatch[]): Buffer[] {
   const random = new SeededRandom(name.length);
   const chain = new BatchChain();

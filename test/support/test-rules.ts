@@ -3,7 +3,10 @@ import { Rules, RULES_VERSIONS, type RulesVersion } from '../../src/ledger/rules
 
 const NOTHING = Buffer.alloc(0);
 
-/** Rules that differ from those before in what anyone can see: a batch with a producer's value in it is malformed. */
+/**
+ * Rules that differ visibly from the previous version: a batch that contains a producer's value is treated as
+ * malformed.
+ */
 export const NO_VALUES: RulesVersion['apply'] = (state, batch, payload) =>
   state.apply(batch, batch.kind === 'records' && holdsValues(payload) ? NOTHING : payload);
 
@@ -11,13 +14,15 @@ function holdsValues(payload: Buffer): boolean {
   try {
     return iterateChunks(payload).some(({ type }) => type === RecordType.Value);
   } catch (error) {
-    // Not chunks at all: the ledger says what becomes of that.
+    // The payload is not made of chunks at all, so leave it to the ledger's normal handling.
     if (error instanceof ChunkFormatError) return false;
     throw error;
   }
 }
 
-/** The first rules, and so many that tests made: as a program of that age knows them. */
+/**
+ * Returns the rules that a program supporting versions up to `newest` would have: the first version plus test versions.
+ */
 export function rulesUpTo(newest: number): Rules {
   const first = RULES_VERSIONS[0] as RulesVersion;
   const later = Array.from({ length: newest - 1 }, (_, at) => ({

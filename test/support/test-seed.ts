@@ -1,6 +1,7 @@
 /**
- * The seed of a random test: that of the variable, which a failure prints, or a new one. CI takes the same seed each time,
- * so that its result says something about the change, not about chance. New seeds are tried by every other run.
+ * Returns the seed for a randomized test: the value of the environment variable, which a failure prints, or else a new
+ * seed. CI always uses the same seed, so that its result depends on the change and not on chance. All other runs try
+ * new seeds.
  */
 export function testSeed(variable: string): number {
   const given = process.env[variable];

@@ -1,5 +1,5 @@
 /**
- * How many seeds, rounds or records a random test takes. Every change is tested with the smaller number, and
+ * Returns the number of seeds, rounds or records for a randomized test. Normal runs use the smaller number, and
  * `./scripts/nightly` uses the larger one.
  */
 export function testSize(usual: number, nightly: number): number {

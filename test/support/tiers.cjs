@@ -19,7 +19,7 @@ const SLOW_FILES = require('./slow-files.json');
 const NOT_IN_UNIT_TESTS =
   /child_process$|^playwright|\/(cluster-process|node-process|embedded-database|projection\/process|optional-tests)$/;
 
-/** Whether a file has such an import, itself or through other files in test/. */
+/** Returns true if a file has such an import, directly or through other files in test/. */
 function importsMore(path, seen = new Set()) {
   if (seen.has(path) || !path.startsWith(TESTS + sep) || !existsSync(path)) return false;
   seen.add(path);

@@ -2,7 +2,7 @@ import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
-/** The wall clock of processes that are started with its environment. */
+/** Controls the wall clock of processes that are started with this object's environment variables. */
 export class WallClock {
   private readonly folder = mkdtempSync(join(tmpdir(), 'ledger-clock-'));
   private readonly file = join(this.folder, 'ahead');
@@ -15,14 +15,14 @@ export class WallClock {
     this.setAhead(0);
   }
 
-  /** At once, and for all of them. */
+  /** Sets the clock offset, effective immediately in all of those processes. */
   setAhead(millis: number): void {
-    // They read the file at any time, and never half of it.
+    // Replace the file atomically, because the processes may read it at any time.
     writeFileSync(`${this.file}.new`, String(millis));
     renameSync(`${this.file}.new`, this.file);
   }
 
-  /** Call it when the processes have ended. */
+  /** Removes the clock file. Call this after the processes have exited. */
   remove(): void {
     rmSync(this.folder, { recursive: true });
   }

@@ -11,7 +11,7 @@ export function openAll(urls) {
   );
 }
 
-/** Two databases: one with the account A, the other with C. */
+/** Sets up two databases, one with account A and the other with account C. */
 export async function createAccounts(urls) {
   const databases = await openAll(urls);
   for (const [at, name] of ['A', 'C'].entries()) {

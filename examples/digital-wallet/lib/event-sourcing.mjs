@@ -1,7 +1,7 @@
-// 5. Event sourcing: the log is the truth, and a balance is what its records add up to, at any record.
+// 5. Event sourcing: the log is the source of truth, and the balance at any offset is the sum of the records up to it.
 import { decodeLedgerRecord } from '../../../dist/client/index.js';
 
-/** The balance of an account after each record of the log that changed it. */
+/** Returns the balance of an account after each record that changed it. */
 async function balancesOf(client, account) {
   const { nextOffset } = await client.logRange();
   const found = [];

@@ -1,4 +1,4 @@
-// 1. Balances in memory, spread over two processes. The wallet service updates one after the other.
+// 1. Balances in memory, split across two processes. The wallet service updates one process and then the other.
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +8,7 @@ const SELF = fileURLToPath(import.meta.url);
 
 if (role === 'store') store();
 
-/** A process with a map of balances, in cents. */
+/** Runs a process that keeps a map of balances, in cents. */
 function store() {
   const balances = new Map();
   process.on('message', ({ account, change }) => {

@@ -1,4 +1,5 @@
-// 7. The whole: A and C are in two partitions, each a Raft group with a log of its own. The steps are read from these logs.
+// 7. The complete design: A and C are in different partitions, each a Raft group with its own log. The printed steps
+// are read from those logs.
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import clusterProcess from '../../../dist/bench/cluster-process.js';
@@ -40,7 +41,7 @@ export async function partitions({ say }) {
   }
 }
 
-/** All records about transfers between partitions in one of them. */
+/** Returns the records of cross-partition transfers in one partition's log. */
 function recordsOf(dataDir, partition) {
   const args = ['dump', '--data-dir', dataDir, '--group', `${partition}`, '--json'];
   const lines = execFileSync(process.execPath, [PROGRAM, ...args], { encoding: 'utf8' }).split('\n');
@@ -48,7 +49,7 @@ function recordsOf(dataDir, partition) {
   return records.filter(({ record }) => record.command in MEANINGS).map((record) => ({ partition, ...record }));
 }
 
-/** A transfer is known by the partition and the offset of its first record. */
+/** Returns the steps of one transfer, which is identified by the partition and offset of its first record. */
 function stepsOf(id, records) {
   const first = records.find(({ record }) => record.command === 'start_crossing' && record.fields.text_id === id);
   const isOwn = ({ partition, record: { fields } }) =>

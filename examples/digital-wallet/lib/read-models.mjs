@@ -1,4 +1,4 @@
-// 6. Reads on followers: every node applies the log, and answers by itself.
+// 6. Reads on followers: every node applies the log and serves reads from its own state.
 import { LedgerClient } from '../../../dist/client/index.js';
 
 export async function readModels({ say, cluster, client }) {

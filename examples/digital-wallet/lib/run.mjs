@@ -1,4 +1,4 @@
-// Runs the steps of the design, one after the other, and prints what happened to the money.
+// Runs each stage of the design in turn, and prints what happened to the money.
 import clusterProcess from '../../../dist/bench/cluster-process.js';
 import { LedgerClient } from '../../../dist/client/index.js';
 import { startPostgres } from '../../lib/postgres.mjs';

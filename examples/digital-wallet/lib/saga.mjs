@@ -1,4 +1,4 @@
-// 4. A saga: one step after the other, and each has a step that takes it back.
+// 4. A saga: the steps run in sequence, and each has a compensating step that undoes it.
 import { move, openAll } from './databases.mjs';
 
 export async function saga({ say, databases, showBalances }) {

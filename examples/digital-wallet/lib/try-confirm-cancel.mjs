@@ -1,5 +1,5 @@
-// 3. TC/C: each part is a local transaction of its own, and a cancelled transfer is undone. The payer's database keeps a
-// row with the phases, so that anybody can finish what a coordinator has begun.
+// 3. Try-confirm/cancel (TC/C): each part is a separate local transaction, and a cancelled transfer is undone. The
+// payer's database records the phases, so that another coordinator can finish a transfer after a crash.
 import { move, openAll } from './databases.mjs';
 
 const PHASES = `CREATE TABLE phases (
@@ -12,7 +12,7 @@ export async function tryConfirmCancel({ say, databases, showBalances }) {
   await payer.query(PHASES);
   await payee.query(TRIED);
 
-  /** Runs a change and the phase that it belongs to in one transaction. */
+  /** Applies a change and records the status of its phase in one transaction. */
   const step = async (id, column, status, change = async () => {}) => {
     await payer.query('BEGIN');
     await change();

@@ -23,7 +23,7 @@ await main('paymentd', async () => {
   await processor.run(
     async (request, offset) => {
       const key = `request/${request.request_id}`;
-      // Only the first request with an id counts, whatever the others say.
+      // Only the first request with a given id is processed, even if later ones have different contents.
       const isRepeated = (await processor.get(key)) !== undefined;
       if (flags.debug)
         console.error(`request ${offset}${isRepeated ? ', a repetition' : ''}: ${JSON.stringify(request)}`);

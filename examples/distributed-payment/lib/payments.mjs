@@ -1,19 +1,21 @@
-// The rules of the pipeline: what a transfer request leads to, and what a payment does to a balance. They decide from their
-// arguments alone, so that model.mjs can explore them.
+// The rules of the pipeline: which payments a transfer request produces, and how a payment changes a balance. They are
+// pure functions, so that model.mjs can model-check them.
 
 export const REQUESTS = 'wallet.transfer_request';
 export const PAYMENTS = 'wallet.payment';
 export const PARTITIONS = 2;
 
 /**
- * @typedef {{ request_id: string, from: string, amount: string, to: string }} TransferRequest `amount` such as `0.50`
+ * @typedef {{ request_id: string, from: string, amount: string, to: string }} TransferRequest `amount` is a decimal
+ * such as `0.50`
  * @typedef {{ account: string, direction: 'outgoing' | 'incoming', amount: string, request_id: string,
- *   to?: string, min_balance?: string }} Payment an outgoing one with `to` pays only if the balance stays above the minimum
+ *   to?: string, min_balance?: string }} Payment an outgoing payment with `to` is made only if the balance does
+ *   not fall below `min_balance`
  */
 
 /**
- * The payments of a request. Without a minimum both are certain, so both are made at once. With one, whoever keeps the
- * payer's balance decides, and makes the incoming payment afterwards.
+ * Returns the payments for a request. Without a minimum balance neither can fail, so both are made immediately. With a
+ * minimum, the payer's accountant decides and then makes the incoming payment.
  * @param {TransferRequest} request
  * @param {string} [minBalance]
  * @returns {Payment[]}
@@ -25,8 +27,8 @@ export function paymentsOf({ request_id, from, amount, to }, minBalance) {
 }
 
 /**
- * A payment may come more than once, because whoever makes it repeats it after a crash. The id of the request does not tell
- * its two payments apart, and both may come to one partition.
+ * Returns the key by which duplicate payments are detected. Duplicates occur because a producer repeats a payment after
+ * a crash. The request id alone is not enough, because both payments of a request may go to the same partition.
  * @param {Payment} payment
  */
 export function identityOf({ request_id, direction }) {

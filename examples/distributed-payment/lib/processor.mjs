@@ -5,17 +5,17 @@ const OLDEST = -2;
 const NEWEST = -1;
 
 /**
- * Reads one partition of a stream in order, and keeps what it has learned in a level database. That is written together with
- * the position, so after a crash it goes on with the record that it had not finished.
+ * Reads one partition of a stream in order, and keeps its state in a LevelDB database. State and position are written
+ * atomically, so after a crash the processor resumes with the first unfinished record.
  */
 export class Processor {
   /**
    * @param {import('../../../dist/client/index.js').LedgerClient} client
-   * @param {{ stream: string, partition: number, folder: string, offset?: number }} options `offset` as Kafka counts: -2 is the
-   *   oldest record, -1 the end; without it, the processor goes on where it was
+   * @param {{ stream: string, partition: number, folder: string, offset?: number }} options `offset` follows Kafka's
+   *   convention: -2 is the oldest record and -1 the end; by default, the processor resumes where it stopped
    */
   static async open(client, { stream, partition, folder, offset }) {
-    // Positions and balances mean nothing in the log of another cluster, so each cluster has its own.
+    // Keep separate state per cluster, because positions and balances are meaningless for another cluster's log.
     const state = new Level(join(folder, client.clusterId, `${stream}-${partition}`), { valueEncoding: 'json' });
     await state.open();
     const log = client.stream(stream);
@@ -34,15 +34,15 @@ export class Processor {
     this.waiting = [];
   }
 
-  /** What was kept under a key, or undefined. */
+  /** Returns the value stored under a key, or undefined. */
   get(key) {
     return this.state.get(key);
   }
 
   /**
-   * @param {(value: any, offset: number) => Promise<Record<string, unknown> | void>} handle returns what has to be kept. After a
-   *   crash it may get the same record again
-   * @param {{ untilEnd?: boolean }} [options] `untilEnd` stops at what is the end now
+   * @param {(value: any, offset: number) => Promise<Record<string, unknown> | void>} handle returns the keys and
+   *   values to store. After a crash it may be called with the same record again
+   * @param {{ untilEnd?: boolean }} [options] `untilEnd` stops at the current end of the partition
    */
   async run(handle, { untilEnd = false } = {}) {
     const { nextOffset } = await this.log.range(this.partition);

@@ -2,12 +2,12 @@ import { Decimal } from 'decimal.js';
 
 const UUID = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i;
 const NUMBER = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
-/** Names are printed, so they have no line ends or other control characters. */
+/** Names are printed, so they must not contain line breaks or other control characters. */
 const NAME = /^\P{C}{1,256}$/u;
 const CENT = new Decimal('0.01');
 const LARGEST = new Decimal('1e30');
 
-/** A request that cannot be taken. */
+/** The error for a request that is rejected. */
 export class Refusal extends Error {
   constructor(status, message, code) {
     super(message);
@@ -19,7 +19,7 @@ export class Refusal extends Error {
 const invalid = (message, code) => new Refusal(400, message, code);
 
 /**
- * Checks the body of `POST /api/v1/transfers`. Clients rely on which fault is reported first.
+ * Validates the body of `POST /api/v1/transfers`. Clients rely on which error is reported first.
  * @param {Buffer} body
  * @returns {import('./payments.mjs').TransferRequest}
  */

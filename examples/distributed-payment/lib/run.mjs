@@ -1,4 +1,4 @@
-// Starts a node and the transfer-server, sends the request of the README, and prints what everybody says.
+// Starts a node and the transfer-server, sends the request from the README, and prints the output of every program.
 import { Demonstration, freePort, until } from '../../lib/demonstration.mjs';
 import { main } from '../../lib/program.mjs';
 

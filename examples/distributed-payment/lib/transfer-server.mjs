@@ -1,4 +1,4 @@
-// Takes transfer requests over HTTP and appends them to a stream.
+// Accepts transfer requests over HTTP and appends them to a stream.
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { readFlags } from '../../lib/flags.mjs';
@@ -17,7 +17,8 @@ const { data, port } = readFlags('transfer-server', {
 await main('transfer-server', async () => {
   const client = await connect();
   const requests = client.stream(REQUESTS);
-  // The first request with an id counts. It may have come through another server, so each one reads all of them.
+  // The first request with a given id wins. It may have arrived through another server, so every server reads all
+  // requests.
   const folder = join(data, `transfer-server-${port}`);
   const processors = await Promise.all(
     Array.from({ length: PARTITIONS }, (_, partition) =>
@@ -75,7 +76,7 @@ await main('transfer-server', async () => {
   await Promise.race([failed, ...reading]);
 });
 
-/** The original's encoder ends each document with a newline, which counts in Content-Length. */
+/** The original program's JSON encoder ends each document with a newline, which is included in Content-Length. */
 function jsonLine(value) {
   return `${JSON.stringify(value)}\n`;
 }

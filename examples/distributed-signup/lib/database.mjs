@@ -7,7 +7,7 @@ export const DATABASE_FLAGS = {
   pgdatabase: { value: 'account', help: 'database' },
 };
 
-/** Connects as the flags say. */
+/** Connects to the database given by the flags. */
 export async function openDatabase({ pghost, pgport, pguser, pgdatabase }) {
   const database = new pg.Client({ host: pghost, port: pgport, user: pguser, database: pgdatabase });
   await database.connect();

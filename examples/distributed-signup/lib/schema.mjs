@@ -1,4 +1,4 @@
-// Creates the database and its tables. The same command again changes nothing.
+// Creates the database and its tables. It is safe to run more than once.
 import { readFlags } from '../../lib/flags.mjs';
 import { main } from '../../lib/program.mjs';
 import { DATABASE_FLAGS, openDatabase } from './database.mjs';
@@ -11,12 +11,12 @@ const TABLES = `
     username text NOT NULL UNIQUE,
     created_at timestamptz NOT NULL DEFAULT now()
   );
-  -- What each request was answered, so that it gets the same answer again.
+  -- The response to each request, so that a retry gets the same response.
   CREATE TABLE IF NOT EXISTS answers (
     request_id text PRIMARY KEY,
     success boolean NOT NULL
   );
-  -- How far the requests of a partition are served. A position means nothing in the log of another cluster.
+  -- The next request to serve in each partition. A position is valid only in the log of its own cluster.
   CREATE TABLE IF NOT EXISTS cluster_positions (
     cluster_id text,
     partition integer,

@@ -1,4 +1,4 @@
-// Signs up the user names that it reads, a line each, and prints `partition:offset request username answer`.
+// Reads user names, one per line, signs them up, and prints `partition:offset request username answer`.
 import { createInterface } from 'node:readline';
 import { newKsuid } from '../../../dist/client/index.js';
 import { readFlags } from '../../lib/flags.mjs';
@@ -6,11 +6,11 @@ import { APPEND, main } from '../../lib/program.mjs';
 import { connect, PARTITIONS, REQUESTS, RESPONSES } from './streams.mjs';
 
 const flags = readFlags('signup-ctl', {
-  'request-id': { help: 'ask again: the id that was printed, or that an earlier run had used, for the first name' },
-  debug: { isSwitch: true, help: 'say what is sent' },
+  'request-id': { help: 'request id for the first name, to retry a request of an earlier run' },
+  debug: { isSwitch: true, help: 'print each request that is sent' },
 });
 
-/** Requests without an answer yet, by id. */
+/** Requests that are waiting for a response, by id. */
 const waiting = new Map();
 
 await main('signup-ctl', async () => {

@@ -1,4 +1,4 @@
-// Serves the signup requests of one partition in order, with the accounts in a database of its own.
+// Serves the signup requests of one partition in order, and stores the accounts in its own database.
 import { newKsuid } from '../../../dist/client/index.js';
 import { readFlags } from '../../lib/flags.mjs';
 import { APPEND, main } from '../../lib/program.mjs';
@@ -8,7 +8,7 @@ import { connect, REQUESTS, RESPONSES } from './streams.mjs';
 const flags = readFlags('signup-server', {
   partition: { value: 0, help: 'partition to serve' },
   ...DATABASE_FLAGS,
-  debug: { isSwitch: true, help: 'say what is read' },
+  debug: { isSwitch: true, help: 'print each request that is read' },
 });
 const { partition } = flags;
 const POSITION = 'cluster_id = $1 AND partition = $2';
@@ -28,12 +28,12 @@ await main('signup-server', async () => {
 });
 
 /**
- * Answers before the transaction commits, so that no answer is lost. If that fails, the next server of this partition finds
- * everything as it was, and comes to the same answer.
+ * Sends the response before the transaction commits, so that no response is lost. If the commit fails, the next server
+ * of this partition sees the unchanged state and computes the same response.
  */
 async function serve(responses, database, { username, request_id }, key, offset) {
   await database.query('BEGIN');
-  // Locks the partition: a server that was thought dead may still be at work.
+  // Lock the partition, because a server that was presumed dead may still be running.
   const position = await database.query(`SELECT next_offset FROM cluster_positions WHERE ${POSITION} FOR UPDATE`, key);
   if (Number(position.rows[0].next_offset) > offset) {
     await database.query('ROLLBACK');

@@ -1,4 +1,4 @@
-// Starts three nodes with certificates and a policy, and uses them from Go and from the command `ledger`.
+// Starts three nodes with certificates and an access policy, and uses them from Go and from the `ledger` command.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -26,7 +26,7 @@ await main('run', async () => {
   }
 });
 
-/** Uses the second node: it passes on what only the leader can do. */
+/** Runs the Go client against the second node, which forwards writes to the leader. */
 function fromGo({ folder, addresses }, name) {
   console.log(`$ ./client -addr localhost:8300 -certs certs/clients/${name} "first value" "second value"`);
   const certs = join(folder, 'certs', 'clients', name);
@@ -56,8 +56,8 @@ async function fromCommand({ addresses, credentials }) {
 }
 
 /**
- * The databases start after the nodes and at low priority, which takes minutes on a busy machine. Asking them with a
- * new process each time would take the CPU that they need.
+ * Waits until the transfer appears in the projection. The databases start after the nodes and at low priority, which
+ * can take minutes on a busy machine. Polling with a new process each time would use the CPU that they need.
  */
 async function untilRow(addresses, credentials) {
   const client = await LedgerClient.connect({ addresses, ...credentials });

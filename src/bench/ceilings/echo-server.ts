@@ -1,4 +1,4 @@
-/** The echo server for the gRPC ceilings. Runs in its own process, as a node does. */
+/** The echo server for measuring the upper limits of gRPC. It runs in its own process, as a node does. */
 import { createServer, type AddressInfo } from 'node:net';
 import {
   Server,
@@ -12,7 +12,7 @@ import { ECHO } from './echo-methods';
 const server = new Server({ 'grpc-node.flow_control_window': 16 * 1024 * 1024, 'grpc.enable_channelz': 0 });
 server.addService(ECHO, {
   unary: (call: ServerUnaryCall<Buffer, Buffer>, answer: sendUnaryData<Buffer>) => answer(null, call.request),
-  // A short response to a long message, as for a batch of rows.
+  // Send a short response to each long message, as a node does for a batch of rows.
   stream: (call: ServerDuplexStream<Buffer, Buffer>) => {
     call.on('data', (message: Buffer) => call.write(message.subarray(0, 64)));
     call.on('end', () => call.end());
@@ -22,5 +22,5 @@ const injector = server.createConnectionInjector(ServerCredentials.createInsecur
 const listener = createServer((socket) => injector.injectConnection(socket));
 listener.listen(0, '127.0.0.1', () => process.send?.((listener.address() as AddressInfo).port));
 
-// End together with the measuring process.
+// Exit when the benchmark process exits.
 process.on('disconnect', () => process.exit(0));

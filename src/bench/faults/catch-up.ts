@@ -16,27 +16,30 @@ const PATIENCE = 60_000;
 const SAMPLE_MILLIS = 1_000;
 /** A node that lags by at most this many entries counts as caught up, since writes never pause. */
 const CAUGHT_UP = 64;
-/** The leader drops old log, so that the node needs a snapshot. */
+/** These flags make the leader discard old log entries, so that the returning node needs a snapshot. */
 const FLAGS = ['--log-level', 'info', '--snapshot-bytes', '256MiB', '--retention-bytes', '256MiB'];
 
 interface CatchUpOptions {
   readonly gigabytes: number;
   /** Transfers in the state before the node is stopped. They determine the size of the snapshot. */
   readonly transfers: number;
-  /** Priority of the returning process, which would not compete with the others on a machine of its own. */
+  /**
+   * Nice value of the returning process. In production it would have its own machine and not compete with the others
+   * for CPU.
+   */
   readonly nice: number;
-  /** Duration of the measurement of writes before and after. */
+  /** How long the write rate is measured before and after the node catches up. */
   readonly seconds: number;
-  /** The longest time that catching up may take. */
+  /** Maximum time allowed for catching up. */
   readonly patienceSeconds: number;
   readonly signal: AbortSignal;
   readonly onStep: (name: string) => void;
 }
 
 interface CatchUpRun {
-  /** Acknowledged transfers per second while the node is away, while it catches up, and after that. */
+  /** Acknowledged transfers per second while the node is down, while it catches up, and afterward. */
   readonly rates: { readonly before: number; readonly during: number; readonly after: number };
-  /** From the start of the process until it has caught up. */
+  /** Time from the start of the process until it has caught up. */
   readonly seconds: number;
   readonly snapshotMegabytes: number;
   readonly bySnapshot: boolean;

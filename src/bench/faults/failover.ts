@@ -4,9 +4,9 @@ import { SteadyWriter } from '../load/steady-writer';
 
 const NODES = 3;
 const CALLERS = 16;
-/** Milliseconds after which an unanswered write ends the measurement. */
+/** The measurement fails if a write gets no response for this long. */
 const PATIENCE = 30_000;
-/** After this many transfers the cluster counts as working again. */
+/** The cluster counts as recovered after this many acknowledged transfers. */
 const RECOVERED = 200;
 
 /** How the leader's process ends. */
@@ -23,15 +23,15 @@ interface FailoverOptions {
 
 interface FailoverRun {
   readonly loss: Loss;
-  /** Milliseconds without an acknowledged write, for each loss. */
+  /** For each leader failure, the longest time in milliseconds without an acknowledged write. */
   readonly silences: readonly number[];
   /** The machine's one-minute load average at the end. */
   readonly load: number;
 }
 
 /**
- * Repeatedly ends the leader while writes continue, first with SIGKILL and then with SIGTERM, and measures how long no
- * write was acknowledged. After each loss, it restarts the node and waits until it is ready.
+ * Repeatedly stops the leader while writes continue, first with SIGKILL and then with SIGTERM, and measures how long no
+ * write is acknowledged. After each failure, it restarts the node and waits until it is ready.
  */
 export async function measureFailover(options: FailoverOptions): Promise<FailoverRun[]> {
   options.onStep(`start of ${NODES} nodes`);
@@ -77,7 +77,7 @@ async function endLeaders(
   return { loss, silences, load: loadavg()[0]! };
 }
 
-/** Returns one line per kind of loss. */
+/** Returns one line for each way of stopping the leader. */
 export function failoverText(runs: readonly FailoverRun[]): string {
   return runs
     .map(({ loss, silences, load }) => {

@@ -25,7 +25,7 @@ interface RestartRun {
   readonly snapshot: boolean;
   /** Milliseconds from the start of the process until /readyz returns 200. */
   readonly millis: readonly number[];
-  /** Processor time until then, which does not depend on other load on the machine. */
+  /** CPU time used until then, which does not depend on other load on the machine. */
   readonly cpuSeconds: readonly number[];
   /** Messages in the node's log during the last start, with the milliseconds since the start. */
   readonly steps: readonly (readonly [what: string, millis: number])[];
@@ -49,7 +49,7 @@ export async function measureRestart(options: RestartOptions): Promise<RestartRu
     const plain = withSnapshots(NO_SNAPSHOTS, ['--bootstrap']);
     await fill(plain, options);
     const without = await startAgain(plain, false, options);
-    // As in practice, some of the log comes after the newest snapshot: at most a quarter here.
+    // As in production, part of the log is newer than the latest snapshot. Here that is at most a quarter.
     const quarter = Math.max(1 << 20, (options.transfers * ROW_BYTES) / 4);
     const snapshotting = withSnapshots(String(Math.round(quarter)), []);
     options.onStep('taking a snapshot');
@@ -109,7 +109,7 @@ const STEPS: ReadonlySet<unknown> = new Set([
   'serving',
 ]);
 
-/** The messages in the node's log that show its progress. */
+/** Returns the messages in the node's log that mark its startup progress. */
 function stepsSince(node: NodeProcess, started: number): RestartRun['steps'] {
   const lines = node
     .log(LOG_BYTES)

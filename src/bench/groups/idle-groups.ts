@@ -12,9 +12,12 @@ const POLL_MILLIS = 1_000;
 
 interface IdleGroupsOptions {
   readonly groups: number;
-  /** For each of the two measurements. */
+  /** Duration of each of the two measurements. */
   readonly seconds: number;
-  /** Waited before each of them. After a start, V8 goes on compiling and collecting garbage for about two minutes. */
+  /**
+   * Time to wait before each measurement. After startup, V8 keeps compiling and collecting garbage for about two
+   * minutes.
+   */
   readonly settlingSeconds: number;
   readonly signal: AbortSignal;
   readonly onStep: (name: string) => void;
@@ -33,7 +36,7 @@ interface IdleGroupsRun {
   readonly full: readonly NodeFigures[];
 }
 
-/** Measures what three nodes cost without any work, before and after they have made the partitions of a stream. */
+/** Measures the CPU and memory use of three idle nodes, before and after they create the partitions of a stream. */
 export async function measureIdleGroups(options: IdleGroupsOptions): Promise<IdleGroupsRun> {
   const { groups, onStep } = options;
   onStep(`start of ${NODES} nodes`);
@@ -65,7 +68,7 @@ async function untilLed(client: LedgerClient, { groups, signal, onStep }: IdleGr
 
 async function idle(cluster: ClusterProcess, options: IdleGroupsOptions): Promise<NodeFigures[]> {
   const { seconds, settlingSeconds, signal, onStep } = options;
-  onStep(`${settlingSeconds} s of rest, and ${seconds} s of measuring`);
+  onStep(`${settlingSeconds} s of settling, then ${seconds} s of measuring`);
   const wait = (duration: number): Promise<void> => pause(duration * 1_000, undefined, { signal });
   await wait(settlingSeconds);
   const before = cluster.nodes.map(({ pid }) => processorSeconds(pid));
@@ -78,10 +81,10 @@ async function idle(cluster: ClusterProcess, options: IdleGroupsOptions): Promis
   }));
 }
 
-/** What the process has used since its start. Only works on Linux. */
+/** Returns the CPU time that the process has used since it started. Works only on Linux. */
 function processorSeconds(pid: number | undefined): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-  // The name of the program, in brackets, may have spaces.
+  // The program name, in parentheses, may contain spaces.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   const [user, system] = [fields[11], fields[12]];
   return (Number(user) + Number(system)) / TICKS_PER_SECOND;

@@ -5,9 +5,9 @@ import { ClusterProcess } from '../cluster-process';
 const NODES = 3;
 const STREAM = 'rolling';
 const PATIENCE = 120_000;
-/** Between two records of a partition, in milliseconds. */
+/** Delay between two records of one partition. */
 const PACE = 20;
-/** Records that each partition takes between two steps. */
+/** Number of records written to each partition between two steps of the restart. */
 const BETWEEN_STEPS = 20;
 const POLL = 50;
 
@@ -19,13 +19,13 @@ interface RollingRestartOptions {
 
 interface RollingRestartRun {
   readonly acknowledged: number;
-  /** Acknowledged records that a node does not have. */
+  /** Number of acknowledged records that are missing from a node. */
   readonly lost: number;
-  /** For each partition, the longest time without an acknowledged record in milliseconds. */
+  /** For each partition, the longest time in milliseconds without an acknowledged record. */
   readonly pauses: readonly number[];
 }
 
-/** Writes to one partition, one record after the other. */
+/** Writes to one partition, one record at a time. */
 class PartitionWriter {
   readonly acknowledged = new Map<number, string>();
   longestPause = 0;
@@ -64,7 +64,10 @@ class PartitionWriter {
   }
 }
 
-/** Restarts the nodes one after the other while all partitions are written to, and looks for what was acknowledged. */
+/**
+ * Restarts the nodes one at a time while writing to all partitions, and then checks that no acknowledged record was
+ * lost.
+ */
 export async function measureRollingRestart(options: RollingRestartOptions): Promise<RollingRestartRun> {
   const { partitions, signal, onStep } = options;
   onStep(`start of ${NODES} nodes`);
@@ -96,7 +99,7 @@ export async function measureRollingRestart(options: RollingRestartOptions): Pro
   }
 }
 
-/** Resolves when each partition has taken more records. */
+/** Resolves when each partition has acknowledged another RECORDS_PER_STEP records. */
 async function untilWritten(writers: readonly PartitionWriter[]): Promise<void> {
   const wanted = writers.map(({ acknowledged }) => acknowledged.size + BETWEEN_STEPS);
   const deadline = performance.now() + PATIENCE;

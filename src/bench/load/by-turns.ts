@@ -3,19 +3,22 @@ import { untilQuiet } from './quiet-machine';
 
 export interface Rounds {
   readonly rounds: number;
-  /** For each load in each round. */
+  /** Duration of each load in each round. */
   readonly seconds: number;
   readonly signal: AbortSignal;
 }
 
-/** Runs loads by turns, so that all of them meet the same machine. Returns the results of each, one for each round. */
+/**
+ * Runs the loads in alternation, so that they all see the same machine conditions. Returns, for each load, one result
+ * per round.
+ */
 export async function runByTurns(
   loads: readonly ((seconds: number) => Promise<LoadResult>)[],
   { rounds, seconds, signal }: Rounds,
 ): Promise<LoadResult[][]> {
   const results = loads.map((): LoadResult[] => []);
   for (let round = 0; round < rounds; round++) {
-    // The order changes with each round: a later load meets a warmer machine.
+    // Reverse the order in every other round, because a later load benefits from a warmer machine.
     const order = round % 2 === 0 ? [...loads.keys()] : [...loads.keys()].reverse();
     for (const which of order) {
       if (signal.aborted) return results;
@@ -26,7 +29,7 @@ export async function runByTurns(
   return results;
 }
 
-/** NaN if there are no results. */
+/** Returns the median of one figure, or NaN if there are no results. */
 export function median(results: readonly LoadResult[], which: 'perSecond' | 'p50Ms' | 'p99Ms'): number {
   return medianOf(results.map((result) => result[which]));
 }

@@ -1,9 +1,9 @@
 import { Latencies } from './latencies';
 
 export interface LoadResult {
-  /** Transfers, rows or records. */
+  /** Number of transfers, rows or records. */
   readonly items: number;
-  /** The calls that carried them. */
+  /** Number of calls that carried the items. */
   readonly calls: number;
   readonly seconds: number;
   readonly perSecond: number;
@@ -17,7 +17,7 @@ interface ClosedLoop {
   readonly inFlight: number;
   readonly seconds: number;
   readonly signal: AbortSignal;
-  /** Makes call number `n`. Resolves to its number of items. */
+  /** Makes call number `n`, and resolves to the number of items that it carried. */
   readonly call: (n: number) => Promise<number>;
 }
 

@@ -19,7 +19,9 @@ export class Latencies {
     return this.total;
   }
 
-  /** The latency in milliseconds that this share of the operations did not exceed; 0 if there were none. */
+  /**
+   * Returns the latency in milliseconds that this fraction of the operations did not exceed, or 0 if there were none.
+   */
   percentile(share: number): number {
     const rank = Math.max(1, Math.ceil(this.total * share));
     let seen = 0;

@@ -5,7 +5,7 @@ const LOOK_MILLIS = 300;
 const MOST_BUSY = 0.15;
 const PATIENCE_MILLIS = 10_000;
 
-/** Waits until the last load has no more work in the background, so that it doesn't slow down the next one. */
+/** Waits until the background work of the previous load has finished, so that it doesn't slow down the next load. */
 export async function untilQuiet(): Promise<void> {
   const deadline = performance.now() + PATIENCE_MILLIS;
   for (let before = processorTimes(); performance.now() < deadline;) {

@@ -1,21 +1,23 @@
 import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from '../../ledger/commands/packed-rows';
 
-/** What the ids of a load look like. `timed`: UUIDs of version 7, which begin with their time. `random`: of version 4. */
+/**
+ * The kind of ids that a load uses. `timed`: version 7 UUIDs, which begin with a timestamp. `random`: version 4 UUIDs.
+ */
 export type IdKind = 'timed' | 'random';
 
 interface RowKind {
-  /** Whether the first account pays for all. By default they take turns. */
+  /** If true, the first account is the payer of every transfer. By default, the payer rotates. */
   readonly hot?: boolean | undefined;
   readonly ids?: IdKind | undefined;
 }
 
 /**
- * Makes packed rows word by word: the load generator shares its machine with the nodes, so what it takes itself is missing in the
- * result.
+ * Generates packed rows by writing 32-bit words directly. The load generator shares its machine with the nodes, so any
+ * CPU that it uses lowers the result.
  */
 export class RowMaker {
   private readonly run: readonly [number, number];
-  /** Two words for each account. */
+  /** The account handles, as two words per account. */
   private readonly handles: Uint32Array;
 
   /** @param prefix 8 random bytes, which make the ids differ from those of other runs */
@@ -30,8 +32,8 @@ export class RowMaker {
   }
 
   /**
-   * Rows number `first` to `first + count - 1` of the run. Each number has an id of its own.
-   * @param used as many rows from an earlier call, which are overwritten
+   * Returns rows `first` to `first + count - 1` of the run. Each row number has a unique id.
+   * @param reusable a buffer of the same size from an earlier call, which is overwritten
    */
   rows(first: number, count: number, { hot = false, ids = 'timed' }: RowKind = {}, used?: Buffer): Buffer {
     const rows = used ?? Buffer.alloc(count * PACKED_ROW_BYTES);
@@ -53,7 +55,7 @@ export class RowMaker {
     return rows;
   }
 
-  /** Time, then random bits of the run, then the number. */
+  /** Each id consists of the time, the run's random bits and the row number. */
   private writeTimedIds(words: Uint32Array, first: number): void {
     const millis = this.nowMillis();
     const start = bigEndian(Math.floor(millis / 0x1_0000));
@@ -66,7 +68,7 @@ export class RowMaker {
     }
   }
 
-  /** Each word is a number mixed so that no two numbers below 2^32 give the same one. */
+  /** Each word is a hash of the row number. The hash is bijective, so row numbers below 2^32 get distinct ids. */
   private writeRandomIds(words: Uint32Array, first: number): void {
     const [a, b] = this.run;
     for (let at = 0, n = first; at < words.length; at += PACKED_ROW_WORDS, n++) {
@@ -78,11 +80,11 @@ export class RowMaker {
   }
 }
 
-/** The upper two bits of a UUID's third word. */
+/** The UUID variant, in the upper two bits of the third word. */
 const VARIANT = 0x8000_0000;
 const VARIANT_REST = 0x3fff_ffff;
 
-/** Different for different numbers: each step can be undone. */
+/** A bijective hash: every step is reversible, so different inputs give different outputs. */
 function mixed(value: number): number {
   let mixed = value | 0;
   mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85eb_ca6b);
@@ -90,7 +92,7 @@ function mixed(value: number): number {
   return mixed ^ (mixed >>> 16);
 }
 
-/** The word whose bytes in memory are those of the lower 32 bits in big-endian order. */
+/** Returns the word that stores the lower 32 bits of `value` in memory in big-endian order. */
 function bigEndian(value: number): number {
   return (value << 24) | ((value & 0xff00) << 8) | ((value >>> 8) & 0xff00) | (value >>> 24);
 }

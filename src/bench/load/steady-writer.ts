@@ -4,15 +4,15 @@ const LEDGER = 'BENCH';
 const PAYER = 'bench:payer';
 const PAYEE = 'bench:payee';
 
-/** A time without an acknowledged write, on the clock of `performance.now()`. */
+/** An interval without an acknowledged write, on the clock of `performance.now()`. */
 interface Silence {
   readonly from: number;
   readonly to: number;
 }
 
 /**
- * Writes transfers without a pause, one at a time for each caller. The effect of a fault on a client is the time in
- * which none of them is answered.
+ * Writes transfers continuously, one at a time per caller. The impact of a fault on clients is measured as the time
+ * during which no transfer is acknowledged.
  */
 export class SteadyWriter {
   private stopped = false;
@@ -43,13 +43,13 @@ export class SteadyWriter {
     return this.answers;
   }
 
-  /** Starts looking for the longest silence. */
+  /** Starts tracking the longest gap between acknowledgements. */
   beginWatch(): void {
     this.watching = true;
     this.longest = { from: this.lastAnswer, to: this.lastAnswer };
   }
 
-  /** Returns the longest silence since `beginWatch`, including its part before that. */
+  /** Returns the longest gap since `beginWatch`. A gap that started earlier is counted in full. */
   endWatch(): Silence {
     this.watching = false;
     return this.longest;
@@ -70,7 +70,7 @@ export class SteadyWriter {
     }
   }
 
-  /** Resolves when the last transfers are answered. */
+  /** Stops writing, and resolves when the transfers in flight have been acknowledged. */
   async stop(): Promise<void> {
     this.stopped = true;
     await Promise.all(this.callers);

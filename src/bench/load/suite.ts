@@ -5,7 +5,7 @@ import { type IdKind } from './row-maker';
 import { Workload } from './workload';
 
 const ROWS_PER_BATCH = 8190;
-/** Callers of the first warm-up. */
+/** Number of concurrent callers in the initial warm-up. */
 const WARM_UP_IN_FLIGHT = 16;
 
 interface SuiteOptions {
@@ -27,11 +27,11 @@ interface SuiteOptions {
 
 export interface SuiteStep {
   readonly name: string;
-  /** What `perSecond` counts. */
+  /** The unit that `perSecond` counts. */
   readonly unit: string;
   readonly inFlight: number;
   readonly result: LoadResult;
-  /** Processor time of this process. */
+  /** CPU time used by this process. */
   readonly clientCpuSeconds: number;
   /** The nodes' counters for this step, if `readCounters` was given. */
   readonly counters?: Counters;
@@ -87,10 +87,10 @@ export function runStep(workload: Workload, name: string, seconds: number): Prom
 }
 
 /**
- * Runs the steps, each after a warm-up. When aborted, it returns the results so far.
+ * Runs the steps, each after a warm-up. If aborted, returns the results so far.
  *
- * Node.js optimises code that has run some thousand times. One caller alone would not get that far within its step, which would
- * then show the first seconds of a new process, so many callers run that code before the first step.
+ * Node.js optimizes code only after it has run several thousand times. A step with a single caller would not reach that
+ * point and would measure unoptimized code, so the code is first warmed up with many callers.
  */
 export async function runSuite(options: SuiteOptions): Promise<SuiteStep[]> {
   const { seconds, signal } = options;

@@ -5,7 +5,7 @@ import { type IdKind, RowMaker } from './row-maker';
 
 const LEDGER = 'BENCH';
 const OPEN_AT_ONCE = 1_000;
-/** Digits of the counter at the end of an id, after the prefix of the run. */
+/** Number of hex digits of the counter that follows the run's prefix in an id. */
 const COUNTER_HEX_DIGITS = 16;
 const VALUE_BYTES = 128;
 
@@ -32,9 +32,9 @@ interface PackedLoad {
 }
 
 /**
- * Puts load on a running cluster with transfers between accounts of its own. They have no balance limits, so that no
- * transfer is refused. Ids are made from a random prefix for this run and a counter, so that none is used twice.
- * The client repeats calls after an election or a stalled disk. Those that are answered as repeats don't count.
+ * Generates load on a running cluster, with transfers between its own accounts. The accounts have no balance limits, so
+ * no transfer is refused. Ids consist of a random prefix for this run and a counter, so none is used twice. The client
+ * retries after an election or a disk stall, and transfers that come back as duplicates are not counted.
  */
 export class Workload {
   private readonly prefix = randomBytes(8);
@@ -95,7 +95,8 @@ export class Workload {
   /** Sends packed rows in batches over one or more streams. */
   async packedRows({ rowsPerBatch, streams, inFlight, seconds, hot, ids }: PackedLoad): Promise<LoadResult> {
     const clients: LedgerClient[] = [];
-    // New memory for each batch would keep the collector busy, on the processors that the nodes need.
+    // Reuse the buffers of completed batches. Allocating one per batch would cause garbage collection on the CPUs that
+    // the nodes need.
     const answered: Buffer[] = [];
     try {
       for (let i = 0; i < streams; i++) {
@@ -138,7 +139,7 @@ export class Workload {
     return this.rowMaker.rows(first, count, kind, used);
   }
 
-  /** The n-th id of a single transfer. */
+  /** Returns the id of the n-th single transfer. */
   private idText(n: number): string {
     const hex = this.prefix.toString('hex') + n.toString(16).padStart(COUNTER_HEX_DIGITS, '0');
     return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;

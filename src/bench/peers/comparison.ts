@@ -1,4 +1,4 @@
-/** Measures this ledger and another system by turns, so that both meet the same machine. */
+/** Measures this ledger and another system in alternating rounds, so that both see the same machine conditions. */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ export const PEERS: Readonly<Record<string, Peer>> = { etcd, nats, tigerbeetle }
 
 export interface ComparisonOptions {
   readonly peer: string;
-  /** The program of its server; by default the one on the path. */
+  /** The peer's server executable. By default it is found on PATH. */
   readonly command: string | undefined;
   readonly sizes: readonly number[];
   readonly rounds: number;
@@ -30,16 +30,18 @@ export interface ComparisonOptions {
 export interface Compared {
   readonly nodes: number;
   readonly step: string;
-  /** One figure for each round. */
+  /** One result per round. */
   readonly ours: readonly LoadResult[];
   readonly theirs: readonly LoadResult[];
 }
 
-/** Each load runs for so long before it is measured, up to seven times the measurement. A node gets faster for about as long. */
+/**
+ * Warm-up time for each load, capped at seven times the measured time. A node keeps getting faster for about this long.
+ */
 const WARM_UP_SECONDS = 20;
 const warmUp = (seconds: number): number => Math.min(WARM_UP_SECONDS, 7 * seconds);
 
-/** One of the two systems, running. */
+/** A running cluster of one of the two systems. */
 interface Side {
   run(step: string, inFlight: number, seconds: number): Promise<LoadResult>;
   close(): Promise<void>;
@@ -126,5 +128,5 @@ export function comparisonText(compared: readonly Compared[], peer: string): str
     table.push([String(nodes), step, ...rates, (our / their).toFixed(2), ...latencies]);
   }
   const rounds = compared[0]?.ours.length ?? 0;
-  return `Medians of ${rounds} ${rounds === 1 ? 'round' : 'rounds'} by turns.\n\n${table.toString()}`;
+  return `Medians of ${rounds} ${rounds === 1 ? 'round' : 'rounds'}, alternating.\n\n${table.toString()}`;
 }

@@ -9,7 +9,7 @@ import { PeerProcess } from './peer-process';
 
 const PUT = '/etcdserverpb.KV/Put';
 const KEY_BYTES = 16;
-/** Fields of a PutRequest: 1 is the key, 2 the value. */
+/** Protobuf tags of a PutRequest, in which field 1 is the key and field 2 the value. */
 const KEY_FIELD = 0x0a;
 const VALUE_FIELD = 0x12;
 const HTTP_TIMEOUT = 1_000;
@@ -74,7 +74,7 @@ function load(client: Client, inFlight: number, seconds: number, signal: AbortSi
 }
 
 function encodePut({ key, value }: { readonly key: string; readonly value: Buffer }): Buffer {
-  // A length of 128 and more takes two bytes.
+  // A length of 128 or more takes two bytes as a varint.
   const length = [(value.length & 0x7f) | 0x80, value.length >>> 7];
   return Buffer.concat([
     Buffer.from([KEY_FIELD, key.length]),

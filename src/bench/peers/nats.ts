@@ -1,4 +1,4 @@
-/** NATS JetStream: one message for each transfer, in a stream that every server keeps and syncs. */
+/** NATS JetStream: one message for each transfer, in a stream that every server replicates and syncs to disk. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { jetstream, type JetStreamClient, jetstreamManager, StorageType } from '@nats-io/jetstream';
@@ -25,7 +25,7 @@ async function start({ nodes, folder, command, signal }: PeerOptions): Promise<P
     const config = {
       server_name: name,
       listen: client,
-      // Without it a server answers before the message is on its disk. Known since NATS 2.10.
+      // Without `sync_interval` (NATS 2.10 and later), a server acknowledges a message before it is on disk.
       jetstream: { store_dir: join(folder, name), sync_interval: 'always' },
       ...(nodes === 1 ? {} : { cluster: { name: 'bench', listen: cluster, routes } }),
     };
@@ -50,7 +50,7 @@ async function start({ nodes, folder, command, signal }: PeerOptions): Promise<P
   }
 }
 
-/** The servers refuse it until they have found each other. */
+/** Creates the stream. This fails until the servers have found each other. */
 async function createStream(connection: NatsConnection, nodes: number): Promise<true> {
   const manager = await jetstreamManager(connection);
   const storage = StorageType.File;

@@ -40,7 +40,7 @@ export class PeerProcess {
     return new PeerProcess(child, logFile);
   }
 
-  /** Asks again and again until the answer is not undefined. */
+  /** Polls until `poll` resolves to a value other than undefined. */
   async until<T>(what: string, ask: () => Promise<T | undefined>): Promise<T> {
     const deadline = performance.now() + START_DEADLINE;
     for (;;) {

@@ -2,9 +2,9 @@ import { type LoadResult } from '../load/closed-loop';
 
 export interface PeerOptions {
   readonly nodes: number;
-  /** An empty folder for its data. */
+  /** An empty folder for the peer's data. */
   readonly folder: string;
-  /** The program of the server. */
+  /** The server executable. */
   readonly command: string;
   readonly signal: AbortSignal;
 }
@@ -16,20 +16,20 @@ export interface PeerCluster {
 }
 
 export interface Peer {
-  /** The program that is started if none is named. */
+  /** The default server executable. */
   readonly command: string;
-  /** The steps of our suite that it can be compared with: their names and callers. */
+  /** The steps of our suite that the peer can be compared on, each with its name and number of concurrent callers. */
   readonly steps: readonly (readonly [name: string, inFlight: number])[];
-  /** Starts nodes that sync to disk before they answer, on free loopback ports. */
+  /** Starts nodes on free loopback ports, configured to sync to disk before they acknowledge a write. */
   start(options: PeerOptions): Promise<PeerCluster>;
 }
 
-/** Steps of a peer that takes one value in a call. */
+/** The steps for a peer that accepts one value per call. */
 export const SINGLE_STEPS = [
   ['transfers-1', 1],
   ['transfers-16', 16],
   ['transfers-256', 256],
 ] as const;
 
-/** Size of a value: about what the record of one transfer takes. */
+/** Size of a value, which is about the size of one transfer's record. */
 export const VALUE_BYTES = 128;

@@ -29,7 +29,8 @@ async function start({ nodes, folder, command, signal }: PeerOptions): Promise<P
     measure(command, addresses, { transfers, clients }, signal);
   return {
     run: async (inFlight, seconds) => {
-      // Its generator takes a number of transfers, not a time.
+      // TigerBeetle's load generator takes a number of transfers rather than a duration, so estimate the number from
+      // the last rate.
       perSecond ??= (await load(FIRST_TRANSFERS, inFlight)).perSecond;
       const result = await load(Math.ceil(perSecond * seconds), inFlight);
       ({ perSecond } = result);
@@ -53,7 +54,7 @@ async function measure(
   return resultIn(stdout, transfers);
 }
 
-/** Reads what `tigerbeetle benchmark` prints. */
+/** Parses the output of `tigerbeetle benchmark`. */
 export function resultIn(text: string, transfers: number): LoadResult {
   const numberAfter = (pattern: RegExp): number => {
     const [, found] = pattern.exec(text) ?? [];

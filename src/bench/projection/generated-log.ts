@@ -9,12 +9,12 @@ const ROWS_PER_BATCH = 8_190;
 const BATCH_MICROS = 40_000;
 const BEGUN = 1_700_000_000_000_000;
 const LEDGER = 'BENCH';
-/** Milliseconds before a request at the end of the log returns nothing. */
+/** How long a fetch at the end of the log waits before it returns nothing. */
 const LONG_POLL = 20;
 
 export const accountName = (number: number): string => `account ${number}`;
 
-/** `v7` ids are in order of time, as the client of this package creates them. */
+/** `v7` ids are ordered by time, like those that this package's client generates. */
 export type IdOrder = 'v7' | 'random';
 
 /** Generates a log in memory: packed transfers between random accounts, with outcomes from the real state machine. */
@@ -45,7 +45,7 @@ export class GeneratedLog {
     return this.time;
   }
 
-  /** The offset after the batch at `index`. */
+  /** Returns the offset that follows the batch at `index`. */
   offsetBehind(index: number): number {
     const { baseOffset, count } = readHeader(this.batches[index - 1]!.batch);
     return baseOffset + count;
@@ -113,8 +113,9 @@ export class GeneratedSource implements ProjectionSource {
   begun: number | undefined;
 
   /**
-   * @param last index of the last batch that is committed
-   * @param isBehind whether the projection is behind a complete log. Otherwise the log grows as fast as it is read
+   * @param last index of the last committed batch
+   * @param isBehind if true, the whole log already exists and the projection is catching up; otherwise the log grows as
+   * fast as it is read
    */
   constructor(
     private readonly log: GeneratedLog,

@@ -19,9 +19,9 @@ interface ProjectionBench {
   readonly transfers: number;
   readonly accounts: number;
   readonly ids: IdOrder;
-  /** Point-in-time reads of each kind. */
+  /** Number of point-in-time reads of each kind. */
   readonly reads: number;
-  /** A server whose schema "ledger" is deleted; undefined for the embedded Postgres. */
+  /** URL of a Postgres server, whose schema "ledger" will be deleted. Undefined selects the embedded Postgres. */
   readonly url: string | undefined;
   readonly signal: AbortSignal;
   readonly onStep: (name: string) => void;
@@ -30,15 +30,15 @@ interface ProjectionBench {
 export interface ProjectionFigures {
   readonly database: string;
   readonly transfers: number;
-  /** For the first nine tenths, which are in the log when the projection starts. */
+  /** Rate for the first 90% of the log, which already exists when the projection starts. */
   readonly caughtUpPerSecond: number;
-  /** For the last tenth, which is added while the projection runs. */
+  /** Rate for the last 10% of the log, which is appended while the projection runs. */
   readonly asTheyComePerSecond: number;
   readonly rebuiltPerSecond: number;
-  /** With the node's own queries. In milliseconds. */
+  /** Latencies in milliseconds, using the node's own queries. */
   readonly atOffset: Percentiles;
   readonly atTime: Percentiles;
-  /** With the SQL function `ledger.balance_at`. */
+  /** Latencies using the SQL function `ledger.balance_at`. */
   readonly inSql: Percentiles;
   readonly load: number;
 }
@@ -49,7 +49,7 @@ interface Percentiles {
 }
 
 const IDENTITY = { clusterId: 'b'.repeat(32), group: 0, projector: 'bench' };
-/** The part of the log that exists when the projection starts. */
+/** The fraction of the log that exists when the projection starts. */
 const THERE_BEFORE = 0.9;
 
 export async function measureProjection(bench: ProjectionBench): Promise<ProjectionFigures> {
@@ -60,7 +60,7 @@ export async function measureProjection(bench: ProjectionBench): Promise<Project
     : { kind: 'embedded', dir: join(folder, 'projection') };
   const name = url ? 'server' : 'embedded';
   try {
-    onStep(`${name}: ${transfers} transfers are made`);
+    onStep(`${name}: generating ${transfers} transfers`);
     const log = new GeneratedLog(transfers, accounts, ids);
     const before = Math.max(1, Math.floor(log.batches.length * THERE_BEFORE));
     const database = await open(target);
@@ -70,7 +70,7 @@ export async function measureProjection(bench: ProjectionBench): Promise<Project
     onStep(`${name}: as they come`);
     const part = { from: before, to: log.batches.length, isBehind: false };
     const asTheyComePerSecond = await project(bench, target, log, part);
-    onStep(`${name}: balances of the past`);
+    onStep(`${name}: past balances`);
     const reads = await read(bench, target, log);
     onStep(`${name}: rebuild`);
     const rebuiltPerSecond = await rebuildAll(bench, target, log);
@@ -138,7 +138,7 @@ async function read(
       const begun = performance.now();
       const answer = await ask();
       times.push(performance.now() - begun);
-      if (answer === undefined) throw new Error('A balance of the past was not found.');
+      if (answer === undefined) throw new Error('A past balance was not found.');
     }
     times.sort((a, b) => a - b);
     const at = (part: number): number => times[Math.floor((times.length - 1) * part)] ?? 0;

@@ -8,15 +8,17 @@ type AccessFlags = Readonly<
   Partial<Record<'acl-model-file' | 'acl-policy-file' | (typeof OIDC_FLAGS)[number], string | undefined>>
 >;
 
-/** Undefined: whoever is authenticated may do everything. */
+/** Returns the policy files, or undefined if none is configured. */
 export function policyFilesOf(flags: AccessFlags): PolicyFileNames | undefined {
   const [model, policy] = [flags['acl-model-file'], flags['acl-policy-file']];
   if (policy !== undefined) return { policy, model };
   if (model === undefined) return undefined;
-  throw new OptionError('--acl-policy-file is missing: a model alone permits nobody anything');
+  throw new OptionError('--acl-policy-file is missing: a model without a policy denies every request');
 }
 
-/** The identity provider whose tokens count. */
+/**
+ * Returns the settings of the identity provider whose access tokens are accepted, or undefined if none is configured.
+ */
 export function issuerOf(flags: AccessFlags): IssuerOptions | undefined {
   const [issuer, audience, keys] = [flags['oidc-issuer'], flags['oidc-audience'], flags['oidc-keys']];
   if (OIDC_FLAGS.every((name) => flags[name] === undefined)) return undefined;

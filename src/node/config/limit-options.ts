@@ -1,4 +1,4 @@
-/** The options that limit what callers may use. Each limit has a flag for one caller and one for the whole node. */
+/** The options that limit callers' resource use. Each limit has one flag per caller and one for the whole node. */
 import { z } from 'zod';
 import { DEFAULT_COUNTS, MIN_BUFFER_BYTES, type Quota, type QuotaOverrides } from '../../api/limits/quotas';
 import { OptionError, parseSize } from './units';
@@ -20,20 +20,20 @@ const FLAGS = LIMITS.flatMap(({ flag, key, what }) => [
 
 const BUFFER_DEFAULTS = { node: 'half of the heap, at most 1GiB', caller: 'a quarter of --max-buffer-bytes' };
 
-/** Rows of the table of options. */
+/** The entries that these limits add to the option table. */
 export const LIMIT_OPTIONS = FLAGS.map(({ name, scope, key, help }) =>
   key === 'bufferBytes'
     ? { name, kind: 'value' as const, placeholder: 'SIZE|off', help: `${help} (default: ${BUFFER_DEFAULTS[scope]})` }
     : { name, kind: 'value' as const, placeholder: 'N|off', help, default: String(DEFAULT_COUNTS[scope][key]) },
 );
 
-/** The part of the configuration's schema that holds these options, as they were written. */
+/** The part of the configuration schema for these options, which keeps them as unparsed strings. */
 export const LIMIT_SCHEMA = Object.fromEntries(FLAGS.map(({ name }) => [name, z.string().optional()])) as Record<
   LimitFlag,
   z.ZodOptional<z.ZodString>
 >;
 
-/** Throws an OptionError that names the flag. */
+/** Parses the limit flags. Throws an OptionError that names the invalid flag. */
 export function quotaOverridesOf(flags: Readonly<Partial<Record<LimitFlag, string | undefined>>>): QuotaOverrides {
   const overrides: Record<'caller' | 'node', Partial<Record<keyof Quota, number>>> = { caller: {}, node: {} };
   for (const { name, scope, key } of FLAGS) {

@@ -25,12 +25,12 @@ import {
   type HostPort,
 } from './units';
 
-/** The checked settings of a node. Times are in milliseconds, sizes in bytes. */
+/** The validated settings of a node. Times are in milliseconds, sizes in bytes. */
 export interface NodeConfig {
   readonly bootstrap: boolean;
-  /** Number of nodes that begin the cluster together; undefined without `--bootstrap-expect`. */
+  /** Number of nodes that bootstrap the cluster together. Undefined without `--bootstrap-expect`. */
   readonly bootstrapExpect: number | undefined;
-  /** Empty for none. */
+  /** Empty if no cluster name is set. */
   readonly clusterName: string;
   readonly nodeName: string;
   readonly dataDir: string;
@@ -40,7 +40,7 @@ export interface NodeConfig {
   readonly advertiseRpcAddr: HostPort | undefined;
   readonly httpAddr: HostPort | undefined;
   readonly advertiseHttpAddr: HostPort | undefined;
-  /** Lower case, without ports; `*.example.com` matches every name below example.com. */
+  /** Host names in lower case, without ports. `*.example.com` matches every subdomain of example.com. */
   readonly httpAllowedHosts: readonly string[];
   readonly startJoinAddrs: readonly string[];
   readonly nonVoter: boolean;
@@ -50,26 +50,26 @@ export interface NodeConfig {
   readonly retentionBytes: number | undefined;
   readonly retentionAge: number | undefined;
   readonly snapshotBytes: number;
-  /** Per second, for each member that is behind. */
+  /** Maximum bytes per second sent to each member that is catching up. */
   readonly catchUpBytes: number;
-  /** Maximum age of an id in a cluster that begins here; undefined for no limit. */
+  /** How long ids are remembered, if this node bootstraps the cluster. Undefined for no limit. */
   readonly dedupAge: number | undefined;
   /** Maximum number of remembered refusals per caller and hour; Infinity for no limit. */
   readonly refusalQuota: number;
-  /** What one caller, and all together, may use. */
+  /** Resource limits for each caller and for all callers together. */
   readonly quotas: QuotaOverrides;
   readonly electionTimeout: readonly [number, number];
   readonly heartbeatInterval: number;
   readonly encryptKeyFile: string | undefined;
-  /** Undefined for no TLS. */
+  /** Undefined if TLS is off. */
   readonly serverTls: TlsFiles | undefined;
   readonly peerTls: Required<TlsFiles> | undefined;
-  /** Undefined: whoever is authenticated may do everything. */
+  /** Undefined if no policy file is configured. The cluster's own policy then applies, if it has one. */
   readonly policyFiles: PolicyFileNames | undefined;
   readonly rescueKeyFile: string | undefined;
   readonly issuer: IssuerOptions | undefined;
   readonly webhookTargets: TargetRules;
-  /** Without a slash at the end; undefined for no traces. */
+  /** The collector's URL without a trailing slash. Undefined if it is not set. */
   readonly otlpEndpoint: string | undefined;
   readonly logLevel: (typeof LOG_LEVELS)[number];
   readonly logFormat: 'json' | 'pretty';
@@ -77,7 +77,7 @@ export interface NodeConfig {
   readonly dev: boolean;
 }
 
-/** The embedded database belongs to one process, and each partition has its own. */
+/** The embedded database can be used by only one process, and each partition has its own projection process. */
 export const NEEDS_SERVER =
   'the rows of several partitions need a Postgres server; add --database-url postgres://user@host/name, or --database-url off';
 
@@ -123,7 +123,7 @@ function quota(text: string): number {
 export function parseDatabase(text: string): NodeConfig['database'] {
   if (text === 'off') return { kind: 'off' };
   if (!/^postgres(ql)?:\/\/./.test(text)) {
-    // In a notation that is not understood, a password could be anywhere.
+    // Redact generously, because in an unknown notation the password could be anywhere.
     const shown = text.replace(/^(\w+:(?=\/\/))?.*@/s, '$1…').replace(/[?;=\s].*/s, '…');
     throw new OptionError(
       `"${shown}" is not a database: write postgres://user@host:port/name, or off${ofSocket(text)}`,
@@ -138,7 +138,7 @@ export function parseDatabase(text: string): NodeConfig['database'] {
   return { kind: 'postgres', url: text };
 }
 
-/** libpq's other notation is that of a list of words. */
+/** Returns a hint if the text looks like libpq's keyword/value notation, which is often used for Unix sockets. */
 function ofSocket(text: string): string {
   return /^\s*\w+\s*=/.test(text) ? '. A socket is written postgres:///name?host=/folder' : '';
 }
@@ -232,7 +232,7 @@ const SCHEMA = z.strictObject({
 
 export type RawOptions = Readonly<Record<string, string | boolean>>;
 
-/** Checks each option and their combination. Throws an `OptionError` that names the wrong option. */
+/** Validates each option and their combination. Throws an `OptionError` that names the invalid option. */
 export function nodeConfig(raw: RawOptions, terminal: boolean): NodeConfig {
   const result = SCHEMA.safeParse(raw);
   if (!result.success) {
@@ -285,7 +285,10 @@ export function nodeConfig(raw: RawOptions, terminal: boolean): NodeConfig {
   return config;
 }
 
-/** Lets all nodes share one URL, for example from a Secret of Kubernetes, in whose value nothing else is expanded. */
+/**
+ * Expands `$(NODE_NAME)` in the URL, so that all nodes can share one setting, such as a Kubernetes Secret, whose value
+ * Kubernetes does not expand.
+ */
 function databaseOfNode(database: NodeConfig['database'], nodeName: string): NodeConfig['database'] {
   if (database.kind !== 'postgres') return database;
   return { ...database, url: database.url.replaceAll('$(NODE_NAME)', nodeName) };
@@ -344,7 +347,7 @@ function checkBootstrap(config: NodeConfig): void {
   if (expected === undefined) return;
   if (config.bootstrap) {
     throw new OptionError(
-      '--bootstrap begins a cluster on this node alone, --bootstrap-expect on several nodes together: say one of the two',
+      '--bootstrap begins a cluster on this node alone, --bootstrap-expect on several nodes together: use only one of them',
     );
   }
   const given = new Set(startJoinAddrs);

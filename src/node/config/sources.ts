@@ -9,8 +9,9 @@ const MAX_CONFIG_FILE_BYTES = 1 << 20;
 const byName = new Map(OPTIONS.map((option) => [option.name, option]));
 
 /**
- * Merges all sources of settings. Flags take precedence over the environment, the configuration file and the defaults. Throws an
- * `OptionError` that names the place of an option that is unknown, has the wrong type or is not built yet.
+ * Merges all sources of settings. In order of precedence, they are flags, the environment, the configuration file and
+ * the defaults. If an option is unknown, has the wrong type or is not implemented, throws an `OptionError` that says
+ * where it was set.
  */
 export function mergeSources(
   flags: RawOptions,
@@ -58,8 +59,9 @@ function readEnvironment(environment: Readonly<Record<string, string | undefined
 }
 
 /**
- * Kubernetes gives every pod environment variables for the Services of its namespace. Those of a Service named `ledger-node`
- * look like ours: LEDGER_NODE_SERVICE_HOST, LEDGER_NODE_PORT=tcp://10.96.0.7:8300, LEDGER_NODE_HTTP_PORT_8000_TCP_ADDR.
+ * Kubernetes gives every pod environment variables for the Services in its namespace. Those of a Service named
+ * `ledger-node` look like this program's options: LEDGER_NODE_SERVICE_HOST, LEDGER_NODE_PORT=tcp://10.96.0.7:8300,
+ * LEDGER_NODE_HTTP_PORT_8000_TCP_ADDR.
  */
 function isServiceLink(variable: string, text = ''): boolean {
   return (
@@ -97,7 +99,7 @@ function readFile(file: string): RawOptions {
   return found;
 }
 
-/** The parser's own errors and warnings quote the file, which may contain the password of the database. */
+/** Replaces the parser's errors and warnings, because they quote the file, which may contain the database password. */
 function parseYaml(text: string): unknown {
   const lineCounter = new LineCounter();
   try {

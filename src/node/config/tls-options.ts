@@ -3,7 +3,7 @@ import { formatAddress, isLoopback, isWildcard, OptionError, type HostPort } fro
 
 type TlsFlags = Readonly<Partial<Record<`${'server' | 'peer'}-tls-${'cert' | 'key' | 'ca'}-file`, string | undefined>>>;
 
-/** The files for clients. An authority is not needed: then they need no certificate. */
+/** Returns the TLS files for client connections. The CA file is optional; without it, clients need no certificate. */
 export function serverTlsOf(flags: TlsFlags): TlsFiles | undefined {
   const [cert, key, ca] = [flags['server-tls-cert-file'], flags['server-tls-key-file'], flags['server-tls-ca-file']];
   if (cert === undefined && key === undefined && ca === undefined) return undefined;
@@ -13,7 +13,7 @@ export function serverTlsOf(flags: TlsFlags): TlsFiles | undefined {
   return ca === undefined ? { cert, key } : { cert, key, ca };
 }
 
-/** The files for other nodes, which always show each other a certificate. */
+/** Returns the TLS files for connections between nodes, which always use mutual TLS. */
 export function peerTlsOf(flags: TlsFlags): Required<TlsFiles> | undefined {
   const [cert, key, ca] = [flags['peer-tls-cert-file'], flags['peer-tls-key-file'], flags['peer-tls-ca-file']];
   if (cert === undefined && key === undefined && ca === undefined) return undefined;
@@ -38,7 +38,7 @@ interface Reach {
   readonly insecure: boolean;
 }
 
-/** Without TLS, a node is only reached from its own machine. */
+/** Requires a node without TLS to listen only on loopback, unless --insecure is set. */
 export function checkReach(config: Reach): void {
   const { bindAddr, httpAddr, insecure, nodeName, peerTls, rpcAddr, serverTls } = config;
   if (insecure) return;
@@ -55,7 +55,7 @@ export function checkReach(config: Reach): void {
     throw new OptionError(
       `--${name}: ${formatAddress(address)} is not loopback and there is no TLS (${flags}); anyone who reaches it could ` +
         `move money. "ledger-node certs node ${nodeName}=${host ?? 'HOST'}" makes what the node needs, and ` +
-        '"ledger-node certs client NAME" what a client needs. Or bind to 127.0.0.1, or say --insecure',
+        '"ledger-node certs client NAME" what a client needs. Or bind to 127.0.0.1, or pass --insecure',
     );
   }
 }

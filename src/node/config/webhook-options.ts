@@ -20,13 +20,13 @@ export function parseTargets(text: string): TargetRules {
   const odd = names.find((name) => !NAME.test(name));
   if (odd !== undefined) {
     throw new OptionError(
-      `"${odd}" is no host name, such as hooks.example.com, no network, such as 10.0.0.0/8, and not public`,
+      `"${odd}" is not a host name (such as hooks.example.com), a network (such as 10.0.0.0/8) or "public"`,
     );
   }
   return { names, networks, isPublicAllowed: items.includes(PUBLIC) };
 }
 
-/** A single address is a network of its own. */
+/** Parses a network in CIDR notation. A single address counts as a network that contains only that address. */
 function networkOf(item: string): TargetRules['networks'][number] | undefined {
   const [address = '', length, ...rest] = item.split('/');
   const bits = { 0: 0, 4: 32, 6: 128 }[isIP(address)] ?? 0;

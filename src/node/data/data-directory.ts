@@ -24,10 +24,13 @@ import { reasonOf } from '../../platform/error-text';
 import { StartupError } from '../../platform/startup-error';
 
 export const FIRST_GROUP = 0;
-/** The file with a group's votes, in its folder. */
+/** Name of the file in a group's folder that stores its Raft votes. */
 const VOTES = 'vote';
 
-/** The data directory of a node, with its identity: cluster, name, and an id that changes with the disk. */
+/**
+ * The data directory of a node, including its identity: the cluster id, the node name, and a node id that changes when
+ * the disk is replaced.
+ */
 export class DataDirectory {
   private constructor(
     readonly path: string,
@@ -37,7 +40,10 @@ export class DataDirectory {
     private voted: VoteRecord | undefined,
   ) {}
 
-  /** Locks and opens the directory, or creates it if the node may begin or join a cluster. Rejects with StartupError. */
+  /**
+   * Locks and opens the directory, or creates it if the flags allow the node to bootstrap or join a cluster. Rejects
+   * with a StartupError.
+   */
   static async open(config: NodeConfig, events: EventLog): Promise<DataDirectory> {
     const files = new NodeFiles();
     // A mistyped path must not create a directory.
@@ -69,7 +75,7 @@ export class DataDirectory {
     return directory;
   }
 
-  /** A directory whose stable store is open already and that needs no lock, such as one on a simulated disk. */
+  /** Wraps a stable store that is already open and needs no lock, such as one on a simulated disk. */
   static around(path: string, files: FileSystem, stable: StableStore): DataDirectory {
     return new DataDirectory(path, files, stable, { release: () => undefined }, undefined);
   }
@@ -86,12 +92,12 @@ export class DataDirectory {
     return this.stable.identity?.nodeName ?? '';
   }
 
-  /** Partitions of the cluster; 1 if the node has no cluster yet. */
+  /** Number of ledger partitions in the cluster, or 1 if the node has no cluster yet. */
   get partitions(): number {
     return Math.max(1, this.stable.identity?.partitions ?? 1);
   }
 
-  /** This node's vote on a new cluster (`--bootstrap-expect`); undefined if it never voted. */
+  /** This node's vote on bootstrapping a cluster (`--bootstrap-expect`). Undefined if it never voted. */
   get vote(): VoteRecord | undefined {
     return this.voted;
   }
@@ -101,7 +107,7 @@ export class DataDirectory {
     this.voted = record;
   }
 
-  /** How this node's cluster began, if this node voted for that. */
+  /** The bootstrap plan that this node's cluster was created from, if this node voted for it. */
   get founding(): Founding | undefined {
     const founding = this.voted?.accepted?.founding;
     return founding?.clusterId === this.clusterId ? founding : undefined;
@@ -119,23 +125,23 @@ export class DataDirectory {
     return this.stable.saveKnownPeers(addresses.slice(0, MAX_KNOWN_PEERS));
   }
 
-  /** Begins a cluster with this node as its only member. */
+  /** Bootstraps a cluster with this node as its only member. */
   async bootstrapCluster(adoption: Adoption, rpcAddr: string): Promise<void> {
     const { nodeId, nodeName } = this;
     await this.beginCluster({ ...adoption, configuration: firstConfiguration([{ id: nodeId, name: nodeName, rpcAddr }]) });
   }
 
-  /** Begins a cluster that may have more founders. */
+  /** Bootstraps a cluster that may have several initial members. */
   async beginCluster({ clusterId, partitions, configuration }: Founding): Promise<void> {
     if (!this.stable.groups().includes(FIRST_GROUP)) await this.stable.createGroup(FIRST_GROUP);
     await this.stable.saveSnapshot(FIRST_GROUP, { index: 0, term: 0, file: '', configuration });
-    // This comes last, so that after a crash before it the node can still bootstrap or join.
+    // Do this last, so that the node can still bootstrap or join after a crash in an earlier step.
     await this.stable.joinCluster(clusterId, partitions);
   }
 
   /**
-   * Makes room for a group besides the first one, from a first configuration or, for a later member, from the empty one.
-   * After a crash it can be called again.
+   * Creates the storage for a group other than the first. `configuration` is the group's initial configuration, or the
+   * empty one for a member that joins later. It is safe to call again after a crash.
    */
   async createGroup(group: number, configuration: Configuration): Promise<void> {
     if (!this.stable.groups().includes(group)) await this.stable.createGroup(group);
@@ -143,8 +149,8 @@ export class DataDirectory {
   }
 
   /**
-   * Removes what a group has stored, for a node that is no longer a member. The votes stay, because the group may come back, and the
-   * node must not vote twice.
+   * Deletes a group's data after this node has stopped being a member. The votes are kept, because the node may rejoin
+   * the group and must not vote twice in one term.
    */
   async emptyGroup(group: number): Promise<void> {
     await this.stable.saveSnapshot(group, { index: 0, term: 0, file: '', configuration: EMPTY_CONFIGURATION });
@@ -161,7 +167,7 @@ export class DataDirectory {
     return !(await this.files.exists(join(this.groupFolder(group), 'log')));
   }
 
-  /** Undoes `beginCluster`, as long as nothing has happened in the cluster. */
+  /** Undoes `beginCluster`. This is valid only while nothing has happened in the cluster. */
   leaveCluster(): Promise<void> {
     return this.stable.leaveCluster();
   }
@@ -199,18 +205,18 @@ export class DataDirectory {
   }
 }
 
-/** Stores durably that this node belongs to the cluster. Its leader sends the log and the configuration. */
+/** Durably records that this node belongs to the cluster. The leader then sends the log and the configuration. */
 export async function joinCluster(stable: StableStore, { clusterId, partitions }: Adoption): Promise<void> {
   if (!stable.groups().includes(FIRST_GROUP)) await stable.createGroup(FIRST_GROUP);
-  // A bootstrap that was interrupted by a crash leaves a configuration with this node as the only voter. With that, the node
-  // would elect itself in the cluster that it joins.
+  // A bootstrap that was interrupted by a crash leaves a configuration with this node as the only voter. Clear it, or
+  // the node would elect itself in the cluster that it joins.
   if (stable.snapshot(FIRST_GROUP)) {
     await stable.saveSnapshot(FIRST_GROUP, { index: 0, term: 0, file: '', configuration: EMPTY_CONFIGURATION });
   }
   await stable.joinCluster(clusterId, partitions);
 }
 
-/** A damaged vote only matters to a node without a cluster. */
+/** Loads the bootstrap vote. A corrupt vote file is fatal only if the node has no cluster yet. */
 async function votedBefore(
   dataDir: string,
   files: FileSystem,
@@ -230,7 +236,7 @@ async function votedBefore(
   return undefined;
 }
 
-/** Whether the flags tell a node without a cluster how to begin or join one. */
+/** Returns true if the flags tell a node without a cluster how to bootstrap or join one. */
 function mayBegin(config: NodeConfig): boolean {
   return config.bootstrap || config.bootstrapExpect !== undefined || config.startJoinAddrs.length > 0;
 }
@@ -259,7 +265,7 @@ function locked(dataDir: string): DataDirLock {
   } catch (error) {
     if (error instanceof DataDirInUseError) throw new StartupError(error.message, 1);
     if (types.isNativeError(error) && 'syscall' in error) {
-      // Making a folder with its parents only fails like this where a file is in the way.
+      // A recursive mkdir fails with EEXIST only if a file is in the way.
       if ('code' in error && error.code === 'EEXIST') {
         throw new StartupError(`--data-dir ${dataDir} is a file; it has to be a folder`, 2);
       }

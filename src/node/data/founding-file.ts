@@ -4,12 +4,12 @@ import type { FileSystem } from '../../platform/files';
 import { decodeVoteRecord, type VoteRecord } from '../membership/founding-vote';
 
 /**
- * This node's vote on the new cluster (`--bootstrap-expect`). It is never deleted, since a founder that missed the decision may
- * ask for it much later.
+ * Stores this node's vote on bootstrapping a cluster (`--bootstrap-expect`). The file is never deleted, because a
+ * bootstrap member that missed the decision may ask for it much later.
  */
 export const FOUNDING_FILE = 'founding.json';
 
-/** Undefined if this node never voted. Returns a sentence that says what is wrong if the file is damaged. */
+/** Returns the vote, undefined if this node never voted, or an error message if the file is corrupt. */
 export async function loadVote(files: FileSystem, dataDir: string): Promise<VoteRecord | string | undefined> {
   const path = join(dataDir, FOUNDING_FILE);
   if (!(await files.exists(path))) return undefined;

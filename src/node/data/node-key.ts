@@ -1,7 +1,9 @@
 /**
- * The Ed25519 key with which a node signs heads of the log. It is in `node.key` of the data directory (PEM, PKCS #8), which only
- * its owner can read. The first start creates it. Whoever has it can sign in this node's name. The file also contains the public
- * key, because almost any bits are a valid private key, and a damaged one would produce signatures that nobody can verify.
+ * The Ed25519 key with which a node signs log heads. It is created on the first start and stored in `node.key` in the
+ * data directory (PEM, PKCS #8), readable only by its owner, because anyone who has it can sign in this node's name.
+ *
+ * The file also contains the public key, to detect corruption: almost any bit pattern is a valid private key, and a
+ * corrupt one would produce signatures that cannot be verified.
  */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { open, readFile, rename, stat } from 'node:fs/promises';
@@ -13,7 +15,7 @@ import { StartupError } from '../../platform/startup-error';
 export const KEY_FILE = 'node.key';
 const OWNER_ONLY = 0o600;
 const PUBLIC_BLOCK = '-----BEGIN PUBLIC KEY-----';
-/** Permission bits of everyone but the owner. */
+/** The permission bits for group and others. */
 const OTHERS = 0o077;
 
 export interface NodeKey {
@@ -27,7 +29,7 @@ export async function loadNodeKey(dataDir: string): Promise<NodeKey> {
   return withPublicKey(await privateKeyOf(dataDir));
 }
 
-/** A key that is lost with the process. */
+/** Generates a key that exists only in this process's memory. */
 export function temporaryNodeKey(): NodeKey {
   return withPublicKey(generateKeyPairSync('ed25519').privateKey);
 }
@@ -40,7 +42,7 @@ async function privateKeyOf(dataDir: string): Promise<KeyObject> {
   const path = join(dataDir, KEY_FILE);
   const pem = await contents(path);
   if (pem === undefined) return makeKey(dataDir, path);
-  // Windows has access lists instead of these bits, and reports every file as readable by all.
+  // Windows uses access control lists instead of these bits, and reports every file as world-readable.
   if (process.platform !== 'win32' && ((await stat(path)).mode & OTHERS) !== 0) {
     throw new StartupError(
       `${path} can be read by others than its owner, who could sign in this node's name: chmod 600 it`,
@@ -82,7 +84,10 @@ function keyIn(pem: string): KeyObject | undefined {
   }
 }
 
-/** Syncs the key before it is used. If a crash lost it, nobody could verify what it had signed. */
+/**
+ * Generates a key and syncs it to disk before it is used. If a crash lost the key, its signatures could not be
+ * verified.
+ */
 async function makeKey(dataDir: string, path: string): Promise<KeyObject> {
   const { privateKey } = generateKeyPairSync('ed25519');
   const file = await open(`${path}.new`, 'w', OWNER_ONLY);

@@ -30,9 +30,9 @@ export interface StableDirectoryOptions {
 }
 
 /**
- * Opens the stable store of a data directory. If its votes or its identity are lost, the node continues as a new one with the same
- * name, log and snapshots, and the cluster replaces the old node with it. If there is no such cluster, or it is not certain which
- * one it was, the start fails and names the damaged file and byte.
+ * Opens the stable store of a data directory. If its votes or identity are lost, the node continues under a new node id
+ * with the same name, log and snapshots, and the cluster replaces the old member with it. If there is no such cluster,
+ * or its id is uncertain, startup fails with an error that names the corrupt file and position.
  */
 export async function openStable(options: StableDirectoryOptions): Promise<StableStore> {
   const { config, files, events } = options;
@@ -59,7 +59,7 @@ export async function openStable(options: StableDirectoryOptions): Promise<Stabl
   }
 }
 
-/** @returns what is wrong, if the database is unusable */
+/** @returns the store, or a description of the problem if the database is unusable */
 async function openUnlessDamaged(
   { config: { dataDir }, files }: StableDirectoryOptions,
   faults: readonly LevelFault[],
@@ -113,7 +113,7 @@ function firstDoubt(store: StableStore): Extract<VoteState, { kind: 'doubtful' }
   return undefined;
 }
 
-/** Without other members, nobody can replace this node. */
+/** Returns true if other members are known. Without them, no leader could replace this node's old identity. */
 function knowsPeers(store: StableStore, { startJoinAddrs }: Pick<NodeConfig, 'startJoinAddrs'>): boolean {
   if (startJoinAddrs.length > 0 || store.knownPeers().length > 0) return true;
   const own = store.identity?.nodeId;

@@ -6,17 +6,17 @@ interface CatalogWatchOptions {
   readonly catalog: () => CatalogReader;
   /** Notified when the applied state of group 0 has changed. */
   readonly appliedSignal: Pick<ChangeSignal, 'next'>;
-  /** Must not throw. */
+  /** Called for each step. Must not throw. */
   readonly onStep: () => void;
   readonly environment?: GroupEnvironment;
 }
 
-/** Time between two steps without a change. */
+/** Interval between steps while the catalog is unchanged. */
 const STEP_MILLIS = 1_000;
-/** Pause after a change of other parts of the state, so that this takes no time from a busy group 0. */
+/** Delay after a change that did not affect the catalog, so that this loop does not slow down a busy group 0. */
 const PAUSE_MILLIS = 20;
 
-/** Takes a step soon after the catalog has changed, and every second. */
+/** Calls `onStep` soon after each change of the catalog, and once a second. */
 export class CatalogWatch {
   private readonly stopped: ChangeSignal;
   private readonly now: () => number;
@@ -49,7 +49,7 @@ export class CatalogWatch {
       while (!this.isStopped && catalog() === seen && seen.revision === revision) {
         const left = until - this.now();
         await Promise.race([appliedSignal.next(left), this.stopped.next(left)]);
-        // Pausing for the last few milliseconds would wake an idle node once more.
+        // Skip the last few milliseconds, because waiting for them would wake an idle node one more time.
         if (this.isStopped || until - this.now() < PAUSE_MILLIS) break;
         if (catalog() === seen && seen.revision === revision) await this.stopped.next(PAUSE_MILLIS);
       }

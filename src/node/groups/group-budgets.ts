@@ -3,16 +3,16 @@ import type { SharedQueue } from '../../raft/replica/proposal-queue';
 
 type BudgetedGroup = Pick<GroupRuntime, 'id' | 'log'>;
 
-/** For the newest entries of all groups. */
+/** Total size of the caches of recent log entries, over all groups. */
 const CACHE_BYTES = 64 << 20;
-/** For the newest entries of a group that was not written to for a while, or has just been opened. */
+/** Cache size for a group that has had no recent writes or has just been opened. */
 export const IDLE_CACHE_BYTES = 64 << 10;
-/** For writes that wait to be proposed. */
+/** Total size of the writes that may wait to be proposed. */
 const QUEUE_BYTES = 64 << 20;
 
 /**
- * The largest size that each of several logs may have, so that they fit into `maxBytes` together: the small ones keep everything,
- * and the large ones get the same.
+ * Returns the size limit at which several logs fit into `maxBytes` together. Logs below the limit keep everything, and
+ * the larger ones all get the same size.
  */
 export function fairShare(sizes: readonly number[], maxBytes: number): number {
   const ascending = [...sizes].sort((a, b) => a - b);
@@ -25,14 +25,14 @@ export function fairShare(sizes: readonly number[], maxBytes: number): number {
   return maxBytes;
 }
 
-/** Divides what the groups besides the first one may use of this node's memory and disk. */
+/** Divides this node's memory and disk budgets among all groups except group 0. */
 export class GroupBudgets {
   readonly queue: SharedQueue = { bytes: 0, maxBytes: QUEUE_BYTES };
   private logBytes: number | undefined;
-  /** Batches of each group at the last division. */
+  /** Each group's batch count at the previous call of `divide`. */
   private written = new Map<number, number>();
 
-  /** @param retentionBytes for the logs of all groups together; undefined to keep them whole */
+  /** @param retentionBytes limit for the logs of all groups together; undefined for no limit */
   constructor(private readonly retentionBytes: number | undefined) {
     this.logBytes = retentionBytes;
   }
@@ -42,7 +42,7 @@ export class GroupBudgets {
     return this.logBytes;
   }
 
-  /** Called every second. */
+  /** Recomputes the budgets. Called once a second. */
   divide(groups: readonly BudgetedGroup[]): void {
     const batches = new Map(groups.map(({ id, log }) => [id, log.stats().batches]));
     const busy = new Set(groups.filter(({ id }) => batches.get(id) !== this.written.get(id)));

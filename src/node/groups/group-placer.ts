@@ -9,39 +9,40 @@ import { ReplicaError } from '../../raft/replica/errors';
 import type { Replica } from '../../raft/replica/replica';
 
 interface GroupPlacerOptions {
-  /** That of group 0. */
+  /** The replica of group 0. */
   readonly replica: Pick<Replica, 'isLeader' | 'status' | 'appliedIndex' | 'linearizable' | 'submit'>;
-  /** Don't keep it: a snapshot may replace it. */
+  /** Returns the catalog. Don't cache the result, because installing a snapshot replaces it. */
   readonly catalog: () => CatalogReader;
-  /** The members of the cluster, which all hold the ledger. */
+  /** Returns the members of the cluster, all of which replicate the ledger. */
   readonly members: () => readonly NodeId[];
-  /** Those that may hold streams. */
+  /** Returns the members that may host streams. */
   readonly nodes: () => readonly NodeId[];
-  /** Those that are alive, according to gossip. */
+  /** Returns the members that are alive according to gossip. */
   readonly alive: () => ReadonlySet<NodeId>;
-  /** Of the ledger, each of which has a group. */
+  /** Returns the number of ledger partitions, each of which has a group. */
   readonly partitions: () => number;
-  /** The members that a group has now. Undefined if that is not known yet. */
+  /** Resolves to a group's current members, or to undefined if they are not known yet. */
   readonly membersOf: (group: number) => Promise<readonly NodeId[] | undefined>;
   readonly events: EventLog;
 }
 
 const DEADLINE_MILLIS = 5_000;
-/** Groups that are placed with one entry. */
+/** Maximum number of groups that are placed with one log entry. */
 const MOST_AT_ONCE = 1_024;
 
 /**
- * On the leader of group 0, says which nodes hold which groups. It gives new groups their first members, and changes one member of
- * one group at a time when nodes come. A group that has lost a member for good does not wait for others. The group's own leader then
- * makes the change; see LedGroups.
+ * Decides which nodes host which groups. It is active only on the leader of group 0. It assigns the initial members of
+ * new groups and, when nodes join, moves one member of one group at a time. A group that has permanently lost a member
+ * gets a replacement without waiting for other moves. Each group's own leader then carries out the change; see
+ * LedGroups.
  */
 export class GroupPlacer {
   private busy = false;
-  /** The result of an earlier placement is known only when the log is applied up to here. */
+  /** The outcome of an earlier placement is unknown until the log has been applied up to this index. */
   private unknownUpTo = 0;
-  /** The group that was moved last. */
+  /** The group that was moved most recently. */
   private moved: number | undefined;
-  /** Groups that have lost a member, and did not answer when they were to get another. */
+  /** Groups that have lost a member but did not respond when a replacement was due. */
   private readonly silent = new Set<number>();
 
   constructor(private readonly options: GroupPlacerOptions) {}
@@ -52,7 +53,8 @@ export class GroupPlacer {
     if (this.busy || !replica.isLeader || this.nextPlacements().length === 0) return;
     this.busy = true;
     try {
-      // Now this node has applied what earlier leaders have placed. A second first placement could begin a group twice.
+      // Make sure that all placements by earlier leaders are applied. A second initial placement could bootstrap a
+      // group twice.
       await replica.linearizable(DEADLINE_MILLIS);
       if (replica.appliedIndex < this.unknownUpTo) return;
       const placements = this.nextPlacements();
@@ -65,7 +67,7 @@ export class GroupPlacer {
     }
   }
 
-  /** First all new groups, then one move. */
+  /** Returns the initial placements of new groups or, if there are none, a single move. */
   private nextPlacements(): readonly Placement[] {
     const { catalog, nodes, alive, partitions, members, replica } = this.options;
     const all = catalog().groups();
@@ -88,12 +90,16 @@ export class GroupPlacer {
     const before = catalog().group(next.group)?.members ?? [];
     if (before.length === 0) return true;
     const current = new Set(next.group < FIRST_STREAM_GROUP ? members() : nodes());
-    // A member has gone for good. Waiting for an earlier move could take for ever, since that may have been to the same node.
+    // A member has left permanently. Don't wait for an earlier move, which may have targeted that same node and never
+    // finish.
     if (before.some((id) => !current.has(id))) return this.answers(next.group);
     return (await this.isSettled(this.moved ?? next.group)) && this.isSettled(next.group);
   }
 
-  /** Whether the group has begun, and has a leader that can change its members. Otherwise others come first from now on. */
+  /**
+   * Returns true if the group has started and has a leader that can change its members. If not, other groups take
+   * priority from now on.
+   */
   private async answers(group: number): Promise<boolean> {
     this.silent.delete(group);
     if ((await this.options.membersOf(group)) !== undefined) return true;
@@ -103,7 +109,7 @@ export class GroupPlacer {
     return false;
   }
 
-  /** Whether the group has the members that the catalog names. */
+  /** Returns true if the group's actual members match the catalog. */
   private async isSettled(group: number): Promise<boolean> {
     const wanted = this.options.catalog().group(group)?.members;
     if (!wanted) return true;

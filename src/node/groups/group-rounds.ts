@@ -1,19 +1,20 @@
 import type { Scheduler } from '../../platform/environment';
 
-/** Groups that are told at once, which is enough for most nodes. */
+/** Number of groups that are notified at a time. Most nodes have fewer groups than this. */
 const AT_ONCE = 64;
 const PAUSE_MILLIS = 20;
 
 interface Round<T> {
   left: T[];
   readonly tell: (group: T) => void;
-  /** It has happened again, perhaps after some were told. */
+  /** True if the event happened again during this round, possibly after some groups were already notified. */
   again: boolean;
 }
 
 /**
- * Tells all groups what has happened to a peer, some at a time. A node that ends may have led a thousand groups. If all
- * of them held their elections at once, the ledger would wait until they are through, although its own group began first.
+ * Notifies all groups of an event concerning a peer, a few groups at a time. A node that fails may have led a thousand
+ * groups. If they all held elections at once, the ledger would have to wait for them, even though its own election
+ * started first.
  */
 export class GroupRounds<T> {
   private readonly rounds = new Map<string, Round<T>>();
@@ -25,7 +26,7 @@ export class GroupRounds<T> {
     private readonly scheduler: Pick<Scheduler, 'every'>,
   ) {}
 
-  /** @param event the same text for the same event, of which the groups are told once if it is repeated meanwhile */
+  /** @param event identifies the event; repetitions during a round are merged into one further round */
   tell(event: string, tell: (group: T) => void): void {
     if (this.isStopped) return;
     const running = this.rounds.get(event);

@@ -7,15 +7,21 @@ import { FIRST_GROUP, type DataDirectory } from '../data/data-directory';
 
 interface GroupSetOptions {
   readonly data: Pick<DataDirectory, 'stable' | 'nodeId' | 'createGroup' | 'emptyGroup' | 'isEmptyGroup'>;
-  /** That of group 0, as applied here. Don't keep it: a snapshot may replace it. */
+  /**
+   * Returns the catalog in this node's applied state of group 0. Don't cache the result, because installing a snapshot
+   * replaces it.
+   */
   readonly catalog: () => CatalogReader;
   /** The members of the cluster. */
   readonly servers: () => readonly Server[];
-  /** Resolves when this node has applied all of group 0 that was committed before the call. */
+  /** Resolves when this node has applied every entry of group 0 that was committed before the call. */
   readonly caughtUp: () => Promise<void>;
-  /** Opens a group that the stable store knows. */
+  /** Opens a group that exists in the stable store. */
   readonly open: (group: number) => Promise<GroupRuntime>;
-  /** Whether the group's members have agreed that this node is none of them. False also if they don't answer. */
+  /**
+   * Resolves to true if the group has committed a configuration without this node. Resolves to false if the group does
+   * not respond.
+   */
   readonly hasLeft: (group: number) => Promise<boolean>;
   /** Milliseconds on a monotonic clock. */
   readonly now: () => number;
@@ -24,23 +30,25 @@ interface GroupSetOptions {
 
 type Task = 'open' | 'create' | 'leave' | 'delete';
 
-/** Opening a group mostly waits for the disk. */
+/** Several groups are opened concurrently, because opening one mostly waits for the disk. */
 const MOST_AT_ONCE = 8;
-/** Pause after a failure, such as a full disk. */
+/** Delay before a retry after a failure, such as a full disk. */
 const RETRY_MILLIS = 5_000;
 const LEAVE_MILLIS = 1_000;
 
 /**
- * The groups besides the first one that this node holds. Which ones they are follows from the catalog in this node's state of
- * group 0. After a restart that state may be older than what is on the disk, so a group is only deleted once the catalog shows
- * that it existed before, and only created once the catalog is up to date. A group that has moved away is kept until its members
- * say so.
+ * The groups that this node hosts, other than group 0. They are determined by the catalog in this node's state of group
+ * 0.
+ *
+ * After a restart, that state may be older than the groups on disk. A group is therefore deleted only if the catalog
+ * shows that it once existed, and created only once the catalog is up to date. A group that has moved to other nodes is
+ * kept until its members confirm the move.
  */
 export class GroupSet {
   private readonly running = new Map<number, GroupRuntime>();
-  /** Groups that have a place on this disk. */
+  /** Groups that exist in the stable store. */
   private readonly stored: Set<number>;
-  /** Stored groups that have moved away. Only their votes are left. */
+  /** Stored groups that have moved to other nodes. Only their votes remain. */
   private readonly empty = new Set<number>();
   private readonly working = new Map<number, Promise<void>>();
   private readonly retryAt = new Map<number, number>();
@@ -61,7 +69,9 @@ export class GroupSet {
     return this.running.values();
   }
 
-  /** Opens, creates and deletes groups until they are as the catalog says. Called when it has changed, and from time to time. */
+  /**
+   * Opens, creates and deletes groups until they match the catalog. Called when the catalog changes, and periodically.
+   */
   follow(): void {
     const placed = this.options.catalog().groups();
     const now = this.options.now();
@@ -94,7 +104,7 @@ export class GroupSet {
 
   private taskOf(group: number): Task | undefined {
     const { data, catalog } = this.options;
-    // A backup would end in the middle.
+    // Leave the group alone during a backup, which would otherwise be cut off.
     if (this.running.get(group)?.backup.isRunning === true) return undefined;
     const placed = catalog().group(group);
     const isMember = placed?.members.includes(data.nodeId) === true;
@@ -120,7 +130,7 @@ export class GroupSet {
   }
 
   private async open(group: number): Promise<void> {
-    // A crash while the group was created, or it has moved away.
+    // The group is empty if its creation was interrupted by a crash, or if it has moved to other nodes.
     if (await this.options.data.isEmptyGroup(group)) return this.create(group);
     await this.start(group);
   }
@@ -147,13 +157,14 @@ export class GroupSet {
     await this.start(group);
   }
 
-  /** Frees the disk once the group has moved to other nodes. */
+  /** Frees the group's disk space once it has moved to other nodes. */
   private async leave(group: number): Promise<void> {
     const { data, hasLeft, now, events } = this.options;
     this.retryAt.set(group, now() + LEAVE_MILLIS);
     if (!(await hasLeft(group))) return;
     await this.close(group);
-    // It may have come back before it was closed, and have acknowledged entries since. From now on it can't.
+    // Check again: this node may have been re-added and acknowledged entries before the group was closed. Now that it
+    // is closed, it cannot acknowledge any more.
     if (!(await hasLeft(group))) return;
     await data.emptyGroup(group);
     this.empty.add(group);
@@ -172,11 +183,14 @@ export class GroupSet {
     const runtime = this.running.get(group);
     await runtime?.stop();
     this.running.delete(group);
-    // Whoever waits here for its next record learns that it is gone.
+    // Wake the readers that are waiting for the group's next record, so that they notice that it is gone.
     runtime?.appliedSignal.notify();
   }
 
-  /** All first members begin with the same one. A later member gets it from the leader. */
+  /**
+   * All initial members start with the same configuration. A member that joins later gets the configuration from the
+   * leader.
+   */
   private firstConfiguration({ members, isFounding }: CatalogPartition): Configuration {
     if (!isFounding) return EMPTY_CONFIGURATION;
     const known = new Map(this.options.servers().map((server) => [server.id, server]));

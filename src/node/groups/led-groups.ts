@@ -13,27 +13,30 @@ interface LedGroupsOptions {
   /** The groups that are open on this node. */
   readonly groups: () => Iterable<GroupRuntime>;
   readonly self: NodeId;
-  /** That of group 0, as applied here. */
+  /** Returns the catalog in this node's applied state of group 0. */
   readonly catalog: () => CatalogReader;
-  /** That of group 0, which has the members of the cluster. */
+  /** Returns the configuration of group 0, which lists the members of the cluster. */
   readonly configuration: () => Configuration;
-  /** Resolves when this node has applied all of group 0 that was committed before the call. */
+  /** Resolves when this node has applied every entry of group 0 that was committed before the call. */
   readonly caughtUp: () => Promise<void>;
   readonly events: EventLog;
   readonly environment: GroupEnvironment;
 }
 
-/** Missing entries with which a learner may become a voter. */
+/** Maximum lag, in entries, at which a learner is promoted or a voter can take over leadership. */
 const CAUGHT_UP_LAG = 64;
-/** A move takes a few steps, which follow one another without waiting for the next second. */
+/** A move takes several membership changes, which are made at this interval rather than once a second. */
 const STEP_MILLIS = 50;
 const MOST_STEPS = 20;
 const HAND_OVER_MILLIS = 1_000;
 const POLL_MILLIS = 10;
-/** How many groups one step may hand over, one after the other. */
+/** Maximum number of leadership transfers per step. They run one after another. */
 const MOST_HANDED_OVER = 16;
 
-/** What this node does for the groups that it leads: they get the members and the leaders that they should have. */
+/**
+ * Manages the groups that this node leads: brings their members in line with the catalog, and transfers leadership to
+ * the preferred leaders.
+ */
 export class LedGroups {
   private busy = false;
   private readonly pause: ChangeSignal;
@@ -63,15 +66,15 @@ export class LedGroups {
     return [...this.options.groups()].filter(({ replica }) => replica.isLeader);
   }
 
-  /** Resolves to whether there was something to change. */
+  /** Makes the next membership change in each group that needs one. Resolves to true if any did. */
   private async changeMembers(): Promise<boolean> {
     const changing = this.led().filter((group) => this.nextChange(group) !== undefined);
     if (changing.length === 0) return false;
-    // An older catalog would undo what a newer one has asked for.
+    // Catch up first, because acting on an outdated catalog could undo a newer placement.
     await this.options.caughtUp();
     for (const group of changing) {
       const change = group.replica.isLeader ? this.nextChange(group) : undefined;
-      // Once the change is made, the group may no longer know the name.
+      // Look up the name first, because the group may no longer know it after the change.
       const node = change && this.nameOf(group, change);
       const refusal = change && group.replica.changeConfiguration(change);
       if (change && refusal === undefined) {
@@ -104,7 +107,7 @@ export class LedGroups {
     });
   }
 
-  /** In the partitions of the ledger, those vote who do so in group 0. Streams are only on nodes that may vote. */
+  /** Ledger partitions have the same voters as group 0. Streams are placed only on nodes that may vote. */
   private mayVote(group: number, id: NodeId): boolean {
     return group >= FIRST_STREAM_GROUP || this.options.configuration().voters.includes(id);
   }
@@ -130,7 +133,10 @@ export class LedGroups {
   }
 }
 
-/** Whether it is a voter that has answered lately and has the whole log, so that there is no pause. */
+/**
+ * Returns true if the node is a voter that has responded recently and is caught up, so that it can take over without
+ * interrupting writes.
+ */
 function canLead({ replica }: GroupRuntime, id: NodeId): boolean {
   const { configuration, peers } = replica.status();
   const peer = peers.find((known) => known.id === id);

@@ -13,12 +13,12 @@ interface LedgerGroupsOptions {
   readonly count: number;
   /** Undefined if the partition is not open on this node. */
   readonly group: (partition: number) => GroupRuntime | undefined;
-  /** Throws a NodeError if the node answers no calls now. */
+  /** Throws a NodeError if the node is not currently serving calls. */
   readonly port: (partition: number) => Pick<GroupPort, 'submit' | 'ledger'>;
   readonly emptyReader: LedgerReader;
   readonly scheduler: Scheduler;
   readonly events: EventLog;
-  /** The system's by default. */
+  /** Defaults to the system's clock and timers. */
   readonly time?: CrossingTime;
   /** See CrossingDriver. */
   readonly silenceMillis?: number;
@@ -27,7 +27,10 @@ interface LedgerGroupsOptions {
 const LOOK_MILLIS = 100;
 const DEADLINE_MILLIS = 5_000;
 
-/** What this node does for a ledger over several partitions: it drives the transfers between them, and gives all the same ledgers. */
+/**
+ * Background work for a partitioned ledger: drives the cross-partition transfers, and copies ledger definitions to all
+ * partitions.
+ */
 export class LedgerGroups {
   private readonly drivers: readonly CrossingDriver[];
   private stopLooking = (): void => undefined;
@@ -50,7 +53,7 @@ export class LedgerGroups {
     );
   }
 
-  /** For the group of a partition of the ledger; undefined for other groups. */
+  /** Returns the handler of cross-partition writes for a ledger partition, or undefined for any other group. */
   writes(group: number): CrossingWrites | undefined {
     const driver = this.drivers[group];
     return driver && crossingWrites(() => driver);
@@ -66,7 +69,10 @@ export class LedgerGroups {
     for (const driver of this.drivers) driver.stop();
   }
 
-  /** On the leader of partition 0. A node may have stopped after it had created a ledger only there. Never rejects. */
+  /**
+   * Copies missing ledgers from partition 0 to the other partitions, because a node may have stopped after creating a
+   * ledger only there. Runs on the leader of partition 0. Never rejects.
+   */
   private async copyLedgers(): Promise<void> {
     const { count, group, port, events } = this.options;
     const first = group(0);

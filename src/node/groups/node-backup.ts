@@ -7,16 +7,20 @@ import { consistentCut, followingEntry, type FollowingEntry, type PartitionEnd }
 const PAUSE_MILLIS = 100;
 
 interface BackedUpNode {
-  /** The partitions of the ledger. The first has the catalog. */
+  /** The partitions of the ledger. The first one contains the catalog. */
   readonly ledger: readonly [Pick<GroupRuntime, 'backup' | 'machine'>, ...Pick<GroupRuntime, 'backup'>[]];
-  /** A group of a stream; undefined if it is not open here. If the stream was deleted or moved, the group may be closing. */
+  /**
+   * Returns a stream's group, or undefined if it is not open on this node. If the stream was deleted or moved, the
+   * group may be closing.
+   */
   readonly get: (group: number) => Pick<GroupRuntime, 'backup'> | undefined;
   /** Gets the backup of a group from another node. Rejects with NodeError. */
   readonly elsewhere: (group: number, deadlineMs: number) => Promise<RunningBackup>;
 }
 
 /**
- * Backs up the ledger and then all streams, so that the catalog in the backup names no group that was not there yet. Rejects with NodeError.
+ * Backs up the ledger and then all streams. In this order, the catalog in the backup cannot name a group that did not
+ * exist yet when the streams were read. Rejects with a NodeError.
  */
 export async function backupOfNode(node: BackedUpNode, deadlineMs: number): Promise<RunningBackup> {
   const { ledger } = node;
@@ -47,7 +51,7 @@ export async function backupOfNode(node: BackedUpNode, deadlineMs: number): Prom
   return { expectedBytes, bytes: bytes(), close: () => Promise.all([...running].map(close)).then(() => undefined) };
 }
 
-/** Numbers of the groups, in ascending order. */
+/** Returns the numbers of all placed stream groups, in ascending order. */
 function placedStreams({ machine }: BackedUpNode['ledger'][0]): readonly number[] {
   const placed = machine.reader.catalog.groups().filter(({ members }) => members.length > 0);
   const groups = placed.map(({ group }) => group).filter((group) => group >= FIRST_STREAM_GROUP);
@@ -55,8 +59,8 @@ function placedStreams({ machine }: BackedUpNode['ledger'][0]): readonly number[
 }
 
 /**
- * Resolves to undefined if the stream was deleted meanwhile. While the backup is running, its group stays. A group may have begun only
- * now, or be moving to another node, so this tries again.
+ * Starts the backup of a stream's group, which is not closed while the backup runs. Retries, because the group may have
+ * only just been created or may be moving to another node. Resolves to undefined if the stream has been deleted.
  */
 async function streamBackup(
   { ledger, get, elsewhere }: BackedUpNode,
@@ -77,7 +81,7 @@ async function streamBackup(
   return undefined;
 }
 
-/** One for each partition, which end where the partitions agree. */
+/** Starts one backup per partition. Together they end at a consistent cut. */
 async function ledgerBackups(
   partitions: readonly Pick<GroupRuntime['backup'], 'prepare'>[],
   deadlineMs: number,
@@ -96,7 +100,10 @@ async function ledgerBackups(
   }
 }
 
-/** @param from nothing before these ends follows from what comes after `to` */
+/**
+ * Finds a consistent cut between two sets of log ends.
+ * @param from the earlier ends; no entry up to them depends on an entry after `to`
+ */
 async function endsWhereAllAgree(
   prepared: readonly PreparedBackup[],
   from: readonly PartitionEnd[],

@@ -19,7 +19,7 @@ import { GroupSet } from './group-set';
 import { LedGroups } from './led-groups';
 
 interface NodeGroupsOptions {
-  /** Group 0, which has the catalog. */
+  /** Group 0, which contains the catalog. */
   readonly first: GroupRuntime;
   readonly data: DataDirectory;
   readonly optionsOf: (group: number) => GroupOptions;
@@ -27,28 +27,28 @@ interface NodeGroupsOptions {
   readonly livePeers: () => readonly NodeId[];
   /** The members that are alive, according to gossip. */
   readonly alive: () => ReadonlySet<NodeId>;
-  /** Whether a member of the cluster may hold streams. */
+  /** Returns true if a member of the cluster may host streams. */
   readonly mayHold: (server: Server) => boolean;
-  /** For the logs of all these groups together; undefined to keep them whole. */
+  /** Limit for the logs of all these groups together, or undefined for no limit. */
   readonly retentionBytes: number | undefined;
-  /** Throws a NodeError if this node answers no calls. */
+  /** Throws a NodeError if this node is not serving calls. */
   readonly assertRunning: () => void;
-  /** What is read of a group that this node does not hold. */
+  /** The empty state that is used for a group that this node does not host. */
   readonly emptyReader: LedgerReader;
-  /** Called before anything of the group's log can be dropped. */
+  /** Called when a group is opened, before any of its log can be dropped. */
   readonly onOpen: (group: GroupRuntime) => void;
   readonly events: EventLog;
-  /** The system's by default. */
+  /** Defaults to the system's clock and timers. */
   readonly environment?: GroupEnvironment;
 }
 
 const CATCH_UP_MILLIS = 30_000;
 const ASK_MILLIS = 2_000;
 const LEAVE_POLL_MILLIS = 50;
-/** Members of which each is needed for a majority. */
+/** In a group with at most this many voters, every voter is needed for a majority. */
 const PAIR = 2;
 
-/** Runs all groups besides the first one, as the catalog in group 0 says. */
+/** Runs all groups other than group 0, according to the catalog in group 0. */
 export class NodeGroups {
   private readonly set: GroupSet;
   private readonly placer: GroupPlacer;
@@ -90,7 +90,8 @@ export class NodeGroups {
       nodes: () => servers().flatMap((server) => (mayHold(server) ? [server.id] : [])),
       alive,
       membersOf: (group) => this.membersOf(group),
-      // Older programs serve a call for any group from group 0.
+      // Place the other partitions only once this rules version is active, because older versions serve calls for any
+      // group from group 0.
       partitions: () => (first.machine.rulesVersion >= KEEPS_ACCESS ? data.partitions : 1),
       events,
     });
@@ -111,7 +112,7 @@ export class NodeGroups {
     });
   }
 
-  /** Members of these groups, some of which may have left the cluster. */
+  /** The members of these groups, some of which may have left the cluster. */
   get servers(): readonly Server[] {
     return this.members;
   }
@@ -131,17 +132,17 @@ export class NodeGroups {
     return this.set.get(group);
   }
 
-  /** Those that are open on this node. */
+  /** Returns the groups that are open on this node. */
   all(): Iterable<GroupRuntime> {
     return this.set.all();
   }
 
-  /** The port of a group that is not open on this node. */
+  /** Returns the port for a group that is not open on this node. */
   elsewhere(group: number): GroupPort {
     return this.portTo(group);
   }
 
-  /** Rejects with NodeError. */
+  /** Gets a group's backup from another node. Rejects with a NodeError. */
   backupElsewhere(group: number, deadlineMs: number): Promise<RunningBackup> {
     const { transport } = this.options.optionsOf(group);
     const call: CallMember = (to, method, body, millis) =>
@@ -149,7 +150,7 @@ export class NodeGroups {
     return backupFromMember(this.peersIn(group), call, deadlineMs);
   }
 
-  /** Wakes those who wait for a record, because this node stops. */
+  /** Wakes all readers that are waiting for a record. Called when this node stops. */
   wake(): void {
     for (const port of this.ports.values()) port.notify();
     for (const { appliedSignal } of this.set.all()) appliedSignal.notify();
@@ -171,7 +172,10 @@ export class NodeGroups {
     this.rounds.tell(`peerGone ${peer}`, ({ replica }) => replica.peerGone(peer));
   }
 
-  /** Never rejects: a group whose leadership was not handed over elects a leader. */
+  /**
+   * Hands over leadership of all groups. Never rejects, because a group whose handover fails simply elects a new
+   * leader.
+   */
   async handOverBeforeStop(deadlineMs: number): Promise<void> {
     const handOver = async (group: GroupRuntime): Promise<void> => {
       try {
@@ -184,8 +188,9 @@ export class NodeGroups {
   }
 
   /**
-   * For a node that was removed from the cluster. Where a group has two members, both have to agree that one goes, so this one must
-   * not stop before. Resolves when no group needs this node any more, or at the deadline.
+   * Called on a node that was removed from the cluster. A group with two voters needs both to commit the removal of
+   * one, so this node must keep running until then. Resolves when no group needs this node any more, or at the
+   * deadline.
    */
   async leave(deadlineMs: number): Promise<void> {
     const { clock } = this.environment;
@@ -193,14 +198,15 @@ export class NodeGroups {
     const isNeeded = ({ replica }: GroupRuntime): boolean => replica.status().configuration.voters.length <= PAIR;
     for (const group of [...this.set.all()].filter(isNeeded)) {
       while (clock.monotonicMillis() < until && !(await this.hasLeft(group.id))) {
-        // Its own catalog no longer says who should be a member.
+        // Hand over leadership, because this node's catalog is no longer updated and cannot tell it who the members
+        // should be.
         if (group.replica.isLeader) await group.leadership.handOver('', ASK_MILLIS).catch(ignoreNodeError);
         await group.leaderSignal.next(LEAVE_POLL_MILLIS);
       }
     }
   }
 
-  /** The members that the group has agreed on. Undefined if none of them answers, or there is no leader. */
+  /** Returns the group's committed members, or undefined if no member responds or there is no leader. */
   private async membersOf(group: number): Promise<readonly NodeId[] | undefined> {
     const here = this.get(group);
     const question = { consistency: { level: 'LINEARIZABLE' } } as const;
@@ -217,7 +223,10 @@ export class NodeGroups {
     return this.portTo(group).newestPosition(ASK_MILLIS);
   }
 
-  /** A node that has lost its votes keeps its log under a new id. Until that is a member, the old name is. */
+  /**
+   * Also checks the name: a node that has lost its votes keeps its log under a new id, and until that id is added, the
+   * group lists the node only under its name.
+   */
   private async hasLeft(group: number): Promise<boolean> {
     const { nodeId, nodeName } = this.options.data;
     try {
@@ -272,7 +281,8 @@ export class NodeGroups {
     void this.led.step();
     const members = new Map<NodeId, Server>();
     for (const { machine, replica, rulesUpgrade } of this.set.all()) {
-      // Group 0 switches first. Until then, asking the members of each group would only keep quiescent groups awake.
+      // Group 0 activates new rules first. Until it has, polling the members of each group would only keep quiescent
+      // groups awake.
       if (machine.rulesVersion < this.options.first.machine.rulesVersion) void rulesUpgrade.step();
       for (const server of replica.status().configuration.servers)
         if (server.rpcAddr !== '') members.set(server.id, server);
@@ -286,7 +296,8 @@ export class NodeGroups {
     const opened = await GroupRuntime.open({
       ...options,
       livePeers: () => this.peersIn(group),
-      // Such a configuration may still name a lost disk, at an address where its successor is now. See PeerAddresses.
+      // Ignore these members' addresses. The configuration may still list a lost disk's id at the address of its
+      // replacement. See PeerAddresses.
       onMember: () => undefined,
       config: {
         ...options.config,
@@ -306,18 +317,18 @@ export class NodeGroups {
   }
 }
 
-/** Whoever calls this tries again. */
+/** Swallows a NodeError, for callers that retry anyway. */
 function ignoreNodeError(error: unknown): void {
   if (!(error instanceof NodeError)) throw error;
 }
 
-/** Whoever tries again is told that there is no such stream. */
+/** A retryable error. The retry then gets the error that the stream does not exist. */
 function groupGone(group: number): NodeError {
   const message = `Group ${group} is no longer in the cluster; try again.`;
   return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: ASK_MILLIS });
 }
 
-/** Names the group, and keeps to the details what is news only of the first one: a node may have a thousand others. */
+/** Adds the group number to every event, and demotes info to debug, because a node may have a thousand groups. */
 function eventsOf(group: number, events: EventLog): EventLog {
   return {
     debug: (fields, message) => events.debug({ group, ...fields }, message),

@@ -19,7 +19,7 @@ import { Neighbours } from './neighbours';
 
 export interface ClusterEntryOptions {
   readonly config: NodeConfig;
-  /** No other node can know this one, so that it begins a cluster without a search. */
+  /** If true, no other node can know this one, so it bootstraps a cluster without searching first. */
   readonly alone: boolean;
   readonly data: Pick<DataDirectory, 'nodeId' | 'beginCluster' | 'leaveCluster' | 'vote' | 'saveVote'>;
   readonly rpcAddr: string;
@@ -38,21 +38,23 @@ export interface ClusterEntryOptions {
 
 const CLUSTER_ID_BYTES = 16;
 const CALL_MILLIS = 1_000;
-/** Members on the same machine try to reach a lost one every quarter of a second. */
+/** Search time on loopback. Members on the same machine try to reach a lost member four times a second. */
 const LOCAL_SEARCH_MILLIS = 750;
-/** Over a network, an attempt to connect can take seconds. */
+/** Search time over a network, where a connection attempt can take seconds. */
 const SEARCH_MILLIS = 3_000;
-/** Time for the join addresses to answer. */
+/** Time allowed for the join addresses to respond. */
 const ANSWER_MILLIS = 1_000;
 const POLL_MILLIS = 20;
 const POLLS_BETWEEN_PINGS = 10;
 /** Maximum number of refused clusters that are remembered, so that each is logged once. */
 const MAX_REFUSED = 64;
-/** A leader takes a node in within a second. */
+/** Delay before the first warning that the node is still waiting. A leader normally adds a node within a second. */
 const FIRST_REMINDER_MILLIS = 3_000;
 const REMINDER_MILLIS = 10_000;
 
-/** Decides how a new node gets its cluster: it begins one, alone or with others, or joins one. */
+/**
+ * Decides how a new node gets its cluster: it either bootstraps one, alone or with others, or joins an existing one.
+ */
 export class ClusterEntry {
   private readonly neighbours: Neighbours;
   private readonly self: Server;
@@ -73,7 +75,7 @@ export class ClusterEntry {
     });
   }
 
-  /** Whether this node may begin a cluster. Other nodes ask for this. */
+  /** How this node may bootstrap a cluster, or undefined if it may not. Other nodes query this. */
   get begins(): Beginning | undefined {
     const { bootstrap, bootstrapExpect } = this.options.config;
     return bootstrap ? 'alone' : bootstrapExpect;
@@ -86,7 +88,7 @@ export class ClusterEntry {
     const signal = AbortSignal.any([stopAsked, entered.signal]);
     const adoption = desk.waitForAdoption((clusterId) => this.objection(clusterId));
     const stopLogging = this.logWhileWaiting();
-    // After a stop this waits for ever. The timer would keep the process alive.
+    // After a stop, the wait below never ends, so clear the timer or it would keep the process alive.
     stopAsked.addEventListener('abort', stopLogging, { once: true });
     try {
       const { clusterId } = await Promise.race([adoption, this.act(signal).then(() => adoption)]);
@@ -128,7 +130,7 @@ export class ClusterEntry {
     });
   }
 
-  /** If several nodes with `--bootstrap` find each other, only the first by name may begin a cluster. */
+  /** If several nodes with `--bootstrap` find each other, only the first by name may bootstrap a cluster. */
   private refuseIfOthersBegin(): void {
     const { name, id } = this.self;
     for (const { member, introduction } of this.neighbours.all()) {
@@ -173,7 +175,7 @@ export class ClusterEntry {
     });
   }
 
-  /** Another node may have begun a cluster while this one was paused. */
+  /** Undoes the bootstrap if another node created a cluster while this process was paused. */
   private async undoIfClusterExists(): Promise<void> {
     const { data, now } = this.options;
     const until = now() + ANSWER_MILLIS;
@@ -187,7 +189,8 @@ export class ClusterEntry {
     const { config, gossip, transport, data, desk, random, events, rulesVersion } = this.options;
     const joint = new JointBootstrap({
       self: this.self,
-      // Without the flag, this only checks whether the cluster has begun with this node as a founder.
+      // Without the flag, this only checks whether the cluster was already created with this node as a bootstrap
+      // member.
       expected: config.bootstrapExpect ?? Infinity,
       addresses: config.startJoinAddrs.length,
       partitions: config.partitions,
@@ -219,7 +222,10 @@ export class ClusterEntry {
     );
   }
 
-  /** Other clusters may try to add this node too, if a former member had its address. */
+  /**
+   * Returns the reason why this node must not join the cluster, or undefined if it may. Unrelated clusters may also try
+   * to add this node if one of their former members had its address.
+   */
   private async objection(clusterId: string): Promise<string | undefined> {
     const { config, now } = this.options;
     const mayBegin = config.bootstrap || config.bootstrapExpect !== undefined;
@@ -246,7 +252,10 @@ export class ClusterEntry {
     return objection;
   }
 
-  /** Pings the join addresses until `isEnough`. Resolves to the answers from members of a cluster. */
+  /**
+   * Pings the join addresses until `isEnough` returns true. Resolves to the responses of nodes that belong to a
+   * cluster.
+   */
   private async clustersAtAddresses(
     isEnough: (clusters: readonly AddressAnswer[], areAll: boolean) => boolean,
   ): Promise<readonly AddressAnswer[]> {

@@ -5,10 +5,10 @@ import { StartupError } from '../../platform/startup-error';
 import type { Identity } from '../../raft/transport';
 import type { Neighbours } from './neighbours';
 
-/** What a node knows before it begins a cluster. */
+/** The result of the search that a node makes before it bootstraps a cluster. */
 export type SearchResult =
   | { readonly kind: 'no_cluster' }
-  /** A cluster has a member with this node's name. So this node is that member, and its disk was lost. */
+  /** A cluster has a member with this node's name, so this node is that member and has lost its disk. */
   | { readonly kind: 'former_cluster'; readonly clusterId: string }
   /** There is a cluster at a join address, and it has no member with this node's name. */
   | { readonly kind: 'cluster_at_address'; readonly answer: AddressAnswer };
@@ -20,26 +20,26 @@ export interface ClusterSearchOptions {
   readonly callers: () => readonly Identity[];
   readonly durationMillis: number;
   readonly signal: AbortSignal;
-  /** Called in each turn. It can throw to end the search. */
+  /** Called in each polling round. It can throw to end the search. */
   readonly atEachTurn?: () => void;
   readonly now: () => number;
 }
 
 const TURN_MILLIS = 50;
 const TURNS_BETWEEN_PINGS = 5;
-/** If this process was paused for longer, another node may have begun a cluster meanwhile. */
+/** If this process was paused for longer than this, another node may have bootstrapped a cluster in the meantime. */
 export const MAX_PAUSE_MILLIS = 500;
-/** Minimum number of turns after such a pause. */
+/** Minimum number of polling rounds after such a pause. */
 const TURNS_AFTER_PAUSE = 20;
-/** Extra turns for other nodes to answer. */
+/** Maximum number of extra rounds to wait for nodes that have not responded yet. */
 const MAX_EXTRA_TURNS = 100;
 
 /**
- * Finds out whether a cluster has a member with this node's name. A first node has no addresses to ask. But the members of a
- * cluster try to reach a lost member several times a second, so it is enough to wait for them.
+ * Finds out whether a cluster has a member with this node's name. A first node has no join addresses to query, but the
+ * members of a cluster try to reach a lost member several times a second, so it is enough to wait for them.
  *
- * The duration is counted in turns instead of on a clock. So the search takes longer on a busy machine, where the others are slow
- * too, and a pause of this process does not count.
+ * The duration is counted in polling rounds rather than by the clock. The search therefore takes longer on a busy
+ * machine, where the other nodes are also slow, and time during which this process is paused does not count.
  */
 export async function searchForCluster(options: ClusterSearchOptions): Promise<SearchResult> {
   const { gossip, neighbours, durationMillis, signal, atEachTurn, now } = options;
@@ -62,7 +62,7 @@ export async function searchForCluster(options: ClusterSearchOptions): Promise<S
   return doubtful === undefined ? { kind: 'no_cluster' } : resultInDoubt(options, doubtful);
 }
 
-/** Whether another node has not answered yet. It may know this node, or begin a cluster itself. */
+/** Returns true if some node has not responded yet. It may know this node, or may be bootstrapping a cluster itself. */
 function hasOpenQuestions(options: ClusterSearchOptions): boolean {
   const isUnknown = options.neighbours
     .all()
@@ -87,7 +87,10 @@ function decisiveResult(options: ClusterSearchOptions): SearchResult | undefined
   return answer && { kind: 'cluster_at_address', answer };
 }
 
-/** Neither beginning nor joining a cluster is safe, so the operator has to decide. */
+/**
+ * Handles a cluster that never said whether it knows this node. Neither bootstrapping nor joining is safe, so the
+ * operator has to decide.
+ */
 function resultInDoubt(options: ClusterSearchOptions, clusterId: string): SearchResult {
   const answer = options.gossip.joinAddresses().find((one) => one.clusterId === clusterId);
   if (answer) return { kind: 'cluster_at_address', answer };

@@ -7,7 +7,7 @@ export interface ClusterViewOptions {
   readonly configuration: () => Configuration;
   readonly gossip: () => readonly GossipMember[];
   readonly leaderId: () => NodeId;
-  /** Where a node serves its page; undefined if that is not known. */
+  /** Returns the URL of a node's console, or undefined if it is not known. */
   readonly pageUrl?: (id: NodeId) => string | undefined;
 }
 
@@ -43,7 +43,7 @@ export class ClusterView {
     });
     const known = new Set(configuration.servers.map((server) => server.id));
     for (const member of gossiped.values()) {
-      // Live nodes that are no members are about to join, or here by mistake.
+      // A live node that is not a member is either about to join or misconfigured.
       if (known.has(member.tags.nodeId) || !isLive(member.state)) continue;
       views.push({
         name: member.tags.name,

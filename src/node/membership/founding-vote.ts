@@ -3,12 +3,12 @@ import type { NodeId, Server } from '../../raft/core';
 import { decodeFounding, type Founding } from './founding';
 
 /*
- * Nodes that begin a cluster together have no log and no leader yet. They use single-decree Paxos (Lamport: Paxos Made Simple,
- * 2001) to decide the id and the first members of the cluster. The configuration makes sure that any two quorums overlap, so they
- * cannot decide two clusters, whatever is paused or restarted.
+ * Nodes that bootstrap a cluster together have no log and no leader yet. They use single-decree Paxos (Lamport: Paxos
+ * Made Simple, 2001) to agree on the cluster's id and initial members. The validation of the flags ensures that any two
+ * quorums overlap, so the nodes can never decide on two clusters, whichever of them are paused or restarted.
  */
 
-/** Identifies and orders attempts. */
+/** A Paxos ballot number, which identifies and orders attempts. */
 export interface Ballot {
   readonly round: number;
   readonly proposer: NodeId;
@@ -19,7 +19,7 @@ export interface Accepted {
   readonly founding: Founding;
 }
 
-/** A node's promise and accepted proposal. It must be durable before the node answers. */
+/** A node's promise and accepted proposal. The record must be durable before the node responds. */
 export interface VoteRecord {
   readonly promised: Ballot;
   readonly accepted?: Accepted | undefined;
@@ -43,7 +43,7 @@ export class FoundingVote {
 
   constructor(
     private record: VoteRecord,
-    /** Resolves when it is durable. */
+    /** Saves the record, and resolves when it is durable. */
     private readonly save: (record: VoteRecord) => Promise<void>,
   ) {}
 
@@ -88,7 +88,7 @@ export class FoundingVote {
   }
 }
 
-/** A voter, local or remote. Its methods reject if there is no answer. */
+/** A local or remote voter. Its methods reject if there is no response. */
 export interface Voter {
   readonly server: Server;
   promise(ballot: Ballot): Promise<PromiseAnswer>;
@@ -97,7 +97,7 @@ export interface Voter {
 
 export type Attempt =
   | { readonly decided: Founding }
-  /** Not enough votes. The next attempt needs a later round than `round`. */
+  /** The attempt did not get enough votes. The next attempt must use a round later than `round`. */
   | { readonly decided: undefined; readonly round: number };
 
 export interface Proposal {
@@ -105,13 +105,16 @@ export interface Proposal {
   readonly vote: FoundingVote;
   readonly others: readonly Voter[];
   readonly quorum: number;
-  /** Round of the last failed attempt; 0 for none. */
+  /** Round of the last failed attempt, or 0 if there was none. */
   readonly afterRound: number;
-  /** Creates a new cluster with these members. */
+  /** Creates the plan for a new cluster with these members. */
   readonly fresh: (members: readonly Server[]) => Founding;
 }
 
-/** Tries to decide a new cluster. If an earlier attempt may have decided one, it proposes that one again. */
+/**
+ * Makes one attempt to agree on a new cluster. If an earlier attempt may have decided on a plan, that plan is proposed
+ * again.
+ */
 export async function proposeFounding(proposal: Proposal): Promise<Attempt> {
   const { self, vote, others, quorum, afterRound, fresh } = proposal;
   const ballot = await vote.newBallot(self.id, afterRound);

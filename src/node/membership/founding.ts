@@ -9,7 +9,7 @@ import {
 } from '../../raft/core';
 import { MAX_VOTERS } from './membership-policy';
 
-/** The initial state of a cluster, from which all founders start. */
+/** The initial state of a cluster, from which all bootstrap members start. */
 export interface Founding {
   readonly clusterId: string;
   readonly partitions: number;
@@ -22,7 +22,7 @@ export function isClusterId(text: string): boolean {
   return CLUSTER_ID.test(text);
 }
 
-/** The first MAX_VOTERS servers by name vote. The others are learners. */
+/** The first MAX_VOTERS servers, ordered by name, are voters. The others are learners. */
 export function firstConfiguration(servers: readonly Server[]): Configuration {
   const ids = [...servers].sort((a, b) => (a.name < b.name ? -1 : 1)).map(({ id }) => id);
   return { voters: ids.slice(0, MAX_VOTERS), votersOutgoing: [], learners: ids.slice(MAX_VOTERS), servers };

@@ -9,7 +9,10 @@ export interface TagSource {
   readonly partitions: number;
 }
 
-/** @param rulesVersion newest version of the rules that this program supports. It is only informative; RPC decides. */
+/**
+ * @param rulesVersion the newest rules version that this program supports. It is only informative, because the leader
+ * checks the version over RPC.
+ */
 export function gossipTags(config: NodeConfig, source: TagSource, rpcAddr: string, rulesVersion: number): Tags {
   return {
     clusterId: source.clusterId,

@@ -2,7 +2,7 @@ import { decodeJson, encodeJson, numberField, rulesVersionField, textField } fro
 import type { Configuration } from '../../raft/core';
 import { decodeFounding, isFounder, type Founding } from './founding';
 
-/** The node that asks for an introduction. */
+/** The node that requests an introduction. */
 export interface Asker {
   readonly name: string;
   readonly nodeId: string;
@@ -11,21 +11,21 @@ export interface Asker {
 /** `alone` for `--bootstrap`; the number of nodes for `--bootstrap-expect`. */
 export type Beginning = 'alone' | number;
 
-/** The answer to `PEER_CALLS.identify`. Version 0.1.0 omits the optional fields. */
+/** The response to `PEER_CALLS.identify`. Version 0.1.0 omits the optional fields. */
 export interface Introduction {
   readonly nodeId: string;
   readonly name: string;
-  /** Empty for none. */
+  /** Empty if the node has no cluster. */
   readonly clusterId: string;
-  /** Newest version of the rules of money that the program supports. */
+  /** The newest rules version that the node supports. */
   readonly rulesVersion: number;
-  /** Where the node serves its page; see PageUrls, which reads it. */
+  /** The URL of the node's console. PageUrls reads it. */
   readonly pageUrl?: string | undefined;
-  /** Set by a node without a cluster that may begin one. */
+  /** How the node may bootstrap a cluster. Set only by a node that has no cluster yet. */
   readonly begins?: Beginning | undefined;
-  /** Whether the cluster has a member with the asker's name. */
+  /** Whether the cluster has a member with the requester's name. */
   readonly knowsAsker?: boolean | undefined;
-  /** How the cluster began, if the asker is one of its founders. */
+  /** The cluster's bootstrap plan, if the requester is one of its bootstrap members. */
   readonly founding?: Founding | undefined;
 }
 
@@ -33,7 +33,7 @@ export function encodeAsker(asker: Asker): Buffer {
   return encodeJson(asker);
 }
 
-/** Undefined for callers with version 0.1.0, which do not say who they are. */
+/** Returns undefined for callers running version 0.1.0, which do not identify themselves. */
 export function decodeAsker(body: Buffer): Asker | undefined {
   const fields = decodeJson(body);
   if (fields['name'] === undefined) return undefined;

@@ -15,13 +15,16 @@ export interface DeskIdentity {
   readonly nodeId: string;
   readonly name: string;
   readonly rpcAddr: string;
-  /** Newest version of the rules of money that this program supports. */
+  /** The newest rules version that this program supports. */
   readonly rulesVersion: number;
-  /** Where this node serves its page, see PageUrls. */
+  /** The URL of this node's console. See PageUrls. */
   readonly pageUrl?: string | undefined;
 }
 
-/** Returns why this node must not join a cluster; undefined if it may. A rejection ends the start of the node. */
+/**
+ * Resolves to the reason why this node must not join a cluster, or to undefined if it may. A rejection aborts the
+ * node's startup.
+ */
 export type Objection = (clusterId: string) => Promise<string | undefined>;
 
 interface Waiting {
@@ -32,17 +35,17 @@ interface Waiting {
 
 export interface JoinDeskOptions {
   readonly identity: () => DeskIdentity;
-  /** Makes the membership durable, before the leader gets an answer. */
+  /** Makes the membership durable. The leader gets its response only afterward. */
   readonly save: (adoption: Adoption) => Promise<void>;
   /** Called when this node was removed from its cluster. */
   readonly onRemoved?: () => void;
-  /** Additional fields for the introduction. */
+  /** Returns additional fields for the introduction. */
   readonly tell?: (asker: Asker) => Pick<Introduction, 'begins' | 'knowsAsker' | 'founding'>;
 }
 
 /**
- * Answers calls about the membership of this node. A leader that discovers a node without a cluster asks who it is, and then
- * adopts or refuses it.
+ * Handles the peer calls that concern this node's membership. A leader that discovers a node without a cluster asks it
+ * to identify itself, and then adopts or refuses it.
  */
 export class JoinDesk {
   private waiting: Waiting | undefined;
@@ -50,7 +53,7 @@ export class JoinDesk {
 
   constructor(private readonly options: JoinDeskOptions) {}
 
-  /** Registers the calls. */
+  /** Registers the call handlers. */
   serve(transport: Pick<PeerTransport, 'handle'>): this {
     transport.handle(PEER_CALLS.identify, (call) => this.identify(call));
     transport.handle(PEER_CALLS.adopt, (call) => this.adopt(call));
@@ -70,8 +73,8 @@ export class JoinDesk {
   }
 
   /**
-   * Enters a cluster; `save` makes that durable. Returns false if this node has already entered one, or is not waiting for one.
-   * Every way into a cluster ends here, so that a node cannot enter two.
+   * Enters a cluster, using `save` to make that durable. Returns false if this node has already entered one or is not
+   * waiting for one. Every way of entering a cluster goes through this method, so that a node can never enter two.
    */
   async enter(adoption: Adoption, save: () => Promise<void>): Promise<boolean> {
     const { waiting } = this;
@@ -80,7 +83,7 @@ export class JoinDesk {
     try {
       await save();
     } catch (error) {
-      // The disk failed, so the start ends, and the leader gets an error.
+      // The disk failed. Abort the startup, and return an error to the leader.
       waiting.reject(error);
       throw error;
     }
@@ -100,7 +103,7 @@ export class JoinDesk {
     if (!isClusterId(adoption.clusterId)) {
       throw refusal('CLUSTER_ID_INVALID', `"${adoption.clusterId}" is not the id of a cluster`);
     }
-    // The leader may have missed the first answer.
+    // This is a retry from a leader that missed the first response.
     if (this.identity.clusterId === adoption.clusterId) return encodeJson({});
     await this.checkWanted(adoption.clusterId);
     if (!(await this.enter(adoption, () => this.options.save(adoption)))) throw this.notJoining();
@@ -113,14 +116,14 @@ export class JoinDesk {
     if (!this.waiting || this.entered) return encodeJson({});
     await this.checkWanted(call.peer.clusterId);
     const reason = textField(body, 'reason');
-    // Leaders with version 0.1.0 give only the reason.
+    // Leaders running version 0.1.0 send only the reason.
     const required = body['requiredRules'] === undefined ? undefined : numberField(body, 'requiredRules');
     const why = required === undefined ? reason : rulesTooOld(required, this.identity.rulesVersion);
     this.waiting.reject(new StartupError(`the cluster refuses this node: ${why}`, 2));
     return encodeJson({});
   }
 
-  /** The handshake has already refused callers from other clusters. */
+  /** No cluster check is needed here, because the handshake has already refused callers from other clusters. */
   async removed(call: IncomingCall): Promise<Buffer> {
     this.checkMeant(textField(decodeJson(call.body), 'nodeId'));
     if (this.identity.clusterId === '') throw refusal('NOT_JOINING', 'this node belongs to no cluster');
@@ -132,7 +135,7 @@ export class JoinDesk {
     return this.options.identity();
   }
 
-  /** Any cluster may call, but only the one that this node was told to join can adopt or refuse it. */
+  /** Any cluster may call, but only the one that this node was configured to join may adopt or refuse it. */
   private async checkWanted(clusterId: string): Promise<void> {
     if (!this.waiting) throw this.notJoining();
     const { waiting } = this;
@@ -143,7 +146,7 @@ export class JoinDesk {
     if (objection !== undefined) throw refusal('NOT_TOLD_TO_JOIN', objection);
   }
 
-  /** The leader may mean another node that used this address before. */
+  /** Checks that the call is meant for this node, and not for another node that had this address before. */
   private checkMeant(nodeId: string): void {
     const own = this.identity.nodeId;
     if (nodeId !== own) throw refusal('NOT_ME', `this is node ${own}, not ${nodeId}`);

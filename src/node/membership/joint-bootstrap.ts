@@ -18,7 +18,7 @@ import type { Neighbours } from './neighbours';
 
 export interface JointBootstrapOptions {
   readonly self: Server;
-  /** Number of nodes that begin the cluster. */
+  /** Number of nodes that bootstrap the cluster. */
   readonly expected: number;
   /** Number of join addresses. */
   readonly addresses: number;
@@ -35,15 +35,17 @@ export interface JointBootstrapOptions {
 }
 
 const TURN_MILLIS = 200;
-/** The first node by name proposes. After this many turns the others try too, in case it cannot reach all of them. */
+/**
+ * The first node by name proposes. After this many polls the others also propose, in case it cannot reach all of them.
+ */
 const TURNS_FOR_FIRST_NODE = 25;
 
 /**
- * Begins a cluster together with other nodes (`--bootstrap-expect`). When enough nodes are up, they vote on the new cluster; see
- * ./founding-vote.ts. Nodes that start later find it at their join addresses, and join it.
+ * Bootstraps a cluster together with other nodes (`--bootstrap-expect`). When enough nodes are up, they vote on the new
+ * cluster; see BootstrapVote. Nodes that start later find the cluster at their join addresses and join it.
  */
 export class JointBootstrap {
-  /** Whether this node votes. */
+  /** True while this node accepts voting calls. */
   private open = false;
   private round = 0;
   private completeTurns = 0;
@@ -68,7 +70,7 @@ export class JointBootstrap {
     return this;
   }
 
-  /** Runs until `signal` aborts, because this node belongs to a cluster or stops. */
+  /** Runs until `signal` is aborted, which happens when this node enters a cluster or stops. */
   async run(signal: AbortSignal): Promise<void> {
     this.open = true;
     try {
@@ -100,7 +102,7 @@ export class JointBootstrap {
     if (isFirst || this.completeTurns > TURNS_FOR_FIRST_NODE) await this.propose(others);
   }
 
-  /** The other nodes at the join addresses that expect the same number of nodes. */
+  /** Returns the other nodes at the join addresses that expect the same number of nodes. */
   private others(): Server[] {
     const { gossip, neighbours, expected, rulesVersion } = this.options;
     const there = new Set(gossip.joinAddresses().map(({ gossipAddr }) => gossipAddr));
@@ -110,7 +112,7 @@ export class JointBootstrap {
     });
   }
 
-  /** A node whose own address is not among the join addresses cannot be a founder. It joins later. */
+  /** A node whose own address is not among the join addresses cannot be a bootstrap member. It joins later. */
   private isListed(): boolean {
     const { gossip, addresses, expected } = this.options;
     return addresses < expected || gossip.joinAddresses().some(({ gossipAddr }) => gossipAddr === gossip.gossipAddr);
@@ -144,12 +146,12 @@ export class JointBootstrap {
     await this.announce(decided, others);
   }
 
-  /** A founder that misses this call finds the cluster at its join addresses. */
+  /** Announces the decision. A bootstrap member that misses this call finds the cluster at its join addresses. */
   private async announce(founding: Founding, others: readonly Server[]): Promise<void> {
     const calls = others.map((server) => this.call(server, PEER_CALLS.founded, { founding }));
     for (const call of await Promise.allSettled(calls)) {
       if (call.status === 'rejected')
-        this.options.events.debug({ err: call.reason as unknown }, 'a founder did not get the decision');
+        this.options.events.debug({ err: call.reason as unknown }, 'a bootstrap member did not get the decision');
     }
   }
 
@@ -157,7 +159,9 @@ export class JointBootstrap {
     if (isFounder(founding, this.options.self.id)) await this.options.enter(founding);
   }
 
-  /** If the cluster has begun with this node as a founder, it enters with the initial configuration. */
+  /**
+   * If the cluster was already created with this node as a bootstrap member, enters it with the initial configuration.
+   */
   private async enterIfFounder(): Promise<void> {
     for (const { introduction } of this.options.neighbours.all()) {
       if (introduction?.founding) await this.enterAs(introduction.founding);
@@ -178,7 +182,7 @@ export class JointBootstrap {
     return decodeJson(await callAddress(to.rpcAddr, method, encodeJson({ nodeId: to.id, expected, ...fields })));
   }
 
-  /** Decodes a call, and refuses it if it is for another node or another `--bootstrap-expect`. */
+  /** Decodes a call, and refuses it if it is meant for another node or for a different `--bootstrap-expect` value. */
   private decode(body: Buffer): Readonly<Record<string, unknown>> {
     const fields = decodeJson(body);
     const { self, expected, neighbours } = this.options;

@@ -23,10 +23,10 @@ export interface MembershipLoopOptions {
   readonly scheduler?: Pick<Scheduler, 'every'>;
 }
 
-/** As for other upkeep, so that an idle node wakes once for all of it. */
+/** The same interval as other maintenance tasks, so that an idle node wakes only once for all of them. */
 const STEP_MILLIS = 250;
 const CALL_MILLIS = 2_000;
-/** Steps between two checks whether all members support newer rules. */
+/** Number of steps between checks of whether all members support a newer rules version. */
 const RULES_STEPS = 4;
 
 /** Keeps peer addresses up to date. On the leader, it also runs the MembershipManager. */
@@ -65,7 +65,7 @@ export class MembershipLoop {
   private step(): void {
     const { data, group, addresses, gossip, otherServers } = this.options;
     const { servers } = group.replica.status().configuration;
-    // The configuration of group 0 comes last, since it has the newest addresses.
+    // Group 0's configuration comes last so that it takes precedence, because it has the newest addresses.
     const known = otherServers ? [...otherServers(), ...servers] : servers;
     addresses.follow(known, gossip.members(), data.clusterId);
     this.rememberPeers();

@@ -14,29 +14,29 @@ export interface MembershipManagerOptions {
   /** Calls the node at an RPC address. */
   readonly callAddress: (address: string, method: number, body: Buffer) => Promise<Buffer>;
   readonly setAddress: (id: string, address: string) => void;
-  /** Minimum version of the rules that a member must support; see RulesUpgrade. */
+  /** Returns the minimum rules version that a member must support. See RulesUpgrade. */
   readonly requiredRules: () => number;
   readonly events: EventLog;
   /** Milliseconds on the monotonic clock. */
   readonly now: () => number;
 }
 
-/** Maximum number of missing entries for a learner to become a voter. */
+/** Maximum lag, in entries, at which a learner is promoted. */
 const CAUGHT_UP_LAG = 64;
-/** Pause after a failed attempt to add a node, so that it does not block others. */
+/** Delay after a failed attempt to add a node, so that the node does not block the others. */
 const RETRY_MILLIS = 1_000;
 /** Maximum number of nodes in each of the maps below. */
 const MAX_REMEMBERED = 1_024;
 
 /**
- * Adds, replaces and promotes members; active on the leader only. When gossip shows a new node, this asks it over RPC who it is,
- * and then changes the Raft configuration.
+ * Adds, replaces and promotes members. It is active only on the leader. When gossip reports a new node, the manager
+ * verifies the node's identity over RPC and then changes the Raft configuration.
  */
 export class MembershipManager {
   private working = false;
   private readonly refused = new Set<string>();
   private readonly retryAt = new Map<string, number>();
-  /** Last error for each node, to log repeated errors only once. */
+  /** The last error for each node, so that a repeated error is logged only once. */
   private readonly lastErrors = new Map<string, string>();
 
   constructor(private readonly options: MembershipManagerOptions) {}
@@ -50,7 +50,7 @@ export class MembershipManager {
       action = this.nextAction();
       if (action) await this.carryOut(action);
     } catch (error) {
-      // Usually a node did not answer. A later step tries again.
+      // Usually a node did not respond. A later step retries.
       const nodeId = action && 'candidate' in action ? action.candidate.nodeId : (action?.id ?? '');
       this.logError(nodeId, error);
       if (action && action.kind !== 'update_address') this.putOff(nodeId);
@@ -133,7 +133,7 @@ export class MembershipManager {
     }
     const required = requiredRules();
     if (rulesVersion < required) {
-      // A node that already has this cluster's id keeps running, and must not block others.
+      // A node that already has this cluster's id keeps running after the refusal, so it must not block the others.
       this.putOff(candidate.nodeId);
       return this.refuse(candidate, rulesUnknown(required, rulesVersion), required);
     }
@@ -151,7 +151,7 @@ export class MembershipManager {
     });
   }
 
-  /** Checks the node again, since it may run an older program now. */
+  /** Checks the node's version again before promoting it, because it may have been downgraded since it was added. */
   private async promote(id: string): Promise<void> {
     const server = this.options.replica.status().configuration.servers.find((known) => known.id === id);
     if (!server) return;
@@ -170,8 +170,9 @@ export class MembershipManager {
   }
 
   /**
-   * A refusal ends the process of the new node. Gossip is no sufficient reason, since it lists a member that was just killed as
-   * alive for a moment. So this asks the member itself. If it does not answer, the new node waits.
+   * Refuses a node whose name is taken. A refusal makes that node exit, and gossip alone is not enough evidence,
+   * because it briefly lists a killed member as alive. The existing member is therefore called directly. If it does not
+   * respond, the new node keeps waiting.
    */
   private async refuseNamesake(candidate: Candidate, namesake: Server, reason: string): Promise<void> {
     if (namesake.id !== this.options.replica.id && (await this.identify(namesake.rpcAddr)).nodeId !== namesake.id) {
@@ -181,8 +182,9 @@ export class MembershipManager {
   }
 
   /**
-   * Logs each refused node once, but tells it every time, since it may have missed the call.
-   * @param requiredRules if its program does not know them. Version 0.1.0 reads only the reason.
+   * Logs each refused node once, but notifies it every time, because it may have missed the call.
+   * @param requiredRules the required rules version, if the node does not support it. Version 0.1.0 reads only the
+   * reason.
    */
   private async refuse(candidate: Candidate, reason: string, requiredRules?: number): Promise<void> {
     if (!this.refused.has(candidate.nodeId)) {
@@ -212,7 +214,7 @@ export class MembershipManager {
   }
 }
 
-/** The introduction of a node. */
+/** The identity that a new node reports. */
 interface NewcomerIdentity {
   readonly nodeId: string;
   readonly name: string;

@@ -1,9 +1,9 @@
 import type { Configuration, NodeId, Server } from '../../raft/core/types';
 
-/** More voters would make writes slower without surviving many more failures. */
+/** More voters would make writes slower without tolerating many more failures. */
 export const MAX_VOTERS = 5;
 
-/** What gossip says about a node. */
+/** A node as reported by gossip. */
 export interface Candidate {
   readonly nodeId: NodeId;
   readonly name: string;
@@ -11,7 +11,7 @@ export interface Candidate {
   /** Empty until the node belongs to a cluster. */
   readonly clusterId: string;
   readonly alive: boolean;
-  /** Did not answer a probe, but may still be alive. */
+  /** True if the node failed a probe but may still be alive. */
   readonly suspect: boolean;
   readonly nonVoter: boolean;
 }
@@ -21,9 +21,9 @@ export interface MembershipView {
   readonly clusterId: string;
   readonly configuration: Configuration;
   readonly candidates: readonly Candidate[];
-  /** Whether a learner has recently answered and has nearly all committed entries. */
+  /** Returns true if a learner has responded recently and has nearly all committed entries. */
   readonly caughtUp: (id: NodeId) => boolean;
-  /** Whether a member has recently answered this leader, whatever gossip says. */
+  /** Returns true if a member has recently responded to this leader, regardless of what gossip reports. */
   readonly heardLately: (id: NodeId) => boolean;
 }
 
@@ -34,12 +34,12 @@ export type MembershipAction =
   | { readonly kind: 'update_address'; readonly id: NodeId; readonly rpcAddr: string }
   /** Tell a removed node that it was removed, in case it does not know. */
   | { readonly kind: 'tell_removed'; readonly candidate: Candidate }
-  /** Tell the node that its name is taken, if `namesake` answers. */
+  /** Tell the node that its name is taken, provided that `namesake`, the member with that name, responds. */
   | { readonly kind: 'refuse'; readonly candidate: Candidate; readonly namesake: Server; readonly reason: string };
 
 /**
- * The leader's next membership change. It makes one change at a time. Members that fail or leave stay voters until an operator
- * removes them.
+ * Returns the leader's next membership change. Only one change is made at a time. Members that fail or leave remain
+ * voters until an operator removes them.
  */
 export function nextMembershipAction(view: MembershipView): MembershipAction | undefined {
   const { configuration } = view;
@@ -60,7 +60,7 @@ export function nextMembershipAction(view: MembershipView): MembershipAction | u
 }
 
 function newcomer(view: MembershipView, candidate: Candidate): MembershipAction | undefined {
-  // It belongs to another cluster. Gossip should have dropped it already.
+  // The node belongs to another cluster. Gossip should already have dropped it.
   if (candidate.clusterId !== '' && candidate.clusterId !== view.clusterId) return undefined;
   if (view.configuration.removed?.some(({ id }) => id === candidate.nodeId)) return { kind: 'tell_removed', candidate };
   const namesake = view.configuration.servers.find((known) => known.name === candidate.name);

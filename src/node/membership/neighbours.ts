@@ -15,21 +15,23 @@ export interface NeighboursOptions {
 
 export interface Neighbour {
   readonly member: GossipMember;
-  /** Undefined until the node has answered. */
+  /** Undefined until the node has responded. */
   readonly introduction: Introduction | undefined;
 }
 
-/** Whether a cluster has a member with this node's name; undefined until that is certain. */
+/**
+ * Whether a cluster has a member with this node's name (`knows`) or not (`stranger`). Undefined until that is certain.
+ */
 export type Acquaintance = 'knows' | 'stranger' | undefined;
 
-/** The nodes that gossip with a node without a cluster, and their introductions. */
+/** Used by a node without a cluster to track the nodes that it sees through gossip, and their introductions. */
 export class Neighbours {
   private readonly introductions = new Map<NodeId, Introduction>();
   private readonly beingAsked = new Set<NodeId>();
 
   constructor(private readonly options: NeighboursOptions) {}
 
-  /** Asks all nodes whose introduction is missing or incomplete. */
+  /** Requests an introduction from every node whose introduction is missing or incomplete. */
   ask(): void {
     for (const { member, introduction } of this.all()) {
       if (introduction !== undefined && (introduction.clusterId === '' || introduction.knowsAsker !== undefined))
@@ -46,7 +48,7 @@ export class Neighbours {
       .map((member) => ({ member, introduction: this.introductionOf(member) }));
   }
 
-  /** `stranger` needs the answers of all live members, since some may lag behind. */
+  /** The result is `stranger` only after all live members have responded, because some of them may lag behind. */
   acquaintance(clusterId: string): Acquaintance {
     const answers = this.all()
       .filter(({ member }) => member.tags.clusterId === clusterId)
@@ -55,12 +57,14 @@ export class Neighbours {
     return answers.length === 0 || answers.includes(undefined) ? undefined : 'stranger';
   }
 
-  /** Whether any cluster has a member with this node's name. Then this node must not begin another one. */
+  /**
+   * True if any cluster has a member with this node's name, in which case this node must not bootstrap another cluster.
+   */
   get isKnownToCluster(): boolean {
     return this.all().some(({ introduction }) => introduction?.knowsAsker === true);
   }
 
-  /** Ignores an introduction from before the node joined a cluster. */
+  /** Returns a member's introduction, unless it dates from before that member joined a cluster. */
   private introductionOf({ tags }: GossipMember): Introduction | undefined {
     const introduction = this.introductions.get(tags.nodeId);
     return introduction?.clusterId === tags.clusterId ? introduction : undefined;
@@ -74,7 +78,7 @@ export class Neighbours {
       const answer = decodeIntroduction(await callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeAsker(self)));
       if (answer.nodeId === tags.nodeId) this.introductions.set(tags.nodeId, answer);
     } catch (error) {
-      // It is paused, busy or gone. The next call of `ask` tries again.
+      // The node is paused, busy or gone. The next call of `ask` retries.
       this.options.events.debug({ node: tags.name, err: error }, 'a neighbour did not introduce itself');
     } finally {
       this.beingAsked.delete(tags.nodeId);

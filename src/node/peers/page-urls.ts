@@ -8,7 +8,7 @@ import { newestMembers } from '../membership/newest-members';
 
 interface PageUrlsOptions {
   readonly self: NodeId;
-  /** Undefined if this node's page can't be reached from elsewhere. */
+  /** The URL of this node's console, or undefined if other machines cannot reach it. */
   readonly own: string | undefined;
   readonly clusterId: string;
   readonly members: () => readonly GossipMember[];
@@ -18,14 +18,14 @@ interface PageUrlsOptions {
 }
 
 interface Told {
-  /** A node that started again may listen elsewhere. */
+  /** The gossip incarnation for which the URL is valid. A restarted node may listen at a different address. */
   readonly incarnation: number;
   readonly url: string | undefined;
 }
 
 /**
- * Where the nodes serve their page. Each is asked for it, because older programs drop gossip with fields that they don't know.
- * The page of an older node stays unknown.
+ * Tracks the URL of each node's console. The URLs are requested over RPC rather than gossiped, because older versions
+ * drop gossip with unknown fields. The URL of a node running an older version stays unknown.
  */
 export class PageUrls {
   private readonly told = new Map<NodeId, Told>();
@@ -33,12 +33,15 @@ export class PageUrls {
 
   constructor(private readonly options: PageUrlsOptions) {}
 
-  /** `http://host:port`. That of a node that is gone stays known, since its page may still be open somewhere. */
+  /**
+   * Returns a node's console URL as `http://host:port`. The URL of a failed node is kept, because its console may still
+   * be open in a browser.
+   */
   of(id: NodeId): string | undefined {
     return id === this.options.self ? this.options.own : this.told.get(id)?.url;
   }
 
-  /** Asks the nodes that are new, or started again. */
+  /** Requests the URL of every node that is new or has restarted. */
   step(): void {
     const { self, clusterId, members } = this.options;
     const present = newestMembers(members()).filter(({ tags }) => tags.clusterId === clusterId && tags.nodeId !== self);
@@ -55,15 +58,15 @@ export class PageUrls {
       const answer = decodeJson(await this.options.callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeJson({})));
       if (answer['nodeId'] === tags.nodeId) this.told.set(tags.nodeId, { incarnation, url: urlIn(answer['pageUrl']) });
     } catch (error) {
-      // It is paused, busy or gone. The next step asks again.
-      this.options.events.debug({ node: tags.name, err: error }, 'a node did not say where its page is');
+      // The node is paused, busy or gone. The next step retries.
+      this.options.events.debug({ node: tags.name, err: error }, 'a node did not report the URL of its console');
     } finally {
       this.beingAsked.delete(tags.nodeId);
     }
   }
 }
 
-/** It becomes part of a header, so it has to be exactly an origin. */
+/** Accepts only an exact origin, because the URL becomes part of an HTTP header. */
 function urlIn(field: unknown): string | undefined {
   if (typeof field !== 'string' || !/^https?:\/\//.test(field) || !URL.canParse(field)) return undefined;
   return new URL(field).origin === field ? field : undefined;
@@ -72,15 +75,15 @@ function urlIn(field: unknown): string | undefined {
 type Addresses = Pick<NodeConfig, 'httpAddr' | 'advertiseHttpAddr' | 'rpcAddr' | 'advertiseRpcAddr' | 'serverTls'>;
 
 /**
- * Where others find the page of this node; undefined if they can't reach it.
- * @param port that is listened on
+ * Returns the URL at which other machines can reach this node's console, or undefined if they cannot.
+ * @param port the port that the HTTP server is listening on
  */
 export function ownPageUrl(config: Addresses, port: number): string | undefined {
   const { httpAddr, advertiseHttpAddr, serverTls } = config;
   if (!httpAddr) return undefined;
   const rpcHost = (config.advertiseRpcAddr ?? config.rpcAddr).host;
   const host = isWildcard(httpAddr.host) ? rpcHost : httpAddr.host;
-  // For a browser on another machine, a loopback address is a stranger's.
+  // A browser on another machine would resolve a loopback address to that machine instead.
   if (!advertiseHttpAddr && isLoopback(host) && !isLoopback(rpcHost)) return undefined;
   const address = formatAddress(advertiseHttpAddr ?? { host, port });
   const url = `${serverTls ? 'https' : 'http'}://${address}`;

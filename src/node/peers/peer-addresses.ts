@@ -4,11 +4,12 @@ import type { PeerTransport } from '../../raft/transport';
 import { newestMembers } from '../membership/newest-members';
 
 /**
- * Tells the transport the addresses of the peers. Gossip has newer addresses than the log, and is the only way for a new node with
- * an empty log to find the leader.
+ * Keeps the transport's peer addresses up to date. Gossip has newer addresses than the log, and is the only way for a
+ * new node with an empty log to find the leader.
  *
- * Former peers are removed. Otherwise this node would keep dialling the old address of a replaced disk. The node that is there
- * now, often the one with the new disk, would treat that as a newer connection and close the good one.
+ * Former peers are removed. Otherwise this node would keep dialing the old id of a replaced disk at its old address.
+ * The node now at that address, often the one with the new disk, would treat each attempt as a newer connection and
+ * close the working one.
  */
 export class PeerAddresses {
   private readonly known = new Map<NodeId, string>();
@@ -18,7 +19,7 @@ export class PeerAddresses {
     private readonly transport: Pick<PeerTransport, 'setAddress' | 'removePeer'>,
   ) {}
 
-  /** Sets an address from the log, unless gossip has told one already. */
+  /** Sets an address from the log, unless one is already known from gossip. */
   named(server: Server): void {
     if (!this.known.has(server.id)) this.set(server.id, server.rpcAddr);
   }
@@ -29,13 +30,13 @@ export class PeerAddresses {
     this.known.set(id, address);
   }
 
-  /** Updates all addresses from the members in the log and the gossip of this cluster. */
+  /** Updates all addresses from the members in the log and from this cluster's gossip. */
   follow(members: readonly Server[], gossip: readonly GossipMember[], clusterId: string): void {
     const alive = newestMembers(gossip).filter(({ state, tags }) => state === 'alive' && tags.clusterId === clusterId);
     const claimed = new Map(alive.map(({ tags }) => [tags.rpcAddr, tags.nodeId]));
     const told = new Map<NodeId, string>();
     for (const { id, rpcAddr } of members) {
-      // Another node uses this address now.
+      // Skip a member whose address now belongs to another node.
       if ((claimed.get(rpcAddr) ?? id) === id) told.set(id, rpcAddr);
     }
     for (const { tags } of alive) told.set(tags.nodeId, tags.rpcAddr);

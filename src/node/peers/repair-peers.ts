@@ -17,7 +17,7 @@ export interface RepairPeersOptions {
   readonly stopAsked: AbortSignal;
 }
 
-/** The peers that a node knows before it has opened its log, from the stored configuration and from gossip. */
+/** Returns the peers that a node knows before it has opened its log, from the stored configuration and from gossip. */
 export function repairPeers(options: RepairPeersOptions): RepairPeers {
   const { group, config, data, gossip, addresses, transport, stopAsked } = options;
   const stored = (): readonly Server[] =>
@@ -28,7 +28,8 @@ export function repairPeers(options: RepairPeersOptions): RepairPeers {
       .flatMap(({ tags }) => (tags.nodeId === data.nodeId ? [] : [tags.nodeId]));
   return {
     peers: () => {
-      // The other groups open when the first one runs, whose members are all that there are.
+      // Only group 0 needs this. The other groups open after it is running, and their members are a subset of its
+      // members.
       if (group === FIRST_GROUP) addresses.follow(stored(), gossip(), data.clusterId);
       return [...new Set([...alive(), ...stored().map(({ id }) => id)])];
     },

@@ -1,4 +1,4 @@
-/** The main file of the thread that sends spans with OpenTelemetry's batch processor and OTLP exporters. */
+/** The entry point of the worker thread that sends spans, using OpenTelemetry's batch processor and OTLP exporters. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { diag, DiagLogLevel, type HrTime, SpanKind, SpanStatusCode, TraceFlags } from '@opentelemetry/api';
 import { detectResources, envDetector, type Resource, resourceFromAttributes } from '@opentelemetry/resources';
@@ -14,7 +14,7 @@ function post(message: FromExportThread): void {
   port.postMessage(message);
 }
 
-/** Errors about a header quote its value, which may be a credential. */
+/** Redacts quoted text, because errors about a header quote its value, which may be a credential. */
 function warn(text: string): void {
   post({ kind: 'warning', text: text.replace(/".*"/s, '"…"') });
 }
@@ -28,7 +28,7 @@ async function loadExporter({ protocol, url }: OtlpSettings): Promise<SpanExport
   return new OTLPTraceExporter({ url });
 }
 
-/** Warns of the first failure after a success, so that a collector that is down does not fill the log. */
+/** Warns only about the first failure after a success, so that a collector that is down does not flood the log. */
 function reportingFailures(exporter: SpanExporter): SpanExporter {
   let isFailing = false;
   return {
@@ -67,14 +67,14 @@ function readableSpan(span: Span, resource: Resource): ReadableSpan {
   };
 }
 
-/** A double holds today's time only to the microsecond. */
+/** Rounds to microseconds, because a double cannot represent the current time more precisely. */
 function hrTime(millis: number): HrTime {
   const micros = Math.round(millis * 1_000);
   return [Math.floor(micros / 1e6), (micros % 1e6) * 1_000];
 }
 
 async function main({ settings, resource: defaults }: ExportThreadData): Promise<void> {
-  // The SDK's errors are failed exports, which `reportingFailures` reports.
+  // Ignore the SDK's errors. They are failed exports, which `reportingFailures` already reports.
   const skip = (): void => undefined;
   diag.setLogger({ error: skip, warn, info: skip, debug: skip, verbose: skip }, DiagLogLevel.WARN);
   const resource = resourceFromAttributes(defaults).merge(detectResources({ detectors: [envDetector] }));

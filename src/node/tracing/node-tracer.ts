@@ -6,20 +6,20 @@ import type { Span } from './span-messages';
 const TRACEPARENT = /^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/;
 const SAMPLED = 1;
 
-/** A span that others are below. */
+/** Identifies a span that can be the parent of other spans. */
 interface Place {
   readonly traceId: string;
   readonly spanId: string;
 }
 
 /**
- * Makes a span for each call whose caller has sampled it. Below it are one for replication and one for the ledger, which the node
- * makes that does the write.
+ * Creates a span for each call that its caller has sampled. The node that performs the write adds two child spans, one
+ * for replication and one for applying the write to the ledger.
  */
 export class NodeTracer implements CallTracer {
   constructor(
     private readonly add: (span: Span) => void,
-    /** Milliseconds since the Unix epoch, with fractions. */
+    /** Returns milliseconds since the Unix epoch, with a fractional part. */
     private readonly now: () => number,
   ) {}
 
@@ -35,7 +35,7 @@ export class NodeTracer implements CallTracer {
     return { ...this.writeBelow(calls.map(({ place }) => place)), end };
   }
 
-  /** Goes on with the traces of a write that another node has forwarded. Undefined if none of them was sampled. */
+  /** Continues the traces of a write that another node has forwarded. Returns undefined if none of them was sampled. */
   readonly resume = (parents: readonly string[]): WriteTrace | undefined => {
     const places = placesOf(parents);
     return places.length === 0 ? undefined : this.writeBelow(places);
@@ -65,7 +65,7 @@ function newSpanId(): string {
   return randomBytes(8).toString('hex');
 }
 
-/** Leaves out what is malformed or was not sampled. */
+/** Parses traceparent headers, omitting those that are malformed or not sampled. */
 function placesOf(traceparents: readonly string[]): readonly Place[] {
   const places = traceparents.flatMap((text) => {
     const [, traceId, spanId, flags] = TRACEPARENT.exec(text) ?? [];

@@ -1,6 +1,6 @@
 /**
- * Reads the standard `OTEL_*` variables. They are often set for a whole machine or namespace, so a value that cannot be used is a
- * warning and never an error, as the specification of OpenTelemetry's SDK configuration asks.
+ * Reads the standard `OTEL_*` variables. They are often set for a whole machine or namespace, so an invalid value
+ * causes a warning and never an error, as OpenTelemetry's SDK configuration specification requires.
  */
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -26,8 +26,8 @@ const MAX_DELAY_MS = 3_600_000;
 const MAX_SPANS = 100_000;
 
 /**
- * Undefined if no spans are to be sent.
- * @param endpoint the option `--otlp-endpoint`, which takes precedence over the environment
+ * Returns the exporter's settings, or undefined if no spans should be sent.
+ * @param endpoint the value of `--otlp-endpoint`, which takes precedence over the environment
  */
 export function otlpSettings(
   endpoint: string | undefined,
@@ -41,7 +41,7 @@ export function otlpSettings(
   const endpointName = variableFor('ENDPOINT', variables);
   if (endpoint === undefined && (endpointName === undefined || isTurnedOff(variables))) return undefined;
   let protocol = protocolOf(variables, warn);
-  // This protocol describes the collector of the environment, not that of the option.
+  // The protocol in the environment applies to the environment's collector, not to the one given by the flag.
   if (protocol === 'grpc' && endpoint !== undefined && endpointName !== undefined) protocol = 'http/json';
   const url =
     endpoint === undefined
@@ -55,7 +55,7 @@ export function otlpSettings(
   return { protocol, url, batching: batchingOf(variables, warn), variables: Object.fromEntries(others) };
 }
 
-/** The variable for traces takes precedence over that for all signals. */
+/** The trace-specific variable takes precedence over the one for all signals. */
 function variableFor(setting: string, variables: Environment): string | undefined {
   return [`OTEL_EXPORTER_OTLP_TRACES_${setting}`, `OTEL_EXPORTER_OTLP_${setting}`].find((name) => name in variables);
 }
@@ -78,7 +78,9 @@ function protocolOf(variables: Environment, warn: (message: string) => void): Ot
   return protocol ?? 'http/json';
 }
 
-/** Undefined if the text is no endpoint for this protocol. Only gRPC may do without a scheme. */
+/**
+ * Returns undefined if the text is not a valid endpoint for this protocol. Only a gRPC endpoint may omit the scheme.
+ */
 function urlOf(text: string, protocol: OtlpProtocol, isBase: boolean): string | undefined {
   if (protocol === 'grpc' && !text.includes('://')) return URL.canParse(`https://${text}`) ? text : undefined;
   if (!/^https?:\/\//i.test(text) || !URL.canParse(text)) return undefined;
@@ -87,7 +89,7 @@ function urlOf(text: string, protocol: OtlpProtocol, isBase: boolean): string | 
   return url.href;
 }
 
-/** The SDK does not check these numbers, and loops for ever with a batch size of 0. */
+/** Validates the batch settings, because the SDK does not, and loops forever with a batch size of 0. */
 function batchingOf(variables: Environment, warn: (message: string) => void): OtlpSettings['batching'] {
   const count = (name: string, fallback: number, min: number, max: number): number => {
     const value = Number(variables[name] ?? fallback);

@@ -9,20 +9,20 @@ export interface SpanExporterOptions {
   /** The option `--otlp-endpoint`: the base URL of a collector, such as `http://localhost:4318`. */
   readonly endpoint: string | undefined;
   readonly environment: Environment;
-  /** Describes this node, unless the environment says otherwise. */
+  /** Resource attributes that describe this node. The environment can override them. */
   readonly resource: Readonly<Record<string, string>>;
   readonly events: EventLog;
 }
 
-/** Further spans are dropped until the thread has taken these. */
+/** Maximum number of spans waiting for the export thread. Further spans are dropped. */
 const MAX_WAITING_SPANS = 8_192;
 const MAX_HEAP_MB = 256;
-/** A collector that is down must not delay the stop of a node for longer. */
+/** Maximum time by which an unreachable collector may delay a node's shutdown. */
 const FLUSH_TIMEOUT_MS = 3_000;
 
 /**
- * Hands spans to OpenTelemetry's exporter, which runs in a thread of its own. There, loading it and encoding spans do not delay
- * consensus, a failure cannot end the node, and retries can be cut short.
+ * Passes spans to OpenTelemetry's exporter, which runs in a worker thread. That way, loading it and encoding spans do
+ * not delay consensus, a failure cannot crash the node, and retries can be aborted.
  */
 export class SpanExporter {
   private readonly worker: Worker;
@@ -30,11 +30,11 @@ export class SpanExporter {
   private readonly warnings: LogAllowance;
   private waiting: Span[] = [];
   private dropped = 0;
-  /** Whether the thread has yet to confirm the last spans. It is also busy while it starts. */
+  /** True while the thread is starting or has not yet acknowledged the last spans. */
   private isBusy = true;
   private hasExited = false;
 
-  /** Undefined if neither the option nor the environment asks for traces. Nothing is loaded then. */
+  /** Returns undefined, without loading anything, if neither the option nor the environment enables traces. */
   static open({ endpoint, environment, resource, events }: SpanExporterOptions): SpanExporter | undefined {
     const settings = otlpSettings(endpoint, environment, (message) => events.warn({}, message));
     return settings && new SpanExporter({ settings, resource }, events);

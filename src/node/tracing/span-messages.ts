@@ -1,4 +1,4 @@
-/** What the node and the thread that exports its spans send to each other. */
+/** The messages between the node and the thread that exports its spans. */
 import type { OtlpSettings } from './otlp-settings';
 
 /** A finished span. */
@@ -8,11 +8,11 @@ export interface Span {
   readonly parentSpanId: string;
   readonly name: string;
   readonly isServer: boolean;
-  /** Milliseconds since the Unix epoch, with fractions. */
+  /** Milliseconds since the Unix epoch, with a fractional part. */
   readonly start: number;
   readonly end: number;
   readonly attributes: Readonly<Record<string, string | number>>;
-  /** What went wrong. */
+  /** The error message, if the operation failed. */
   readonly error?: string | undefined;
 }
 
@@ -23,7 +23,7 @@ export interface ExportThreadData {
 
 export interface ToExportThread {
   readonly spans: readonly Span[];
-  /** The thread sends all that it has and exits. */
+  /** If true, the thread flushes all its spans and exits. */
   readonly isLast: boolean;
 }
 

@@ -124,7 +124,10 @@ describe('the database and the vote file of a data directory', () => {
   }
 });
 
-/** A member of three that has lived for a while: a database with tables, a vote file with both slots in use. */
+/**
+ * Writes the data directory of a long-running member of a three-node cluster: a database with tables, and a vote file
+ * with both slots in use.
+ */
 async function writeMember(dataDir: string): Promise<void> {
   for (let life = 0; life < 4; life++) {
     const store = await LevelStableStore.open({ dataDir, files });

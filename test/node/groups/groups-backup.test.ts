@@ -38,7 +38,7 @@ describe('a backup of a node with streams', () => {
   }, 300_000);
   afterAll(() => nodes.close(), 300_000);
 
-  /** Starts a node on a restored directory, and looks whether everything is there and can be added to. */
+  /** Starts a node on a restored directory, and checks that it has all data and accepts new writes. */
   async function restoredIsWhole(source: BackupSource): Promise<Restored> {
     const others = new NodesInProcess();
     try {

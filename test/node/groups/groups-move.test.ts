@@ -6,7 +6,7 @@ import { NodesInProcess } from '../node-in-process';
 import { changeCatalog, eventually, portOf, produceOnce, valuesIn } from './streams';
 
 const PARTITIONS = 6;
-/** Moves are made one after the other, each in a few steps of a second, which take longer on a busy machine. */
+/** Groups move one at a time, each in several one-second steps, which take longer on a busy machine. */
 const PATIENCE = 300_000;
 
 describe('the groups of a stream, when nodes come and go', () => {
@@ -17,7 +17,7 @@ describe('the groups of a stream, when nodes come and go', () => {
   const has = (name: string, group: number) => existsSync(join(nodes.folder, name, 'groups', String(group), 'log'));
   let written = 0;
 
-  /** Writes to each partition through each of the nodes, and reads everything through the next one. */
+  /** Writes to each partition through each node, and reads everything back through the next node. */
   async function writeAndRead(names: readonly string[]): Promise<void> {
     for (const { group } of partitions('a')) {
       for (const name of names) await produceOnce(port(name).group(group), `${written++}`);
@@ -30,7 +30,7 @@ describe('the groups of a stream, when nodes come and go', () => {
     }
   }
 
-  /** How many groups each node has a log of, once that is what the catalog says and there are three of each. */
+  /** Returns the number of groups on each node, once the logs match the catalog and every group has three replicas. */
   const spread = (names: readonly string[]) =>
     eventually(
       `three copies of each group on ${names.join(', ')}`,

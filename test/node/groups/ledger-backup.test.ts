@@ -10,7 +10,7 @@ import { eventually, portOf } from './streams';
 
 const PARTITIONS = 3;
 const WORKERS = 12;
-/** For each partition, an account that may owe and one that receives. */
+/** For each partition, a payer that may go negative and a payee. */
 const PAIRS = Array.from({ length: PARTITIONS }, (_, partition) => {
   const names = Array.from({ length: 50 }, (_, i) => `account-${i}`);
   return names.filter((name) => partitionOfKey(name, PARTITIONS) === partition).slice(0, 2) as [string, string];
@@ -52,7 +52,10 @@ describe('a backup of a ledger with several partitions', () => {
     await nodes.close();
   }, 300_000);
 
-  /** Every transfer that was acknowledged is there once, and every other one is there whole or not at all. */
+  /**
+   * Checks that every acknowledged transfer was restored exactly once, and every other transfer either completely or
+   * not at all.
+   */
   async function expectWhole(source: BackupSource, acknowledged: readonly Payment[]): Promise<void> {
     const restored = new NodesInProcess();
     try {
@@ -70,7 +73,7 @@ describe('a backup of a ledger with several partitions', () => {
       for (const { result, replayed } of await Promise.all(acknowledged.map((one) => there.transfer(one))))
         expect([result, replayed]).toEqual(['ok', true]);
       expect(await total(there, 1)).toBe(moved);
-      // It goes on like any other ledger.
+      // The restored ledger accepts new transfers.
       for (let i = 0; i < PARTITIONS ** 2; i++) {
         expect((await there.transfer({ ...payment(i), id: `new ${i}` })).result).toBe('ok');
       }

@@ -48,7 +48,7 @@ test('packed rows go to the partitions of their accounts, and are answered in th
     const first = await client.submitRows(packed(rows));
     const unknown = { row: 3, result: ResultCode.CREDIT_ACCOUNT_NOT_FOUND };
     expect(first).toMatchObject({ count: 5, refused: [unknown], repeats: [] });
-    // The other payer's id is refused by itself: it keeps no other row from being done.
+    // Only the row that reuses the other payer's id is refused. The other rows are still applied.
     const taken = { row: 5, result: ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT };
     const again = await client.submitRows(packed([...rows, { n: 1, from: b, to: shopA }]));
     expect(again.repeats.map(({ row }) => row)).toEqual([0, 1, 2, 4]);

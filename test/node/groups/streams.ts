@@ -5,16 +5,16 @@ import { decodeOutcomeRow } from '../../../src/ledger/commands/outcome-row';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
 
-/** A machine with much else to do takes many times as long as one that has not. */
+/** Generous, because a busy machine can be many times slower than an idle one. */
 const DEADLINE = 100_000;
 const POLL = 10;
 
-/** What a node's doors call. */
+/** Returns the service that the node's API servers call. */
 export function portOf(node: LedgerNode): NodePort {
   return (node as unknown as { readonly service: NodePort }).service;
 }
 
-/** Commits a command of the catalog, and waits until this node has applied it. */
+/** Commits a catalog command, and waits until this node has applied it. */
 export async function changeCatalog(port: NodePort, command: Command): Promise<void> {
   const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
   const { index, outcomes } = await port.submit({ type: 1, kind: 'system', chunk, count: 1, subject: '' }, DEADLINE);
@@ -31,7 +31,7 @@ export async function produce(group: GroupPort, ...values: string[]): Promise<nu
   return (await group.submit(request, DEADLINE)).baseOffset;
 }
 
-/** Writes a value that nobody else writes. An election may leave open whether it was written: then the log tells. */
+/** Writes a unique value exactly once. If an election leaves the outcome unknown, the log is checked for the value. */
 export async function produceOnce(group: GroupPort, value: string): Promise<number> {
   for (;;) {
     try {
@@ -55,7 +55,7 @@ export async function valuesIn(group: GroupPort): Promise<string[]> {
   return values;
 }
 
-/** Resolves to the first answer that is neither undefined nor false. Errors count as no answer yet. */
+/** Polls until the result is neither undefined nor false, and resolves to it. Errors are treated as "not yet". */
 export async function eventually<T>(
   what: string,
   look: () => Promise<T> | T,

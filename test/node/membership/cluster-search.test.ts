@@ -7,7 +7,7 @@ import { CLUSTER, gossiped, idOf, nameOf, rpcOf } from './members';
 
 const SELF = { name: 'self', nodeId: idOf(99) };
 
-/** What a new node hears, and what those that it hears say when they are asked. */
+/** The fake surroundings of a new node: the nodes that it sees through gossip, and their responses. */
 class Around {
   members: GossipMember[] = [];
   readonly answers = new Map<string, Introduction>();

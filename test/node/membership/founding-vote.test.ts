@@ -18,7 +18,10 @@ const PATIENCE = 20_000;
 
 const serverOf = (number: number): Server => ({ id: idOf(number), name: nameOf(number), rpcAddr: rpcOf(number) });
 
-/** Nodes that agree over a network which delays and loses what it likes, and that lose everything but their disks at any time. */
+/**
+ * Simulates nodes that vote over a network with arbitrary delays and losses, and that can crash at any time and keep
+ * only their disks.
+ */
 class Circle {
   readonly decided = new Map<string, Founding>();
   private readonly events: (() => void)[] = [];
@@ -38,7 +41,7 @@ class Circle {
     for (let node = 0; node < size; node += 1) this.restart(node);
   }
 
-  /** What was being written is on the disk or is not; what was being answered is lost. */
+  /** A write in progress may or may not have reached the disk, and responses in flight are lost. */
   restart(node: number): void {
     const life = (this.lives[node]! += 1);
     const record = decodeVoteRecord(JSON.parse(JSON.stringify(this.disks[node])));
@@ -71,7 +74,7 @@ class Circle {
     });
   }
 
-  /** One event, any of those that wait. */
+  /** Runs one randomly chosen pending event. */
   async step(): Promise<void> {
     const [event] = this.events.splice(this.random.below(this.events.length), 1);
     event?.();
@@ -113,7 +116,7 @@ async function run(seed: number): Promise<void> {
     if (step % 200 === 0) circle.propose(random.below(size), step);
     await circle.step();
   }
-  // Whoever asks later is told the same.
+  // Later proposals reach the same decision.
   for (let node = 0; node < size; node += 1) circle.propose(node, PATIENCE * (node + 1));
   for (let step = 0; step < 300; step += 1) await circle.step();
   const decided = [...circle.decided.values()];

@@ -1,7 +1,7 @@
 import type { GossipMember, MemberState, Tags } from '../../../src/discovery/member';
 import type { Configuration, CoreStatus, NodeId } from '../../../src/raft/core';
 
-/** Names, ids and addresses that belong together: node 1 is `node-1`, id `…01`, at port 8301. */
+/** Names, ids and addresses are derived from a number: node 1 is `node-1`, with id `…01` and port 8301. */
 export const idOf = (number: number): NodeId => number.toString(16).padStart(16, '0');
 export const nameOf = (number: number): string => `node-${number}`;
 export const rpcOf = (number: number): string => `127.0.0.1:${8300 + number}`;
@@ -43,7 +43,7 @@ export function gossiped(number: number, { state, incarnation, gossipAddr, tags 
   };
 }
 
-/** What the core of node 1 says of itself while it leads; `peers` are those it heard lately and that have all of its log. */
+/** The Raft status of node 1 as leader. `peers` are the nodes that have responded recently and have its whole log. */
 export function leaderStatus(configuration: Configuration, peers: readonly number[] = []): CoreStatus {
   return {
     id: idOf(1),

@@ -17,7 +17,7 @@ const candidate = (number: number, rest: Partial<Candidate> = {}): Candidate => 
   ...rest,
 });
 
-/** Seen by node 1, which leads. */
+/** The view of node 1, which is the leader. */
 const view = (rest: Partial<MembershipView> = {}): MembershipView => ({
   self: idOf(1),
   clusterId: CLUSTER,

@@ -11,12 +11,15 @@ interface Call {
   readonly body: Readonly<Record<string, unknown>>;
 }
 
-/** What whoever listens at an address says of itself. */
+/** The identity that the node at an address reports. */
 export type Answer =
   | { readonly nodeId: string; readonly name: string; readonly clusterId: string; readonly rulesVersion?: number }
   | Error;
 
-/** The world of a leader, node 1: who gossips, who answers at which address, and what it did. */
+/**
+ * The fake environment of the leader, node 1: the gossip members, the node at each address, and a record of the
+ * leader's actions.
+ */
 export class World {
   readonly id = idOf(1);
   configuration = configurationOf([1]);
@@ -56,7 +59,7 @@ export class World {
     return this.refusal;
   }
 
-  /** A node that looks for a cluster, and answers for itself. */
+  /** Adds a node that is looking for a cluster and responds with its own identity. */
   newcomer(number: number, name = nameOf(number), clusterId = ''): void {
     this.gossip.push(gossiped(number, { tags: { name, clusterId } }));
     this.answers.set(rpcOf(number), { nodeId: idOf(number), name, clusterId });
@@ -66,7 +69,7 @@ export class World {
     return this.calls.map((call) => call.method);
   }
 
-  /** What happens while a call is on its way. */
+  /** Called while a call is in flight. */
   onCall: (method: number) => void = () => undefined;
 
   private answer(address: string, method: number, body: Buffer): Buffer {

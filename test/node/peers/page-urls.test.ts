@@ -77,7 +77,7 @@ describe('the address that a node tells', () => {
     ['127.0.0.1', '127.0.0.1', 'http://127.0.0.1:8123'],
     ['0.0.0.0', '10.0.0.1', 'http://10.0.0.1:8123'],
     ['::', 'fd00::1', 'http://[fd00::1]:8123'],
-    // Of another machine, it would be the browser's own.
+    // A browser on another machine would resolve the loopback address to its own machine.
     ['127.0.0.1', '10.0.0.1', undefined],
   ])('listening on %s, with RPC on %s, is %s', (http, rpc, url) => {
     expect(told(http, rpc)).toBe(url);

@@ -8,7 +8,7 @@ import { Server as GrpcServer, ServerCredentials } from '@grpc/grpc-js';
 import type * as exporters from '../../../src/node/tracing/span-exporter';
 import { type Span } from '../../../src/node/tracing/span-messages';
 
-// The thread needs compiled files.
+// Load the module from dist/, because the worker thread needs compiled files.
 const { SpanExporter } = jest.requireActual<typeof exporters>('../../../dist/node/tracing/span-exporter');
 
 const IDS = { traceId: 'a'.repeat(32), spanId: 'b'.repeat(16), parentSpanId: 'c'.repeat(16) };
@@ -25,7 +25,7 @@ const SPAN: Span = {
 let collector: Server;
 let endpoint: string;
 let requests: { readonly headers: IncomingHttpHeaders; readonly body: Buffer }[];
-/** The statuses of the next answers; 0 gives none. */
+/** The HTTP statuses of the next responses. 0 means no response. */
 let statuses: number[];
 let warnings: string[];
 
