@@ -372,7 +372,12 @@ export class LedgerClient {
     return written(submitted, { advice: 'Submit the same rows again: their ids prevent duplicates.' });
   }
 
-  /** Creates ledgers. @example await client.createLedgers([{ code: 'USD', scale: 2 }]); */ async createLedgers(ledgers: readonly LedgerInput[], options: CallOptions = {}): Promise<ItemOutcome[]> {
+  /**
+   * Creates ledgers.
+   * @example
+   * await client.createLedgers([{ code: 'USD', scale: 2 }]);
+   */
+  async createLedgers(ledgers: readonly LedgerInput[], options: CallOptions = {}): Promise<ItemOutcome[]> {
     const ids = checked(args.ledgers, ledgers, 'ledgers').map(({ code }) => code);
     return written(this.calls.createLedgers(ledgers, this.timed(args.callOptions, options)), {
       ids,
@@ -380,7 +385,12 @@ export class LedgerClient {
     });
   }
 
-  /** Opens accounts. @example await client.openAccounts([{ name: 'Alice', ledger: 'USD' }]); */ async openAccounts(accounts: readonly AccountInput[], options: CallOptions = {}): Promise<OpenAccountOutcome[]> {
+  /**
+   * Opens accounts.
+   * @example
+   * await client.openAccounts([{ name: 'Alice', ledger: 'USD' }]);
+   */
+  async openAccounts(accounts: readonly AccountInput[], options: CallOptions = {}): Promise<OpenAccountOutcome[]> {
     const ids = checked(args.accounts, accounts, 'accounts').map(({ name }) => name);
     return written(this.calls.openAccounts(accounts, this.timed(args.callOptions, options)), {
       ids,
@@ -404,7 +414,12 @@ export class LedgerClient {
     });
   }
 
-  /** Returns an account and its balance. @example const { account, balance } = await client.account('Alice'); */ async account(
+  /**
+   * Returns an account and its balance.
+   * @example
+   * const { account, balance } = await client.account('Alice');
+   */
+  async account(
     name: string,
     options: ReadOptions = {},
   ): Promise<{ readonly account: AccountView; readonly balance: BalanceView; readonly position: ReadPosition }> {
@@ -461,7 +476,12 @@ export class LedgerClient {
     return this.calls.listTransfers(this.timed(args.listTransfersOptions, options));
   }
 
-  /** Returns one page of accounts. @example const { accounts } = await client.listAccounts({ ledger: 'USD' }); */ async listAccounts(options: ListOptions = {}): Promise<AccountPage> {
+  /**
+   * Returns one page of accounts.
+   * @example
+   * const { accounts } = await client.listAccounts({ ledger: 'USD' });
+   */
+  async listAccounts(options: ListOptions = {}): Promise<AccountPage> {
     return this.calls.listAccounts(this.timed(args.listOptions, options));
   }
 
@@ -693,7 +713,12 @@ export class LedgerClient {
     return written(call, { advice: 'Rotate the secret again to get one that you know.' });
   }
 
-  /** Deletes a webhook. @example await client.deleteWebhook('shop'); */ async deleteWebhook(name: string, options: CallOptions = {}): Promise<void> {
+  /**
+   * Deletes a webhook.
+   * @example
+   * await client.deleteWebhook('shop');
+   */
+  async deleteWebhook(name: string, options: CallOptions = {}): Promise<void> {
     const call = deleteWebhook(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
     return written(call, LOOK_AT_WEBHOOKS);
   }
@@ -723,7 +748,12 @@ export class LedgerClient {
     return written(pauseWebhook(this.caller, checked(args.name, name, 'name'), pauses, timed), { advice: SAY_AGAIN });
   }
 
-  /** Lists the members of the cluster. @example const members = await client.members(); */ async members(options: CallOptions = {}): Promise<MemberView[]> {
+  /**
+   * Lists the members of the cluster.
+   * @example
+   * const members = await client.members();
+   */
+  async members(options: CallOptions = {}): Promise<MemberView[]> {
     return members(this.caller, this.timed(args.callOptions, options));
   }
 
@@ -800,7 +830,12 @@ export class LedgerClient {
     return written(call, LOOK_AT_KEYS);
   }
 
-  /** Lists the access keys, without their secrets. @example const keys = await client.accessKeys(); */ async accessKeys(options: CallOptions = {}): Promise<AccessKeyView[]> {
+  /**
+   * Lists the access keys, without their secrets.
+   * @example
+   * const keys = await client.accessKeys();
+   */
+  async accessKeys(options: CallOptions = {}): Promise<AccessKeyView[]> {
     return listAccessKeys(this.caller, this.timed(args.callOptions, options));
   }
 

@@ -58,7 +58,7 @@ test('the node’s refusal names the field that is to blame, where one is', () =
 });
 
 test('ok is no fault', () => {
-  expect(() => faultOfResult(resultInfo(ResultCode.OK))).toThrow('must not be answered as one');
+  expect(() => faultOfResult(resultInfo(ResultCode.OK))).toThrow('must not be returned as an error');
 });
 
 test('what nobody foresaw is INTERNAL, says nothing of itself, and is reported', () => {

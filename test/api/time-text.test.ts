@@ -40,14 +40,14 @@ describe('a time as text', () => {
     ['45443', 'did you mean 2024-05-31?'],
     ['2024', 'did you mean 2024-01-01?'],
     ['5000', 'write 2024-05-31'],
-    ['2024-02-30', 'is no time'],
-    ['2024-05-31T25:00:00Z', 'is no time'],
-    ['2024-05-31T12:60:00Z', 'is no time'],
-    ['2024-05-31T12:00:00 Berlin', 'is no time'],
-    ['2024-05-311', 'is no time'],
-    ['2024-05/31', 'is no time'],
-    ['31/05/2024', 'is no time'],
-    ['', 'is no time'],
+    ['2024-02-30', 'is not a valid time'],
+    ['2024-05-31T25:00:00Z', 'is not a valid time'],
+    ['2024-05-31T12:60:00Z', 'is not a valid time'],
+    ['2024-05-31T12:00:00 Berlin', 'is not a valid time'],
+    ['2024-05-311', 'is not a valid time'],
+    ['2024-05/31', 'is not a valid time'],
+    ['31/05/2024', 'is not a valid time'],
+    ['', 'is not a valid time'],
     ['1969-12-31', 'is out of range'],
     ['9999-12-31', 'is out of range'],
   ])('%s is refused: %s', (text, why) => {
@@ -72,7 +72,7 @@ describe('a place in the history', () => {
   });
 
   test('that is neither is refused', () => {
-    expect(readPoint('soon', 'from')).toContain('no time and no offset');
+    expect(readPoint('soon', 'from')).toContain('not a valid time or offset');
     expect(readPoint('1717113600000000000', 'from')).toContain('did you mean 2024-05-31?');
   });
 

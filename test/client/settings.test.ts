@@ -80,7 +80,7 @@ describe('where a client gets its cluster and credentials from', () => {
     expect(use({ caFile: undefined })).toThrow('TLS needs the authority of the servers');
     expect(use({ caFile: join(folder, 'none') })).toThrow('cannot be read');
     expect(use({ caFile: good.keyFile })).toThrow('no certificate in PEM format');
-    expect(use({ accessToken: 'two words' })).toThrow('The access token is empty, or has characters');
+    expect(use({ accessToken: 'two words' })).toThrow('The access token is empty, or contains invalid characters');
     chmodSync(good.keyFile, 0o640);
     expect(use({})).toThrow(`its mode is 0640). Run: chmod 600 ${good.keyFile}`);
     expect(readFileSync(good.keyFile, 'utf8')).toBe(pair.key);

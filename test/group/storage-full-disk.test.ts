@@ -32,7 +32,7 @@ describe('the storage of a group on a full disk', () => {
     await kit.commit();
     await quiet();
     expect(files.namesIn(SNAPSHOTS)).toEqual([]);
-    const said = events.of('error').filter(({ message }) => message.includes('no room for a snapshot'));
+    const said = events.of('error').filter(({ message }) => message.includes('not enough disk space for a snapshot'));
     expect(said).toHaveLength(1);
     for (let calls = 0; calls < 8; calls++) {
       storage.snapshotter.upkeep();
@@ -142,6 +142,6 @@ describe('the storage of a group on a full disk', () => {
     fill(files);
     const opening = StorageKit.open(files, { reserveBytes: 0 });
     await expect(opening).rejects.toThrow(StartupError);
-    await expect(opening).rejects.toThrow(/the disk is full .* Make room/);
+    await expect(opening).rejects.toThrow(/the disk is full .* Free some disk space/);
   });
 });

@@ -136,7 +136,7 @@ describe('a cluster with TLS', () => {
     expect(await call('node-9', peers, { uses: ['clientAuth'] })).toContain('it is not for peers');
     expect(await call('node-9', peers, { commonName: 'node-2' })).toContain('it names "node-2", not the node "node-9"');
     expect(await call('node-9', peers, { from: Date.now() - 3 * DAY })).toContain('it has expired');
-    expect(await call('node-9', undefined)).toContain('"node-9" has shown no certificate');
+    expect(await call('node-9', undefined)).toContain('"node-9" presented no certificate');
     expect(await call('node-9', null)).toContain('nodes of this cluster use TLS');
   });
 
@@ -161,7 +161,7 @@ describe('a cluster with TLS', () => {
         node
           .log(1 << 24)
           .slice(began[i])
-          .includes(`took new ${what} certificates`);
+          .includes(`loaded new ${what} certificates`);
       await node.until('new certificates', PATIENCE, async () => said('server') && said('peer'));
     }
     // The node's connections are re-established, with the new certificates at both ends.

@@ -26,7 +26,7 @@ test('a stream has groups of its own, whose numbers are never used again', () =>
     name: 'orders',
     createdAt: ledger.time,
     partitions: [0, 1].map((n) => ({
-      ...{ group: FIRST + n, stream: 'orders', partition: n, members: [], isFounding: false },
+      ...{ group: FIRST + n, stream: 'orders', partition: n, members: [], isBootstrap: false },
     })),
   });
   expect(catalog.streams().map(({ name }) => name)).toEqual(['orders', 'mail']);
@@ -58,9 +58,9 @@ test('only the first members of a group may begin it', () => {
   const ledger = new LedgerUnderTest();
   const { catalog } = ledger.state.reader;
   results(ledger, create('orders'), place(FIRST, 'c', 'a', 'b'));
-  expect(catalog.group(FIRST)).toMatchObject({ members: ['a', 'b', 'c'], isFounding: true });
+  expect(catalog.group(FIRST)).toMatchObject({ members: ['a', 'b', 'c'], isBootstrap: true });
   results(ledger, place(FIRST, 'a', 'b', 'd'));
-  expect(catalog.group(FIRST)).toMatchObject({ members: ['a', 'b', 'd'], isFounding: false });
+  expect(catalog.group(FIRST)).toMatchObject({ members: ['a', 'b', 'd'], isBootstrap: false });
 });
 
 test('a partition of the ledger comes into the catalog when it is placed', () => {
@@ -69,7 +69,7 @@ test('a partition of the ledger comes into the catalog when it is placed', () =>
     ...['ok', 'malformed_record', 'account_not_found'],
   ]);
   const { catalog } = ledger.state.reader;
-  expect(catalog.groups()).toEqual([{ group: 1, stream: '', partition: 1, members: ['a'], isFounding: true }]);
+  expect(catalog.groups()).toEqual([{ group: 1, stream: '', partition: 1, members: ['a'], isBootstrap: true }]);
   expect(catalog.streams()).toEqual([]);
 });
 

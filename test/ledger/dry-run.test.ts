@@ -146,7 +146,7 @@ describe('what is made and undone', () => {
     ['an expiry', encoded([{ kind: 'expire_hold' }])],
   ])('%s is refused by a dry run and changes nothing', (_, payload) => {
     const before = facts(ledger.state);
-    expect(() => ledger.state.dryRun(0, payload, () => undefined)).toThrow(/^A dry run takes/);
+    expect(() => ledger.state.dryRun(0, payload, () => undefined)).toThrow(/^A dry run supports only/);
     expect(facts(ledger.state)).toEqual(before);
   });
 });

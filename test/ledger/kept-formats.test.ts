@@ -43,10 +43,10 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
       {
         name: 'mail',
         createdAt: 1_002_000,
-        partitions: [{ group: 65_538, stream: 'mail', partition: 0, members: ['b', 'c'], isFounding: false }],
+        partitions: [{ group: 65_538, stream: 'mail', partition: 0, members: ['b', 'c'], isBootstrap: false }],
       },
     ]);
-    expect(catalog.group(1)).toMatchObject({ stream: '', partition: 1, members: ['a', 'b'], isFounding: true });
+    expect(catalog.group(1)).toMatchObject({ stream: '', partition: 1, members: ['a', 'b'], isBootstrap: true });
   },
   producers: ({ reader: { producers } }) => {
     const runs = [
@@ -97,8 +97,8 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
   },
   'spread-groups-payers': ({ reader }) => {
     expect(reader.crossings()).toMatchObject([
-      { amount: 200n, group: undefined, spread: { id: 'decided', from: 1 }, decision: { result: 0 } },
-      { amount: 300n, group: undefined, spread: { id: 'open', from: 1 }, decision: undefined },
+      { amount: 200n, group: undefined, multiPayer: { id: 'decided', from: 1 }, decision: { result: 0 } },
+      { amount: 300n, group: undefined, multiPayer: { id: 'open', from: 1 }, decision: undefined },
     ]);
     expect(reader.transferById({ kind: 'text', text: 'done1' })).toMatchObject({ result: 0, subject: 'zoë' });
   },

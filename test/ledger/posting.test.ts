@@ -139,6 +139,6 @@ describe('posting', () => {
         page[start] = 50;
         page[start - 16] = 50;
       }),
-    ).toThrow('not the sum of its remembered transfers');
+    ).toThrow('not the sum of its stored transfers');
   });
 });

@@ -111,7 +111,7 @@ describe('the process of the projection', () => {
       const hanging = running.read({ sql: 'SELECT pg_sleep(60)', parameters: [], maxRows: 1, timeoutMs: 120_000 });
       await Promise.all([expect(hanging).rejects.toMatchObject({ reason: 'unavailable' }), killed(running)]);
       await running.stop();
-      await expect(count()).rejects.toThrow('The projection does not run: it was stopped');
+      await expect(count()).rejects.toThrow('The projection is not running: it was stopped');
     },
     MINUTES,
   );
@@ -232,7 +232,7 @@ describe('a projection whose node ends', () => {
     const entry = join(dir, 'stuck.js');
     writeFileSync(
       entry,
-      `require(${JSON.stringify(compiled('orphan-watch'))}).endWithNode({ lifeline: Number(process.argv[2]), graceMs: ${graceMs} });
+      `require(${JSON.stringify(compiled('orphan-watch'))}).exitWithNode({ controlPipe: Number(process.argv[2]), graceMs: ${graceMs} });
        process.send({ type: 'status', status: { state: 'running', why: '' } }, () => { for (;;); });`,
     );
     return entry;

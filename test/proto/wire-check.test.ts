@@ -44,9 +44,9 @@ describe('the strict look at the wire', () => {
     expect(consume(0x0a, 2, 0, 1)).toMatchObject(types(0, 1));
     expect(consume(0x08, 0, 0x08, 1)).toMatchObject(types(0, 1));
     expect(consume(0x0a, 0)).toMatchObject(types());
-    expect(consume(0x0a, 2, 1)).toMatchObject({ why: 'filter.types is cut off: 2 bytes announced, 1 left' });
-    expect(consume(0x0a, 1, 0x80)).toMatchObject({ why: 'filter.types is cut off inside a number' });
-    expect(consume(0x0d, 0, 0, 0, 0)).toMatchObject({ why: 'filter.types has wire type 5, expected 0' });
+    expect(consume(0x0a, 2, 1)).toMatchObject({ reason: 'filter.types is cut off: 2 bytes announced, 1 left' });
+    expect(consume(0x0a, 1, 0x80)).toMatchObject({ reason: 'filter.types is cut off inside a number' });
+    expect(consume(0x0d, 0, 0, 0, 0)).toMatchObject({ reason: 'filter.types has wire type 5, expected 0' });
   });
 
   test('lets unknown fields of every wire type pass: a newer client may send them', () => {

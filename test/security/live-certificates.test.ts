@@ -50,7 +50,7 @@ describe('certificates whose files change', () => {
     await certificates.refresh();
     await certificates.refresh();
     expect(heard).toEqual([pair.cert]);
-    expect(lines).toEqual(['took new server certificates; connections that are open go on']);
+    expect(lines).toEqual(['loaded new server certificates; open connections are not affected']);
   });
 
   test('a bad one keeps the old one, and is told once', async () => {

@@ -33,7 +33,7 @@ import { MILLISECOND } from './virtual-time';
  */
 export const REPAIRS = [
   ['log repaired', 'was repaired'],
-  ['log set aside', 'is set aside'],
+  ['log set aside', 'log is quarantined'],
   ['node starts over', 'starts over'],
 ] as const;
 /** Matches the files of old transfers that are used for id lookups. */

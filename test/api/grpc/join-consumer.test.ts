@@ -64,7 +64,7 @@ test('commits what was done of a caller that is gone', async () => {
 
 test.each([
   ['a partition of which nothing was sent', { partition: 3, next_offset: 1 }, 'nothing of partition 3'],
-  ['records that were not sent', { partition: 0, next_offset: 9 }, 'only what is before offset 2 of partition 0'],
+  ['records that were not sent', { partition: 0, next_offset: 9 }, 'only records before offset 2 of partition 0'],
 ])('refuses a position in %s', async (_what, position, message) => {
   const member = join();
   await member.first(3);

@@ -109,7 +109,7 @@ describe('ProduceStream', () => {
     expect(await stream.ending()).toMatchObject({
       code: status.UNAVAILABLE,
       reason: 'OUTCOME_UNKNOWN',
-      message: expect.stringContaining('whether those sent next are is not known') as string,
+      message: expect.stringContaining('the outcome of later records is unknown') as string,
       details: { committed: '1', last_offset: '0' },
     });
     port.beforeCommit = () => undefined;

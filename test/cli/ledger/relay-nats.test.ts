@@ -113,7 +113,7 @@ function refusalTests(): void {
   });
 
   test('a subject without a stream is named', async () => {
-    await expect(send('none', [])).rejects.toThrow('No JetStream stream of NATS takes the subject "none"');
+    await expect(send('none', [])).rejects.toThrow('No NATS JetStream stream is bound to the subject "none"');
   });
 }
 

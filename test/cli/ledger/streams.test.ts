@@ -81,7 +81,7 @@ test('the log of the ledger has consumers, too', async () => {
 });
 
 test.each([
-  ['produce - --id x', 'lines of stdin would all have this id'],
+  ['produce - --id x', 'all lines would get the same id'],
   ['consume --group billing --from 3', 'leave out --from'],
   ['produce x --partition 1', 'name a --stream too'],
   ['consume --stream orders --from 3', 'name a --partition too'],

@@ -34,5 +34,5 @@ test('warnings that a stranger provokes are counted, not written, beyond a few',
   expect(lines).toHaveLength(10);
   now = 10_000;
   allowance.warn({ i: 100 }, 'refused');
-  expect(lines.slice(10)).toEqual(['warnings like these were withheld {"withheld":90}', 'refused {"i":100}']);
+  expect(lines.slice(10)).toEqual(['similar warnings were suppressed {"withheld":90}', 'refused {"i":100}']);
 });

@@ -81,7 +81,7 @@ describe('calls', () => {
     });
     const error = await failure(a.transport.call(b.id, 0, 9, Buffer.alloc(0), { deadlineMs: PATIENCE }));
     expect(error).toMatchObject({ code: 'INTERNAL', reason: 'HANDLER_FAILED', message: 'broken', remote: true });
-    expect(b.logged('a call of a peer failed')).toHaveLength(1);
+    expect(b.logged('a call from a peer failed')).toHaveLength(1);
   });
 
   test('of a method that nobody handles are refused', async () => {

@@ -47,7 +47,7 @@ test.each<[string, string, RegExp]>([
   ['an entry in another currency', CAMT.replace('"USD">400', '"EUR">400'), /line 8: the entry is in EUR/],
   ['half an MT940', MT940.slice(0, MT940.indexOf(':62F')), /line 4: .*no closing balance/],
   ['the same statement twice', `${MT940}\r\n${MT940}`, /line 14: the balance is 0.00, but 600.01 in line 9/],
-  ['two accounts as one', TWO_ACCOUNTS, /the row is of DE02.*:\{Account\}/],
+  ['two accounts as one', TWO_ACCOUNTS, /the row belongs to DE02.*:\{Account\}/],
   ['another currency', MT940.replaceAll('USD', 'EUR'), /amount is in EUR/],
   ['half an OFX', OFX.slice(0, -20), /ends before <\/OFX>/],
   ['a debit without a minus', UNSIGNED, /line 8: the type is DEBIT.*--map direction=Type/],

@@ -32,7 +32,7 @@ test('whatever was written comes back, however the bytes arrive', () => {
 
 test.each([
   ['a,"b', 'a quote that is not closed'],
-  ['"a"b,c', 'something behind a closing quote'],
+  ['"a"b,c', 'text after a closing quote'],
 ])('%s is refused: %s', (text, why) => {
   expect(csvFields(text)).toBe(why);
 });

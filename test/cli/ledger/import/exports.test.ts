@@ -211,7 +211,7 @@ test('a mended file of refused rows imports as it is', async () => {
     results: { ok: 1, malformed_row: 1 },
   });
   const refused = readFileSync(`${path}.refused`, 'utf8');
-  expect(refused).toMatch(/amount ""ten"" is no amount/);
+  expect(refused).toMatch(/amount ""ten"" is not an amount/);
   writeFileSync(`${path}.refused`, refused.replace(',ten,', ',5.00,'));
   await imported(`${path}.refused`, ...all);
   expect([posted('own'), posted('m')]).toEqual(['15.00', '-15.00']);
@@ -251,7 +251,7 @@ test('accounts with limits as a spreadsheet writes them', async () => {
 
 test.each<[string, string, string[], number | RegExp]>([
   ['two digits of a year', '15.01.26', [], Date.UTC(2026, 0, 15)],
-  ['two digits behind slashes', '15/01/26', [], /15\/01\/26 could be two days; .*--dates/],
+  ['two digits behind slashes', '15/01/26', [], /15\/01\/26 is an ambiguous date; .*--dates/],
   ['the year first', '26/01/15', ['--dates', 'ymd'], Date.UTC(2026, 0, 15)],
   ['summer time', '2026-07-01 12:00', ['--time-zone', 'Europe/Paris'], Date.UTC(2026, 6, 1, 10)],
   ['a zone of its own', '2026-07-01 12:00Z', ['--time-zone', 'Europe/Paris'], Date.UTC(2026, 6, 1, 12)],
@@ -284,7 +284,7 @@ test('a row that is left out cannot take others with it', async () => {
   const options = ['--ledger', 'USD', '--ignore-columns', '--skip', 'id=a'];
   expect(await run('import', path, ...options)).toMatchObject({
     exitCode: 2,
-    stderr: matching(/a quote in line 2 takes in 2 more lines/),
+    stderr: matching(/a quote in line 2 spans 2 more lines/),
   });
   const fine = file('f.csv', 'id,from,to,amount,metadata_text', 'a,Ada,"Main Street', 'Bob",1,"x', 'y"');
   await imported(fine, '--ledger', 'USD');
@@ -323,7 +323,7 @@ describe('profiles', () => {
   test.each<[string, string, RegExp]>([
     ['an unknown word', 'ledgre: USD', /ledgre/],
     ['a wrong value', 'dates: ddmmyy', /dates: /],
-    ['no YAML', 'map: [', /is no YAML/],
+    ['no YAML', 'map: [', /is not valid YAML/],
   ])('%s is refused', async (_, text, why) => {
     const profile = file('p.yaml', text);
     expect(await run('import', 'x.csv', '--profile', profile)).toMatchObject({ exitCode: 2, stderr: matching(why) });

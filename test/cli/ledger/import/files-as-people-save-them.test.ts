@@ -83,12 +83,12 @@ test.each<[string, string | Buffer, RegExp]>([
     /line 2: 1.500 could be 1500 or 1.500; .*--decimal/,
   ],
   ['two decimal marks', CLEAN.replace('1234.50', '"12,50"'), /line 3 has 3.25, line 2 has 12,50; .*--decimal/],
-  ['05/06/2024', CLEAN.replace('2024-05-31', '05/06/2024'), /line 2: 05\/06\/2024 could be two days; .*--dates/],
+  ['05/06/2024', CLEAN.replace('2024-05-31', '05/06/2024'), /line 2: 05\/06\/2024 is an ambiguous date; .*--dates/],
   ['a code page', Buffer.from(CLEAN, 'latin1'), /not UTF-8.* line 2 has "Zoë", add --encoding windows-1252/],
-  ['a stray quote', `${CLEAN.replace('NN-1', '"NN-1')}NN-3,Zoë,Müller,1,"\n`, /a quote in line 2 takes in .* --quotes/],
+  ['a stray quote', `${CLEAN.replace('NN-1', '"NN-1')}NN-3,Zoë,Müller,1,"\n`, /a quote in line 2 spans .* --quotes/],
   ['half a workbook', Buffer.from('504b030414000600', 'hex'), /can't be read as a workbook/],
   ['an old workbook', Buffer.from('d0cf11e0a1b11ae1', 'hex'), /is an old or a protected workbook/],
-  ['Zstandard', Buffer.from('28b52ffd0458', 'hex'), /is in Zstandard: unpack it/],
+  ['Zstandard', Buffer.from('28b52ffd0458', 'hex'), /is compressed with Zstandard: unpack it/],
   ['half a gzip', gzipSync(CLEAN.repeat(50)).subarray(0, -20), /is damaged or not complete/],
   ['an empty file', '', /the file is empty/],
   ['no header', 'hello\n', /no header found; line 1 is "hello"/],
@@ -134,7 +134,7 @@ describe('JSON', () => {
   test('a mistake is named by the line where its object begins', async () => {
     const faulty = rows().map((row, i) => (i === 0 ? row : { ...row, amount: 3.25 }));
     expect(await imported(JSON.stringify(faulty, undefined, 2), '--dry-run')).toMatchObject({
-      ...{ exitCode: 1, stdout: matching(/line 9: malformed_row: amount must be a text, such as "0.50"/) },
+      ...{ exitCode: 1, stdout: matching(/line 9: malformed_row: amount must be a string, such as "0.50"/) },
     });
   });
 
@@ -184,7 +184,7 @@ test('a refused row keeps its derived id', async () => {
   const refused = readFileSync(join(folder, `f${files}.csv.refused`), 'utf8');
   expect(await imported(refused.replace(',x', ',2'), '--derive-ids june')).toMatchObject({ exitCode: 0 });
   const again = await imported(text.replace(',x', ',2'), '--derive-ids june');
-  expect(again).toMatchObject({ exitCode: 0, stderr: matching(/2 of them had been answered before/) });
+  expect(again).toMatchObject({ exitCode: 0, stderr: matching(/2 of them had already been processed/) });
 });
 
 test.each<[string, string, string]>([

@@ -94,6 +94,6 @@ describe('a dry run', () => {
       stderr: matching(/--state/),
     });
     const refused = await run(`import ${path} --row-by-row --dry-run --refused ${path}`);
-    expect(refused).toMatchObject({ exitCode: 2, stderr: matching(/from an import before/) });
+    expect(refused).toMatchObject({ exitCode: 2, stderr: matching(/from an earlier import/) });
   });
 });

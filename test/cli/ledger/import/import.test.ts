@@ -106,7 +106,7 @@ describe('what a file can say', () => {
     expect(done.stdout).toMatch(/malformed_row +6\nok +2\namount_invalid +1\n/);
     expect(readFileSync(`${path}.refused`, 'utf8').split('\n').slice(1, 5)).toEqual([
       '3,malformed_row,"code must be a whole number",b,Alice,Bob,1,x,,',
-      '4,malformed_row,"id is missing; --derive-ids makes ids of the line numbers",,Alice,Bob,1,,,',
+      '4,malformed_row,"id is missing; --derive-ids makes ids from the line numbers",,Alice,Bob,1,,,',
       '5,malformed_row,"the row has 3 fields, the header 7",d,Alice,Bob',
       '6,malformed_row,"the row has 8 fields, the header 7",e,Alice,"Bob",1,,,,x',
     ]);
@@ -130,10 +130,10 @@ describe('what a file can say', () => {
     const lines = readFileSync(`${path}.refused`, 'utf8').split('\n').slice(0, 4);
     expect(lines.map((line) => (JSON.parse(line) as { message: string }).message)).toEqual([
       ...[
-        'amount must be a text, such as "0.50"',
+        'amount must be a string, such as "0.50"',
         'the row is not JSON',
-        'the row is no JSON object',
-        'id must be a text',
+        'the row is not a JSON object',
+        'id must be a string',
       ],
     ]);
   });
@@ -170,7 +170,7 @@ describe('packed rows', () => {
     const before = cluster.shared.posted('Bob');
     writeFileSync(slow, `${readFileSync(slow, 'utf8')}x,Alice,Bob,0.01,,7\n`);
     const done = await run(`import ${slow}`);
-    expect(done).toMatchObject({ exitCode: 0, stderr: matching(/50 of them had been answered before/) });
+    expect(done).toMatchObject({ exitCode: 0, stderr: matching(/50 of them had already been processed/) });
     expect(cluster.shared.submitted.at(-1)!.count).toBe(51);
     expect(Number(cluster.shared.posted('Bob'))).toBeCloseTo(Number(before) + 0.01, 10);
   });
@@ -250,6 +250,6 @@ test('stdin, and wrong usage', async () => {
   expect(await run(`import ${strange}`)).toMatchObject({ exitCode: 2, stderr: matching(/"colour" in the header/) });
   const old = file('o.csv', 'id,from,to,amount', 'a,Alice,Bob,2');
   writeFileSync(`${old}.refused`, 'precious');
-  expect(await run(`import ${old}`)).toMatchObject({ exitCode: 2, stderr: matching(/from an import before/) });
+  expect(await run(`import ${old}`)).toMatchObject({ exitCode: 2, stderr: matching(/from an earlier import/) });
   expect(await run(`import ${old} --resume`)).toMatchObject({ exitCode: 2, stderr: matching(/no .*import-state/) });
 });

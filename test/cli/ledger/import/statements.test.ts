@@ -87,7 +87,7 @@ test.each<Case<RegExp>>([
   ['a total', `${PLAIN}|,Summe,700.00`, '', /line 4: the total is 700.00, but the rows add up to 600.00/],
   ['a total with a date', `${PLAIN}|2025-01-31,Total,600.00`, '', /line 4: 600.00 is the sum of the rows before/],
   ['a total in an unknown language', `${PLAIN}|,Yhteensä,600.00`, '', /line 4: the row has no date/],
-  ['an unreadable amount', `${PLAIN}|2025-01-21,Shop,ten`, '', /line 4: amount "ten" is no amount/],
+  ['an unreadable amount', `${PLAIN}|2025-01-21,Shop,ten`, '', /line 4: amount "ten" is not an amount/],
   ['too many decimals', `${PLAIN}|2025-01-21,Shop,0.001`, '', /line 4: amount_precision/],
   ['unknown directions', unsigned('Type', 'Transfer', 'Card'), '', /column Type says Transfer: .*--direction/],
   ['unknown marks', unsigned('X', 'A', 'B'), '', /column X says A/],

@@ -148,7 +148,7 @@ describe('an import', () => {
     await writeWorkbook(at('bad.xlsx'), sheet(rows));
     expect(await run(`import ${at('bad.xlsx')}`)).toMatchObject({ exitCode: 1 });
     const refused = readFileSync(at('bad.xlsx.refused'), 'utf8');
-    expect(refused).toMatch(/^5,malformed_row,"amount is #N\/A, an error of the spreadsheet",e1/m);
+    expect(refused).toMatch(/^5,malformed_row,"amount is #N\/A, a spreadsheet error",e1/m);
     writeFileSync(at('mended.csv'), refused.replace(/#N\/A,$/m, '7,'));
     expect(await run(`import ${at('mended.csv')}`)).toMatchObject({ exitCode: 0, stdout: matching(/ok +1\n/) });
   });
