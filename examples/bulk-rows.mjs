@@ -28,9 +28,9 @@ try {
     ),
   );
 
-  const begun = performance.now();
+  const startedAt = performance.now();
   const answers = await Promise.all(packed.map((rows) => client.submitRows(rows)));
-  const seconds = (performance.now() - begun) / 1_000;
+  const seconds = (performance.now() - startedAt) / 1_000;
 
   const sent = answers.reduce((sum, answer) => sum + answer.count, 0);
   const refused = answers.flatMap((answer) => answer.refused);

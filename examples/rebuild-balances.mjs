@@ -18,7 +18,7 @@ function add(handle, change) {
 }
 
 /** @param {import('../dist/client/index.js').LedgerRecord} record */
-function follow({ command, fields, outcome }) {
+function applyRecord({ command, fields, outcome }) {
   // Skip refusals and duplicates, which changed nothing. The original of a duplicate is also in the log.
   if (outcome === undefined || outcome.result !== 'ok' || outcome.replayed) return;
   const [debit, credit] = [String(outcome.debit_handle), String(outcome.credit_handle)];
@@ -53,22 +53,22 @@ try {
   for (let offset = 0; offset < nextOffset;) {
     // The stream never ends by itself, so stop at the offset where the log ended when this program started.
     for await (const record of client.consumeStream(offset)) {
-      if (record.type === 1) follow(decodeLedgerRecord(record.value));
+      if (record.type === 1) applyRecord(decodeLedgerRecord(record.value));
       offset = record.offset + 1;
       if (offset >= nextOffset) break;
     }
   }
 
-  let wrong = 0;
+  let mismatches = 0;
   let shown = 0;
   for (const { account, balance } of await everyAccount()) {
     const rebuilt = balances.get(String(account.handle)) ?? 0n;
-    const stated = BigInt(balance.posted.replace('.', ''));
-    if (rebuilt !== stated || names.get(String(account.handle)) !== account.name) wrong += 1;
+    const reported = BigInt(balance.posted.replace('.', ''));
+    if (rebuilt !== reported || names.get(String(account.handle)) !== account.name) mismatches += 1;
     if ((shown += 1) <= 10) console.log(`${account.name.padEnd(24)} ${balance.posted.padStart(14)}`);
   }
-  console.log(`${nextOffset} records read, ${shown} accounts, ${wrong} differ from the ledger`);
-  if (wrong > 0) process.exitCode = 1;
+  console.log(`${nextOffset} records read, ${shown} accounts, ${mismatches} differ from the ledger`);
+  if (mismatches > 0) process.exitCode = 1;
 } finally {
   await client.close();
 }

@@ -18,8 +18,8 @@ async function pay(payment) {
     try {
       return await client.transfer(payment, { timeoutMs: 2_000 });
     } catch (error) {
-      const passes = error instanceof LedgerError && ['UNAVAILABLE', 'DEADLINE_EXCEEDED'].includes(error.code);
-      if (!passes || attempt === 30) throw error;
+      const isTransient = error instanceof LedgerError && ['UNAVAILABLE', 'DEADLINE_EXCEEDED'].includes(error.code);
+      if (!isTransient || attempt === 30) throw error;
       console.log(`  no answer (${error.reason}), sending ${payment.id} again`);
       await pause(error.retryAfterMs ?? 500);
     }

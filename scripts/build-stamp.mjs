@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync 
 import { join, relative } from 'node:path';
 
 /** The files outside src/ that affect the build output. The lock file covers the versions of the tools. */
-const SETTINGS = [
+const BUILD_INPUTS = [
   'package.json',
   'package-lock.json',
   'tsconfig.json',
@@ -19,16 +19,16 @@ export class BuildStamp {
     this.root = root;
     this.path = join(root, 'dist', '.build-stamp');
     // npm leaves the lock file out of some copies of a project.
-    const sources = [...SETTINGS.filter((name) => existsSync(join(root, name))), ...this.filesIn('src')];
+    const sources = [...BUILD_INPUTS.filter((name) => existsSync(join(root, name))), ...this.filesIn('src')];
     // Hash contents rather than modification times, because git changes the times of files whose contents stay the
     // same.
     this.sources = this.hash(sources, (path) => createHash('sha256').update(readFileSync(path)).digest('hex'));
-    const [sourcesThen, outputsThen, ...parts] = existsSync(this.path)
+    const [previousSources, previousOutputs, ...parts] = existsSync(this.path)
       ? readFileSync(this.path, 'utf8').split(' ')
       : [];
     /** Whether no file in dist/ was added, removed or resized since the last build. */
-    this.isIntact = outputsThen === this.outputs();
-    this.currentParts = this.isIntact && sourcesThen === this.sources ? parts : [];
+    this.isIntact = previousOutputs === this.outputs();
+    this.currentParts = this.isIntact && previousSources === this.sources ? parts : [];
   }
 
   /** @param {'programs' | 'types'} part */

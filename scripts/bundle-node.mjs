@@ -16,9 +16,9 @@ const ON_DEMAND = ['security/issuer-tokens'];
 export async function bundleNode(root) {
   const source = join(root, 'src');
   const output = join(root, 'dist', 'node');
-  const apart = new Set([...SHARED, ...ON_DEMAND].map((name) => join(source, `${name}.ts`)));
+  const unbundled = new Set([...SHARED, ...ON_DEMAND].map((name) => join(source, `${name}.ts`)));
   const compiled = (path) => join(root, 'dist', relative(source, path)).replace(/\.ts$/, '.js');
-  const withinDist = (from, to) => {
+  const relativeImport = (from, to) => {
     const path = relative(from, to).replaceAll(sep, '/');
     return path.startsWith('.') ? path : `./${path}`;
   };
@@ -33,15 +33,15 @@ export async function bundleNode(root) {
           if (importer === undefined) return null;
           if (!name.startsWith('.')) return { id: name, external: true };
           const found = await this.resolve(name, importer, { skipSelf: true });
-          if (found === null || !apart.has(found.id)) return found;
-          return { id: withinDist(output, compiled(found.id)), external: 'relative' };
+          if (found === null || !unbundled.has(found.id)) return found;
+          return { id: relativeImport(output, compiled(found.id)), external: 'relative' };
         },
       },
       {
         name: 'folders of modules',
         transform(code, id) {
           if (!code.includes('__dirname')) return null;
-          const folder = JSON.stringify(withinDist(output, dirname(compiled(id))));
+          const folder = JSON.stringify(relativeImport(output, dirname(compiled(id))));
           return { code: code.replaceAll('__dirname', `require('node:path').join(__dirname, ${folder})`), map: null };
         },
       },

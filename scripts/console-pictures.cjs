@@ -11,7 +11,7 @@ const { openBrowser } = require('../test/console/browser.ts');
 const FOLDER = join(module.path, '..', 'docs', 'pictures');
 const SIZE = { width: 1100, height: 700 };
 /** How long traffic runs to fill the overview's charts, in seconds. */
-const WATCHED = 20;
+const TRAFFIC_SECONDS = 20;
 
 /** Makes some sample payments to a shop, so that the screenshots have content. */
 async function pay(client) {
@@ -41,7 +41,7 @@ async function main() {
     await page.getByRole('button', { name: 'Export as CSV' }).waitFor({ timeout: 60_000 });
     await page.screenshot({ path: join(FOLDER, 'account.png') });
     await page.goto(url);
-    for (const end = Date.now() + WATCHED * 1_000; Date.now() < end;) {
+    for (const end = Date.now() + TRAFFIC_SECONDS * 1_000; Date.now() < end;) {
       const count = 20 + Math.round(Math.random() * 60);
       await Promise.all(
         Array.from({ length: count }, () =>

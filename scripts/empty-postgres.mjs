@@ -9,8 +9,8 @@ import { fileURLToPath } from 'node:url';
 import { PGlite } from '@electric-sql/pglite';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const made = join(root, 'dist', 'projection', 'empty-postgres.tgz');
-const madeBy = `${made}.version`;
+const archivePath = join(root, 'dist', 'projection', 'empty-postgres.tgz');
+const versionPath = `${archivePath}.version`;
 const { version } = JSON.parse(
   readFileSync(join(root, 'node_modules', '@electric-sql', 'pglite', 'package.json'), 'utf8'),
 );
@@ -21,12 +21,12 @@ async function make() {
     const database = await PGlite.create(join(folder, 'data'));
     const dump = await database.dumpDataDir('gzip');
     await database.close();
-    writeFileSync(`${made}.new`, Buffer.from(await dump.arrayBuffer()));
-    renameSync(`${made}.new`, made);
-    writeFileSync(madeBy, version);
+    writeFileSync(`${archivePath}.new`, Buffer.from(await dump.arrayBuffer()));
+    renameSync(`${archivePath}.new`, archivePath);
+    writeFileSync(versionPath, version);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
-if (!existsSync(made) || !existsSync(madeBy) || readFileSync(madeBy, 'utf8') !== version) await make();
+if (!existsSync(archivePath) || !existsSync(versionPath) || readFileSync(versionPath, 'utf8') !== version) await make();

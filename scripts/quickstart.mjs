@@ -14,10 +14,10 @@ const { httpGet } = require('../dist/bench/http-get.js');
 const { LedgerClient, LedgerError } = require('../dist/client/index.js');
 const { CertificateFolder } = require('../dist/security/certificate-folder.js');
 
-const START_DEADLINE = 90_000;
-const DATABASE_DEADLINE = 300_000;
+const START_TIMEOUT_MS = 90_000;
+const DATABASE_TIMEOUT_MS = 300_000;
 const HOST = '127.0.0.1';
-const HTTP_TIMEOUT = 10_000;
+const HTTP_TIMEOUT_MS = 10_000;
 const CERTIFICATE_DAYS = 90;
 /** The access policy for --secure: root has all permissions, and Bob may read his account and pay from it. */
 const POLICY = `p, root, *, admin
@@ -104,7 +104,7 @@ async function secured(folder) {
 /** @typedef {Awaited<ReturnType<typeof secured>>} Security */
 
 /** @param {string} folder @param {Security | undefined} security */
-async function layOut(folder, security) {
+async function createNodes(folder, security) {
   /** @type {Node[]} */
   const nodes = [];
   /** @type {string | undefined} */
@@ -123,7 +123,7 @@ async function layOut(folder, security) {
 
 /** @param {Node[]} nodes @param {Client} client */
 async function untilThreeVoters(nodes, client) {
-  await nodes[0]?.until('three voters', START_DEADLINE, async () => {
+  await nodes[0]?.until('three voters', START_TIMEOUT_MS, async () => {
     const members = await client.members();
     return members.filter((member) => member.suffrage === 'voter').length === nodes.length;
   });
@@ -172,7 +172,7 @@ async function showRefusal(nodes, bob) {
  * @returns {Promise<any>}
  */
 async function getJson(node, path, credentials) {
-  const { status, text } = await httpGet(node.addresses.http, path, HTTP_TIMEOUT, credentials);
+  const { status, text } = await httpGet(node.addresses.http, path, HTTP_TIMEOUT_MS, credentials);
   if (status !== 200) throw new Error(`${node.name} answered ${status}: ${text}`);
   return JSON.parse(text);
 }
@@ -197,7 +197,7 @@ async function showBalances(nodes, credentials) {
  */
 async function untilProjected(nodes, credentials) {
   for (const node of nodes) {
-    await node.until(`the projection of ${node.name}`, DATABASE_DEADLINE, async () => {
+    await node.until(`the projection of ${node.name}`, DATABASE_TIMEOUT_MS, async () => {
       const cluster = await getJson(node, '/api/v1/cluster', credentials);
       return cluster.projection.state === 'running' && Number(cluster.projection.lag_records) === 0;
     });
@@ -230,7 +230,7 @@ function showAddresses(nodes, credentials) {
 const { exit, secure } = options();
 const folder = mkdtempSync(join(tmpdir(), 'ledger-quickstart-'));
 const security = secure ? await secured(folder) : undefined;
-const nodes = await layOut(folder, security);
+const nodes = await createNodes(folder, security);
 /** @type {Promise<void> | undefined} */
 let stopping;
 const stop = () => {
@@ -251,7 +251,7 @@ void interrupted.then(async () => {
 try {
   console.log(`Starting three nodes on loopback${secure ? ', with TLS and access control' : ''} ...`);
   for (const node of nodes) node.start();
-  await Promise.all(nodes.map((node) => node.untilReady(START_DEADLINE)));
+  await Promise.all(nodes.map((node) => node.untilReady(START_TIMEOUT_MS)));
   const client = await LedgerClient.connect({ addresses: nodes.map((node) => node.addresses.rpc), ...security?.root });
   try {
     await untilThreeVoters(nodes, client);

@@ -5,7 +5,7 @@
 import { pathToFileURL } from 'node:url';
 import { cents, decimal, identityOf, paymentsOf, settle } from './lib/payments.mjs';
 
-const MOST_CRASHES = 2;
+const MAX_CRASHES = 2;
 
 /** Three requests with the same id (two to Bob and one to Carol), followed by a request with a different id. */
 const REQUESTS = [
@@ -50,7 +50,7 @@ export function explore(rules, minBalance) {
       for (const { state, path } of level) {
         const steps = stepsFrom(state, { rules, minBalance, placement });
         if (steps.every(({ isCrash }) => isCrash)) {
-          const fault = faultOf(state, minBalance);
+          const fault = violationOf(state, minBalance);
           if (fault && !faults.has(fault)) faults.set(fault, path);
         }
         for (const { name, next } of steps) {
@@ -120,7 +120,7 @@ function stepsFrom(state, { rules, minBalance, placement }) {
       });
     }
   }
-  if (state.crashes < MOST_CRASHES) {
+  if (state.crashes < MAX_CRASHES) {
     const crash = (name, own) =>
       step(
         `${name} crashes`,
@@ -141,13 +141,13 @@ function stepsFrom(state, { rules, minBalance, placement }) {
  * Checks a final state, and returns the violation if there is one. Bob must have received 0.50 once and paid 0.20,
  * unless a limit prevented it.
  */
-function faultOf({ accountants }, minBalance) {
+function violationOf({ accountants }, minBalance) {
   const balances = Object.assign({}, ...accountants.map((accountant) => accountant.balances));
   const sum = Object.values(balances).reduce((total, balance) => total + cents(balance), 0n);
   if (sum > 0n) return 'money was made';
   if (sum < 0n) return 'money was lost';
-  const least = minBalance === undefined ? undefined : cents(minBalance);
-  if (least !== undefined && Object.values(balances).some((balance) => cents(balance) < least))
+  const minimum = minBalance === undefined ? undefined : cents(minBalance);
+  if (minimum !== undefined && Object.values(balances).some((balance) => cents(balance) < minimum))
     return 'an account is below its limit';
   const { Alice = '0.00', Bob = '0.00', Carol = '0.00' } = balances;
   const isRight = minBalance === undefined ? Alice === '-0.30' && Bob === '0.30' : true;

@@ -22,8 +22,8 @@ export function readFlags(program, known) {
 
 function usage(program, known) {
   const lines = Object.entries(known).map(([name, { help, value }]) => {
-    const standard = value === undefined ? '' : ` (default ${value})`;
-    return `  -${name}\n    \t${help}${standard}`;
+    const defaultText = value === undefined ? '' : ` (default ${value})`;
+    return `  -${name}\n    \t${help}${defaultText}`;
   });
   process.stderr.write(`Usage of ${program}:\n${lines.join('\n')}\n`);
   process.exit(2);

@@ -37,7 +37,9 @@ const maxLinesPerTestFunction = {
   meta: {
     type: 'suggestion',
     schema: [{ type: 'object', properties: { max: { type: 'integer' } }, additionalProperties: false }],
-    messages: { long: 'This function has {{lines}} lines; at most {{max}} are allowed. Split it into smaller functions.' },
+    messages: {
+      long: 'This function has {{lines}} lines; at most {{max}} are allowed. Split it into smaller functions.',
+    },
   },
   create(context) {
     const { max } = context.options[0];

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { type AccountView, type LedgerReader } from '../ledger/reader';
 import { type Access } from '../security/access';
-import { faultOfResult, invalid, notFound, refusalInfo } from './errors';
+import { errorForResult, invalid, notFound, refusalInfo } from './errors';
 import { isLedgerCode, NAME_MAX_BYTES } from '../ledger/commands/identifiers';
 import { DEFAULT_PAGE_ITEMS, type Limits } from '../group/limits';
 import { type AccountState, stateOf } from './reads';
@@ -24,10 +24,10 @@ export interface AccountPage {
 }
 
 /** Maximum number of accounts scanned for one filtered page, and the number fetched per step of the scan. */
-const MOST_LOOKED_AT = 20_000;
-const LOOK = 1_000;
+const MAX_SCANNED_ACCOUNTS = 20_000;
+const SCAN_STEP = 1_000;
 /** Maximum length of a prefix before normalization, which can shorten it but takes quadratic time for some input. */
-const MAX_TYPED_PREFIX = 4 * NAME_MAX_BYTES;
+const MAX_RAW_PREFIX_LENGTH = 4 * NAME_MAX_BYTES;
 
 /**
  * Page token layout: u8 version, u64 first handle of the page, and 8 bytes of the SHA-256 of the filters. The digest
@@ -44,13 +44,13 @@ export function checkPage(page: PageRequest, limits: Limits): { from: number; si
     throw invalid('page_size', 'PAGE_TOO_LARGE', message);
   }
   if (page.ledger !== '' && !isLedgerCode(page.ledger)) {
-    throw faultOfResult(refusalInfo('ledger_code_invalid'), 'ledger');
+    throw errorForResult(refusalInfo('ledger_code_invalid'), 'ledger');
   }
-  if (page.prefix.length > MAX_TYPED_PREFIX || Buffer.byteLength(prefixOf(page)) > NAME_MAX_BYTES) {
+  if (page.prefix.length > MAX_RAW_PREFIX_LENGTH || Buffer.byteLength(prefixOf(page)) > NAME_MAX_BYTES) {
     throw invalid('name_prefix', 'FILTER_INVALID', `A name prefix has at most ${NAME_MAX_BYTES} bytes.`);
   }
   return {
-    from: handleIn(page),
+    from: decodePageToken(page),
     size: page.size === 0 ? Math.min(DEFAULT_PAGE_ITEMS, limits.pageItems) : page.size,
   };
 }
@@ -69,14 +69,20 @@ export function accountPage(
   const ledger = page.ledger === '' ? undefined : page.ledger;
   const prefix = prefixOf(page);
   // Always check the permission, because even an empty page must be authorized.
-  const seesAll = access.grants.allowsAll('read');
+  const canReadAll = access.grants.allowsAll('read');
   const { found, next } =
-    prefix === '' && seesAll
-      ? run(reader, from, size, ledger)
-      : chosen(reader, from, size, ledger, (account) => account.name.startsWith(prefix) && access.mayRead(account));
+    prefix === '' && canReadAll
+      ? readAccounts(reader, from, size, ledger)
+      : scanAccounts(
+          reader,
+          from,
+          size,
+          ledger,
+          (account) => account.name.startsWith(prefix) && access.mayRead(account),
+        );
   return {
     accounts: found.map((account) => stateOf(reader, account)),
-    nextToken: next === undefined ? '' : tokenOf(next, page),
+    nextToken: next === undefined ? '' : encodePageToken(next, page),
   };
 }
 
@@ -85,29 +91,29 @@ function prefixOf({ prefix }: PageRequest): string {
   return prefix.normalize('NFC').trimStart();
 }
 
-interface Run {
+interface AccountSlice {
   readonly found: readonly AccountView[];
   /** First handle of the next page; undefined if there are no more accounts. */
   readonly next: number | undefined;
 }
 
-function run(reader: LedgerReader, from: number, size: number, ledger: string | undefined): Run {
+function readAccounts(reader: LedgerReader, from: number, size: number, ledger: string | undefined): AccountSlice {
   const found = reader.accountsFrom(from, size + 1, ledger);
   return { found: found.slice(0, size), next: found[size]?.handle };
 }
 
 /** Scans a bounded number of accounts, so that a rare match can't block the node. */
-function chosen(
+function scanAccounts(
   reader: LedgerReader,
   from: number,
   size: number,
   ledger: string | undefined,
   isWanted: (account: AccountView) => boolean,
-): Run {
+): AccountSlice {
   const found: AccountView[] = [];
   let next: number | undefined = from;
-  for (let looked = 0; looked < MOST_LOOKED_AT && next !== undefined; looked += LOOK) {
-    const part: Run = run(reader, next, LOOK, ledger);
+  for (let scanned = 0; scanned < MAX_SCANNED_ACCOUNTS && next !== undefined; scanned += SCAN_STEP) {
+    const part: AccountSlice = readAccounts(reader, next, SCAN_STEP, ledger);
     for (const account of part.found) {
       if (!isWanted(account)) continue;
       if (found.length === size) return { found, next: account.handle };
@@ -118,7 +124,7 @@ function chosen(
   return { found, next };
 }
 
-function tokenOf(handle: number, page: PageRequest): string {
+function encodePageToken(handle: number, page: PageRequest): string {
   const bytes = Buffer.alloc(TOKEN_BYTES);
   bytes[0] = TOKEN_VERSION;
   bytes.writeBigUInt64BE(BigInt(handle), 1);
@@ -126,7 +132,7 @@ function tokenOf(handle: number, page: PageRequest): string {
   return bytes.toString('base64url');
 }
 
-function handleIn(page: PageRequest): number {
+function decodePageToken(page: PageRequest): number {
   const { token } = page;
   if (token === '') return 1;
   const bytes = token.length === Math.ceil((TOKEN_BYTES * 4) / 3) ? Buffer.from(token, 'base64url') : Buffer.alloc(0);

@@ -2,17 +2,17 @@
 import { appendOnce, type AppendedRecord } from '../group/append-once';
 import { type Limits } from '../group/limits';
 import { type GroupPort, NodeError, type NodePort } from '../group/node-port';
-import { KEEPS_STREAMS } from '../ledger/tables/tables';
+import { STREAMS_VERSION } from '../ledger/tables/tables';
 import {
   IDEMPOTENCY_KEY_MAX_BYTES,
-  isMoreThanValue,
+  hasKeyOrProducer,
   type ProducedRecord,
   RECORD_KEY_MAX_BYTES,
 } from '../log/produced-record';
 import { type CallContext } from './call-context';
-import { within } from './deadline';
-import { Fault, invalid } from './errors';
-import { demandRules } from './system-changes';
+import { withTimeout } from './deadline';
+import { ApiError, invalid } from './errors';
+import { requireRulesVersion } from './system-changes';
 
 /** Throws INVALID_ARGUMENT if the record exceeds the limits. */
 export function checkProduced({ value, key, idempotencyKey, producer }: ProducedRecord, limits: Limits): void {
@@ -45,19 +45,23 @@ export async function appendRecords(
   records: readonly ProducedRecord[],
   { access, caller, budget, trace }: Pick<CallContext, 'access' | 'caller' | 'budget' | 'trace'>,
 ): Promise<readonly AppendedRecord[]> {
-  if (records.some(isMoreThanValue)) demandRules(node, KEEPS_STREAMS, 'records with keys');
+  if (records.some(hasKeyOrProducer)) requireRulesVersion(node, STREAMS_VERSION, 'records with keys');
   const deadline = performance.now() + budget.workMs;
-  const left = (): number => Math.max(1, deadline - performance.now());
+  const remainingMs = (): number => Math.max(1, deadline - performance.now());
   const confirming = access.confirm(budget.workMs);
   if (confirming) await confirming;
   const port: Pick<GroupPort, 'submit'> = trace
-    ? { submit: (request, millis) => to.submit({ ...request, trace }, millis) }
+    ? { submit: (request, timeoutMs) => to.submit({ ...request, trace }, timeoutMs) }
     : to;
-  return within(appendOnce(port, records, caller.subject, left).catch(throwAsConflict), budget.patienceMs, 'write');
+  return withTimeout(
+    appendOnce(port, records, caller.subject, remainingMs).catch(throwAsConflict),
+    budget.timeoutMs,
+    'write',
+  );
 }
 
 /** Callers get a reused idempotency key with the same status as a reused transfer id. */
 function throwAsConflict(error: unknown): never {
   const isConflict = error instanceof NodeError && error.reason === 'IDEMPOTENCY_KEY_REUSED';
-  throw isConflict ? new Fault('ALREADY_EXISTS', error.reason, error.message) : error;
+  throw isConflict ? new ApiError('ALREADY_EXISTS', error.reason, error.message) : error;
 }

@@ -2,7 +2,7 @@
 
 import { NodeError, type WriteTrace } from '../group/node-port';
 import { errorText } from '../platform/error-text';
-import { Fault } from './errors';
+import { ApiError } from './errors';
 
 /** The trace of one call in flight. */
 export interface CallTrace extends WriteTrace {
@@ -27,7 +27,7 @@ export async function traced<T>(trace: CallTrace | undefined, work: () => Promis
     trace.end();
     return result;
   } catch (error) {
-    trace.end(error instanceof NodeError || error instanceof Fault ? error.reason : errorText(error));
+    trace.end(error instanceof NodeError || error instanceof ApiError ? error.reason : errorText(error));
     throw error;
   }
 }

@@ -3,16 +3,16 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type ConsumerChange, NodeError, type NodePort } from '../group/node-port';
 import { isStreamName } from '../ledger/commands/identifiers';
 import { consumerOfWebhook, isConsumerOfWebhook } from '../ledger/rules/webhook-rules';
-import { CHANGES_CONSUMERS } from '../ledger/tables/tables';
+import { CONSUMER_ADMIN_VERSION } from '../ledger/tables/tables';
 import { WebhookState } from '../ledger/tables/webhook-table';
 import { streamObject } from '../security/rights/objects';
 import { type CallContext } from './call-context';
-import { within } from './deadline';
+import { withTimeout } from './deadline';
 import { invalid, notFound } from './errors';
-import { outsideLog } from './log-range';
+import { offsetOutOfRange } from './log-range';
 import { type Partitions } from './partitions';
 import { type ConsumerPosition, describeStream, type PartitionView } from './streams';
-import { demandRules } from './system-changes';
+import { requireRulesVersion } from './system-changes';
 
 const WEBHOOK_STOP_POLL_MS = 100;
 
@@ -45,11 +45,11 @@ export async function resetConsumer(
   const { partitions: all } = await describeStream(port, partitions, stream, context);
   const positions = partitionsToReset(all, reset).map((view) => {
     const nextOffset = offset ?? (to === 'earliest' ? view.firstOffset : view.nextOffset);
-    if (nextOffset < view.firstOffset || nextOffset > view.nextOffset) throw outsideLog(nextOffset, view);
+    if (nextOffset < view.firstOffset || nextOffset > view.nextOffset) throw offsetOutOfRange(nextOffset, view);
     return { consumer, partition: view.partition, nextOffset, lag: view.nextOffset - nextOffset };
   });
   const offsets = positions.map(({ partition, nextOffset }) => ({ partition, nextOffset }));
-  await change(port, { consumer, stream, to: offsets }, context);
+  await submitChange(port, { consumer, stream, to: offsets }, context);
   return positions;
 }
 
@@ -63,12 +63,12 @@ export async function deleteConsumer(port: NodePort, name: ConsumerName, context
       'This consumer belongs to a webhook. Delete the webhook instead.',
     );
   }
-  await change(port, { consumer, stream, to: 'delete' }, context);
+  await submitChange(port, { consumer, stream, to: 'delete' }, context);
 }
 
 async function checkRequest({ consumer, stream }: ConsumerName, { access, budget }: CallContext): Promise<void> {
   await access.confirm(budget.workMs);
-  access.demand('admin', streamObject(stream));
+  access.authorize('admin', streamObject(stream));
   const rule = 'a name of 1 to 128 letters, digits, ".", "_" and "-".';
   if (stream !== '' && !isStreamName(stream)) throw invalid('stream', 'STREAM_NAME_INVALID', `A stream has ${rule}`);
   if (!isStreamName(consumer)) throw invalid('consumer', 'CONSUMER_NAME_INVALID', `A consumer has ${rule}`);
@@ -89,18 +89,18 @@ function partitionsToReset(
 }
 
 /** A webhook that was paused a moment ago is still a member of its consumer, so this waits until it has left. */
-async function change(port: NodePort, asked: ConsumerChange, { budget }: CallContext): Promise<void> {
+async function submitChange(port: NodePort, request: ConsumerChange, { budget }: CallContext): Promise<void> {
   const deadline = performance.now() + budget.workMs;
-  const left = (): number => Math.max(1, deadline - performance.now());
+  const remainingMs = (): number => Math.max(1, deadline - performance.now());
   // Without the barrier, this node may not yet know that new rules are active or that the webhook is paused.
-  await within(port.barrier({ level: 'LINEARIZABLE' }, left()), budget.patienceMs, 'read');
-  demandRules(port, CHANGES_CONSUMERS, 'how to reset and delete consumers');
+  await withTimeout(port.barrier({ level: 'LINEARIZABLE' }, remainingMs()), budget.timeoutMs, 'read');
+  requireRulesVersion(port, CONSUMER_ADMIN_VERSION, 'how to reset and delete consumers');
   for (;;) {
     try {
-      return await within(port.changeConsumer(asked, left()), budget.patienceMs, 'write');
+      return await withTimeout(port.changeConsumer(request, remainingMs()), budget.timeoutMs, 'write');
     } catch (error) {
       const isActive = error instanceof NodeError && error.reason === 'CONSUMER_ACTIVE';
-      if (!isActive || !isPausedWebhook(port, asked) || left() < 5 * WEBHOOK_STOP_POLL_MS) throw error;
+      if (!isActive || !isPausedWebhook(port, request) || remainingMs() < 5 * WEBHOOK_STOP_POLL_MS) throw error;
       await pause(WEBHOOK_STOP_POLL_MS);
     }
   }

@@ -1,10 +1,10 @@
 /** Characters that need quoting, because some programs treat them as the end of a cell or a line. */
-const QUOTED = /["\p{Cc}\p{Zl}\p{Zp}]/u;
+const NEEDS_QUOTING = /["\p{Cc}\p{Zl}\p{Zp}]/u;
 
 /**
  * Formats a CSV cell (RFC 4180). Quotes text that contains the separator, a quote, a line break or another control
  * character.
  */
 export function csvCell(text: string, separator = ','): string {
-  return text.includes(separator) || QUOTED.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+  return text.includes(separator) || NEEDS_QUOTING.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }

@@ -2,26 +2,26 @@
 import { NodeError } from '../group/node-port';
 
 /** Fraction of the caller's deadline after which the node returns UNAVAILABLE instead of letting the call time out. */
-const SHARE_OF_WORK = 0.8;
+const WORK_FRACTION = 0.8;
 /** Fraction of the caller's deadline after which the API stops waiting for work that has overrun its own deadline. */
-const SHARE_OF_PATIENCE = 0.9;
+const TIMEOUT_FRACTION = 0.9;
 
 export interface Budget {
   /** Time within which the node must return a result or an error. */
   readonly workMs: number;
   /** Time after which the API stops waiting for the node and returns an error itself. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
 }
 
 /** @param remainingMs time left until the caller's deadline; Infinity if it set none */
 export function budgetOf(remainingMs: number, defaultMs: number): Budget {
-  const whole = remainingMs === Infinity ? defaultMs / SHARE_OF_WORK : Math.max(remainingMs, 1);
-  return { workMs: Math.max(1, whole * SHARE_OF_WORK), patienceMs: Math.max(1, whole * SHARE_OF_PATIENCE) };
+  const totalMs = remainingMs === Infinity ? defaultMs / WORK_FRACTION : Math.max(remainingMs, 1);
+  return { workMs: Math.max(1, totalMs * WORK_FRACTION), timeoutMs: Math.max(1, totalMs * TIMEOUT_FRACTION) };
 }
 
 /** Returns the budget for one step of a stream: the time left until the caller's deadline, capped at the default. */
 export function stepBudget(remainingMs: number, defaultMs: number): Budget {
-  return budgetOf(Math.min(remainingMs, defaultMs / SHARE_OF_WORK), defaultMs);
+  return budgetOf(Math.min(remainingMs, defaultMs / WORK_FRACTION), defaultMs);
 }
 
 /** The kind of work. Unlike a read, a write may still take effect after it has timed out. */
@@ -31,10 +31,10 @@ export type Effect = 'write' | 'read';
  * Settles as `work` does, or rejects with UNAVAILABLE after `ms` milliseconds (reason OUTCOME_UNKNOWN for a write). The
  * node enforces its own deadlines; this timeout is a safety net so that no call can hang. Infinity disables it.
  */
-export function within<T>(work: Promise<T>, ms: number, effect: Effect): Promise<T> {
+export function withTimeout<T>(work: Promise<T>, ms: number, effect: Effect): Promise<T> {
   if (ms === Infinity) return work;
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(tooLate(effect)), ms);
+    const timer = setTimeout(() => reject(timeoutError(effect)), ms);
     // Don't keep the process alive for a caller that may be gone.
     timer.unref();
     work.then(
@@ -50,7 +50,7 @@ export function within<T>(work: Promise<T>, ms: number, effect: Effect): Promise
   });
 }
 
-function tooLate(effect: Effect): NodeError {
+function timeoutError(effect: Effect): NodeError {
   return effect === 'write'
     ? new NodeError(
         'UNAVAILABLE',

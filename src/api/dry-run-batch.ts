@@ -5,11 +5,11 @@ import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/
 import { type LedgerReader } from '../ledger/reader';
 import { type AccountSpec, type Transfer } from '../proto/ledger-v1';
 import { openAccountCommand } from './account-item';
-import { ItemFault } from './item-fault';
+import { ItemError } from './item-fault';
 import { type Limits } from '../group/limits';
 import { type AccountState, type ReadPosition, stateOf } from './reads';
 import { checkBytes } from './submit-items';
-import { type GroupRun, transferBatch } from './transfer-batch';
+import { type TransactionSpan, transferBatch } from './transfer-batch';
 import { type TransferItem } from './transfer-item';
 
 export interface DryRunItems {
@@ -17,12 +17,12 @@ export interface DryRunItems {
   readonly transfers: readonly Transfer[];
 }
 
-export type TriedOutcome = OutcomeRow | ItemFault;
+export type DryRunOutcome = OutcomeRow | ItemError;
 
-export interface DryRunAnswer {
-  readonly accounts: readonly TriedOutcome[];
-  readonly transfers: readonly TriedOutcome[];
-  readonly groups: readonly GroupRun[];
+export interface DryRunResult {
+  readonly accounts: readonly DryRunOutcome[];
+  readonly transfers: readonly DryRunOutcome[];
+  readonly groups: readonly TransactionSpan[];
   /**
    * The balances that would result, in the order in which the outcomes mention the accounts. An account that the dry
    * run would open has handle 0.
@@ -34,9 +34,9 @@ export interface DryRunAnswer {
 
 /** The items in the order in which they are applied: accounts, then transfers. */
 export interface DryRunBatch {
-  readonly openings: readonly (OpenAccountCommand | ItemFault)[];
-  readonly commands: readonly (TransferItem | ItemFault)[];
-  readonly groups: readonly GroupRun[];
+  readonly openings: readonly (OpenAccountCommand | ItemError)[];
+  readonly commands: readonly (TransferItem | ItemError)[];
+  readonly groups: readonly TransactionSpan[];
   /** Number of records, which is the number of items that passed validation. */
   readonly records: number;
   /** The encoded records; undefined if no item is valid, so that there is nothing to apply. */
@@ -59,7 +59,7 @@ export function dryRunBatch(items: DryRunItems, reader: LedgerReader, limits: Li
   const openings = items.accounts.map((spec) => openAccountCommand(spec, reader));
   const { commands, groups } = transferBatch(items.transfers, reader);
   const records = [...openings, ...commands].flatMap((item) =>
-    item instanceof ItemFault ? [] : [encodeCommand(item)],
+    item instanceof ItemError ? [] : [encodeCommand(item)],
   );
   if (records.length === 0) return { openings, commands, groups, records: 0, chunk: undefined };
   const chunk = encodeValues(RecordType.Ledger, records);
@@ -68,17 +68,17 @@ export function dryRunBatch(items: DryRunItems, reader: LedgerReader, limits: Li
 }
 
 /** @param rows outcome rows, one per record */
-export function outcomesOf({ openings, commands }: DryRunBatch, rows: Buffer): TriedOutcome[] {
+export function outcomesOf({ openings, commands }: DryRunBatch, rows: Buffer): DryRunOutcome[] {
   let row = 0;
   return [...openings, ...commands].map((item) =>
-    item instanceof ItemFault ? item : decodeOutcomeRow(rows, OUTCOME_ROW_BYTES * row++),
+    item instanceof ItemError ? item : decodeOutcomeRow(rows, OUTCOME_ROW_BYTES * row++),
   );
 }
 
 /** Handles of the accounts that the outcomes touch; within an outcome, the payer comes first. */
-export function* handlesIn(outcomes: readonly TriedOutcome[]): Generator<number> {
+export function* handlesIn(outcomes: readonly DryRunOutcome[]): Generator<number> {
   for (const outcome of outcomes) {
-    if (outcome instanceof ItemFault) continue;
+    if (outcome instanceof ItemError) continue;
     if (outcome.debitHandle !== 0) yield outcome.debitHandle;
     if (outcome.creditHandle !== 0) yield outcome.creditHandle;
   }
@@ -96,19 +96,19 @@ export function balancesOf(handles: Iterable<number>, reader: LedgerReader, befo
 }
 
 /** Splits the outcomes back into those of accounts and those of transfers. */
-export function shownOutcomes(
+export function splitOutcomes(
   { openings, groups }: DryRunBatch,
-  outcomes: readonly TriedOutcome[],
+  outcomes: readonly DryRunOutcome[],
   before: StateBefore,
-): Pick<DryRunAnswer, 'accounts' | 'transfers' | 'groups'> {
-  const shown = outcomes.map((outcome) => withoutPlace(outcome, before));
+): Pick<DryRunResult, 'accounts' | 'transfers' | 'groups'> {
+  const shown = outcomes.map((outcome) => withoutProvisionalFields(outcome, before));
   return { accounts: shown.slice(0, openings.length), transfers: shown.slice(openings.length), groups };
 }
 
 /** Clears offsets and handles that exist only in the copy of the state. Replays of earlier requests keep theirs. */
-function withoutPlace(outcome: TriedOutcome, before: StateBefore): TriedOutcome {
-  if (outcome instanceof ItemFault) return outcome;
+function withoutProvisionalFields(outcome: DryRunOutcome, before: StateBefore): DryRunOutcome {
+  if (outcome instanceof ItemError) return outcome;
   const creditHandle = before.hadAccount(outcome.creditHandle) ? outcome.creditHandle : 0;
-  const isOld = outcome.replayed && before.hadRecord(outcome);
-  return isOld ? { ...outcome, creditHandle } : { ...outcome, creditHandle, offset: -1, timestamp: 0 };
+  const isReplay = outcome.replayed && before.hadRecord(outcome);
+  return isReplay ? { ...outcome, creditHandle } : { ...outcome, creditHandle, offset: -1, timestamp: 0 };
 }

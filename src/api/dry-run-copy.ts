@@ -1,12 +1,12 @@
 /** Applies a series of writes to a copy of the state, which is then discarded. */
 import {
   balancesOf,
-  type DryRunAnswer,
+  type DryRunResult,
   dryRunBatch,
   type DryRunItems,
   handlesIn,
   outcomesOf,
-  shownOutcomes,
+  splitOutcomes,
   stateBefore,
   type StateBefore,
 } from './dry-run-batch';
@@ -15,12 +15,12 @@ import { type Limits } from '../group/limits';
 import { type ReadPosition } from './reads';
 import { checkCount } from './submit-items';
 
-const FIRST_HANDLES = 1024;
+const INITIAL_CAPACITY = 1024;
 
 export class DryRunCopy {
   private readonly before: StateBefore;
   private readonly touched = new TouchedAccounts();
-  private told = 0;
+  private reported = 0;
 
   constructor(
     private readonly copy: DryRunState,
@@ -35,29 +35,29 @@ export class DryRunCopy {
    * Applies the next batch of writes, which sees the effects of the earlier ones. Rejects with an ApiError, without
    * applying anything, if the batch exceeds the limits.
    */
-  async take(items: DryRunItems): Promise<DryRunAnswer> {
+  async applyBatch(items: DryRunItems): Promise<DryRunResult> {
     checkCount(items.accounts.length + items.transfers.length, this.limits, 'transfers');
     const batch = dryRunBatch(items, this.copy.reader, this.limits);
     const rows = batch.chunk ? await this.copy.apply(batch.chunk, batch.records) : Buffer.alloc(0);
     const outcomes = outcomesOf(batch, rows);
     for (const handle of handlesIn(outcomes)) this.touched.add(handle);
-    return { ...shownOutcomes(batch, outcomes, this.before), balances: [], position: this.position };
+    return { ...splitOutcomes(batch, outcomes, this.before), balances: [], position: this.position };
   }
 
   /** Returns the next page of balances of the affected accounts, or undefined after the last page. */
-  nextBalances(): DryRunAnswer | undefined {
-    const { touched, told, copy, before, position } = this;
-    if (told >= touched.count) return undefined;
-    this.told = Math.min(told + this.limits.pageItems, touched.count);
-    const balances = balancesOf(touched.between(told, this.told), copy.reader, before);
+  nextBalances(): DryRunResult | undefined {
+    const { touched, reported, copy, before, position } = this;
+    if (reported >= touched.count) return undefined;
+    this.reported = Math.min(reported + this.limits.pageItems, touched.count);
+    const balances = balancesOf(touched.between(reported, this.reported), copy.reader, before);
     return { accounts: [], transfers: [], groups: [], balances, position };
   }
 }
 
 /** A set of handles in insertion order. It uses five bytes per existing account, however large the dry run is. */
 class TouchedAccounts {
-  private order = new Uint32Array(FIRST_HANDLES);
-  private isKnown = new Uint8Array(FIRST_HANDLES);
+  private order = new Uint32Array(INITIAL_CAPACITY);
+  private isKnown = new Uint8Array(INITIAL_CAPACITY);
   private used = 0;
 
   get count(): number {

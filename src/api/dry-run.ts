@@ -5,27 +5,27 @@ import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { type ResultInfo } from '../ledger/commands/result-codes';
 import { type LedgerReader } from '../ledger/reader';
 import { encodeValues, RecordType } from '../log/chunk';
-import { innerHandle, partitionOfHandle } from '../partitions/ledger-places';
+import { localHandle, partitionOfHandle } from '../partitions/ledger-places';
 import { type Access } from '../security/access';
 import { accountObject, EVERYTHING } from '../security/rights/objects';
-import { demandTried } from '../security/rights/write-rights';
+import { authorizeDryRun } from '../security/rights/write-rights';
 import { type CallContext } from './call-context';
 import {
   balancesOf,
-  type DryRunAnswer,
+  type DryRunResult,
   type DryRunBatch,
   dryRunBatch,
   type DryRunItems,
   handlesIn,
   outcomesOf,
-  shownOutcomes,
+  splitOutcomes,
   stateBefore,
   type StateBefore,
-  type TriedOutcome,
+  type DryRunOutcome,
 } from './dry-run-batch';
-import { Fault } from './errors';
-import { concealTried } from './foreign-results';
-import { ItemFault } from './item-fault';
+import { ApiError } from './errors';
+import { concealDryRunOutcomes } from './foreign-results';
+import { ItemError } from './item-fault';
 import { type Limits } from '../group/limits';
 import { type Consistency, type GroupPort, type NodePort } from '../group/node-port';
 import { readAt } from './reads';
@@ -41,29 +41,29 @@ export async function dryRun(
   items: DryRunItems,
   consistency: Consistency,
   { access, budget }: CallContext,
-): Promise<DryRunAnswer> {
+): Promise<DryRunResult> {
   checkCount(items.accounts.length + items.transfers.length, limits, 'transfers');
   const { value, position } = await readAt(port, consistency, budget, (reader) =>
-    decideNow(port, limits, items, reader, access),
+    evaluate(port, limits, items, reader, access),
   );
   return { ...value, position };
 }
 
 /** Runs in one turn of the event loop, so that the state matches the position. */
-function decideNow(
+function evaluate(
   port: NodePort,
   limits: Limits,
   items: DryRunItems,
   reader: LedgerReader,
   access: Access,
-): Omit<DryRunAnswer, 'position'> {
+): Omit<DryRunResult, 'position'> {
   const batch = dryRunBatch(items, reader, limits);
-  const tried: readonly (Command | ItemFault)[] = [...batch.openings, ...batch.commands];
-  const commands = demandTried(access, writesIn(tried), reader);
-  const before = port.partitions ? partitionsBefore(port, port.partitions.count) : beforeIn(port);
+  const candidates: readonly (Command | ItemError)[] = [...batch.openings, ...batch.commands];
+  const commands = authorizeDryRun(access, writesIn(candidates), reader);
+  const before = port.partitions ? partitionedStateBefore(port, port.partitions.count) : groupStateBefore(port);
   // All items are invalid, so there is nothing to apply.
-  if (!batch.chunk) return { ...shownOutcomes(batch, outcomesOf(batch, NO_ROWS), before), balances: [] };
-  const { outcomes, balances } = tryBatch(port, batch, commands, (decided) => ({
+  if (!batch.chunk) return { ...splitOutcomes(batch, outcomesOf(batch, NO_ROWS), before), balances: [] };
+  const { outcomes, balances } = applyTemporarily(port, batch, commands, (decided) => ({
     outcomes: decided,
     balances: balancesOf(new Set(handlesIn(decided)), reader, before),
   }));
@@ -74,44 +74,44 @@ function decideNow(
   ) {
     throw access.refusal('read', EVERYTHING, 'A dry run needs that permission for all accounts that it involves.');
   }
-  return { ...shownOutcomes(batch, concealTried(reader, access, tried, outcomes), before), balances };
+  return { ...splitOutcomes(batch, concealDryRunOutcomes(reader, access, candidates, outcomes), before), balances };
 }
 
 /** While `inspect` runs, the reader shows the state after the batch. */
-function tryBatch<T>(
+function applyTemporarily<T>(
   port: NodePort,
   batch: DryRunBatch,
   commands: readonly Command[],
-  look: (outcomes: readonly TriedOutcome[]) => T,
+  inspect: (outcomes: readonly DryRunOutcome[]) => T,
 ): T {
   if (port.partitions) {
     return port.partitions.dryRun(commands, (answers) => {
       let next = 0;
       const outcomes = [...batch.openings, ...batch.commands].map((item) => {
-        if (item instanceof ItemFault) return item;
+        if (item instanceof ItemError) return item;
         const answer = answers[next++] as OutcomeRow | ResultInfo;
-        return 'result' in answer ? answer : new ItemFault(answer, 'transfers');
+        return 'result' in answer ? answer : new ItemError(answer, 'transfers');
       });
-      return look(outcomes);
+      return inspect(outcomes);
     });
   }
-  if (!port.dryRun) throw new Fault('UNIMPLEMENTED', 'UNIMPLEMENTED', 'DryRun is not available on this node.');
+  if (!port.dryRun) throw new ApiError('UNIMPLEMENTED', 'UNIMPLEMENTED', 'DryRun is not available on this node.');
   return port.dryRun(encodeValues(RecordType.Ledger, commands.map(encodeCommand)), (rows) =>
-    look(outcomesOf(batch, rows)),
+    inspect(outcomesOf(batch, rows)),
   );
 }
 
-function beforeIn(port: Pick<GroupPort, 'ledger' | 'position'>): StateBefore {
+function groupStateBefore(port: Pick<GroupPort, 'ledger' | 'position'>): StateBefore {
   return stateBefore(port.position().offset + 1, port.ledger.counts().accounts);
 }
 
-function partitionsBefore(port: NodePort, count: number): StateBefore {
-  const each = Array.from({ length: count }, (_, partition) => beforeIn(port.group(partition)));
-  const of = (handle: number): StateBefore | undefined => each[partitionOfHandle(handle)];
+function partitionedStateBefore(port: NodePort, count: number): StateBefore {
+  const states = Array.from({ length: count }, (_, partition) => groupStateBefore(port.group(partition)));
+  const stateFor = (handle: number): StateBefore | undefined => states[partitionOfHandle(handle)];
   return {
-    hadAccount: (handle) => of(handle)?.hadAccount(innerHandle(handle)) ?? false,
+    hadAccount: (handle) => stateFor(handle)?.hadAccount(localHandle(handle)) ?? false,
     // A transfer is logged in the payer's partition, and an account opening in the account's partition.
-    hadRecord: (outcome) => of(outcome.debitHandle || outcome.creditHandle)?.hadRecord(outcome) ?? false,
+    hadRecord: (outcome) => stateFor(outcome.debitHandle || outcome.creditHandle)?.hadRecord(outcome) ?? false,
   };
 }
 

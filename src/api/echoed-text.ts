@@ -3,7 +3,7 @@
 /** This limit is longer than any valid name or id, so those are never truncated. */
 const MAX_ECHOED_LENGTH = 256;
 
-export function shortened(text: string): string {
+export function truncateEcho(text: string): string {
   if (text.length <= MAX_ECHOED_LENGTH) return text;
   // The cut must not split a surrogate pair.
   return `${text.slice(0, MAX_ECHOED_LENGTH).replace(/\p{Surrogate}$/u, '')}…`;

@@ -10,15 +10,15 @@ import {
   type ResultInfo,
   resultInfo,
   type ResultCode,
-  SHAPE_ERRORS,
-  type ShapeError,
+  VALIDATION_ERRORS,
+  type ValidationErrorName,
 } from '../ledger/commands/result-codes';
 import { type FieldViolation } from '../proto/rpc-status';
 import { NodeError } from '../group/node-port';
 import { RefusedError } from '../security/refused';
 
 /** Names of the canonical gRPC codes that the server returns deliberately. */
-export type FaultCode =
+export type ApiErrorCode =
   | 'INVALID_ARGUMENT'
   | 'NOT_FOUND'
   | 'ALREADY_EXISTS'
@@ -32,7 +32,7 @@ export type FaultCode =
   | 'UNAVAILABLE'
   | 'DEADLINE_EXCEEDED';
 
-export const HTTP_STATUS: Readonly<Record<FaultCode, number>> = {
+export const HTTP_STATUS: Readonly<Record<ApiErrorCode, number>> = {
   INVALID_ARGUMENT: 400,
   UNAUTHENTICATED: 401,
   PERMISSION_DENIED: 403,
@@ -48,7 +48,7 @@ export const HTTP_STATUS: Readonly<Record<FaultCode, number>> = {
 };
 
 /** Default delay before a retry: about one election. */
-const RETRY_AFTER_MS: Partial<Record<FaultCode, number>> = { UNAVAILABLE: 1000, RESOURCE_EXHAUSTED: 1000 };
+const RETRY_AFTER_MS: Partial<Record<ApiErrorCode, number>> = { UNAVAILABLE: 1000, RESOURCE_EXHAUSTED: 1000 };
 
 /** Reasons for which a plain retry is not appropriate: the caller has to check the state first. */
 const NO_RETRY = new Set(['OUTCOME_UNKNOWN']);
@@ -56,7 +56,7 @@ const NO_RETRY = new Set(['OUTCOME_UNKNOWN']);
 /** Maximum length of an error message. It is limited because the message is sent in a header, percent-encoded. */
 const MAX_MESSAGE = 512;
 
-export interface FaultOptions {
+export interface ApiErrorOptions {
   readonly fieldViolations?: readonly FieldViolation[];
   readonly retryAfterMs?: number;
   readonly details?: Readonly<Record<string, string>>;
@@ -67,7 +67,7 @@ export interface FaultOptions {
 }
 
 /** An error that is returned to the caller. */
-export class Fault extends Error {
+export class ApiError extends Error {
   override readonly name = 'Fault';
   readonly fieldViolations: readonly FieldViolation[];
   readonly retryAfterMs: number | undefined;
@@ -76,17 +76,17 @@ export class Fault extends Error {
   readonly detail: string | undefined;
 
   constructor(
-    readonly code: FaultCode,
+    readonly code: ApiErrorCode,
     /** The reason in UPPER_SNAKE_CASE. HTTP responses carry it in lower case as `code`. */
     readonly reason: string,
     message: string,
-    options: FaultOptions = {},
+    options: ApiErrorOptions = {},
   ) {
-    super(presentable(message));
+    super(sanitizeMessage(message));
     this.fieldViolations = options.fieldViolations ?? [];
     this.retryAfterMs = options.retryAfterMs ?? (NO_RETRY.has(reason) ? undefined : RETRY_AFTER_MS[code]);
     this.details = options.details ?? {};
-    this.detail = options.detail === undefined ? undefined : presentable(options.detail);
+    this.detail = options.detail === undefined ? undefined : sanitizeMessage(options.detail);
     this.httpStatus = options.httpStatus ?? HTTP_STATUS[code];
   }
 
@@ -97,52 +97,52 @@ export class Fault extends Error {
 }
 
 /** Creates an INVALID_ARGUMENT error. `field` is the path of the offending field. */
-export function invalid(field: string, reason: string, message: string): Fault {
-  return new Fault('INVALID_ARGUMENT', reason, message, { fieldViolations: [{ field, description: message }] });
+export function invalid(field: string, reason: string, message: string): ApiError {
+  return new ApiError('INVALID_ARGUMENT', reason, message, { fieldViolations: [{ field, description: message }] });
 }
 
-export function notFound(reason: string, message: string): Fault {
-  return new Fault('NOT_FOUND', reason, message);
+export function notFound(reason: string, message: string): ApiError {
+  return new ApiError('NOT_FOUND', reason, message);
 }
 
-export function shuttingDown(): Fault {
-  return new Fault('UNAVAILABLE', 'SHUTTING_DOWN', 'This node is stopping; ask another one.');
+export function shuttingDown(): ApiError {
+  return new ApiError('UNAVAILABLE', 'SHUTTING_DOWN', 'This node is stopping; ask another one.');
 }
 
 /** Looks up a refusal by result code or, for invalid requests, by name. */
-export function refusalInfo(result: ResultCode | ShapeError): ResultInfo {
-  return typeof result === 'number' ? resultInfo(result) : SHAPE_ERRORS[result];
+export function refusalInfo(result: ResultCode | ValidationErrorName): ResultInfo {
+  return typeof result === 'number' ? resultInfo(result) : VALIDATION_ERRORS[result];
 }
 
 /** Converts a result other than `ok` into an error that fails the whole call. `message` overrides the default text. */
-export function faultOfResult(info: ResultInfo, field?: string, message = info.message): Fault {
+export function errorForResult(info: ResultInfo, field?: string, message = info.message): ApiError {
   if (info.grpc === 'OK') throw new Error('The result ok must not be returned as an error.');
-  return new Fault(info.grpc, info.name.toUpperCase(), message, {
+  return new ApiError(info.grpc, info.name.toUpperCase(), message, {
     httpStatus: info.http,
     ...(field === undefined ? {} : { fieldViolations: [{ field, description: message }] }),
   });
 }
 
 /** Callback for every unexpected exception, so that it is logged as well as returned to the caller. */
-export type OnUnforeseen = (error: unknown, where: string) => void;
+export type OnUnexpectedError = (error: unknown, where: string) => void;
 
 /** Converts any thrown value into an ApiError. Unexpected errors are reported and become INTERNAL. */
-export function faultOf(error: unknown, where: string, onUnforeseen: OnUnforeseen): Fault {
-  if (error instanceof Fault) return error;
-  if (error instanceof RefusedError) return new Fault(error.code, error.reason, error.message);
+export function toApiError(error: unknown, where: string, onUnexpectedError: OnUnexpectedError): ApiError {
+  if (error instanceof ApiError) return error;
+  if (error instanceof RefusedError) return new ApiError(error.code, error.reason, error.message);
   if (error instanceof NodeError) {
-    return new Fault(error.code, error.reason, error.message, {
+    return new ApiError(error.code, error.reason, error.message, {
       details: error.details,
       ...(error.field === undefined ? {} : { fieldViolations: [{ field: error.field, description: error.message }] }),
       ...(error.retryAfterMs === undefined ? {} : { retryAfterMs: error.retryAfterMs }),
     });
   }
-  onUnforeseen(error, where);
-  return new Fault('INTERNAL', 'INTERNAL', 'The server failed on this request; see its log for details.');
+  onUnexpectedError(error, where);
+  return new ApiError('INTERNAL', 'INTERNAL', 'The server failed on this request; see its log for details.');
 }
 
 /** Truncates the text and replaces unpaired surrogates, so that it is safe in a header. */
-function presentable(message: string): string {
+function sanitizeMessage(message: string): string {
   const short = message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE)}…` : message;
   return short.replace(/\p{Surrogate}/gu, '\ufffd');
 }

@@ -6,16 +6,16 @@
 import { NodeError, type NodePort } from '../group/node-port';
 import { type Command } from '../ledger/commands/commands';
 import { type TransferId } from '../ledger/commands/identifiers';
-import { DONE_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, type OutcomeRow } from '../ledger/commands/outcome-row';
+import { PLAIN_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { PACKED_ROW_BYTES, readPackedRow } from '../ledger/commands/packed-rows';
 import { ResultCode, resultCodeByName, resultInfo } from '../ledger/commands/result-codes';
 import { wordsOf } from '../ledger/commands/words';
 import { type LedgerReader } from '../ledger/reader';
 import { type Access } from '../security/access';
 import { type CallContext } from './call-context';
-import { ItemFault } from './item-fault';
+import { ItemError } from './item-fault';
 
-type Outcome = OutcomeRow | ItemFault;
+type Outcome = OutcomeRow | ItemError;
 
 /** Results that describe the existing transfer with the same id as the command. */
 const ABOUT_SAME_ID: ReadonlySet<ResultCode | undefined> = new Set([
@@ -43,29 +43,29 @@ interface Disclosure {
  */
 export function concealOutcomes(
   port: NodePort,
-  items: readonly (Command | ItemFault)[],
+  items: readonly (Command | ItemError)[],
   outcomes: readonly Outcome[],
   token: string,
   context: CallContext,
 ): Promise<readonly Outcome[]> | undefined {
-  const found = seesAll(context.access) ? [] : disclosuresIn(items, outcomes);
+  const found = canSeeAllTransfers(context.access) ? [] : disclosuresIn(items, outcomes);
   if (found.length === 0) return undefined;
-  return foreignOf(port, found, token, context).then((foreign) => replaced(outcomes, foreign));
+  return filterForeign(port, found, token, context).then((foreign) => withReplacements(outcomes, foreign));
 }
 
 /**
  * Like `concealOutcomes`, for a dry run. A transfer that is missing from the state is an earlier item of the same dry
  * run.
  */
-export function concealTried(
+export function concealDryRunOutcomes(
   reader: LedgerReader,
   access: Access,
-  items: readonly (Command | ItemFault)[],
+  items: readonly (Command | ItemError)[],
   outcomes: readonly Outcome[],
 ): readonly Outcome[] {
-  if (seesAll(access)) return outcomes;
+  if (canSeeAllTransfers(access)) return outcomes;
   const foreign = disclosuresIn(items, outcomes).filter(({ id }) => isOwn(reader, access, id) === false);
-  return replaced(outcomes, foreign);
+  return withReplacements(outcomes, foreign);
 }
 
 /** Like `concealOutcomes`, for packed rows. The given outcomes are not changed, because the log may share them. */
@@ -76,32 +76,33 @@ export function concealRows(
   token: string,
   context: CallContext,
 ): Promise<Buffer> | undefined {
-  if (seesAll(context.access)) return undefined;
+  if (canSeeAllTransfers(context.access)) return undefined;
   const words = wordsOf(outcomes, outcomes.length);
   const found: Disclosure[] = [];
   for (let at = 0; at < words.length / OUTCOME_ROW_WORDS; at++) {
-    if (words[at * OUTCOME_ROW_WORDS] === DONE_WORD || !ABOUT_SAME_ID.has(outcomes[at * OUTCOME_ROW_BYTES])) continue;
+    if (words[at * OUTCOME_ROW_WORDS] === PLAIN_OK_WORD || !ABOUT_SAME_ID.has(outcomes[at * OUTCOME_ROW_BYTES]))
+      continue;
     const id = { kind: 'uuid', bytes: Buffer.from(readPackedRow(rows, at * PACKED_ROW_BYTES).id) } as const;
     found.push({ at, id, replacement: ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT });
   }
   if (found.length === 0) return undefined;
-  return foreignOf(port, found, token, context).then((foreign) => {
+  return filterForeign(port, found, token, context).then((foreign) => {
     const copy = Buffer.alloc(outcomes.length, outcomes);
     for (const { at, replacement } of foreign) copy[at * OUTCOME_ROW_BYTES] = replacement;
     return copy;
   });
 }
 
-function seesAll({ grants }: Access): boolean {
+function canSeeAllTransfers({ grants }: Access): boolean {
   return grants.allowsAll('read') || grants.allowsAll('transfer');
 }
 
-function disclosuresIn(items: readonly (Command | ItemFault)[], outcomes: readonly Outcome[]): Disclosure[] {
+function disclosuresIn(items: readonly (Command | ItemError)[], outcomes: readonly Outcome[]): Disclosure[] {
   const found: Disclosure[] = [];
   outcomes.forEach((outcome, at) => {
-    const result = outcome instanceof ItemFault ? resultCodeByName(outcome.info.name) : outcome.result;
+    const result = outcome instanceof ItemError ? resultCodeByName(outcome.info.name) : outcome.result;
     const item = items[at];
-    if (result === ResultCode.OK || item instanceof ItemFault) return;
+    if (result === ResultCode.OK || item instanceof ItemError) return;
     if (item?.kind !== 'transfer' && item?.kind !== 'refer') return;
     const replacement = ABOUT_REFERENCE.get(result);
     if (item.kind === 'refer' && replacement !== undefined) found.push({ at, id: item.to, replacement });
@@ -112,7 +113,7 @@ function disclosuresIn(items: readonly (Command | ItemFault)[], outcomes: readon
   return found;
 }
 
-async function foreignOf(
+async function filterForeign(
   port: NodePort,
   found: readonly Disclosure[],
   token: string,
@@ -143,13 +144,13 @@ function isOwn(reader: LedgerReader, access: Access, id: TransferId): boolean | 
   }
 }
 
-function replaced(outcomes: readonly Outcome[], foreign: readonly Disclosure[]): readonly Outcome[] {
+function withReplacements(outcomes: readonly Outcome[], foreign: readonly Disclosure[]): readonly Outcome[] {
   const shown = [...outcomes];
   for (const { at, replacement } of foreign) {
     const outcome = outcomes[at] as Outcome;
     shown[at] =
-      outcome instanceof ItemFault
-        ? new ItemFault(resultInfo(replacement), outcome.field)
+      outcome instanceof ItemError
+        ? new ItemError(resultInfo(replacement), outcome.field)
         : { ...outcome, result: replacement };
   }
   return shown;

@@ -1,13 +1,13 @@
 /** Validates requests for transfer lists and statements and turns them into history queries. */
-import { type Moment, type TimeBasis, type TransfersQuestion } from '../ledger/history';
+import { type HistoryPoint, type TimeBasis, type PastTransfersQuery } from '../ledger/history';
 import { normaliseAmount } from '../ledger/commands/amounts';
 import { formatId, isLedgerCode, normaliseId } from '../ledger/commands/identifiers';
 import { type LedgerReader } from '../ledger/reader';
 import { resultCodeByName } from '../ledger/commands/result-codes';
 import { type Access } from '../security/access';
-import { type Fault, faultOfResult, invalid, refusalInfo } from './errors';
+import { type ApiError, errorForResult, invalid, refusalInfo } from './errors';
 import { DEFAULT_PAGE_ITEMS, type Limits } from '../group/limits';
-import { pastPageToken, placeIn } from './history-page-token';
+import { encodeHistoryPageToken, decodeHistoryPageToken } from './history-page-token';
 import { readableAccount } from './readable';
 import { type AccountState } from './reads';
 
@@ -17,7 +17,7 @@ const ANY_RESULT = 'any';
 const SIDES: readonly string[] = ['debit', 'credit'];
 
 /** The criteria of a transfer list. Absent criteria are empty or undefined. */
-export interface TransfersAsked {
+export interface TransferListRequest {
   readonly account: string;
   readonly side: string;
   readonly ids: readonly string[];
@@ -39,65 +39,66 @@ export interface TransfersAsked {
 }
 
 /** A validated query whose account has yet to be resolved against the state. */
-export interface CheckedTransfers {
+export interface CheckedTransferQuery {
   readonly isFirstPage: boolean;
   question(
     reader: LedgerReader,
     access: Access,
-  ): { readonly question: TransfersQuestion; readonly account: AccountState | undefined };
+  ): { readonly question: PastTransfersQuery; readonly account: AccountState | undefined };
   /** Returns the token for the next page, or an empty string after the last page. */
   nextToken(asOf: { index: number; offset: number }, next: { time: number; offset: number } | undefined): string;
 }
 
-export function checkTransfers(asked: TransfersAsked, limits: Limits): CheckedTransfers {
-  if (asked.pageSize > limits.pageItems) {
-    const message = `A page has at most ${limits.pageItems} items, not ${asked.pageSize}.`;
+export function checkTransferQuery(request: TransferListRequest, limits: Limits): CheckedTransferQuery {
+  if (request.pageSize > limits.pageItems) {
+    const message = `A page has at most ${limits.pageItems} items, not ${request.pageSize}.`;
     throw invalid('page_size', 'PAGE_TOO_LARGE', message);
   }
   const filters = {
-    ...filtersOf(asked, limits),
-    ...rangeOf(asked),
-    by: asked.by,
+    ...filtersOf(request, limits),
+    ...rangeOf(request),
+    by: request.by,
     // Absent if false, so that page tokens of earlier versions stay valid.
-    ...(asked.newestFirst && { newestFirst: true }),
+    ...(request.newestFirst && { newestFirst: true }),
   };
-  const subject = JSON.stringify({ ...filters, account: asked.account });
-  const after = asked.pageToken === '' ? undefined : placeIn(asked.pageToken, subject);
-  const limit = asked.pageSize === 0 ? Math.min(DEFAULT_PAGE_ITEMS, limits.pageItems) : asked.pageSize;
+  const queryKey = JSON.stringify({ ...filters, account: request.account });
+  const after = request.pageToken === '' ? undefined : decodeHistoryPageToken(request.pageToken, queryKey);
+  const limit = request.pageSize === 0 ? Math.min(DEFAULT_PAGE_ITEMS, limits.pageItems) : request.pageSize;
   return {
     isFirstPage: after === undefined,
     question: (reader, access) => {
-      const account = asked.account === '' ? undefined : readableAccount(reader, access, asked.account, 'account');
-      const about = account && { account: account.account.handle };
-      return { account, question: { kind: 'transfers', ...filters, ...about, limit, ...(after && { after }) } };
+      const account = request.account === '' ? undefined : readableAccount(reader, access, request.account, 'account');
+      const accountFilter = account && { account: account.account.handle };
+      return { account, question: { kind: 'transfers', ...filters, ...accountFilter, limit, ...(after && { after }) } };
     },
-    nextToken: (asOf, next) => (next === undefined ? '' : pastPageToken({ asOf, place: next }, subject)),
+    nextToken: (asOf, next) => (next === undefined ? '' : encodeHistoryPageToken({ asOf, place: next }, queryKey)),
   };
 }
 
 type Filters = Pick<
-  TransfersQuestion,
+  PastTransfersQuery,
   'side' | 'ids' | 'ledger' | 'kinds' | 'results' | 'codes' | 'minAmount' | 'maxAmount'
 >;
 
-function filtersOf(asked: TransfersAsked, limits: Limits): Filters {
-  const { side, ids, ledger, kinds, results, codes } = asked;
-  if (side !== '' && (asked.account === '' || !SIDES.includes(side))) {
-    throw filterFault('side', 'side must be debit or credit, and requires an account.');
+function filtersOf(request: TransferListRequest, limits: Limits): Filters {
+  const { side, ids, ledger, kinds, results, codes } = request;
+  if (side !== '' && (request.account === '' || !SIDES.includes(side))) {
+    throw filterError('side', 'side must be debit or credit, and requires an account.');
   }
   if (ids.length > limits.pageItems) {
     throw invalid('ids', 'PAGE_TOO_LARGE', `At most ${limits.pageItems} ids can be requested at once.`);
   }
-  if (ledger !== '' && !isLedgerCode(ledger)) throw faultOfResult(refusalInfo('ledger_code_invalid'), 'ledger');
-  const strange = kinds.find((kind) => !(PAST_KINDS as readonly string[]).includes(kind));
-  if (strange !== undefined) throw filterFault('kinds', `A kind is one of ${PAST_KINDS.join(', ')}, not "${strange}".`);
-  if (codes.length > limits.pageItems) throw filterFault('codes', `At most ${limits.pageItems} codes can be named.`);
-  const minAmount = amountIn(asked.minAmount, 'min_amount');
-  const maxAmount = amountIn(asked.maxAmount, 'max_amount');
-  const wanted = resultsIn(results);
+  if (ledger !== '' && !isLedgerCode(ledger)) throw errorForResult(refusalInfo('ledger_code_invalid'), 'ledger');
+  const invalidValue = kinds.find((kind) => !(PAST_KINDS as readonly string[]).includes(kind));
+  if (invalidValue !== undefined)
+    throw filterError('kinds', `A kind is one of ${PAST_KINDS.join(', ')}, not "${invalidValue}".`);
+  if (codes.length > limits.pageItems) throw filterError('codes', `At most ${limits.pageItems} codes can be named.`);
+  const minAmount = parseAmount(request.minAmount, 'min_amount');
+  const maxAmount = parseAmount(request.maxAmount, 'max_amount');
+  const wanted = parseResults(results);
   return {
     ...(side !== '' && { side: side as 'debit' | 'credit' }),
-    ...(ids.length > 0 && { ids: ids.map(idIn) }),
+    ...(ids.length > 0 && { ids: ids.map(parseId) }),
     ...(ledger !== '' && { ledger }),
     ...(kinds.length > 0 && { kinds: [...kinds] }),
     ...(wanted && { results: wanted }),
@@ -107,34 +108,37 @@ function filtersOf(asked: TransfersAsked, limits: Limits): Filters {
   };
 }
 
-function idIn(text: string): string {
+function parseId(text: string): string {
   const id = normaliseId(text);
-  if (id === undefined) throw faultOfResult(refusalInfo('id_invalid'), 'ids');
+  if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'ids');
   return formatId(id);
 }
 
 /** Parses the result filter. By default only successful transfers match; undefined means that all results match. */
-function resultsIn(results: readonly string[]): string[] | undefined {
+function parseResults(results: readonly string[]): string[] | undefined {
   if (results.length === 0) return ['ok'];
   if (results.includes(ANY_RESULT)) return undefined;
-  const strange = results.find((name) => resultCodeByName(name) === undefined);
-  if (strange !== undefined) throw filterFault('results', `"${strange}" is not a result; "${ANY_RESULT}" matches all.`);
+  const invalidValue = results.find((name) => resultCodeByName(name) === undefined);
+  if (invalidValue !== undefined)
+    throw filterError('results', `"${invalidValue}" is not a result; "${ANY_RESULT}" matches all.`);
   return [...results];
 }
 
-function amountIn(text: string, field: string): string | undefined {
+function parseAmount(text: string, field: string): string | undefined {
   if (text === '') return undefined;
-  const normal = normaliseAmount(text);
-  if (!('error' in normal)) return normal.text;
-  if (normal.error === 'amount_must_not_be_zero') return '0';
-  throw faultOfResult(refusalInfo(normal.error), field);
+  const normalised = normaliseAmount(text);
+  if (!('error' in normalised)) return normalised.text;
+  if (normalised.error === 'amount_must_not_be_zero') return '0';
+  throw errorForResult(refusalInfo(normalised.error), field);
 }
 
-function rangeOf(asked: TransfersAsked): Pick<TransfersQuestion, 'fromOffset' | 'toOffset' | 'fromTime' | 'toTime'> {
-  const { by, fromOffset, toOffset, fromTime, toTime } = asked;
+function rangeOf(
+  request: TransferListRequest,
+): Pick<PastTransfersQuery, 'fromOffset' | 'toOffset' | 'fromTime' | 'toTime'> {
+  const { by, fromOffset, toOffset, fromTime, toTime } = request;
   const hasOffsets = fromOffset !== undefined || toOffset !== undefined;
   if (hasOffsets && by === 'effective') {
-    throw filterFault('by', 'Offsets follow posting order: specify times instead, or order by posting.');
+    throw filterError('by', 'Offsets follow posting order: specify times instead, or order by posting.');
   }
   return {
     ...(fromOffset !== undefined && { fromOffset }),
@@ -145,7 +149,7 @@ function rangeOf(asked: TransfersAsked): Pick<TransfersQuestion, 'fromOffset' | 
 }
 
 /** @param by must be `posting` if the point in time is an offset */
-export function momentOf(offset: number | undefined, time: number | undefined, by: TimeBasis): Moment {
+export function momentOf(offset: number | undefined, time: number | undefined, by: TimeBasis): HistoryPoint {
   if ((offset === undefined) === (time === undefined)) {
     throw invalid('at', 'MOMENT_INVALID', 'A point in time is an offset or a time: exactly one of the two.');
   }
@@ -155,6 +159,6 @@ export function momentOf(offset: number | undefined, time: number | undefined, b
   return offset === undefined ? { time: time ?? 0, by } : { offset };
 }
 
-function filterFault(field: string, message: string): Fault {
+function filterError(field: string, message: string): ApiError {
   return invalid(field, 'FILTER_INVALID', message);
 }

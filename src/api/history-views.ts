@@ -14,10 +14,17 @@ export function transferViewOf(past: PastTransfer, reader: LedgerReader): Transf
     result: code,
     userData: BigInt(past.userData),
     metadata: Buffer.from(metadata, 'hex'),
-    ...{ refersTo, effectiveTime, importedTime, group },
+    refersTo,
+    effectiveTime,
+    importedTime,
+    group,
     hold: hold && {
-      ...{ number: hold.number, status: hold.status, amount: minorOf(hold.amount), transferId: past.id },
-      ...{ expiresAt: hold.expiresAt, resolvedBy: hold.resolvedBy },
+      number: hold.number,
+      status: hold.status,
+      amount: minorOf(hold.amount),
+      transferId: past.id,
+      expiresAt: hold.expiresAt,
+      resolvedBy: hold.resolvedBy,
     },
   };
 }

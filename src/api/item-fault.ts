@@ -1,10 +1,10 @@
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
-import { type ResultInfo, SHAPE_ERRORS, type ShapeError } from '../ledger/commands/result-codes';
+import { type ResultInfo, VALIDATION_ERRORS, type ValidationErrorName } from '../ledger/commands/result-codes';
 import { type AccountUse } from '../security/rights/write-rights';
-import { faultOfResult } from './errors';
+import { errorForResult } from './errors';
 
 /** An invalid item of a batch, refused before it reaches the log. */
-export class ItemFault {
+export class ItemError {
   constructor(
     readonly info: ResultInfo,
     /** The field of the item that is invalid. */
@@ -18,13 +18,13 @@ export class ItemFault {
 }
 
 /** Returns the outcome of a command that was submitted alone. Throws if it was refused before reaching the log. */
-export function decisionOf([outcome]: readonly (OutcomeRow | ItemFault)[]): OutcomeRow {
+export function singleOutcome([outcome]: readonly (OutcomeRow | ItemError)[]): OutcomeRow {
   if (outcome === undefined) throw new Error('A command has no outcome.');
   // A ledger with several partitions refuses some commands before they are written.
-  if (outcome instanceof ItemFault) throw faultOfResult(outcome.info, outcome.field);
+  if (outcome instanceof ItemError) throw errorForResult(outcome.info, outcome.field);
   return outcome;
 }
 
-export function itemFault(error: ShapeError, field: string, lookedUp?: readonly AccountUse[]): ItemFault {
-  return new ItemFault(SHAPE_ERRORS[error], field, lookedUp);
+export function itemError(error: ValidationErrorName, field: string, lookedUp?: readonly AccountUse[]): ItemError {
+  return new ItemError(VALIDATION_ERRORS[error], field, lookedUp);
 }

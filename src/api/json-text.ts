@@ -9,7 +9,7 @@ export class JsonTextError extends Error {
  * Maximum text length for which a syntax error is located. At this size the search blocks a server for about ten
  * milliseconds.
  */
-const LONGEST_SEARCHED = 128 * 1024;
+const MAX_SEARCHED_LENGTH = 128 * 1024;
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
@@ -22,17 +22,17 @@ export function parseJsonText(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw new JsonTextError(text.length > LONGEST_SEARCHED ? (error as Error).message : mistakeIn(text));
+    throw new JsonTextError(text.length > MAX_SEARCHED_LENGTH ? (error as Error).message : describeSyntaxError(text));
   }
 }
 
 export function decodeJson(bytes: Buffer): string {
-  const other = otherUnicode(bytes);
+  const other = detectWideEncoding(bytes);
   if (other !== undefined) throw new JsonTextError(`it is ${other}, not UTF-8`);
   try {
     return UTF8.decode(bytes);
   } catch {
-    const line = bytes.subarray(0, firstBrokenByte(bytes)).toString('latin1').split('\n').length;
+    const line = bytes.subarray(0, firstInvalidByte(bytes)).toString('latin1').split('\n').length;
     throw new JsonTextError(`line ${line}: it is not UTF-8, but maybe Windows-1252 or Latin-1`);
   }
 }
@@ -40,13 +40,13 @@ export function decodeJson(bytes: Buffer): string {
 /**
  * Detects UTF-16 and UTF-32. JSON begins with an ASCII character, so the zero bytes reveal the encoding (RFC 4627, 3).
  */
-function otherUnicode(bytes: Buffer): string | undefined {
+function detectWideEncoding(bytes: Buffer): string | undefined {
   const hex = bytes.subarray(0, 4).toString('hex');
   if (/^(?:0000feff|000000[^0]|fffe0000|..000000)/.test(hex)) return 'UTF-32';
   return /^(?:feff|fffe|00..|..00)/.test(hex) ? 'UTF-16' : undefined;
 }
 
-function firstBrokenByte(bytes: Buffer): number {
+function firstInvalidByte(bytes: Buffer): number {
   const replaced = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
   return Buffer.byteLength(replaced.slice(0, replaced.indexOf('\ufffd')), 'utf8');
 }
@@ -66,13 +66,13 @@ type Expected = keyof typeof EXPECTED;
 /**
  * Describes the first syntax error in text that is known to be invalid. Node.js 20 does not always report its position.
  */
-function mistakeIn(text: string): string {
+function describeSyntaxError(text: string): string {
   const open: string[] = [];
   let expected: Expected = 'value';
   let comma = -1;
-  for (let at = skipBlanks(text, 0); ;) {
+  for (let at = skipWhitespace(text, 0); ;) {
     const token = tokenAt(text, at);
-    const next: Expected | undefined = isValid(token) ? after(token, expected, open) : undefined;
+    const next: Expected | undefined = isValid(token) ? nextState(token, expected, open) : undefined;
     if (next === undefined) {
       if (comma >= 0 && (token === '}' || token === ']'))
         return `line ${lineOf(text, comma)}: nothing follows the comma`;
@@ -81,23 +81,23 @@ function mistakeIn(text: string): string {
     }
     expected = next;
     comma = token === ',' ? at : -1;
-    at = skipBlanks(text, at + token.length);
+    at = skipWhitespace(text, at + token.length);
   }
 }
 
 /** Returns the parser state after the token, or undefined if the token is not allowed here. */
-function after(token: string, expected: Expected, open: string[]): Expected | undefined {
-  const within = (): Expected => (open.length === 0 ? 'nothing' : 'comma');
+function nextState(token: string, expected: Expected, open: string[]): Expected | undefined {
+  const afterValue = (): Expected => (open.length === 0 ? 'nothing' : 'comma');
   const isEnd = token === (open.at(-1) === '{' ? '}' : ']');
   if (isEnd && open.length > 0 && (expected === 'comma' || expected.endsWith('or end'))) {
     open.pop();
-    return within();
+    return afterValue();
   }
   if (expected === 'comma') return token === ',' ? (open.at(-1) === '{' ? 'name' : 'value') : undefined;
   if (expected === 'colon') return token === ':' ? 'value' : undefined;
   if (expected.startsWith('name')) return token.startsWith('"') ? 'colon' : undefined;
   if (!expected.startsWith('value') || /^[\]},:]?$/.test(token)) return undefined;
-  if (token !== '{' && token !== '[') return within();
+  if (token !== '{' && token !== '[') return afterValue();
   open.push(token);
   return token === '{' ? 'name or end' : 'value or end';
 }
@@ -124,7 +124,7 @@ function isValid(token: string): boolean {
   }
 }
 
-function skipBlanks(text: string, from: number): number {
+function skipWhitespace(text: string, from: number): number {
   let at = from;
   while (' \t\r\n'.includes(text[at] ?? 'x')) at++;
   return at;

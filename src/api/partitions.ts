@@ -3,8 +3,8 @@ import { type CatalogReader } from '../ledger/reader';
 import { type CatalogStream } from '../ledger/tables/catalog-table';
 import { type GroupPort, type NodePort } from '../group/node-port';
 import { partitionOfKey } from '../partitions/key-partition';
-import { type Budget, within } from './deadline';
-import { type Fault, notFound } from './errors';
+import { type Budget, withTimeout } from './deadline';
+import { type ApiError, notFound } from './errors';
 
 export interface StreamPartition {
   readonly partition: number;
@@ -15,7 +15,7 @@ export interface StreamPartition {
 }
 
 /** The fields that determine which partition a record goes to. */
-export interface RecordPlace {
+export interface RecordDestination {
   /** Empty for the default stream. */
   readonly stream: string;
   /** If undefined, the key selects the partition. */
@@ -25,22 +25,22 @@ export interface RecordPlace {
 }
 
 /** Maximum number of streams for which a round-robin counter is kept. */
-const MOST_TURNS = 10_000;
+const MAX_ROUND_ROBIN_STREAMS = 10_000;
 
 export class Partitions {
   /** Round-robin counter of each stream. */
-  private readonly turns = new Map<string, number>();
-  private known = new Map<string, CatalogStream>();
-  private knownIn: CatalogReader | undefined;
-  private knownAt = -1;
+  private readonly roundRobin = new Map<string, number>();
+  private cached = new Map<string, CatalogStream>();
+  private cachedCatalog: CatalogReader | undefined;
+  private cachedRevision = -1;
 
   /**
    * The only writable partition of the default stream. It is cached because thousands of records go there at a time.
    */
-  private readonly home: StreamPartition;
+  private readonly defaultPartition: StreamPartition;
 
   constructor(private readonly port: NodePort) {
-    this.home = { partition: 0, group: 0, port };
+    this.defaultPartition = { partition: 0, group: 0, port };
   }
 
   /** Rejects with NOT_FOUND if there is no such stream or partition. */
@@ -58,26 +58,28 @@ export class Partitions {
    * Returns the partition for each record, in order. Records without a key or a partition all go to the same one,
    * because a partition commits a hundred records as fast as one.
    */
-  async choose(places: readonly RecordPlace[], budget: Budget): Promise<readonly StreamPartition[]> {
+  async choose(destinations: readonly RecordDestination[], budget: Budget): Promise<readonly StreamPartition[]> {
     const streams = new Map<string, CatalogStream>();
-    for (const { stream } of places) {
+    for (const { stream } of destinations) {
       if (stream !== '' && !streams.has(stream)) streams.set(stream, await this.stream(stream, budget));
     }
-    const turns = new Map<string, number>();
-    return places.map(({ stream: name, partition: wanted, key }) => {
+    const roundRobin = new Map<string, number>();
+    return destinations.map(({ stream: name, partition: wanted, key }) => {
       const stream = streams.get(name);
-      if (!stream && (wanted ?? 0) === 0) return this.home;
-      const partition = wanted ?? (key.length > 0 ? partitionOfKey(key, countOf(stream)) : this.turnOf(stream, turns));
+      if (!stream && (wanted ?? 0) === 0) return this.defaultPartition;
+      const partition =
+        wanted ??
+        (key.length > 0 ? partitionOfKey(key, countOf(stream)) : this.nextRoundRobinPartition(stream, roundRobin));
       return { partition, group: stream?.partitions[partition]?.group ?? 0, port: this.portOf(stream, partition) };
     });
   }
 
   /** Looks up a stream. Rejects with NOT_FOUND if it does not exist. */
-  async stream(name: string, { workMs, patienceMs }: Budget): Promise<CatalogStream> {
-    const known = this.lookUp(name);
-    if (known) return known;
+  async stream(name: string, { workMs, timeoutMs }: Budget): Promise<CatalogStream> {
+    const cached = this.lookUp(name);
+    if (cached) return cached;
     // The stream may have just been created through another node.
-    await within(this.port.barrier({ level: 'LINEARIZABLE' }, workMs), patienceMs, 'read');
+    await withTimeout(this.port.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read');
     const created = this.lookUp(name);
     if (created) return created;
     throw streamNotFound(name);
@@ -86,14 +88,14 @@ export class Partitions {
   private lookUp(name: string): CatalogStream | undefined {
     const { catalog } = this.port.ledger;
     // A snapshot may have replaced the catalog.
-    if (this.knownIn !== catalog || this.knownAt !== catalog.revision) {
-      this.known = new Map();
-      this.knownIn = catalog;
-      this.knownAt = catalog.revision;
+    if (this.cachedCatalog !== catalog || this.cachedRevision !== catalog.revision) {
+      this.cached = new Map();
+      this.cachedCatalog = catalog;
+      this.cachedRevision = catalog.revision;
     }
-    const known = this.known.get(name) ?? catalog.stream(name);
-    if (known) this.known.set(name, known);
-    return known;
+    const cached = this.cached.get(name) ?? catalog.stream(name);
+    if (cached) this.cached.set(name, cached);
+    return cached;
   }
 
   /** @param stream undefined for the default stream */
@@ -104,17 +106,17 @@ export class Partitions {
   }
 
   /** @param taken the round-robin counter values that this call has already used, by stream */
-  private turnOf(stream: CatalogStream | undefined, taken: Map<string, number>): number {
+  private nextRoundRobinPartition(stream: CatalogStream | undefined, taken: Map<string, number>): number {
     if (!stream) return 0;
     const { name } = stream;
-    let turn = taken.get(name);
-    if (turn === undefined) {
-      turn = this.turns.get(name) ?? 0;
-      if (this.turns.size >= MOST_TURNS) this.turns.clear();
-      this.turns.set(name, turn + 1);
-      taken.set(name, turn);
+    let counter = taken.get(name);
+    if (counter === undefined) {
+      counter = this.roundRobin.get(name) ?? 0;
+      if (this.roundRobin.size >= MAX_ROUND_ROBIN_STREAMS) this.roundRobin.clear();
+      this.roundRobin.set(name, counter + 1);
+      taken.set(name, counter);
     }
-    return turn % countOf(stream);
+    return counter % countOf(stream);
   }
 }
 
@@ -123,11 +125,11 @@ function countOf(stream: CatalogStream | undefined): number {
   return stream?.partitions.length ?? 1;
 }
 
-export function streamNotFound(name: string): Fault {
+export function streamNotFound(name: string): ApiError {
   return notFound('STREAM_NOT_FOUND', `There is no stream ${JSON.stringify(name)}.`);
 }
 
-function partitionNotFound(stream: CatalogStream | undefined, partition: number, count = countOf(stream)): Fault {
+function partitionNotFound(stream: CatalogStream | undefined, partition: number, count = countOf(stream)): ApiError {
   const which = stream ? `The stream "${stream.name}"` : 'The default stream';
   const numbers = count === 1 ? 'only partition 0' : `the partitions 0 to ${count - 1}`;
   return notFound('PARTITION_NOT_FOUND', `${which} has ${numbers}, and no partition ${partition}.`);

@@ -6,9 +6,9 @@ import { type SignedHead } from '../proof/signed-head';
 import { type TransferProof } from '../proof/transfer-proof';
 import { EVERYTHING } from '../security/rights/objects';
 import { type CallContext } from './call-context';
-import { type Budget, within } from './deadline';
-import { Fault, faultOfResult, invalid, refusalInfo } from './errors';
-import { type Consistency, type NodePort, onlyOnePartition } from '../group/node-port';
+import { type Budget, withTimeout } from './deadline';
+import { ApiError, errorForResult, invalid, refusalInfo } from './errors';
+import { type Consistency, type NodePort, singlePartitionOnly } from '../group/node-port';
 import { type Continuation } from '../proof/consistency-proof';
 import { readableTransfer } from './readable';
 import { readAt } from './reads';
@@ -21,22 +21,22 @@ export async function proofOf(
   { access, budget }: CallContext,
 ): Promise<TransferProof> {
   const id = normaliseId(text);
-  if (id === undefined) throw faultOfResult(refusalInfo('id_invalid'), 'id');
+  if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'id');
   const { value } = await readAt(port, consistency, budget, (reader) =>
     readableTransfer(reader, access, reader.transferById(id)),
   );
   const log = port.partitions ? port.group(partitionOf(value, port.partitions.count)) : port;
-  if (log.prove === undefined) throw unavailable();
+  if (log.prove === undefined) throw proofsUnimplemented();
   // A batch holds other callers' transfers and produced values, which only the permission to read the log covers.
   const kind = access.grants.allows('consume', EVERYTHING) ? 'batch' : 'excerpt';
-  return within(log.prove(formatId(id), value.offset, kind), budget.patienceMs, 'read');
+  return withTimeout(log.prove(formatId(id), value.offset, kind), budget.timeoutMs, 'read');
 }
 
 /** Returns the partition whose log holds the transfer as a single record. Throws for a cross-partition transfer. */
 function partitionOf({ creditAccount, debitAccount }: TransferView, count: number): number {
   const partition = partitionOfAccount(debitAccount, count);
   if (partitionOfAccount(creditAccount, count) === partition) return partition;
-  throw onlyOnePartition('Proofs of transfers between two partitions');
+  throw singlePartitionOnly('Proofs of transfers between two partitions');
 }
 
 /**
@@ -45,13 +45,13 @@ function partitionOf({ creditAccount, debitAccount }: TransferView, count: numbe
  */
 export function headOf(port: NodePort, partition: number): SignedHead {
   const log = port.group(partition);
-  if (log.head === undefined) throw unavailable();
+  if (log.head === undefined) throw proofsUnimplemented();
   return log.head();
 }
 
 export function checkpointOf(port: NodePort, partition: number): string {
   const log = port.group(partition);
-  if (log.checkpoint === undefined) throw unavailable();
+  if (log.checkpoint === undefined) throw proofsUnimplemented();
   return log.checkpoint();
 }
 
@@ -69,14 +69,14 @@ export interface HeadSizes {
  * Returns the consistency proof between two heads. Rejects if the log is shorter than they are, or if the part that the
  * proof needs was dropped.
  */
-export async function continuationOf(
+export async function consistencyProofOf(
   port: NodePort,
   { from, to, fromField, partition }: HeadSizes,
   consistency: Consistency,
   budget: Budget,
 ): Promise<Continuation> {
   const log = port.group(partition);
-  if (log.continuation === undefined) throw unavailable();
+  if (log.continuation === undefined) throw proofsUnimplemented();
   if (from < 1)
     throw invalid(fromField, 'HEAD_SIZE_INVALID', 'The size of the older head is missing; it is at least 1.');
   if (to !== 0 && to < from) {
@@ -86,10 +86,10 @@ export async function continuationOf(
       `The older head covers ${from} entries, and the newer one only ${to}.`,
     );
   }
-  await within(port.barrier(consistency, budget.workMs), budget.patienceMs, 'read');
-  return within(log.continuation(from, to, budget.workMs), budget.patienceMs, 'read');
+  await withTimeout(port.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
+  return withTimeout(log.continuation(from, to, budget.workMs), budget.timeoutMs, 'read');
 }
 
-function unavailable(): Fault {
-  return new Fault('UNIMPLEMENTED', 'UNIMPLEMENTED', 'Proofs are not available in this version.');
+function proofsUnimplemented(): ApiError {
+  return new ApiError('UNIMPLEMENTED', 'UNIMPLEMENTED', 'Proofs are not available in this version.');
 }

@@ -5,8 +5,8 @@
  * of rows.
  */
 import { Decimal } from 'decimal.js';
-import { type PastTransfer, type TransfersAnswer, type TransfersQuestion } from '../ledger/history';
-import { type PastPage } from './history-page-token';
+import { type PastTransfer, type PastTransfersResult, type PastTransfersQuery } from '../ledger/history';
+import { type HistoryPageToken } from './history-page-token';
 
 /** Rows fetched from the projection per query, and the maximum scanned for one page. */
 const WINDOW_ROWS = 1_000;
@@ -17,27 +17,30 @@ const ROW_BYTES = 400;
 
 /** A page of the projection that can be continued after any of its transfers. */
 export interface TransferWindow {
-  readonly answer: TransfersAnswer;
-  readonly placeAfter: (index: number) => PastPage;
+  readonly answer: PastTransfersResult;
+  readonly placeAfter: (index: number) => HistoryPageToken;
 }
 
 export interface ReadableScan {
-  readonly read: (question: TransfersQuestion) => Promise<TransferWindow>;
+  readonly read: (question: PastTransfersQuery) => Promise<TransferWindow>;
   readonly mayRead: (transfer: PastTransfer) => boolean;
   /** Checked between windows. If it returns true, time is running out and the page ends early. */
   readonly isLate: () => boolean;
 }
 
-export async function readableTransfers(question: TransfersQuestion, scan: ReadableScan): Promise<TransfersAnswer> {
+export async function readableTransfers(
+  question: PastTransfersQuery,
+  scan: ReadableScan,
+): Promise<PastTransfersResult> {
   const { ledger: _l, kinds: _k, results: _r, codes: _c, minAmount: _min, maxAmount: _max, ...range } = question;
   const transfers: PastTransfer[] = [];
-  let unfiltered: TransfersQuestion = { ...range, limit: WINDOW_ROWS };
-  let last: PastPage | undefined;
+  let unfiltered: PastTransfersQuery = { ...range, limit: WINDOW_ROWS };
+  let last: HistoryPageToken | undefined;
   let [bytes, scanned] = [0, 0];
   for (;;) {
     const { answer, placeAfter } = await scan.read(unfiltered);
     for (const [index, transfer] of answer.transfers.entries()) {
-      if (!scan.mayRead(transfer) || !passes(transfer, question)) continue;
+      if (!scan.mayRead(transfer) || !matchesFilters(transfer, question)) continue;
       const isFull = transfers.length >= question.limit || bytes >= MAX_PAGE_BYTES;
       if (last && isFull) return { asOf: last.asOf, transfers, next: last.place };
       transfers.push(transfer);
@@ -53,7 +56,7 @@ export async function readableTransfers(question: TransfersQuestion, scan: Reada
 }
 
 /** The same filters as FILTERS in projection/history/transfer-windows.ts. */
-function passes(transfer: PastTransfer, question: TransfersQuestion): boolean {
+function matchesFilters(transfer: PastTransfer, question: PastTransfersQuery): boolean {
   const { ledger, kinds, results, codes, minAmount, maxAmount } = question;
   const { balancing, result, hold, moved } = transfer;
   const amount = balancing && result === 'ok' ? (hold?.amount ?? moved) : transfer.amount;

@@ -3,15 +3,15 @@ import { normaliseName } from '../ledger/commands/identifiers';
 import { type LedgerReader, type LedgerView } from '../ledger/reader';
 import { type Access } from '../security/access';
 import { accountObject, objectInAnyLedger } from '../security/rights/objects';
-import { faultOfResult, notFound, refusalInfo } from './errors';
+import { errorForResult, notFound, refusalInfo } from './errors';
 import { type AccountState, stateOf } from './reads';
 
 /** Throws INVALID_ARGUMENT for an invalid name, PERMISSION_DENIED, and NOT_FOUND for an unknown account. */
 export function readableAccount(reader: LedgerReader, access: Access, name: string, field: string): AccountState {
-  const normal = normaliseName(name);
-  if (normal === undefined) throw faultOfResult(refusalInfo('account_name_invalid'), field);
-  const state = readableIfThere(reader, access, normal);
-  if (state === undefined) throw notFound('ACCOUNT_NOT_FOUND', `There is no account ${JSON.stringify(normal)}.`);
+  const normalised = normaliseName(name);
+  if (normalised === undefined) throw errorForResult(refusalInfo('account_name_invalid'), field);
+  const state = findReadableAccount(reader, access, normalised);
+  if (state === undefined) throw notFound('ACCOUNT_NOT_FOUND', `There is no account ${JSON.stringify(normalised)}.`);
   return state;
 }
 
@@ -21,7 +21,7 @@ export function readableAccount(reader: LedgerReader, access: Access, name: stri
  *
  * @param name a normalised account name
  */
-export function readableIfThere(reader: LedgerReader, access: Access, name: string): AccountState | undefined {
+export function findReadableAccount(reader: LedgerReader, access: Access, name: string): AccountState | undefined {
   const account = reader.account(name);
   if (account && access.mayRead(account)) return stateOf(reader, account);
   const { grants } = access;

@@ -1,6 +1,6 @@
 /** Reads at a given consistency: waits until the state is recent enough, then reads it in one turn of the event loop. */
 import { type AccountView, type BalanceView, type LedgerReader } from '../ledger/reader';
-import { type Budget, within } from './deadline';
+import { type Budget, withTimeout } from './deadline';
 import { invalid } from './errors';
 import { type Consistency, type NodePort, type ReadPort } from '../group/node-port';
 import { MAX_TOKEN_LENGTH } from '../group/token';
@@ -23,11 +23,11 @@ export async function readAt<T>(
   port: ReadPort,
   consistency: Consistency,
   budget: Budget,
-  look: (reader: LedgerReader) => T,
+  read: (reader: LedgerReader) => T,
 ): Promise<Read<T>> {
-  await within(port.barrier(consistency, budget.workMs), budget.patienceMs, 'read');
+  await withTimeout(port.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
   const { token, offset } = port.position();
-  return { value: look(port.ledger), position: { token, offset } };
+  return { value: read(port.ledger), position: { token, offset } };
 }
 
 /** Returns the port for reading one account, which involves only that account's partition. */
@@ -37,7 +37,11 @@ export function portOfAccount(port: NodePort, name: string): ReadPort {
 
 export function atLeast(token: string): Consistency {
   if (token === '')
-    throw invalid('consistency.token', 'TOKEN_REQUIRED', 'AT_LEAST needs the consistency token of an earlier response.');
+    throw invalid(
+      'consistency.token',
+      'TOKEN_REQUIRED',
+      'AT_LEAST needs the consistency token of an earlier response.',
+    );
   if (token.length > MAX_TOKEN_LENGTH)
     throw invalid('consistency.token', 'TOKEN_INVALID', 'This is not a valid consistency token.');
   return { level: 'AT_LEAST', token };
@@ -50,6 +54,7 @@ export interface AccountState {
 
 export function stateOf(reader: LedgerReader, account: AccountView): AccountState {
   const balance = reader.balance(account.handle);
-  if (balance === undefined) throw new Error(`Account ${account.handle} has no balance: the ledger's state is corrupt.`);
+  if (balance === undefined)
+    throw new Error(`Account ${account.handle} has no balance: the ledger's state is corrupt.`);
   return { account, balance };
 }

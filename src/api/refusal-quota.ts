@@ -5,8 +5,8 @@
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { burnsId } from '../ledger/commands/result-codes';
 import { type Caller } from '../security/caller';
-import { Fault } from './errors';
-import { ItemFault } from './item-fault';
+import { ApiError } from './errors';
+import { ItemError } from './item-fault';
 
 /** A refusal costs about 100 bytes, so this allows one caller 100 MB an hour. */
 export const DEFAULT_REFUSALS_PER_HOUR = 1_000_000;
@@ -17,9 +17,9 @@ const HOUR_MS = 3_600_000;
 
 interface Bucket {
   /** Refusals still allowed. It is negative if an admitted batch had more refusals than remained. */
-  left: number;
+  remaining: number;
   /** Time at which `remaining` was computed, in milliseconds. */
-  at: number;
+  updatedAt: number;
 }
 
 export class RefusalQuota {
@@ -39,22 +39,22 @@ export class RefusalQuota {
   admit(subject: string): void {
     const bucket = this.buckets.get(subject);
     if (bucket === undefined) return;
-    const left = this.leftIn(bucket);
-    if (left >= 1) return;
-    const retryAfterMs = Math.ceil(((1 - left) * HOUR_MS) / this.perHour);
+    const remaining = this.remainingIn(bucket);
+    if (remaining >= 1) return;
+    const retryAfterMs = Math.ceil(((1 - remaining) * HOUR_MS) / this.perHour);
     const message =
       `This caller has had ${this.perHour} transfers refused within an hour, each using up an id; ` +
       'nothing was done. Check why they are being refused.';
-    throw new Fault('RESOURCE_EXHAUSTED', 'REFUSAL_QUOTA', message, { retryAfterMs });
+    throw new ApiError('RESOURCE_EXHAUSTED', 'REFUSAL_QUOTA', message, { retryAfterMs });
   }
 
   /** Charges new refusals that used up an id to the caller's quota. */
   charge(subject: string, refusals: number): void {
     if (refusals === 0 || this.perHour === Infinity) return;
     const bucket = this.buckets.get(subject);
-    const left = (bucket === undefined ? this.perHour : this.leftIn(bucket)) - refusals;
+    const remaining = (bucket === undefined ? this.perHour : this.remainingIn(bucket)) - refusals;
     this.buckets.delete(subject);
-    this.buckets.set(subject, { left, at: this.now() });
+    this.buckets.set(subject, { remaining, updatedAt: this.now() });
     if (this.buckets.size <= MAX_SUBJECTS) return;
     for (const oldest of this.buckets.keys()) {
       this.buckets.delete(oldest);
@@ -62,14 +62,15 @@ export class RefusalQuota {
     }
   }
 
-  private leftIn({ left, at }: Bucket): number {
-    return Math.min(this.perHour, left + ((this.now() - at) * this.perHour) / HOUR_MS);
+  private remainingIn({ remaining, updatedAt }: Bucket): number {
+    return Math.min(this.perHour, remaining + ((this.now() - updatedAt) * this.perHour) / HOUR_MS);
   }
 }
 
 /** Counts the new refusals that used up an id. Replays of earlier refusals are free. */
-export function burnedIn(outcomes: readonly (OutcomeRow | ItemFault)[]): number {
-  return outcomes.filter((one) => !(one instanceof ItemFault) && !one.replayed && burnsId(one.result)).length;
+export function countIdConsumingRefusals(outcomes: readonly (OutcomeRow | ItemError)[]): number {
+  return outcomes.filter((outcome) => !(outcome instanceof ItemError) && !outcome.replayed && burnsId(outcome.result))
+    .length;
 }
 
 /**

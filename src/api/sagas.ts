@@ -1,20 +1,20 @@
 /** Lists cross-partition transfers, so that operators can see why one is taking long. */
 import { type Consistency, type NodePort } from '../group/node-port';
 import { formatMinor } from '../ledger/commands/amounts';
-import { type CrossingTransfer } from '../ledger/commands/commands';
+import { type CrossTransferRequest } from '../ledger/commands/commands';
 import { formatId, normaliseId, type TransferId } from '../ledger/commands/identifiers';
 import { ResultCode, resultName } from '../ledger/commands/result-codes';
-import { type ArrivalView, type CrossingView } from '../ledger/crossing-views';
-import { type LedgerReader, type TransferPlace, type TransferView } from '../ledger/reader';
+import { type IncomingTransferView, type CrossTransferView } from '../ledger/crossing-views';
+import { type LedgerReader, type CrossTransferLocation, type TransferView } from '../ledger/reader';
 import { type Saga } from '../proto/ledger-v1-sagas';
 import { type Budget } from './deadline';
 import { invalid } from './errors';
 import { type Read, readAt } from './reads';
 
 /** Maximum number of entries listed for each side, payer and payee. */
-const MOST_SAGAS = 1_000;
+const MAX_SAGAS = 1_000;
 
-interface SagasAsked {
+interface SagaSelector {
   /** Ignored if `id` is given. */
   readonly partition: number;
   /** Id of one transfer; empty for all transfers. */
@@ -27,23 +27,23 @@ interface SagasAsked {
  */
 export async function sagasOf(
   port: NodePort,
-  { partition, id }: SagasAsked,
+  { partition, id }: SagaSelector,
   consistency: Consistency,
   budget: Budget,
 ): Promise<Read<Saga<number>[]>> {
   if (id === '') {
-    const one = port.group(partition);
-    const reads = port.partitions?.readsOf(partition) ?? one;
+    const group = port.group(partition);
+    const reads = port.partitions?.readsOf(partition) ?? group;
     return readAt(reads, consistency, budget, () =>
-      underWay(one.ledger, partition).filter((saga) => saga.side === 'payer' || !hasEnded(port, saga)),
+      inProgress(group.ledger, partition).filter((saga) => saga.side === 'payer' || !hasEnded(port, saga)),
     );
   }
-  const asked = normaliseId(id);
-  if (asked === undefined) throw invalid('id', 'ID_INVALID', 'This is not a valid transfer id.');
+  const transferId = normaliseId(id);
+  if (transferId === undefined) throw invalid('id', 'ID_INVALID', 'This is not a valid transfer id.');
   const count = port.partitions?.count ?? 1;
   return readAt(port, consistency, budget, () => {
     const readers = Array.from({ length: count }, (_, number) => port.group(number).ledger);
-    return sidesOf(readers, asked);
+    return sidesOf(readers, transferId);
   });
 }
 
@@ -54,31 +54,31 @@ export async function sagasOf(
 function hasEnded(port: NodePort, { from, start, status }: Saga<number>): boolean {
   if (!port.partitions || status === 'held') return false;
   const payers = port.group(from).ledger;
-  return start < payers.nextOffset && payers.crossing(start) === undefined;
+  return start < payers.nextOffset && payers.crossTransfer(start) === undefined;
 }
 
-function underWay(reader: LedgerReader, partition: number): Saga<number>[] {
-  const payers = reader.crossings().map((crossing) => payerSide(crossing, partition));
-  const payees = reader.arrivals().map((arrival) => payeeSide(arrival, partition));
-  return [payers, payees].flatMap((side) => side.slice(0, MOST_SAGAS));
+function inProgress(reader: LedgerReader, partition: number): Saga<number>[] {
+  const payers = reader.crossTransfers().map((crossing) => payerSide(crossing, partition));
+  const payees = reader.incomingTransfers().map((arrival) => payeeSide(arrival, partition));
+  return [payers, payees].flatMap((side) => side.slice(0, MAX_SAGAS));
 }
 
 /** @param readers the readers of all partitions, indexed by partition number */
-function sidesOf(readers: readonly LedgerReader[], asked: TransferId): Saga<number>[] {
-  const id = formatId(asked);
+function sidesOf(readers: readonly LedgerReader[], transferId: TransferId): Saga<number>[] {
+  const id = formatId(transferId);
   const payers = readers.flatMap((reader, partition) => {
-    const open = underWay(reader, partition).filter((saga) => saga.side === 'payer' && saga.id === id);
-    const ended = open.length === 0 ? reader.transferById(asked) : undefined;
-    return ended?.crossing ? [endedSide('payer', ended, partition, ended.crossing)] : open;
+    const open = inProgress(reader, partition).filter((saga) => saga.side === 'payer' && saga.id === id);
+    const ended = open.length === 0 ? reader.transferById(transferId) : undefined;
+    return ended?.crossTransfer ? [endedSide('payer', ended, partition, ended.crossTransfer)] : open;
   });
   const isOneOf = (sides: readonly Saga<number>[], { from, start }: Saga<number>): boolean =>
     sides.some((side) => side.from === from && side.start === start);
   const ended = payers.flatMap(({ from, start, to }) => {
-    const view = readers[to]?.arrivedTransfer(from, start, id);
+    const view = readers[to]?.incomingTransfer(from, start, id);
     return view ? [endedSide('payee', view, to, { partition: from, start })] : [];
   });
   const payees = readers.flatMap((reader, partition) =>
-    underWay(reader, partition).filter(
+    inProgress(reader, partition).filter(
       (saga) => saga.side === 'payee' && !isOneOf(ended, saga) && (saga.id === id || isOneOf(payers, saga)),
     ),
   );
@@ -90,15 +90,25 @@ function endedSide(
   side: 'payer' | 'payee',
   view: TransferView,
   partition: number,
-  { partition: other, start }: TransferPlace,
+  { partition: other, start }: CrossTransferLocation,
 ): Saga<number> {
   const { id, debitAccount, creditAccount, ledger, amount, timestamp, subject, result, hold } = view;
   const [from, to] = side === 'payer' ? [partition, other] : [other, partition];
   return {
-    ...{ side, from, start, to, started_at: timestamp, subject, out_of_order: false, id },
+    side,
+    from,
+    start,
+    to,
+    started_at: timestamp,
+    subject,
+    out_of_order: false,
+    id,
     status: result === ResultCode.OK ? statusOf(hold) : 'cancelled',
     reason: reasonOf(result),
-    ...{ debit_account: debitAccount, credit_account: creditAccount, ledger: ledger?.code ?? '', amount },
+    debit_account: debitAccount,
+    credit_account: creditAccount,
+    ledger: ledger?.code ?? '',
+    amount,
   };
 }
 
@@ -108,10 +118,16 @@ function statusOf(hold: TransferView['hold']): string {
   return hold.status === 'pending' ? 'held' : hold.status;
 }
 
-function payerSide(crossing: CrossingView, from: number): Saga<number> {
+function payerSide(crossing: CrossTransferView, from: number): Saga<number> {
   const { start, time, to, transfer, ledger, scale, amount, subject, decision } = crossing;
   return {
-    ...{ side: 'payer', from, start, to, started_at: time, subject, out_of_order: false },
+    side: 'payer',
+    from,
+    start,
+    to,
+    started_at: time,
+    subject,
+    out_of_order: false,
     ...phaseOf(decision?.result),
     ...contentOf(transfer),
     ledger,
@@ -124,11 +140,18 @@ function phaseOf(decided: ResultCode | undefined): Pick<Saga, 'status' | 'reason
   return { status: decided === ResultCode.OK ? 'posting' : 'cancelling', reason: reasonOf(decided) };
 }
 
-function payeeSide(arrival: ArrivalView, to: number): Saga<number> {
+function payeeSide(arrival: IncomingTransferView, to: number): Saga<number> {
   const { from, start, status, result, isOutOfOrder, transfer, ledger, scale, amount } = arrival;
   return {
-    ...{ side: 'payee', from, start, to, started_at: 0, subject: '', out_of_order: isOutOfOrder },
-    ...{ status, reason: reasonOf(result) },
+    side: 'payee',
+    from,
+    start,
+    to,
+    started_at: 0,
+    subject: '',
+    out_of_order: isOutOfOrder,
+    status,
+    reason: reasonOf(result),
     ...contentOf(transfer),
     ledger,
     amount: ledger === '' ? '' : formatMinor(amount, scale),
@@ -139,7 +162,7 @@ function reasonOf(result: ResultCode): string {
   return result === ResultCode.OK ? '' : resultName(result);
 }
 
-function contentOf(transfer: CrossingTransfer | undefined): Pick<Saga, 'id' | 'debit_account' | 'credit_account'> {
+function contentOf(transfer: CrossTransferRequest | undefined): Pick<Saga, 'id' | 'debit_account' | 'credit_account'> {
   if (transfer === undefined) return { id: '', debit_account: '', credit_account: '' };
   const { id, debit, credit } = transfer;
   return {

@@ -24,9 +24,9 @@ const COLUMNS = [
   ...['offset', 'time', 'effective_time', 'id', 'kind', 'side', 'other_account', 'change', 'pending_change'],
   ...['balance', 'code', 'user_data'],
 ];
-const MICROS_PER_MILLI = 1000;
+const MICROS_PER_MS = 1000;
 
-export function csvHead(): string {
+export function csvHeader(): string {
   return csvLine(COLUMNS);
 }
 
@@ -47,7 +47,7 @@ export function csvBalance(kind: string, posted: string): string {
 /** Formats microseconds since the Unix epoch as RFC 3339. */
 export function utcText(micros: number): string {
   const fraction = String(micros % 1_000_000).padStart(6, '0');
-  return new Date(Math.floor(micros / MICROS_PER_MILLI)).toISOString().replace(/\.\d+Z$/, `.${fraction}Z`);
+  return new Date(Math.floor(micros / MICROS_PER_MS)).toISOString().replace(/\.\d+Z$/, `.${fraction}Z`);
 }
 
 function csvLine(cells: readonly string[]): string {

@@ -2,22 +2,22 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { isStreamName } from '../ledger/commands/identifiers';
 import { ResultCode } from '../ledger/commands/result-codes';
-import { MOST_GROUPS, MOST_PARTITIONS, MOST_STREAMS } from '../ledger/rules/catalog-rules';
+import { MAX_GROUPS, MAX_STREAM_PARTITIONS, MAX_STREAMS } from '../ledger/rules/catalog-rules';
 import { type CatalogPartition, type CatalogStream } from '../ledger/tables/catalog-table';
-import { KEEPS_STREAMS } from '../ledger/tables/tables';
+import { STREAMS_VERSION } from '../ledger/tables/tables';
 import { NodeError, type NodePort } from '../group/node-port';
 import { type Access } from '../security/access';
 import { type Action, streamObject } from '../security/rights/objects';
 import { type CallContext } from './call-context';
-import { type Budget, within } from './deadline';
-import { Fault, invalid } from './errors';
+import { type Budget, withTimeout } from './deadline';
+import { ApiError, invalid } from './errors';
 import { type Partitions, streamNotFound } from './partitions';
-import { changeSystem, demandRules } from './system-changes';
+import { changeSystem, requireRulesVersion } from './system-changes';
 
 /** Polling interval while a partition is not open yet, in milliseconds. */
 const READY_POLL_MS = 20;
 /** Maximum number of partitions that are queried concurrently. */
-const AT_ONCE = 32;
+const MAX_CONCURRENT_QUERIES = 32;
 
 export interface PartitionView {
   readonly partition: number;
@@ -49,7 +49,7 @@ export interface StreamView {
 }
 
 /** A caller with any of these permissions on a stream may see that the stream exists. */
-const KNOWS: readonly Action[] = ['consume', 'produce', 'admin'];
+const VISIBILITY_ACTIONS: readonly Action[] = ['consume', 'produce', 'admin'];
 
 /**
  * Creates a stream. Repeating the same request returns the same stream.
@@ -61,7 +61,7 @@ export async function createStream(
   context: CallContext,
 ): Promise<CatalogStream> {
   const deadline = performance.now() + context.budget.workMs;
-  context.access.demand('admin', streamObject(name));
+  context.access.authorize('admin', streamObject(name));
   checkName(name);
   // HTTP clients remove `.` and `..` from URL paths, so such a stream could not be addressed.
   if (name === '.' || name === '..') {
@@ -71,49 +71,49 @@ export async function createStream(
       `"${name}" can't be the name of a stream; use a letter or a digit, too.`,
     );
   }
-  if (partitions > MOST_PARTITIONS) {
-    const message = `A stream has 1 to ${MOST_PARTITIONS} partitions, not ${partitions}.`;
+  if (partitions > MAX_STREAM_PARTITIONS) {
+    const message = `A stream has 1 to ${MAX_STREAM_PARTITIONS} partitions, not ${partitions}.`;
     throw invalid('partitions', 'PARTITIONS_INVALID', message);
   }
-  demandRules(port, KEEPS_STREAMS, 'streams');
+  requireRulesVersion(port, STREAMS_VERSION, 'streams');
   const { result } = await changeSystem(port, { kind: 'create_stream', name, partitions: partitions || 1 }, context);
   if (result === ResultCode.EXISTS) {
     const count = port.ledger.catalog.stream(name)?.partitions.length ?? 0;
     const message = `There is a stream "${name}" with ${count} partitions. Their number never changes.`;
-    throw new Fault('ALREADY_EXISTS', 'STREAM_EXISTS', message);
+    throw new ApiError('ALREADY_EXISTS', 'STREAM_EXISTS', message);
   }
   if (result === ResultCode.LIMIT_VIOLATED) {
-    const message = `A cluster has at most ${MOST_STREAMS} streams, and ${MOST_GROUPS} partitions in all.`;
-    throw new Fault('FAILED_PRECONDITION', 'TOO_MANY_PARTITIONS', message);
+    const message = `A cluster has at most ${MAX_STREAMS} streams, and ${MAX_GROUPS} partitions in all.`;
+    throw new ApiError('FAILED_PRECONDITION', 'TOO_MANY_PARTITIONS', message);
   }
   const stream = port.ledger.catalog.stream(name);
   // Another caller has deleted the stream in the meantime.
   if (!stream) throw streamNotFound(name);
-  await untilReady(port, stream, deadline);
+  await waitUntilReady(port, stream, deadline);
   return stream;
 }
 
 /**
  * Waits until the stream's partitions accept records. Reaching the deadline is not an error, because the stream exists.
  */
-async function untilReady(port: NodePort, { partitions }: CatalogStream, deadline: number): Promise<void> {
+async function waitUntilReady(port: NodePort, { partitions }: CatalogStream, deadline: number): Promise<void> {
   for (const { group } of partitions) {
-    for (let left = deadline - performance.now(); left > 0; left = deadline - performance.now()) {
+    for (let remainingMs = deadline - performance.now(); remainingMs > 0; remainingMs = deadline - performance.now()) {
       try {
-        await port.group(group).barrier({ level: 'LINEARIZABLE' }, left);
+        await port.group(group).barrier({ level: 'LINEARIZABLE' }, remainingMs);
         break;
       } catch (error) {
         if (!(error instanceof NodeError) || error.code === 'NOT_FOUND') throw error;
-        await pause(Math.min(READY_POLL_MS, left));
+        await pause(Math.min(READY_POLL_MS, remainingMs));
       }
     }
   }
 }
 
 export async function deleteStream(port: NodePort, name: string, context: CallContext): Promise<void> {
-  context.access.demand('admin', streamObject(name));
+  context.access.authorize('admin', streamObject(name));
   checkName(name);
-  demandRules(port, KEEPS_STREAMS, 'streams');
+  requireRulesVersion(port, STREAMS_VERSION, 'streams');
   const { result } = await changeSystem(port, { kind: 'delete_stream', name }, context);
   if (result !== ResultCode.OK) throw streamNotFound(name);
 }
@@ -123,11 +123,11 @@ export async function listStreams(
   port: NodePort,
   { access, budget }: Pick<CallContext, 'access' | 'budget'>,
 ): Promise<readonly CatalogStream[]> {
-  await within(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.patienceMs, 'read');
+  await withTimeout(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
   const { grants } = access;
   return port.ledger.catalog
     .streams()
-    .filter(({ name }) => KNOWS.some((action) => grants.allows(action, streamObject(name))))
+    .filter(({ name }) => VISIBILITY_ACTIONS.some((action) => grants.allows(action, streamObject(name))))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
@@ -138,28 +138,32 @@ export async function describeStream(
   name: string,
   { access, budget }: Pick<CallContext, 'access' | 'budget'>,
 ): Promise<StreamView> {
-  demandKnowledge(access, name);
+  requireVisible(access, name);
   if (name !== '') checkName(name);
   const stream = name === '' ? defaultStream(port) : await partitions.stream(name, budget);
   const names = new Map(port.members().map((member) => [member.nodeId, member.name]));
   const views: PartitionView[] = [];
-  for (let at = 0; at < stream.partitions.length; at += AT_ONCE) {
-    const some = stream.partitions.slice(at, at + AT_ONCE);
-    views.push(...(await Promise.all(some.map((partition) => describePartition(port, partition, names, budget)))));
+  for (let at = 0; at < stream.partitions.length; at += MAX_CONCURRENT_QUERIES) {
+    const batch = stream.partitions.slice(at, at + MAX_CONCURRENT_QUERIES);
+    views.push(...(await Promise.all(batch.map((partition) => describePartition(port, partition, names, budget)))));
   }
-  return { stream, partitions: views, positions: positionsIn(port, name, views) };
+  return { stream, partitions: views, positions: consumerPositions(port, name, views) };
 }
 
 /** Describes the default stream, which consists of the ledger's logs and is replicated on every member. */
 function defaultStream(port: NodePort): CatalogStream {
   const members = port.members().flatMap(({ nodeId, suffrage }) => (suffrage === 'none' ? [] : [nodeId]));
   const partitions = Array.from({ length: port.partitions?.count ?? 1 }, (_, partition) => ({
-    ...{ group: partition, stream: '', partition, members, isFounding: false },
+    group: partition,
+    stream: '',
+    partition,
+    members,
+    isBootstrap: false,
   }));
   return { name: '', partitions, createdAt: 0 };
 }
 
-function positionsIn(port: NodePort, stream: string, partitions: readonly PartitionView[]): ConsumerPosition[] {
+function consumerPositions(port: NodePort, stream: string, partitions: readonly PartitionView[]): ConsumerPosition[] {
   const consumers = [...port.ledger.catalog.consumers(stream)].sort((a, b) => (a.consumer < b.consumer ? -1 : 1));
   return consumers.flatMap(({ consumer, offsets }) =>
     partitions.map(({ partition, firstOffset, nextOffset: end }) => {
@@ -174,11 +178,11 @@ async function describePartition(
   port: NodePort,
   { partition, group, members }: CatalogPartition,
   names: ReadonlyMap<string, string>,
-  { workMs, patienceMs }: Budget,
+  { workMs, timeoutMs }: Budget,
 ): Promise<PartitionView> {
   const log = port.group(group);
-  const nextOffset = await within(log.leaderOffset(workMs), patienceMs, 'read');
-  const { firstOffset } = await within(log.readRecords(nextOffset, 1, workMs), patienceMs, 'read');
+  const nextOffset = await withTimeout(log.leaderOffset(workMs), timeoutMs, 'read');
+  const { firstOffset } = await withTimeout(log.readRecords(nextOffset, 1, workMs), timeoutMs, 'read');
   const nameOf = (id: string): string => names.get(id) ?? id;
   return {
     partition,
@@ -190,9 +194,10 @@ async function describePartition(
   };
 }
 
-function demandKnowledge(access: Access, name: string): void {
+function requireVisible(access: Access, name: string): void {
   const object = streamObject(name);
-  if (!KNOWS.some((action) => access.grants.allows(action, object))) throw access.refusal('consume', object);
+  if (!VISIBILITY_ACTIONS.some((action) => access.grants.allows(action, object)))
+    throw access.refusal('consume', object);
 }
 
 function checkName(name: string): void {

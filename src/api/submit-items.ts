@@ -3,12 +3,12 @@ import { encodeValues, RecordType } from '../log/chunk';
 import { type Command, encodeCommand } from '../ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { type CallContext } from './call-context';
-import { type Budget, within } from './deadline';
-import { faultOfResult, invalid } from './errors';
-import { ItemFault } from './item-fault';
+import { type Budget, withTimeout } from './deadline';
+import { errorForResult, invalid } from './errors';
+import { ItemError } from './item-fault';
 import { type Limits } from '../group/limits';
 import { type Committed, type LedgerPartitions, type NodePort } from '../group/node-port';
-import { demandWrites, type KnownState, type Writes } from '../security/rights/write-rights';
+import { authorizeWrites, type LedgerState, type Writes } from '../security/rights/write-rights';
 
 /** The position of a write in the log, which a later read can wait for. */
 export interface WritePosition {
@@ -19,7 +19,7 @@ export interface WritePosition {
 
 export interface SubmittedItems {
   /** One outcome per item, in the same order. */
-  readonly outcomes: readonly (OutcomeRow | ItemFault)[];
+  readonly outcomes: readonly (OutcomeRow | ItemError)[];
   /** Undefined if every item failed validation, so that nothing reached the log. */
   readonly committed: Pick<Committed, 'baseOffset' | 'time'> | undefined;
   readonly position: WritePosition;
@@ -29,7 +29,7 @@ export interface SubmittedItems {
 export async function submitItems(
   port: NodePort,
   limits: Limits,
-  items: readonly (Command | ItemFault)[],
+  items: readonly (Command | ItemError)[],
   field: string,
   context: CallContext,
 ): Promise<SubmittedItems> {
@@ -37,10 +37,10 @@ export async function submitItems(
   const writes = writesIn(items);
   const confirming = writes.commands.length > 0 ? context.access.confirm(context.budget.workMs) : undefined;
   if (confirming) await confirming;
-  const commands = await demandWrites(context.access, writes, knownState(port, context.budget));
+  const commands = await authorizeWrites(context.access, writes, knownState(port, context.budget));
   const records = commands.map(encodeCommand);
   if (records.length === 0) {
-    return { outcomes: items as readonly ItemFault[], committed: undefined, position: port.position() };
+    return { outcomes: items as readonly ItemError[], committed: undefined, position: port.position() };
   }
   const chunk = encodeValues(RecordType.Ledger, records);
   checkBytes(chunk.length, limits, field);
@@ -48,49 +48,59 @@ export async function submitItems(
   const committed = await submitChunk(port, chunk, records.length, context);
   let row = 0;
   const outcomes = items.map((item) =>
-    item instanceof ItemFault ? item : decodeOutcomeRow(committed.outcomes, OUTCOME_ROW_BYTES * row++),
+    item instanceof ItemError ? item : decodeOutcomeRow(committed.outcomes, OUTCOME_ROW_BYTES * row++),
   );
   return { outcomes, committed, position: positionOf(port, committed, records.length) };
 }
 
 async function submitToPartitions(
   partitions: LedgerPartitions,
-  items: readonly (Command | ItemFault)[],
+  items: readonly (Command | ItemError)[],
   commands: readonly Command[],
   field: string,
   { caller, budget, trace }: CallContext,
 ): Promise<SubmittedItems> {
   const submitted = partitions.submit(commands, caller.subject, budget.workMs, trace);
-  const { outcomes: answers, token, offset, baseOffset, time } = await within(submitted, budget.patienceMs, 'write');
+  const {
+    outcomes: answers,
+    token,
+    offset,
+    baseOffset,
+    time,
+  } = await withTimeout(submitted, budget.timeoutMs, 'write');
   let next = 0;
   const outcomes = items.map((item) => {
-    if (item instanceof ItemFault) return item;
+    if (item instanceof ItemError) return item;
     const answer = answers[next++];
     if (answer === undefined) throw new Error(`The node answered ${answers.length} of ${commands.length} commands.`);
-    return 'result' in answer ? answer : new ItemFault(answer, field);
+    return 'result' in answer ? answer : new ItemError(answer, field);
   });
   return { outcomes, committed: { baseOffset, time }, position: { token, offset } };
 }
 
 /** Rejects with the error of an invalid item, or with PERMISSION_DENIED if that error would reveal a foreign account. */
-export async function refuseItem(port: NodePort, fault: ItemFault, { access, budget }: CallContext): Promise<never> {
-  await demandWrites(access, writesIn([fault]), knownState(port, budget));
-  throw faultOfResult(fault.info, fault.field);
+export async function refuseItem(
+  port: NodePort,
+  invalidItem: ItemError,
+  { access, budget }: CallContext,
+): Promise<never> {
+  await authorizeWrites(access, writesIn([invalidItem]), knownState(port, budget));
+  throw errorForResult(invalidItem.info, invalidItem.field);
 }
 
 /** Returns the writes and account lookups that must be authorized for these items. */
-export function writesIn(items: readonly (Command | ItemFault)[]): Writes {
-  const commands = items.filter((item): item is Command => !(item instanceof ItemFault));
+export function writesIn(items: readonly (Command | ItemError)[]): Writes {
+  const commands = items.filter((item): item is Command => !(item instanceof ItemError));
   const isAllValid = commands.length === items.length;
-  const lookedUp = isAllValid ? [] : items.flatMap((item) => (item instanceof ItemFault ? item.lookedUp : []));
+  const lookedUp = isAllValid ? [] : items.flatMap((item) => (item instanceof ItemError ? item.lookedUp : []));
   return { commands, lookedUp };
 }
 
 /** Returns the state in which authorization looks up the accounts of a write. */
-export function knownState(port: NodePort, { workMs, patienceMs }: Budget): KnownState {
+export function knownState(port: NodePort, { workMs, timeoutMs }: Budget): LedgerState {
   return {
     reader: port.ledger,
-    catchUp: () => within(port.barrier({ level: 'LINEARIZABLE' }, workMs), patienceMs, 'read'),
+    catchUp: () => withTimeout(port.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read'),
   };
 }
 
@@ -103,7 +113,7 @@ export async function submitChunk(
 ): Promise<Committed> {
   const request = { type: 1, kind: 'records', chunk, count, subject: caller.subject } as const;
   const submitted = port.submit(trace ? { ...request, trace } : request, budget.workMs);
-  const committed = await within(submitted, budget.patienceMs, 'write');
+  const committed = await withTimeout(submitted, budget.timeoutMs, 'write');
   if (committed.outcomes.length !== count * OUTCOME_ROW_BYTES) {
     throw new Error(`The node answered ${committed.outcomes.length} bytes of outcomes for ${count} records.`);
   }

@@ -4,8 +4,8 @@ import { decodeOutcomeRow, type OutcomeRow } from '../ledger/commands/outcome-ro
 import { encodeValues, RecordType } from '../log/chunk';
 import { type NodePort } from '../group/node-port';
 import { type CallContext } from './call-context';
-import { within } from './deadline';
-import { Fault } from './errors';
+import { withTimeout } from './deadline';
+import { ApiError } from './errors';
 
 /**
  * Resolves when the change has also been applied on this node. Changes that the node itself initiates have no `access`.
@@ -18,9 +18,9 @@ export async function changeSystem(
   await access?.confirm(budget.workMs);
   const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
   const request = { type: 1, kind: 'system', chunk, count: 1, subject: caller.subject } as const;
-  const { index, outcomes } = await within(port.submit(request, budget.workMs), budget.patienceMs, 'write');
+  const { index, outcomes } = await withTimeout(port.submit(request, budget.workMs), budget.timeoutMs, 'write');
   const applied = port.barrier({ level: 'AT_LEAST', token: port.tokenFor(index) }, budget.workMs);
-  await within(applied, budget.patienceMs, 'write');
+  await withTimeout(applied, budget.timeoutMs, 'write');
   return decodeOutcomeRow(outcomes, 0);
 }
 
@@ -28,11 +28,11 @@ export async function changeSystem(
  * Refuses a feature until its rules version is active, because older nodes would treat its records as malformed.
  * @param feature name for the error message, such as `access keys`
  */
-export function demandRules(port: NodePort, version: number, what: string): void {
+export function requireRulesVersion(port: NodePort, version: number, feature: string): void {
   if ((port.status().groups[0]?.rulesVersion ?? 0) >= version) return;
-  throw new Fault(
+  throw new ApiError(
     'FAILED_PRECONDITION',
     'RULES_TOO_OLD',
-    `Not every node of the cluster runs a version that knows ${what}. Upgrade all of them, then try again.`,
+    `Not every node of the cluster runs a version that knows ${feature}. Upgrade all of them, then try again.`,
   );
 }

@@ -6,15 +6,15 @@
  * time is in UTC. Digits alone are microseconds since the Unix epoch, unless they are clearly something else (see
  * time-numbers.ts).
  */
-import { EARLIEST_TIME, isTimeNumber } from '../ledger/commands/time-numbers';
+import { EARLIEST_TIME, isPlausibleMicros } from '../ledger/commands/time-numbers';
 
 const EXTENDED = /^(\d{4})([-/])(\d{1,2})\2(\d{1,2})(?:(?:T| +)(\d{1,2}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(.*))?$/i;
 const BASIC = /^(\d{4})()(\d\d)(\d\d)T(\d\d)(\d\d)(?:(\d\d)(?:[.,](\d+))?)?(.*)$/i;
 /** A time zone. Seconds are allowed, because Postgres prints them in historical UTC offsets. */
 const ZONE = /^ *(?:(Z|UTC|GMT)|([+-])(\d\d)(?::?(\d\d)(?::?(\d\d))?)?)$/i;
 const DIGITS = /^\d+$/;
-const MICROS_PER_MILLI = 1000;
-const MILLIS_PER_DAY = 86_400_000;
+const MICROS_PER_MS = 1000;
+const MS_PER_DAY = 86_400_000;
 /** 2^53 - 1 microseconds: in the year 2255. */
 const LATEST_TIME = Number.MAX_SAFE_INTEGER;
 /** A log offset has at most 15 digits. Longer numbers are times in microseconds. */
@@ -26,33 +26,33 @@ const OFFSET = /^\d{1,15}$/;
  *
  * @param defaultOffset given a local time, returns the UTC offset in milliseconds to assume if the text has no zone
  */
-export function calendarMicros(text: string, zoneless: (clockMillis: number) => number = () => 0): number | undefined {
+export function calendarMicros(text: string, defaultOffset: (clockMs: number) => number = () => 0): number | undefined {
   const [, year, , month = '', day = '', hour = '0', minute = '0', second = '0', fraction = '', zone = ''] =
     EXTENDED.exec(text) ?? BASIC.exec(text) ?? [];
   if (year === undefined) return undefined;
   const date = `${year}-${month.padStart(2, '0')}-${day.padStart(2, '0')}`;
   const midnight = Date.parse(`${date}T00:00:00Z`);
   if (Number.isNaN(midnight) || !new Date(midnight).toISOString().startsWith(date)) return undefined;
-  const sinceMidnight = clockMillis(Number(hour), Number(minute), Number(second));
+  const sinceMidnight = clockMs(Number(hour), Number(minute), Number(second));
   if (sinceMidnight === undefined) return undefined;
   const clock = midnight + sinceMidnight;
-  const ahead = zone.trim() === '' ? zoneless(clock) : zoneMillis(zone);
-  if (ahead === undefined) return undefined;
-  return (clock - ahead) * MICROS_PER_MILLI + Number(fraction.slice(0, 6).padEnd(6, '0'));
+  const utcOffsetMs = zone.trim() === '' ? defaultOffset(clock) : zoneOffsetMs(zone);
+  if (utcOffsetMs === undefined) return undefined;
+  return (clock - utcOffsetMs) * MICROS_PER_MS + Number(fraction.slice(0, 6).padEnd(6, '0'));
 }
 
-function clockMillis(hour: number, minute: number, second: number): number | undefined {
-  const millis = ((hour * 60 + minute) * 60 + second) * 1000;
+function clockMs(hour: number, minute: number, second: number): number | undefined {
+  const ms = ((hour * 60 + minute) * 60 + second) * 1000;
   // ISO 8601 allows 24:00 for the end of a day.
-  return minute < 60 && second < 60 && millis <= MILLIS_PER_DAY ? millis : undefined;
+  return minute < 60 && second < 60 && ms <= MS_PER_DAY ? ms : undefined;
 }
 
-function zoneMillis(text: string): number | undefined {
+function zoneOffsetMs(text: string): number | undefined {
   const [whole, utc, sign, hours = '0', minutes = '0', seconds = '0'] = ZONE.exec(text) ?? [];
   if (whole === undefined) return undefined;
   if (utc !== undefined) return 0;
-  const millis = clockMillis(Number(hours), Number(minutes), Number(seconds));
-  return millis !== undefined && sign === '-' ? -millis : millis;
+  const ms = clockMs(Number(hours), Number(minutes), Number(seconds));
+  return ms !== undefined && sign === '-' ? -ms : ms;
 }
 
 /** Parses the time of a transfer or account. Returns microseconds since the Unix epoch, or the error message. */
@@ -69,10 +69,10 @@ export function readTime(text: string): number | string {
 
 function readMicros(digits: string): number | string {
   const micros = Number(digits);
-  if (isTimeNumber(micros)) return micros;
-  const meant = timeInDigits(digits);
+  if (isPlausibleMicros(micros)) return micros;
+  const guess = guessTimeFromDigits(digits);
   const advice =
-    meant === undefined ? 'write 2024-05-31 or 2024-05-31T12:00:00Z' : `did you mean ${meant}? Use that form`;
+    guess === undefined ? 'write 2024-05-31 or 2024-05-31T12:00:00Z' : `did you mean ${guess}? Use that form`;
   return `${digits} is not a valid time in microseconds since 1970: ${advice}`;
 }
 
@@ -80,15 +80,15 @@ function readMicros(digits: string): number | string {
  * Guesses which time a number was meant to be, if not microseconds, and returns it as ISO 8601. It also recognises
  * years and spreadsheet day numbers.
  */
-export function timeInDigits(digits: string): string | undefined {
+export function guessTimeFromDigits(digits: string): string | undefined {
   const day = Number(digits);
   if (/^(?:19|20)\d\d$/.test(digits)) return `${digits}-01-01`;
-  if (day >= FIRST_SHEET_DAY && day <= LAST_SHEET_DAY) return isoOf((day - SHEET_DAY_OF_1970) * MILLIS_PER_DAY);
-  return longTimeInDigits(digits);
+  if (day >= FIRST_SHEET_DAY && day <= LAST_SHEET_DAY) return isoOf((day - SHEET_DAY_OF_1970) * MS_PER_DAY);
+  return guessTimeFromLongDigits(digits);
 }
 
 /** Recognises 20240531, 20240531120000, and Unix time in any unit. */
-function longTimeInDigits(digits: string): string | undefined {
+function guessTimeFromLongDigits(digits: string): string | undefined {
   const [, year = '', month = '', day = '', clock = ''] =
     /^((?:19|20)\d\d)(\d\d)(\d\d)(\d{4}|\d{6})?$/.exec(digits) ?? [];
   const date = `${year}-${month}-${day}`;
@@ -98,7 +98,7 @@ function longTimeInDigits(digits: string): string | undefined {
     if (calendarMicros(time) !== undefined) return time;
   }
   const number = Number(digits);
-  for (const [millis, least, most] of UNITS) if (number >= least && number < most) return isoOf(number * millis);
+  for (const [ms, min, max] of UNITS) if (number >= min && number < max) return isoOf(number * ms);
   return undefined;
 }
 
@@ -118,8 +118,8 @@ const UNITS = [
   [1e-6, 1e17, 5e18],
 ] as const;
 
-function isoOf(millis: number): string {
-  return new Date(millis).toISOString().replace('.000Z', 'Z').replace('T00:00:00Z', '');
+function isoOf(ms: number): string {
+  return new Date(ms).toISOString().replace('.000Z', 'Z').replace('T00:00:00Z', '');
 }
 
 /** A position in the history: a log offset, or a time in microseconds since the Unix epoch. */
@@ -138,7 +138,7 @@ export function readPoint(text: string, end: 'from' | 'to'): Point | string {
     const time = readMicros(given);
     return typeof time === 'string' ? time : { time };
   }
-  const micros = ENDLESS.get(given.toLowerCase()) ?? calendarMicros(given);
+  const micros = INFINITE_TIMES.get(given.toLowerCase()) ?? calendarMicros(given);
   if (micros === undefined) {
     const forms = 'an offset (digits), a day (2024-05-31) or a time (2024-05-31T12:00:00Z)';
     return `${JSON.stringify(text)} is not a valid time or offset: write ${forms}`;
@@ -149,7 +149,7 @@ export function readPoint(text: string, end: 'from' | 'to'): Point | string {
 }
 
 /** The infinite timestamps that Postgres prints. */
-const ENDLESS: ReadonlyMap<string, number> = new Map([
+const INFINITE_TIMES: ReadonlyMap<string, number> = new Map([
   ['infinity', LATEST_TIME],
   ['-infinity', 0],
 ]);
@@ -164,15 +164,15 @@ export function timeInsteadOfOffset(
   point: Point | undefined,
   end: 'from' | 'to',
   last: number,
-  nowMillis = Date.now(),
+  nowMs = Date.now(),
 ): string | undefined {
   if (!point || !('offset' in point) || point.offset <= last + 1) return undefined;
   const digits = String(point.offset);
   if (LIKE_INFINITY.test(digits)) return undefined;
   // `--to 2000` is a reasonable way to ask for the first 2000 records.
-  const meant = end === 'from' ? timeInDigits(digits) : longTimeInDigits(digits);
-  const isOver = meant !== undefined && (calendarMicros(meant) ?? 0) <= nowMillis * MICROS_PER_MILLI;
-  return isOver ? meant : undefined;
+  const guess = end === 'from' ? guessTimeFromDigits(digits) : guessTimeFromLongDigits(digits);
+  const isPast = guess !== undefined && (calendarMicros(guess) ?? 0) <= nowMs * MICROS_PER_MS;
+  return isPast ? guess : undefined;
 }
 
 /** Numbers that people commonly use to mean "no limit". */

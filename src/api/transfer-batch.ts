@@ -4,12 +4,12 @@ import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { type LedgerReader } from '../ledger/reader';
 import { ResultCode, resultInfo } from '../ledger/commands/result-codes';
 import { type Transfer } from '../proto/ledger-v1';
-import { shortened } from './echoed-text';
-import { ItemFault, itemFault } from './item-fault';
+import { truncateEcho } from './echoed-text';
+import { ItemError, itemError } from './item-fault';
 import { transferCommand, transferId, type TransferItem } from './transfer-item';
 
 /** Consecutive transfers of a call that belong to the same transaction. */
-export interface GroupRun {
+export interface TransactionSpan {
   /** The transaction id in canonical form, or as the caller wrote it if it is invalid. */
   readonly id: string;
   /** Index of the transaction's first transfer in the call. */
@@ -18,8 +18,8 @@ export interface GroupRun {
 }
 
 export interface TransferBatch {
-  readonly commands: readonly (TransferItem | ItemFault)[];
-  readonly groups: readonly GroupRun[];
+  readonly commands: readonly (TransferItem | ItemError)[];
+  readonly groups: readonly TransactionSpan[];
 }
 
 /**
@@ -28,44 +28,52 @@ export interface TransferBatch {
  */
 export function transferBatch(items: readonly Transfer[], reader: LedgerReader): TransferBatch {
   const commands = items.map((item) => transferCommand(item, reader));
-  const groups = groupRuns(items);
+  const groups = transactionSpans(items);
   const seen = new Set<string>();
   for (const group of groups) {
-    link(commands, group, seen.has(group.id) ? itemFault('group_invalid', 'group') : transferId(group.id, reader));
+    linkTransaction(
+      commands,
+      group,
+      seen.has(group.id) ? itemError('group_invalid', 'group') : transferId(group.id, reader),
+    );
     seen.add(group.id);
   }
   return { commands, groups };
 }
 
-function groupRuns(items: readonly Transfer[]): GroupRun[] {
-  const runs: GroupRun[] = [];
+function transactionSpans(items: readonly Transfer[]): TransactionSpan[] {
+  const spans: TransactionSpan[] = [];
   for (let first = 0; first < items.length;) {
-    const id = groupOf(items[first]);
+    const id = transactionIdOf(items[first]);
     let end = first + 1;
-    while (id !== '' && end < items.length && groupOf(items[end]) === id) end++;
-    if (id !== '') runs.push({ id, first, count: end - first });
+    while (id !== '' && end < items.length && transactionIdOf(items[end]) === id) end++;
+    if (id !== '') spans.push({ id, first, count: end - first });
     first = end;
   }
-  return runs;
+  return spans;
 }
 
 /** Normalises the transaction id, so that two spellings of a UUID mean the same transaction. */
-function groupOf(item: Transfer | undefined): string {
+function transactionIdOf(item: Transfer | undefined): string {
   const text = item?.group ?? '';
   const id = text === '' ? undefined : normaliseId(text);
-  return id === undefined ? shortened(text) : formatId(id);
+  return id === undefined ? truncateEcho(text) : formatId(id);
 }
 
-function link(commands: (TransferItem | ItemFault)[], group: GroupRun, id: ReturnType<typeof transferId>): void {
+function linkTransaction(
+  commands: (TransferItem | ItemError)[],
+  group: TransactionSpan,
+  id: ReturnType<typeof transferId>,
+): void {
   const { first, count } = group;
   const members = commands.slice(first, first + count);
-  const isWhole = members.every((member) => !(member instanceof ItemFault));
+  const isAllValid = members.every((member) => !(member instanceof ItemError));
   members.forEach((member, index) => {
-    if (id instanceof ItemFault) {
-      commands[first + index] = id.info.name === 'id_invalid' ? itemFault('group_invalid', 'group') : id;
-    } else if (member instanceof ItemFault) return;
-    else if (isWhole) commands[first + index] = { ...member, group: { id, index, size: count } };
-    else commands[first + index] = new ItemFault(resultInfo(ResultCode.LINKED_TRANSFER_FAILED), 'group');
+    if (id instanceof ItemError) {
+      commands[first + index] = id.info.name === 'id_invalid' ? itemError('group_invalid', 'group') : id;
+    } else if (member instanceof ItemError) return;
+    else if (isAllValid) commands[first + index] = { ...member, group: { id, index, size: count } };
+    else commands[first + index] = new ItemError(resultInfo(ResultCode.LINKED_TRANSFER_FAILED), 'group');
   });
 }
 
@@ -73,10 +81,10 @@ function link(commands: (TransferItem | ItemFault)[], group: GroupRun, id: Retur
  * Returns the index of the transfer whose result is the transaction's result: the last one if the transaction
  * succeeded, otherwise the first with an error of its own.
  */
-export function decidingMember(group: GroupRun, outcomes: readonly (OutcomeRow | ItemFault)[]): number {
+export function decidingMember(group: TransactionSpan, outcomes: readonly (OutcomeRow | ItemError)[]): number {
   const { first, count } = group;
   const failed = outcomes.slice(first, first + count).findIndex((outcome) => {
-    if (outcome instanceof ItemFault) return outcome.info.name !== 'linked_transfer_failed';
+    if (outcome instanceof ItemError) return outcome.info.name !== 'linked_transfer_failed';
     return outcome.result !== ResultCode.OK && outcome.result !== ResultCode.LINKED_TRANSFER_FAILED;
   });
   return failed < 0 ? first + count - 1 : first + failed;

@@ -8,43 +8,43 @@ import {
   type TransferCommand,
 } from '../ledger/commands/command-codec';
 import { isLedgerCode, normaliseId, normaliseName, type TransferId } from '../ledger/commands/identifiers';
-import { carriesTime } from '../ledger/commands/id-time';
-import { isTimeNumber } from '../ledger/commands/time-numbers';
+import { hasTimestamp } from '../ledger/commands/id-time';
+import { isPlausibleMicros } from '../ledger/commands/time-numbers';
 import { type LedgerReader, type LedgerView } from '../ledger/reader';
 import { TransferFlag } from '../ledger/commands/transfer-fields';
 import { MAX_TIMEOUT_MS } from '../ledger/rules/transfer-shape';
 import { type Transfer, TransferKind } from '../proto/ledger-v1';
 import { type AccountUse } from '../security/rights/write-rights';
-import { ItemFault, itemFault } from './item-fault';
+import { ItemError, itemError } from './item-fault';
 
 /** A transfer command that is not yet linked into its transaction, because linking needs the whole batch. */
 export type TransferItem = TransferCommand | ReferringCommand;
 
 type Party = AccountRef | undefined;
-type NormalAmount = Extract<AmountSpec, { text: string }>;
+type NormalisedAmount = Extract<AmountSpec, { text: string }>;
 
 /**
  * Returns the command, or the first validation error in the documented order: id, accounts, amount, flags, then the
  * rest. Only immutable facts are read from the state (an account's ledger, a ledger's scale), so a lagging node skips
  * the checks for which it lacks data, and the state machine decides.
  */
-export function transferCommand(item: Transfer, reader: LedgerReader): TransferItem | ItemFault {
+export function transferCommand(item: Transfer, reader: LedgerReader): TransferItem | ItemError {
   const id = transferId(item.id, reader);
-  if (id instanceof ItemFault) return id;
+  if (id instanceof ItemError) return id;
   const kind = item.kind ?? TransferKind.PLAIN;
   const refers = refersTo(item, kind);
   const debit = accountRef(item.debit_account, item.debit_handle, 'debit_account', refers);
-  if (debit instanceof ItemFault) return debit;
+  if (debit instanceof ItemError) return debit;
   const credit = accountRef(item.credit_account, item.credit_handle, 'credit_account', refers);
-  if (credit instanceof ItemFault) return credit;
+  if (credit instanceof ItemError) return credit;
   const amount = amountOf(item.amount, kind, refers);
-  if (amount instanceof ItemFault) return amount;
+  if (amount instanceof ItemError) return amount;
   const command = commandFromParts(item, { id, debit, credit, amount });
-  if (command instanceof ItemFault) return command;
+  if (command instanceof ItemError) return command;
   const ledger = knownLedger(item.ledger, debit, credit, reader);
   if (ledger !== undefined && amount !== undefined) {
     const minor = minorFromText(amount.text, ledger.scale, ledger.rounding);
-    if ('error' in minor) return itemFault(minor.error, 'amount', item.ledger === '' ? usesOf(debit, credit) : []);
+    if ('error' in minor) return itemError(minor.error, 'amount', item.ledger === '' ? usesOf(debit, credit) : []);
   }
   return command;
 }
@@ -54,17 +54,18 @@ export interface TransferParts {
   readonly id: TransferId;
   readonly debit: Party;
   readonly credit: Party;
-  readonly amount: NormalAmount | undefined;
+  readonly amount: NormalisedAmount | undefined;
 }
 
 /** Builds the command from normalised parts, or returns the first validation error in the remaining fields. */
 export function commandFromParts(
   item: Transfer,
   { id, debit, credit, amount }: TransferParts,
-): TransferItem | ItemFault {
+): TransferItem | ItemError {
   const kind = item.kind ?? TransferKind.PLAIN;
-  const fault = kindFault(item, kind) ?? partyFault(debit, credit) ?? restFault(item, kind);
-  if (fault !== undefined) return fault;
+  const validationError =
+    validateKind(item, kind) ?? validateParties(debit, credit) ?? validateRemainingFields(item, kind);
+  if (validationError !== undefined) return validationError;
   const { ledger: code, code: number, metadata } = item;
   const userData = BigInt(item.user_data);
   const effectiveTime = numberOf(item.effective_time);
@@ -74,7 +75,7 @@ export function commandFromParts(
     return {
       kind: 'refer',
       action: actionOf(kind),
-      to: referredTo(item, kind),
+      to: referencedId(item, kind),
       id,
       debit,
       credit,
@@ -108,10 +109,10 @@ export function commandFromParts(
 }
 
 /** Normalises an id. With `--dedup-age`, ids that don't carry their time are invalid. */
-export function transferId(text: string, reader: LedgerReader, field = 'id'): TransferId | ItemFault {
+export function transferId(text: string, reader: LedgerReader, field = 'id'): TransferId | ItemError {
   const id = normaliseId(text);
-  if (id === undefined) return itemFault('id_invalid', field);
-  return reader.dedupAgeMs() > 0 && !carriesTime(id) ? itemFault('id_must_carry_time', field) : id;
+  if (id === undefined) return itemError('id_invalid', field);
+  return reader.dedupAgeMs() > 0 && !hasTimestamp(id) ? itemError('id_must_carry_time', field) : id;
 }
 
 function refersTo(item: Transfer, kind: number): boolean {
@@ -123,7 +124,7 @@ function actionOf(kind: number): ReferringCommand['action'] {
   return kind === TransferKind.VOID ? 'void' : 'reverse';
 }
 
-function referredTo(item: Transfer, kind: number): TransferId {
+function referencedId(item: Transfer, kind: number): TransferId {
   const to = normaliseId((kind === TransferKind.PLAIN ? item.reverses : item.pending_id) ?? '');
   if (to === undefined) throw new Error('A post, void or reversal passed validation without a reference.');
   return to;
@@ -135,58 +136,58 @@ function accountRef(
   handle: string,
   side: 'debit_account' | 'credit_account',
   refers: boolean,
-): Party | ItemFault {
+): Party | ItemError {
   if (refers && name === '' && handle === '0') return undefined;
-  if ((name === '') === (handle === '0')) return itemFault(`${side}_required`, side);
+  if ((name === '') === (handle === '0')) return itemError(`${side}_required`, side);
   if (name === '') {
     const number = Number(handle);
-    return Number.isSafeInteger(number) ? { handle: number } : itemFault(`${side}_invalid`, side);
+    return Number.isSafeInteger(number) ? { handle: number } : itemError(`${side}_invalid`, side);
   }
-  const normal = normaliseName(name);
-  return normal === undefined ? itemFault(`${side}_invalid`, side) : { name: normal };
+  const normalised = normaliseName(name);
+  return normalised === undefined ? itemError(`${side}_invalid`, side) : { name: normalised };
 }
 
-function amountOf(text: string, kind: number, refers: boolean): NormalAmount | undefined | ItemFault {
+function amountOf(text: string, kind: number, refers: boolean): NormalisedAmount | undefined | ItemError {
   if (text === '' && refers) return undefined;
-  if (kind === TransferKind.VOID) return itemFault('amount_not_allowed', 'amount');
+  if (kind === TransferKind.VOID) return itemError('amount_not_allowed', 'amount');
   const amount = normaliseAmount(text);
-  return 'error' in amount ? itemFault(amount.error, 'amount') : amount;
+  return 'error' in amount ? itemError(amount.error, 'amount') : amount;
 }
 
-function kindFault(item: Transfer, kind: number): ItemFault | undefined {
+function validateKind(item: Transfer, kind: number): ItemError | undefined {
   const reverses = item.reverses ?? '';
-  if (kind > TransferKind.VOID) return itemFault('flags_invalid', 'kind');
+  if (kind > TransferKind.VOID) return itemError('flags_invalid', 'kind');
   const isNew = kind === TransferKind.PLAIN || kind === TransferKind.PENDING;
-  if (item.balancing && !(isNew && reverses === '')) return itemFault('balancing_not_allowed', 'balancing');
+  if (item.balancing && !(isNew && reverses === '')) return itemError('balancing_not_allowed', 'balancing');
   return undefined;
 }
 
-function partyFault(debit: Party, credit: Party): ItemFault | undefined {
+function validateParties(debit: Party, credit: Party): ItemError | undefined {
   if (debit === undefined || credit === undefined) return undefined;
   const isSame =
     'name' in debit
       ? 'name' in credit && debit.name === credit.name
       : 'handle' in credit && debit.handle === credit.handle;
-  return isSame ? itemFault('accounts_must_be_different', 'credit_account') : undefined;
+  return isSame ? itemError('accounts_must_be_different', 'credit_account') : undefined;
 }
 
 /** Checks timeouts, references and the fields that the ledger only stores. */
-function restFault(item: Transfer, kind: number): ItemFault | undefined {
+function validateRemainingFields(item: Transfer, kind: number): ItemError | undefined {
   const { pending_id: pending = '', reverses = '', timeout_ms: timeout = '0', imported_time: imported = '0' } = item;
   const resolves = kind === TransferKind.POST || kind === TransferKind.VOID;
   // Timeouts count from the ledger's time, which means nothing for an imported hold.
   const mayTimeOut = kind === TransferKind.PENDING && imported === '0' && Number(timeout) <= MAX_TIMEOUT_MS;
-  if (timeout !== '0' && !mayTimeOut) return itemFault('timeout_invalid', 'timeout_ms');
+  if (timeout !== '0' && !mayTimeOut) return itemError('timeout_invalid', 'timeout_ms');
   if (resolves ? normaliseId(pending) === undefined : pending !== '')
-    return itemFault('pending_id_invalid', 'pending_id');
+    return itemError('pending_id_invalid', 'pending_id');
   if (reverses !== '' && (kind !== TransferKind.PLAIN || normaliseId(reverses) === undefined)) {
-    return itemFault('reverses_invalid', 'reverses');
+    return itemError('reverses_invalid', 'reverses');
   }
-  if (item.ledger !== '' && !isLedgerCode(item.ledger)) return itemFault('ledger_code_invalid', 'ledger');
+  if (item.ledger !== '' && !isLedgerCode(item.ledger)) return itemError('ledger_code_invalid', 'ledger');
   for (const field of ['effective_time', 'imported_time'] as const) {
-    if (!isTimeNumber(Number(item[field] ?? '0'))) return itemFault('time_invalid', field);
+    if (!isPlausibleMicros(Number(item[field] ?? '0'))) return itemError('time_invalid', field);
   }
-  return item.metadata.length > METADATA_MAX_BYTES ? itemFault('metadata_too_large', 'metadata') : undefined;
+  return item.metadata.length > METADATA_MAX_BYTES ? itemError('metadata_too_large', 'metadata') : undefined;
 }
 
 function numberOf(text: string | undefined): number | undefined {
@@ -194,8 +195,8 @@ function numberOf(text: string | undefined): number | undefined {
 }
 
 function usesOf(debit: Party, credit: Party): AccountUse[] {
-  const uses: AccountUse[] = debit ? [{ deed: 'debit', account: debit }] : [];
-  return credit ? [...uses, { deed: 'credit', account: credit }] : uses;
+  const uses: AccountUse[] = debit ? [{ operation: 'debit', account: debit }] : [];
+  return credit ? [...uses, { operation: 'credit', account: credit }] : uses;
 }
 
 /** The ledger whose scale the amount must fit; undefined if this node doesn't know it. */

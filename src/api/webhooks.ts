@@ -10,22 +10,22 @@ import { ResultCode } from '../ledger/commands/result-codes';
 import {
   consumerOfWebhook,
   MAX_SECRET_OVERLAP_MS,
-  MOST_WEBHOOKS,
+  MAX_WEBHOOKS,
   WEBHOOK_NAME_MAX,
   WEBHOOK_SECRET_BYTES,
   WEBHOOK_URL_MAX_BYTES,
 } from '../ledger/rules/webhook-rules';
-import { KEEPS_WEBHOOKS, ROTATES_SECRETS } from '../ledger/tables/tables';
+import { WEBHOOKS_VERSION, SECRET_ROTATION_VERSION } from '../ledger/tables/tables';
 import { type Webhook, WebhookState } from '../ledger/tables/webhook-table';
 import { redactUrl } from '../platform/redact';
 import { publishedPackage } from '../proto/load';
 import { type RecordFilter as FilterMessage } from '../proto/log-v1';
 import { AllowedTargets, NO_TARGETS } from '../security/allowed-targets';
 import { type CallContext } from './call-context';
-import { within } from './deadline';
-import { Fault, invalid, notFound } from './errors';
+import { withTimeout } from './deadline';
+import { ApiError, invalid, notFound } from './errors';
 import { type FilterRequest, RecordFilter } from './follow/record-filter';
-import { changeSystem, demandRules } from './system-changes';
+import { changeSystem, requireRulesVersion } from './system-changes';
 
 export interface NewWebhook {
   readonly name: string;
@@ -60,17 +60,17 @@ const STATES = {
   [WebhookState.PAUSED]: 'paused',
 } as const;
 const DEFAULT_OVERLAP_MS = 86_400_000;
-const PAUSED_BY_HAND = 'Paused by an operator.';
+const PAUSED_BY_OPERATOR = 'Paused by an operator.';
 
 /** @returns the signing secret, which the API never shows again */
-export async function createWebhook(port: NodePort, asked: NewWebhook, context: CallContext): Promise<string> {
-  const { name, filter, from } = asked;
+export async function createWebhook(port: NodePort, spec: NewWebhook, context: CallContext): Promise<string> {
+  const { name, filter, from } = spec;
   checkName(name);
-  const url = checkedUrl(port, asked.url);
+  const url = checkedUrl(port, spec.url);
   if (filter) new RecordFilter(filter, DEFAULT_LIMITS);
   const secret = randomBytes(WEBHOOK_SECRET_BYTES);
   const { subject: createdBy } = context.caller;
-  const [, ...ends] = port.partitions ? await endsOf(port, context) : [];
+  const [, ...ends] = port.partitions ? await endOffsets(port, context) : [];
   const others = ends.map((end) => Math.min(from ?? end, end));
   const fields = {
     name,
@@ -81,14 +81,14 @@ export async function createWebhook(port: NodePort, asked: NewWebhook, context: 
     others,
     createdBy,
   };
-  const result = await change(port, { kind: 'create_webhook', ...fields }, context);
+  const result = await submitChange(port, { kind: 'create_webhook', ...fields }, context);
   if (result === ResultCode.OK) return secretText(secret);
   if (result === ResultCode.LIMIT_VIOLATED) {
-    const message = `The cluster has reached the limit of ${MOST_WEBHOOKS} webhooks.`;
-    throw new Fault('FAILED_PRECONDITION', 'TOO_MANY_WEBHOOKS', message);
+    const message = `The cluster has reached the limit of ${MAX_WEBHOOKS} webhooks.`;
+    throw new ApiError('FAILED_PRECONDITION', 'TOO_MANY_WEBHOOKS', message);
   }
   const message = `There is a webhook "${name}". Delete it first, or choose another name.`;
-  throw new Fault('ALREADY_EXISTS', 'WEBHOOK_EXISTS', message);
+  throw new ApiError('ALREADY_EXISTS', 'WEBHOOK_EXISTS', message);
 }
 
 /**
@@ -104,9 +104,9 @@ export async function rotateWebhookSecret(
   if (overlapMs > MAX_SECRET_OVERLAP_MS) {
     throw invalid('overlap_ms', 'WEBHOOK_OVERLAP_INVALID', 'An old secret can stay in use for at most 30 days.');
   }
-  demandRules(port, ROTATES_SECRETS, 'the rotation of secrets');
+  requireRulesVersion(port, SECRET_ROTATION_VERSION, 'the rotation of secrets');
   const secret = randomBytes(WEBHOOK_SECRET_BYTES);
-  found(name, await change(port, { kind: 'rotate_webhook_secret', name, secret, overlapMs }, context));
+  requireFound(name, await submitChange(port, { kind: 'rotate_webhook_secret', name, secret, overlapMs }, context));
   return secretText(secret);
 }
 
@@ -116,16 +116,16 @@ function secretText(secret: Buffer): string {
 
 export async function deleteWebhook(port: NodePort, name: string, context: CallContext): Promise<void> {
   checkName(name);
-  found(name, await change(port, { kind: 'delete_webhook', name }, context));
+  requireFound(name, await submitChange(port, { kind: 'delete_webhook', name }, context));
 }
 
 export async function pauseWebhook(port: NodePort, name: string, context: CallContext): Promise<void> {
-  await report(port, name, WebhookState.PAUSED, PAUSED_BY_HAND, context);
+  await setState(port, name, WebhookState.PAUSED, PAUSED_BY_OPERATOR, context);
 }
 
 /** Resumes delivery at the record where the webhook was paused. */
 export async function resumeWebhook(port: NodePort, name: string, context: CallContext): Promise<void> {
-  await report(port, name, WebhookState.ACTIVE, '', context);
+  await setState(port, name, WebhookState.ACTIVE, '', context);
 }
 
 /**
@@ -137,9 +137,9 @@ export async function listWebhooks(
   { budget }: Pick<CallContext, 'budget'>,
   fullUrls = false,
 ): Promise<readonly WebhookView[]> {
-  await within(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.patienceMs, 'read');
+  await withTimeout(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
   const { catalog } = port.ledger;
-  const ends = await endsOf(port, { budget });
+  const ends = await endOffsets(port, { budget });
   return catalog.webhooks().map((webhook) => {
     const offsets = catalog.consumer(consumerOfWebhook(webhook.name), '')?.offsets;
     const nextOffsets = ends.map((_, partition) => offsets?.[partition] ?? 0);
@@ -149,22 +149,29 @@ export async function listWebhooks(
 }
 
 /** Returns the next offset of each partition of the ledger. */
-function endsOf(port: NodePort, { budget }: Pick<CallContext, 'budget'>): Promise<readonly number[]> {
+function endOffsets(port: NodePort, { budget }: Pick<CallContext, 'budget'>): Promise<readonly number[]> {
   const partitions = Array.from({ length: port.partitions?.count ?? 1 }, (_, partition) => port.group(partition));
   const ends = partitions.map((partition) => partition.leaderOffset(budget.workMs));
-  return within(Promise.all(ends), budget.patienceMs, 'read');
+  return withTimeout(Promise.all(ends), budget.timeoutMs, 'read');
 }
 
 function viewOf(webhook: Webhook, nextOffsets: readonly number[], lag: number): WebhookView {
   const { name, url, filter, createdAt, createdBy, state, reason, since } = webhook;
   return {
-    ...{ name, url, createdAt, createdBy, reason, since, nextOffsets, lag },
+    name,
+    url,
+    createdAt,
+    createdBy,
+    reason,
+    since,
+    nextOffsets,
+    lag,
     filter: filter.length === 0 ? undefined : decodeFilter(filter),
     state: STATES[state],
   };
 }
 
-async function report(
+async function setState(
   port: NodePort,
   name: string,
   state: WebhookState,
@@ -172,15 +179,15 @@ async function report(
   context: CallContext,
 ): Promise<void> {
   checkName(name);
-  found(name, await change(port, { kind: 'report_webhook', name, state, reason }, context));
+  requireFound(name, await submitChange(port, { kind: 'report_webhook', name, state, reason }, context));
 }
 
-async function change(port: NodePort, command: Command, context: CallContext): Promise<ResultCode> {
-  demandRules(port, KEEPS_WEBHOOKS, 'webhooks');
+async function submitChange(port: NodePort, command: Command, context: CallContext): Promise<ResultCode> {
+  requireRulesVersion(port, WEBHOOKS_VERSION, 'webhooks');
   return (await changeSystem(port, command, context)).result;
 }
 
-function found(name: string, result: ResultCode): void {
+function requireFound(name: string, result: ResultCode): void {
   if (result !== ResultCode.OK) throw notFound('WEBHOOK_NOT_FOUND', `There is no webhook "${name}".`);
 }
 
@@ -201,7 +208,7 @@ function checkedUrl(port: NodePort, text: string): string {
   if (new AllowedTargets(port.webhookTargets ?? NO_TARGETS).mayAllow(host)) return url.href;
   const what = isIP(host) === 0 ? 'name' : 'address';
   const message = `The nodes send nothing to the ${what} ${host}. Allow it with --webhook-allow on every node.`;
-  throw new Fault('FAILED_PRECONDITION', 'WEBHOOK_NOT_ALLOWED', message);
+  throw new ApiError('FAILED_PRECONDITION', 'WEBHOOK_NOT_ALLOWED', message);
 }
 
 function encodeFilter(filter: FilterRequest): Buffer {

@@ -11,12 +11,12 @@ import { CertificateFolder } from '../security/certificate-folder';
 import { freePorts } from './free-ports';
 import { NodeProcess, type ExitStatus } from './node-process';
 
-const START_DEADLINE = 120_000;
-const MEMBERS_DEADLINE = 10_000;
+const START_TIMEOUT_MS = 120_000;
+const MEMBERS_TIMEOUT_MS = 10_000;
 const PORTS_PER_NODE = 3;
 const MAX_NODES = 9;
 const REMOVE_ATTEMPTS = 100;
-const REMOVE_PAUSE = 200;
+const REMOVE_RETRY_DELAY_MS = 200;
 
 export interface ClusterOptions {
   /** Number of nodes. The first one bootstraps, and the others join it. */
@@ -53,9 +53,9 @@ export class ClusterProcess {
     }
     const folder = mkdtempSync(join(tmpdir(), 'ledger-cluster-'));
     const certificates = options.tls ? await CertificateFolder.open(join(folder, 'certs')) : undefined;
-    const credentials = certificates ? await rootOf(certificates) : {};
+    const credentials = certificates ? await createRootCredentials(certificates) : {};
     const nodes = await createNodes(folder, options, credentials, certificates);
-    const cluster = new ClusterProcess(folder, nodes, options.startTimeoutMs ?? START_DEADLINE, credentials);
+    const cluster = new ClusterProcess(folder, nodes, options.startTimeoutMs ?? START_TIMEOUT_MS, credentials);
     try {
       // Start the first node alone. The others could not join before the cluster exists, and would have to wait for a
       // retry.
@@ -121,7 +121,7 @@ export class ClusterProcess {
 
   /** Returns the members according to the first node that responds, or an empty list if none does. */
   private async members(): Promise<MembersResponse['members']> {
-    for (const node of this.nodes.filter((one) => one.isRunning)) {
+    for (const node of this.nodes.filter((candidate) => candidate.isRunning)) {
       const members = await membersOf(node.addresses.rpc, this.credentials);
       if (members) return members;
     }
@@ -129,7 +129,7 @@ export class ClusterProcess {
   }
 
   private anyRunning(): NodeProcess {
-    const node = this.nodes.find((one) => one.isRunning);
+    const node = this.nodes.find((candidate) => candidate.isRunning);
     if (!node) throw new Error('No node of this cluster is running.');
     return node;
   }
@@ -159,15 +159,15 @@ async function removeFolder(folder: string): Promise<void> {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY' || attempt === REMOVE_ATTEMPTS) throw error;
     }
-    await setTimeout(REMOVE_PAUSE);
+    await setTimeout(REMOVE_RETRY_DELAY_MS);
   }
 }
 
 /** Validity period of the certificates. */
-const DAYS = 60;
+const CERTIFICATE_DAYS = 60;
 
-async function rootOf(certificates: CertificateFolder): Promise<CredentialOptions> {
-  const { ca, cert, key } = await certificates.addClient('root', DAYS);
+async function createRootCredentials(certificates: CertificateFolder): Promise<CredentialOptions> {
+  const { ca, cert, key } = await certificates.addClient('root', CERTIFICATE_DAYS);
   return { caFile: ca, certFile: cert, keyFile: key };
 }
 
@@ -184,13 +184,13 @@ async function createNodes(
   });
   const database = options.database ?? 'off';
   const tls = await Promise.all(
-    certificates ? addresses.map((_, i) => certificates.addNode(`node-${i + 1}`, [], DAYS)) : [],
+    certificates ? addresses.map((_, i) => certificates.addNode(`node-${i + 1}`, [], CERTIFICATE_DAYS)) : [],
   );
   return addresses.map((own, i) => {
     const url = options.databases?.[i] ?? database;
     const flags = [...(url === 'embedded' ? [] : ['--database-url', url]), ...(options.flags ?? [])];
     for (const [name, file] of Object.entries(tls[i]?.flags ?? {})) flags.push(`--${name}`, file);
-    const others = addresses.filter((one) => one !== own).map((one) => one.gossip);
+    const others = addresses.filter((candidate) => candidate !== own).map((candidate) => candidate.gossip);
     const join = ['--start-join-addrs', others.join(',')];
     const first = i === 0 ? ['--bootstrap'] : ['--start-join-addrs', addresses[0]!.gossip];
     const joining = { first, again: others.length > 0 ? join : [] };
@@ -215,7 +215,7 @@ function membersOf(address: string, credentials: CredentialOptions): Promise<Mem
       definition.requestSerialize,
       definition.responseDeserialize,
       {},
-      { deadline: Date.now() + MEMBERS_DEADLINE },
+      { deadline: Date.now() + MEMBERS_TIMEOUT_MS },
       (error, response) => {
         client.close();
         resolve(error ? undefined : response?.members);

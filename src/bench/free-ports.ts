@@ -7,15 +7,15 @@ const MAX_PORTS = 64;
  * The range lies below the ephemeral ports (from 32768 on Linux, from 49152 elsewhere), because an outgoing connection
  * could take one of those before the server binds it. It starts above 10080, which browsers block.
  */
-const LOWEST = 10_100;
-const HIGHEST = 32_767;
+const MIN_PORT = 10_100;
+const MAX_PORT = 32_767;
 /**
  * Number of slices into which the range is divided among Jest's workers, which run in parallel and are numbered from 1.
  */
-const PARTS = 16;
+const WORKER_SLICES = 16;
 
 /** Ports that were already handed out. They are not reused, because their servers may only be stopped temporarily. */
-const given = new Set<number>();
+const allocated = new Set<number>();
 
 /**
  * Finds ports of 127.0.0.1 that are free for both TCP and UDP. They are all kept open until enough have been found, so
@@ -27,7 +27,7 @@ export async function freePorts(count: number): Promise<number[]> {
     throw new RangeError(`The number of ports must be from 0 to ${MAX_PORTS}, not ${count}.`);
   }
   const [lowest, end] = range(Number(process.env['JEST_WORKER_ID'] ?? 0));
-  if (given.size > (end - lowest) / 4) given.clear();
+  if (allocated.size > (end - lowest) / 4) allocated.clear();
   const held: (Server | Socket)[] = [];
   const ports: number[] = [];
   try {
@@ -35,7 +35,7 @@ export async function freePorts(count: number): Promise<number[]> {
       if (attempt > count + MAX_PORTS)
         throw new Error(`Could not find ${count} ports of 127.0.0.1 that are free for both TCP and UDP.`);
       const port = randomInt(lowest, end);
-      if (given.has(port)) continue;
+      if (allocated.has(port)) continue;
       const server = await holdTcp(port);
       if (server === undefined) continue;
       held.push(server);
@@ -43,19 +43,19 @@ export async function freePorts(count: number): Promise<number[]> {
       if (socket === undefined) continue;
       held.push(socket);
       ports.push(port);
-      given.add(port);
+      allocated.add(port);
     }
   } finally {
-    await Promise.all(held.map((one) => new Promise<void>((resolve) => one.close(() => resolve()))));
+    await Promise.all(held.map((handle) => new Promise<void>((resolve) => handle.close(() => resolve()))));
   }
   return ports;
 }
 
 /** Returns this process's port range, with an exclusive end. `worker` is 0 outside Jest. */
 function range(worker: number): [lowest: number, end: number] {
-  if (worker === 0) return [LOWEST, HIGHEST + 1];
-  const size = Math.floor((HIGHEST + 1 - LOWEST) / PARTS);
-  const lowest = LOWEST + (worker % PARTS) * size;
+  if (worker === 0) return [MIN_PORT, MAX_PORT + 1];
+  const size = Math.floor((MAX_PORT + 1 - MIN_PORT) / WORKER_SLICES);
+  const lowest = MIN_PORT + (worker % WORKER_SLICES) * size;
   return [lowest, lowest + size];
 }
 

@@ -3,7 +3,7 @@ import { get as getPlain, type IncomingMessage } from 'node:http';
 import { get as getSecure } from 'node:https';
 import { type CredentialOptions } from '../client';
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly text: string;
 }
@@ -16,9 +16,9 @@ export function httpGet(
   path: string,
   timeoutMs: number,
   { caFile, certFile, keyFile }: CredentialOptions = {},
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
-    const answer = (response: IncomingMessage): void => {
+    const onResponse = (response: IncomingMessage): void => {
       const parts: Buffer[] = [];
       response.on('data', (part: Buffer) => parts.push(part));
       response.on('error', reject);
@@ -26,12 +26,16 @@ export function httpGet(
         resolve({ status: response.statusCode ?? 0, text: Buffer.concat(parts).toString('utf8') }),
       );
     };
-    const own = certFile && keyFile ? { cert: readFileSync(certFile), key: readFileSync(keyFile) } : {};
+    const clientCertificate = certFile && keyFile ? { cert: readFileSync(certFile), key: readFileSync(keyFile) } : {};
     const options = { agent: false, signal: AbortSignal.timeout(timeoutMs) } as const;
     const request =
       caFile === undefined
-        ? getPlain(`http://${address}${path}`, options, answer)
-        : getSecure(`https://${address}${path}`, { ...options, ca: readFileSync(caFile), ...own }, answer);
+        ? getPlain(`http://${address}${path}`, options, onResponse)
+        : getSecure(
+            `https://${address}${path}`,
+            { ...options, ca: readFileSync(caFile), ...clientCertificate },
+            onResponse,
+          );
     request.on('error', reject);
   });
 }

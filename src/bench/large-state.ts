@@ -4,16 +4,16 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { ClusterProcess } from './cluster-process';
-import { median, medianRatio, type Rounds, runByTurns } from './load/by-turns';
+import { median, medianRatio, type Rounds, runAlternating } from './load/by-turns';
 import { type LoadResult } from './load/closed-loop';
 import { untilQuiet } from './load/quiet-machine';
 import { runStep } from './load/suite';
 import { Workload } from './load/workload';
 
 /** With this many transfers, a node has started to move ids to disk. */
-const SMALL_STATE = 2_000_000;
+const SMALL_STATE_TRANSFERS = 2_000_000;
 const ACCOUNTS = 1_000;
-const PATIENCE = 600_000;
+const TIMEOUT_MS = 600_000;
 
 interface LargeStateOptions extends Rounds {
   readonly transfers: number;
@@ -41,7 +41,9 @@ interface FilledNode {
 
 export function measureLargeState(options: LargeStateOptions): Promise<LargeStateRun> {
   return withFilledNode(options.transfers, options, (large) =>
-    withFilledNode(Math.min(SMALL_STATE, options.transfers), options, (small) => compare(small, large, options)),
+    withFilledNode(Math.min(SMALL_STATE_TRANSFERS, options.transfers), options, (small) =>
+      compare(small, large, options),
+    ),
   );
 }
 
@@ -51,24 +53,24 @@ async function compare(small: FilledNode, large: FilledNode, options: LargeState
   const load = (node: FilledNode, step: string) => (seconds: number) => runStep(node.workload, step, seconds);
   options.onStep('both, in alternating rounds');
   const timed = [load(small, 'packed-8'), load(large, 'packed-8'), load(large, 'hot-8')];
-  const [ofSmall = [], ofLarge = [], hot = []] = await runByTurns(timed, options);
+  const [smallResults = [], largeResults = [], hot = []] = await runAlternating(timed, options);
   // Run this last: once an id run contains random ids, no later lookup can skip its filter, which would slow down the
   // other loads.
   options.onStep('random ids');
-  const [randomIds = []] = await runByTurns([load(large, 'random-ids-8')], options);
+  const [randomIds = []] = await runAlternating([load(large, 'random-ids-8')], options);
   return {
     smallState: small.transfers,
     largeState: large.transfers,
     bytesPerTransfer: written === undefined ? undefined : written / large.transfers,
-    small: ofSmall,
-    large: ofLarge,
+    small: smallResults,
+    large: largeResults,
     hot,
     randomIds,
   };
 }
 
 async function withFilledNode<T>(
-  least: number,
+  minTransfers: number,
   { seconds, signal, onStep }: LargeStateOptions,
   use: (node: FilledNode) => Promise<T>,
 ): Promise<T> {
@@ -76,10 +78,10 @@ async function withFilledNode<T>(
   let workload: Workload | undefined;
   try {
     const { addresses } = cluster;
-    workload = await Workload.prepare({ addresses, accounts: ACCOUNTS, signal, timeoutMs: PATIENCE });
+    workload = await Workload.prepare({ addresses, accounts: ACCOUNTS, signal, timeoutMs: TIMEOUT_MS });
     let transfers = 0;
-    while (transfers < least && !signal.aborted) {
-      onStep(`${transfers} of ${least} transfers`);
+    while (transfers < minTransfers && !signal.aborted) {
+      onStep(`${transfers} of ${minTransfers} transfers`);
       transfers += (await runStep(workload, 'packed-8', seconds)).items;
     }
     return await use({ workload, transfers, pid: cluster.node(0).pid });
@@ -97,16 +99,16 @@ function bytesWrittenBy(pid: number | undefined): number | undefined {
 }
 
 export function largeStateText(run: LargeStateRun): string {
-  const whole = (value: number): string => Math.round(value).toLocaleString('en');
+  const formatInteger = (value: number): string => Math.round(value).toLocaleString('en');
   const rate = (results: readonly LoadResult[]): number => median(results, 'perSecond');
-  const beside = (results: readonly LoadResult[], ratio: number, name: string): string =>
-    `${whole(rate(results))}/s, ${ratio.toFixed(2)} of ${name}`;
+  const formatComparison = (results: readonly LoadResult[], ratio: number, name: string): string =>
+    `${formatInteger(rate(results))}/s, ${ratio.toFixed(2)} of ${name}`;
   return [
     `Packed rows on one node, medians of ${run.large.length} rounds.`,
-    `small state, from ${whole(run.smallState)} transfers on: ${whole(rate(run.small))}/s`,
-    `large state, from ${whole(run.largeState)} transfers on: ${beside(run.large, medianRatio(run.large, run.small), 'the small state')}`,
-    `one account pays all: ${beside(run.hot, medianRatio(run.hot, run.large), 'the large state')}`,
-    `random ids: ${beside(run.randomIds, rate(run.randomIds) / rate(run.large), 'the large state')}`,
-    `bytes written for a transfer: ${run.bytesPerTransfer === undefined ? 'unknown' : whole(run.bytesPerTransfer)}`,
+    `small state, from ${formatInteger(run.smallState)} transfers on: ${formatInteger(rate(run.small))}/s`,
+    `large state, from ${formatInteger(run.largeState)} transfers on: ${formatComparison(run.large, medianRatio(run.large, run.small), 'the small state')}`,
+    `one account pays all: ${formatComparison(run.hot, medianRatio(run.hot, run.large), 'the large state')}`,
+    `random ids: ${formatComparison(run.randomIds, rate(run.randomIds) / rate(run.large), 'the large state')}`,
+    `bytes written for a transfer: ${run.bytesPerTransfer === undefined ? 'unknown' : formatInteger(run.bytesPerTransfer)}`,
   ].join('\n');
 }

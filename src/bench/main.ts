@@ -12,7 +12,7 @@ import { type ClusterRun, runCluster } from './cluster-run';
 import { catchUpText, measureCatchUp } from './faults/catch-up';
 import { failoverText, measureFailover } from './faults/failover';
 import { measureRestart, restartText } from './faults/restart';
-import { MOST_POSITIONS } from '../group/token';
+import { MAX_TOKEN_POSITIONS } from '../group/token';
 import { type PartitionRun, partitionsText, runPartitions } from './partition-run';
 import { measureProjection, type ProjectionFigures, projectionText } from './projection/measure';
 import { optimiseEarly } from '../platform/early-optimisation';
@@ -28,7 +28,7 @@ const DEFAULT_ROUNDS = 5;
 /** Many short rounds, since the differences are smaller than the noise of a shared machine. */
 const LARGE_STATE_ROUNDS = { rounds: 15, seconds: 2 };
 const CATCH_UP_SECONDS = 15;
-const CATCH_UP_PATIENCE = 1_800;
+const CATCH_UP_TIMEOUT_SECONDS = 1_800;
 /** Number of concurrent callers in the --partitions benchmark. */
 const IN_FLIGHT = 64;
 const EXIT_USAGE = 2;
@@ -49,12 +49,12 @@ interface Options {
 }
 
 /** Creates a command's action. The action only selects the measurement, which runs after parsing. */
-type Does = <T>(run: (options: T, signal: AbortSignal) => Promise<string>) => (options: T) => void;
+type ActionFactory = <T>(run: (options: T, signal: AbortSignal) => Promise<string>) => (options: T) => void;
 
 /** Parses the command line. Returns the measurement to run, which resolves to the text to print. */
 function parse(): (signal: AbortSignal) => Promise<string> {
   let chosen: ((signal: AbortSignal) => Promise<string>) | undefined;
-  const does: Does = (run) => (options) => {
+  const actionFor: ActionFactory = (run) => (options) => {
     chosen = (signal) => run(options, signal);
   };
   const program = new Command('scripts/bench')
@@ -72,52 +72,50 @@ function parse(): (signal: AbortSignal) => Promise<string> {
     .option('--rounds <n>', `with --peer: number of rounds (default: ${DEFAULT_ROUNDS})`)
     .allowExcessArguments(false)
     .exitOverride()
-    .action(does(suite));
-  addCommands(program, does);
+    .action(actionFor(suite));
+  addCommands(program, actionFor);
   program.parse(process.argv);
   if (!chosen) throw new CommanderError(EXIT_USAGE, 'bench', 'nothing to measure; see --help');
   return chosen;
 }
 
-function addCommands(program: Command, does: Does): void {
+function addCommands(program: Command, actionFor: ActionFactory): void {
   program
     .command('failover')
     .description('how long no write is acknowledged after the leader of three nodes has ended')
     .option('--kills <n>', 'leaders ended by SIGKILL', '50')
     .option('--stops <n>', 'leaders ended by SIGTERM', '50')
-    .action(does(failover));
+    .action(actionFor(failover));
   program
     .command('catch-up')
     .description('how long a node takes to catch up after it was away, and how this affects writes')
     .option('--gigabytes <n>', 'GB by which the log grows while the node is away', '10')
     .option('--nice <n>', 'priority of the returning node, 0 to 19; 19 approximates a separate machine', '0')
     .option('--transfers <n>', 'transfers in the state, which determine the size of the snapshot', '2000000')
-    .action(does(catchUp));
+    .action(actionFor(catchUp));
   program
     .command('restart')
     .description('how long a node takes to restart')
     .option('--transfers <n>', 'transfers in its log', '10000000')
     .option('--starts <n>', 'starts without and with a snapshot', '3')
-    .action(does(restart));
+    .action(actionFor(restart));
   program
     .command('large-state')
-    .description(
-      'throughput of packed rows with a large and a small state, with a hot account and with random ids',
-    )
+    .description('throughput of packed rows with a large and a small state, with a hot account and with random ids')
     .option('--transfers <n>', 'transfers in the large state', '50000000')
-    .action(does(largeState));
+    .action(actionFor(largeState));
   program
     .command('idle-groups')
     .description('CPU and memory use of three idle nodes, without and with many groups')
     .option('--groups <n>', 'partitions of a stream', '1000')
     .option('--for <seconds>', 'length of each of the two measurements', '30')
     .option('--settle <seconds>', 'time to wait before each measurement', '20')
-    .action(does(idleGroups));
+    .action(actionFor(idleGroups));
   program
     .command('rolling-restart')
     .description('how long each partition of a stream takes no records while the nodes restart in turn')
     .option('--partitions <n>', 'partitions that are written to', '64')
-    .action(does(rollingRestart));
+    .action(actionFor(rollingRestart));
   program
     .command('projection')
     .description('how fast rows are written, rebuilt and read, in the embedded Postgres and in a server')
@@ -129,31 +127,31 @@ function addCommands(program: Command, does: Does): void {
     .option('--embedded-transfers <n>', 'number of transfers for the embedded Postgres, if different')
     .option('--no-embedded', 'measure only the server')
     .option('--replay', 'also measure how fast a node replays its log, as `restart` does', false)
-    .action(does(projection));
+    .action(actionFor(projection));
 }
 
-function whole(name: string, value: string, low: number, high: number): number {
+function parseInteger(name: string, value: string, low: number, high: number): number {
   const number = /^\d{1,9}$/.test(value) ? Number(value) : Number.NaN;
   if (number >= low && number <= high) return number;
-  throw usage(name, value, `a whole number from ${low} to ${high}`);
+  throw usageError(name, value, `a whole number from ${low} to ${high}`);
 }
 
-function usage(name: string, value: string, expected: string): CommanderError {
+function usageError(name: string, value: string, expected: string): CommanderError {
   return new CommanderError(EXIT_USAGE, 'bench', `${name}: "${value}" is not ${expected}`);
 }
 
-function sizeOf(options: Options): { secondsPerStep: number; accounts: number; sizes: number[] } {
+function parseSizes(options: Options): { secondsPerStep: number; accounts: number; sizes: number[] } {
   return {
     secondsPerStep: options.quick
       ? QUICK_SECONDS
-      : whole('--seconds', options.seconds ?? String(DEFAULT_SECONDS), 1, 3600),
-    accounts: whole('--accounts', options.accounts, 2, 1_000_000),
-    sizes: options.nodes.split(',').map((size) => whole('--nodes', size.trim(), 1, 9)),
+      : parseInteger('--seconds', options.seconds ?? String(DEFAULT_SECONDS), 1, 3600),
+    accounts: parseInteger('--accounts', options.accounts, 2, 1_000_000),
+    sizes: options.nodes.split(',').map((size) => parseInteger('--nodes', size.trim(), 1, 9)),
   };
 }
 
 async function measure(options: Options, signal: AbortSignal): Promise<Report> {
-  const { secondsPerStep, accounts, sizes } = sizeOf(options);
+  const { secondsPerStep, accounts, sizes } = parseSizes(options);
   const { database } = options;
   onStep('disk');
   const ceilingSeconds = Math.min(secondsPerStep, 3);
@@ -174,19 +172,22 @@ async function suite(options: Options, signal: AbortSignal): Promise<string> {
   if (options.crossing !== undefined)
     throw new CommanderError(EXIT_USAGE, 'bench', '--crossing is only for --partitions');
   if (options.peer !== undefined) return compare(options, options.peer, signal);
-  const given = options.peerCommand === undefined ? options.rounds && '--rounds' : '--peer-command';
-  if (given) throw new CommanderError(EXIT_USAGE, 'bench', `${given} is only for --peer`);
+  const strayFlag = options.peerCommand === undefined ? options.rounds && '--rounds' : '--peer-command';
+  if (strayFlag) throw new CommanderError(EXIT_USAGE, 'bench', `${strayFlag} is only for --peer`);
   const report = await measure(options, signal);
   return options.json ? JSON.stringify(report) : reportText(report);
 }
 
 async function partitioned(options: Options, counts: string, signal: AbortSignal): Promise<string> {
-  const { secondsPerStep: seconds, accounts, sizes } = sizeOf(options);
+  const { secondsPerStep: seconds, accounts, sizes } = parseSizes(options);
   const crossing = Number(options.crossing ?? '0.5');
-  if (!(crossing >= 0 && crossing <= 1)) throw usage('--crossing', String(options.crossing), 'a share from 0 to 1');
+  if (!(crossing >= 0 && crossing <= 1))
+    throw usageError('--crossing', String(options.crossing), 'a share from 0 to 1');
   const runs: PartitionRun[] = [];
   const nodes = Math.max(...sizes);
-  for (const partitions of counts.split(',').map((count) => whole('--partitions', count.trim(), 1, MOST_POSITIONS))) {
+  for (const partitions of counts
+    .split(',')
+    .map((count) => parseInteger('--partitions', count.trim(), 1, MAX_TOKEN_POSITIONS))) {
     if (signal.aborted) break;
     onStep(`${nodes} nodes, ${partitions} partitions`);
     runs.push(await runPartitions({ nodes, partitions, crossing, accounts, inFlight: IN_FLIGHT, seconds, signal }));
@@ -197,18 +198,18 @@ async function partitioned(options: Options, counts: string, signal: AbortSignal
 }
 
 async function compare(options: Options, peer: string, signal: AbortSignal): Promise<string> {
-  if (!Object.hasOwn(PEERS, peer)) throw usage('--peer', peer, `one of ${Object.keys(PEERS).join(', ')}`);
-  if (options.database !== 'off') throw usage('--database', options.database, 'off, as it has to be with --peer');
-  const { secondsPerStep: seconds, accounts, sizes } = sizeOf(options);
-  const rounds = whole('--rounds', options.rounds ?? String(DEFAULT_ROUNDS), 1, 100);
+  if (!Object.hasOwn(PEERS, peer)) throw usageError('--peer', peer, `one of ${Object.keys(PEERS).join(', ')}`);
+  if (options.database !== 'off') throw usageError('--database', options.database, 'off, as it has to be with --peer');
+  const { secondsPerStep: seconds, accounts, sizes } = parseSizes(options);
+  const rounds = parseInteger('--rounds', options.rounds ?? String(DEFAULT_ROUNDS), 1, 100);
   const command = options.peerCommand;
   const compared = await compareWithPeer({ peer, command, sizes, rounds, seconds, accounts, signal, onStep });
   return options.json ? JSON.stringify({ machine: machine(), peer, compared }) : comparisonText(compared, peer);
 }
 
 async function failover(options: { kills: string; stops: string }, signal: AbortSignal): Promise<string> {
-  const kills = whole('--kills', options.kills, 0, 1_000);
-  const stops = whole('--stops', options.stops, 0, 1_000);
+  const kills = parseInteger('--kills', options.kills, 0, 1_000);
+  const stops = parseInteger('--stops', options.stops, 0, 1_000);
   return failoverText(await measureFailover({ kills, stops, signal, onStep }));
 }
 
@@ -216,21 +217,21 @@ async function catchUp(
   options: { gigabytes: string; transfers: string; nice: string },
   signal: AbortSignal,
 ): Promise<string> {
-  const gigabytes = whole('--gigabytes', options.gigabytes, 1, 1_000);
-  const transfers = whole('--transfers', options.transfers, 1, 100_000_000);
-  const limits = { seconds: CATCH_UP_SECONDS, patienceSeconds: CATCH_UP_PATIENCE };
-  const nice = whole('--nice', options.nice, 0, 19);
+  const gigabytes = parseInteger('--gigabytes', options.gigabytes, 1, 1_000);
+  const transfers = parseInteger('--transfers', options.transfers, 1, 100_000_000);
+  const limits = { seconds: CATCH_UP_SECONDS, timeoutSeconds: CATCH_UP_TIMEOUT_SECONDS };
+  const nice = parseInteger('--nice', options.nice, 0, 19);
   return catchUpText(await measureCatchUp({ gigabytes, transfers, nice, ...limits, signal, onStep }), gigabytes);
 }
 
 async function restart(options: { transfers: string; starts: string }, signal: AbortSignal): Promise<string> {
-  const transfers = whole('--transfers', options.transfers, 1, 100_000_000);
-  const starts = whole('--starts', options.starts, 1, 20);
+  const transfers = parseInteger('--transfers', options.transfers, 1, 100_000_000);
+  const starts = parseInteger('--starts', options.starts, 1, 20);
   return restartText(await measureRestart({ transfers, starts, signal, onStep }), transfers);
 }
 
 async function largeState(options: { transfers: string }, signal: AbortSignal): Promise<string> {
-  const transfers = whole('--transfers', options.transfers, 1, 500_000_000);
+  const transfers = parseInteger('--transfers', options.transfers, 1, 500_000_000);
   return largeStateText(await measureLargeState({ transfers, ...LARGE_STATE_ROUNDS, signal, onStep }));
 }
 
@@ -238,14 +239,14 @@ async function idleGroups(
   options: { groups: string; for: string; settle: string },
   signal: AbortSignal,
 ): Promise<string> {
-  const groups = whole('--groups', options.groups, 1, 1_024);
-  const seconds = whole('--for', options.for, 1, 3_600);
-  const settlingSeconds = whole('--settle', options.settle, 0, 3_600);
+  const groups = parseInteger('--groups', options.groups, 1, 1_024);
+  const seconds = parseInteger('--for', options.for, 1, 3_600);
+  const settlingSeconds = parseInteger('--settle', options.settle, 0, 3_600);
   return idleGroupsText(await measureIdleGroups({ groups, seconds, settlingSeconds, signal, onStep }));
 }
 
 async function rollingRestart(options: { partitions: string }, signal: AbortSignal): Promise<string> {
-  const partitions = whole('--partitions', options.partitions, 1, 1_024);
+  const partitions = parseInteger('--partitions', options.partitions, 1, 1_024);
   return rollingRestartText(await measureRollingRestart({ partitions, signal, onStep }));
 }
 
@@ -261,17 +262,17 @@ interface ProjectionOptions {
 }
 
 async function projection(options: ProjectionOptions, signal: AbortSignal): Promise<string> {
-  const transfers = whole('--transfers', options.transfers, 1_000, 100_000_000);
-  const embeddedTransfers = whole(
+  const transfers = parseInteger('--transfers', options.transfers, 1_000, 100_000_000);
+  const embeddedTransfers = parseInteger(
     '--embedded-transfers',
     options.embeddedTransfers ?? options.transfers,
     1_000,
     transfers,
   );
-  const accounts = whole('--wallets', options.wallets, 2, 1_000_000);
-  const reads = whole('--reads', options.reads, 1, 1_000_000);
+  const accounts = parseInteger('--wallets', options.wallets, 2, 1_000_000);
+  const reads = parseInteger('--reads', options.reads, 1, 1_000_000);
   const { ids, postgres: url } = options;
-  if (ids !== 'v7' && ids !== 'random') throw usage('--ids', ids, 'v7 or random');
+  if (ids !== 'v7' && ids !== 'random') throw usageError('--ids', ids, 'v7 or random');
   const common = { accounts, ids, reads, signal, onStep } as const;
   const figures: ProjectionFigures[] = [];
   if (options.embedded)

@@ -7,13 +7,13 @@ import { httpGet } from './http-get';
 /** The path is the same from src/bench and dist/bench. */
 const PROGRAM = resolve(__dirname, '..', '..', 'dist', 'cli', 'ledger-node.js');
 /** Interval between two checks of a condition. */
-const POLL = 25;
+const POLL_INTERVAL_MS = 25;
 /**
  * A node exits on its own within 10 s of SIGTERM. If it takes longer than this, it is killed and an error is reported.
  */
-const STOP_DEADLINE = 60_000;
+const STOP_TIMEOUT_MS = 60_000;
 /** Number of bytes from the end of a node's log that are included in error messages. */
-const LOG_TAIL = 8_192;
+const LOG_TAIL_BYTES = 8_192;
 
 export interface NodeAddresses {
   readonly rpc: string;
@@ -102,7 +102,7 @@ export class NodeProcess {
 
   /** Resolves when /readyz returns 200. Rejects with the end of the log if the process ends or the time is up. */
   async untilReady(timeoutMs: number): Promise<void> {
-    await this.until(`/readyz of ${this.name} to answer 200`, timeoutMs, () => this.answersReady());
+    await this.until(`/readyz of ${this.name} to answer 200`, timeoutMs, () => this.isReady());
   }
 
   /** Polls until `condition` is true. Rejects if the process ends or the time is up before that. */
@@ -112,17 +112,17 @@ export class NodeProcess {
       if (!this.child) {
         const { code, signal } = await this.ended;
         throw new Error(
-          this.report(`${this.name} ended (status ${code}, signal ${signal}) while waiting for ${what}.`),
+          this.withLogTail(`${this.name} ended (status ${code}, signal ${signal}) while waiting for ${what}.`),
         );
       }
       if (performance.now() > deadline) {
-        throw new Error(this.report(`Waited more than ${timeoutMs} ms for ${what}.`));
+        throw new Error(this.withLogTail(`Waited more than ${timeoutMs} ms for ${what}.`));
       }
-      await new Promise((resolve) => setTimeout(resolve, POLL));
+      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     }
   }
 
-  private async answersReady(): Promise<boolean> {
+  private async isReady(): Promise<boolean> {
     try {
       return (await httpGet(this.addresses.http, '/readyz', 2_000, this.credentials)).status === 200;
     } catch {
@@ -134,7 +134,7 @@ export class NodeProcess {
   /** The text of /metrics in the Prometheus format. */
   async metrics(): Promise<string> {
     const { status, text } = await httpGet(this.addresses.http, '/metrics', 30_000, this.credentials);
-    if (status !== 200) throw new Error(this.report(`/metrics of ${this.name} answered ${status}.`));
+    if (status !== 200) throw new Error(this.withLogTail(`/metrics of ${this.name} answered ${status}.`));
     return text;
   }
 
@@ -142,15 +142,16 @@ export class NodeProcess {
   async stop(): Promise<ExitStatus> {
     if (!this.child) return this.ended;
     const child = this.child;
-    let late = false;
+    let timedOut = false;
     const timer = setTimeout(() => {
-      late = true;
+      timedOut = true;
       child.kill('SIGKILL');
-    }, STOP_DEADLINE);
+    }, STOP_TIMEOUT_MS);
     child.kill('SIGTERM');
     const status = await this.ended;
     clearTimeout(timer);
-    if (late) throw new Error(this.report(`${this.name} did not stop within ${STOP_DEADLINE} ms of SIGTERM; killed.`));
+    if (timedOut)
+      throw new Error(this.withLogTail(`${this.name} did not stop within ${STOP_TIMEOUT_MS} ms of SIGTERM; killed.`));
     return status;
   }
 
@@ -170,7 +171,7 @@ export class NodeProcess {
   }
 
   /** Returns the end of the node's output, which accumulates across restarts. */
-  log(maxBytes = LOG_TAIL): string {
+  log(maxBytes = LOG_TAIL_BYTES): string {
     if (!existsSync(this.logFile)) return '';
     const file = openSync(this.logFile, 'r');
     try {
@@ -183,8 +184,8 @@ export class NodeProcess {
     }
   }
 
-  private report(sentence: string): string {
-    return `${sentence}\n--- the end of the log of ${this.name}:\n${this.log()}`;
+  private withLogTail(message: string): string {
+    return `${message}\n--- the end of the log of ${this.name}:\n${this.log()}`;
   }
 }
 

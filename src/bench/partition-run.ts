@@ -29,12 +29,12 @@ export interface PartitionRun {
   readonly across: KindFigures | undefined;
 }
 
-const OPEN_AT_ONCE = 1_000;
+const OPEN_BATCH_SIZE = 1_000;
 /**
  * Warm-up time as a multiple of the measured time. Cross-partition transfers have many steps, which are slow until V8
  * has optimized them.
  */
-const WARM_UP = 3;
+const WARM_UP_FACTOR = 3;
 
 /** Starts a cluster and measures a mix of single transfers within and across partitions. */
 export async function runPartitions(options: PartitionRunOptions): Promise<PartitionRun> {
@@ -48,9 +48,9 @@ export async function runPartitions(options: PartitionRunOptions): Promise<Parti
     // ones.
     const clients = { inside: await connect(), across: await connect() };
     try {
-      const places = await openAccounts(clients.inside, options);
-      await load(clients, places, { ...options, seconds: WARM_UP * seconds });
-      return await load(clients, places, options);
+      const accountsByPartition = await openAccounts(clients.inside, options);
+      await load(clients, accountsByPartition, { ...options, seconds: WARM_UP_FACTOR * seconds });
+      return await load(clients, accountsByPartition, options);
     } finally {
       await Promise.all([clients.inside.close(), clients.across.close()]);
     }
@@ -63,24 +63,24 @@ export async function runPartitions(options: PartitionRunOptions): Promise<Parti
 
 /** @returns the names of the accounts in each partition, at least two per partition */
 async function openAccounts(client: LedgerClient, { accounts, partitions }: PartitionRunOptions): Promise<string[][]> {
-  const places = Array.from({ length: partitions }, (): string[] => []);
-  const each = Math.max(2, Math.ceil(accounts / partitions));
-  for (let i = 0; places.some(({ length }) => length < each); i++) {
-    const place = places[partitionOfKey(`bench-${i}`, partitions)];
-    if (place && place.length < each) place.push(`bench-${i}`);
+  const accountsByPartition = Array.from({ length: partitions }, (): string[] => []);
+  const perPartition = Math.max(2, Math.ceil(accounts / partitions));
+  for (let i = 0; accountsByPartition.some(({ length }) => length < perPartition); i++) {
+    const partitionAccounts = accountsByPartition[partitionOfKey(`bench-${i}`, partitions)];
+    if (partitionAccounts && partitionAccounts.length < perPartition) partitionAccounts.push(`bench-${i}`);
   }
-  const names = places.flat();
-  for (let at = 0; at < names.length; at += OPEN_AT_ONCE) {
-    const page = names.slice(at, at + OPEN_AT_ONCE).map((name) => ({ name, ledger: 'USD', minBalance: null }));
+  const names = accountsByPartition.flat();
+  for (let at = 0; at < names.length; at += OPEN_BATCH_SIZE) {
+    const page = names.slice(at, at + OPEN_BATCH_SIZE).map((name) => ({ name, ledger: 'USD', minBalance: null }));
     const refused = (await client.openAccounts(page)).find(({ result }) => result !== 'ok');
     if (refused) throw new Error(`An account could not be opened: ${refused.result}: ${refused.message}`);
   }
-  return places;
+  return accountsByPartition;
 }
 
 async function load(
   clients: { readonly inside: LedgerClient; readonly across: LedgerClient },
-  places: readonly (readonly string[])[],
+  accountsByPartition: readonly (readonly string[])[],
   { partitions, crossing, inFlight, seconds, signal }: PartitionRunOptions,
 ): Promise<PartitionRun> {
   const [inside, across] = [new Latencies(), new Latencies()];
@@ -90,8 +90,8 @@ async function load(
     const crosses = partitions > 1 && Math.floor((n + 1) * crossing) > Math.floor(n * crossing);
     const to = crosses ? (from + 1 + (Math.floor(n / partitions) % (partitions - 1))) % partitions : from;
     const nameIn = (partition: number, i: number): string => {
-      const place = places[partition] as readonly string[];
-      return place[i % place.length] as string;
+      const partitionAccounts = accountsByPartition[partition] as readonly string[];
+      return partitionAccounts[i % partitionAccounts.length] as string;
     };
     const i = Math.floor(n / partitions);
     const accounts = { debitAccount: nameIn(from, i), creditAccount: nameIn(to, i + 1) };
@@ -106,10 +106,10 @@ async function load(
     return 1;
   };
   const all = await runClosedLoop({ inFlight, seconds, signal, call });
-  const figures = (of: Latencies): KindFigures => ({
-    perSecond: of.count / all.seconds,
-    p50Ms: of.percentile(0.5),
-    p99Ms: of.percentile(0.99),
+  const figures = (latencies: Latencies): KindFigures => ({
+    perSecond: latencies.count / all.seconds,
+    p50Ms: latencies.percentile(0.5),
+    p99Ms: latencies.percentile(0.99),
   });
   return {
     partitions,

@@ -4,7 +4,7 @@ export interface ProcessMemory {
   /** Resident memory in MiB. */
   readonly now: number;
   /** Peak resident memory since the process started, in MiB. */
-  readonly most: number;
+  readonly peak: number;
 }
 
 /** Only works on Linux. Returns zeros if the process has ended or the system does not report it. */
@@ -17,5 +17,5 @@ export function memoryOf(pid: number | undefined): ProcessMemory {
   }
   const mebibytes = (field: string): number =>
     Math.round(Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1] ?? 0) / 1024);
-  return { now: mebibytes('VmRSS'), most: mebibytes('VmHWM') };
+  return { now: mebibytes('VmRSS'), peak: mebibytes('VmHWM') };
 }

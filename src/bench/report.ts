@@ -33,7 +33,7 @@ export function machine(): Report['machine'] {
 
 /** Formats the report as tables, with the machine's limits next to the results. */
 export function reportText(report: Report): string {
-  const { disk, grpc, machine: on, database, secondsPerStep } = report;
+  const { disk, grpc, machine: host, database, secondsPerStep } = report;
   const ceilings = table(['ceiling of this machine', 'measured']);
   ceilings.push(['fdatasync after 4 KiB, pre-zeroed file', `${count(disk.syncsPerSecond)}/s`]);
   ceilings.push(['fdatasync after 1 MiB, pre-zeroed file', `${count(disk.megabytesPerSecond)} MB/s`]);
@@ -43,7 +43,7 @@ export function reportText(report: Report): string {
   for (const run of report.clusters) for (const step of run.steps) results.push(resultRow(report, run.nodes, step));
   const projection = database === 'off' ? 'the projection (Postgres) off' : `the projection on (${database})`;
   return [
-    `${on.cores} cores (${on.model}), ${on.memoryGiB} GiB, Node ${on.node}; load, servers and client share them; ${projection}.`,
+    `${host.cores} cores (${host.model}), ${host.memoryGiB} GiB, Node ${host.node}; load, servers and client share them; ${projection}.`,
     `Every write is durable on a majority before it is acknowledged. ${secondsPerStep} s per step.`,
     '',
     ceilings.toString(),

@@ -20,7 +20,7 @@ interface Failure {
  * Reasons that have the same gRPC codes as an unreachable cluster, but come from a node that did respond: it rejected
  * the read, for example because its projection is lagging or disabled.
  */
-const REFUSED_READS: ReadonlySet<string> = new Set([
+const REJECTED_READ_REASONS: ReadonlySet<string> = new Set([
   'NO_PROJECTION',
   'PROJECTION_BEHIND',
   'PROJECTION_FAILED',
@@ -54,14 +54,14 @@ function describe(error: unknown): Failure {
   if (error instanceof StartupError) return { line: error.message, exitCode: error.exitCode };
   if (error instanceof Refused) return { line: `${error.reason}: ${error.message}`, exitCode: ExitCode.REFUSED };
   if (error instanceof LedgerError) return failureOfCall(error);
-  return { line: isBug(error) ? bugText(error) : errorText(error), exitCode: ExitCode.REFUSED };
+  return { line: isBug(error) ? bugMessage(error) : errorText(error), exitCode: ExitCode.REFUSED };
 }
 
 function failureOfCall(error: LedgerError): Failure {
   const { code, id, message, outcomeUnknown, reason } = error;
   if (reason === ClientReason.INVALID_ARGUMENT) return { line: message, exitCode: ExitCode.USAGE };
-  const repeat = outcomeUnknown && id !== undefined ? ` ${repeatAdvice(id)}` : '';
-  const noCluster = (code === 'UNAVAILABLE' || code === 'DEADLINE_EXCEEDED') && !REFUSED_READS.has(reason);
+  const repeat = outcomeUnknown && id !== undefined ? ` ${retryAdvice(id)}` : '';
+  const noCluster = (code === 'UNAVAILABLE' || code === 'DEADLINE_EXCEEDED') && !REJECTED_READ_REASONS.has(reason);
   return {
     line: `${reason.toLowerCase()}: ${message}${repeat}`,
     exitCode: noCluster ? ExitCode.NO_CLUSTER : ExitCode.REFUSED,
@@ -69,7 +69,7 @@ function failureOfCall(error: LedgerError): Failure {
 }
 
 /** Returns advice on how to retry a write without applying it twice. */
-export function repeatAdvice(id: string): string {
+export function retryAdvice(id: string): string {
   return `To repeat it safely, run the same command with --id ${id}`;
 }
 
@@ -84,6 +84,6 @@ function isBug(error: unknown): boolean {
   );
 }
 
-function bugText(error: unknown): string {
+function bugMessage(error: unknown): string {
   return `internal error: ${errorText(error)}. This is a bug. Please report it, and include the output of a run with NODE_DEBUG=ledger`;
 }

@@ -9,7 +9,7 @@ import type * as Run from '../node/run';
 import { programVersion } from '../node/version';
 import { optimiseEarly } from '../platform/early-optimisation';
 import { ExitCode, failureOf, redactUsage } from './failure';
-import { onReaderGone, reportUncaughtErrors, writeFilesCompletely } from './process-end';
+import { onStdoutClosed, reportUncaughtErrors, retryPartialStdoutWrites } from './process-end';
 
 const GOSSIP_KEY_BYTES = 32;
 
@@ -26,10 +26,10 @@ const COMMANDS: Readonly<Record<string, () => Promise<(program: Command) => void
   repartition: async () => (await import('./offline/repartition-command.js')).addRepartitionCommand,
   'rebuild-projection': async () => (await import('./offline/rebuild-command.js')).addRebuildCommand,
 };
-const ASKS_FOR_HELP: ReadonlySet<string> = new Set(['help', '--help', '-h']);
+const HELP_ARGUMENTS: ReadonlySet<string> = new Set(['help', '--help', '-h']);
 
 async function addCommands(program: Command, words: readonly string[]): Promise<void> {
-  const needsAll = words.some((word) => ASKS_FOR_HELP.has(word));
+  const needsAll = words.some((word) => HELP_ARGUMENTS.has(word));
   for (const [name, load] of Object.entries(COMMANDS)) {
     if (needsAll || words.includes(name)) (await load())(program);
   }
@@ -45,12 +45,15 @@ function buildProgram(): Command {
     .enablePositionalOptions()
     .exitOverride()
     .configureOutput({ writeErr: () => undefined })
-    .option('--config-file <FILE>', 'YAML file whose keys are the options below, without the leading dashes (LEDGER_NODE_CONFIG_FILE)');
+    .option(
+      '--config-file <FILE>',
+      'YAML file whose keys are the options below, without the leading dashes (LEDGER_NODE_CONFIG_FILE)',
+    );
   for (const option of OPTIONS) {
     const flags = option.kind === 'switch' ? `--${option.name}` : `--${option.name} <${option.placeholder ?? 'VALUE'}>`;
-    const given = option.default === undefined ? '' : ` (default: ${option.default})`;
-    const state = option.notBuilt === undefined ? '' : ' [not built yet: refused]';
-    program.option(flags, `${option.help}${given}${state}`);
+    const defaultNote = option.default === undefined ? '' : ` (default: ${option.default})`;
+    const state = option.notImplemented === undefined ? '' : ' [not built yet: refused]';
+    program.option(flags, `${option.help}${defaultNote}${state}`);
   }
   program.addHelpText(
     'after',
@@ -84,12 +87,12 @@ function configOf(program: Command): NodeConfig {
   return nodeConfig(mergeSources(flagsOf(program), process.env, file), process.stdout.isTTY);
 }
 
-function usageFault(error: CommanderError, program: Command): string {
+function usageErrorMessage(error: CommanderError, program: Command): string {
   const [word] = program.args;
   if (
     error.code === 'commander.excessArguments' &&
     word !== undefined &&
-    !program.commands.some((one) => one.name() === word)
+    !program.commands.some((command) => command.name() === word)
   ) {
     return `"${word}" is not a command`;
   }
@@ -98,8 +101,8 @@ function usageFault(error: CommanderError, program: Command): string {
 
 async function main(): Promise<void> {
   const stopReporting = reportUncaughtErrors('ledger-node');
-  writeFilesCompletely();
-  onReaderGone(() => process.exit());
+  retryPartialStdoutWrites();
+  onStdoutClosed(() => process.exit());
   const program = buildProgram();
   await addCommands(program, process.argv.slice(2));
   program.action(async () => {
@@ -120,7 +123,10 @@ async function main(): Promise<void> {
     if (error instanceof CommanderError && error.exitCode === 0) return;
     const { line, exitCode } =
       error instanceof CommanderError
-        ? { line: `${redactUsage(usageFault(error, program))}; see ledger-node --help`, exitCode: ExitCode.USAGE }
+        ? {
+            line: `${redactUsage(usageErrorMessage(error, program))}; see ledger-node --help`,
+            exitCode: ExitCode.USAGE,
+          }
         : failureOf(error);
     process.stderr.write(`ledger-node: ${line.replaceAll('\n', ' ')}\n`);
     process.exitCode = exitCode;

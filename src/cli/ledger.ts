@@ -1,18 +1,18 @@
 #!/usr/bin/env node
 import { runLedger } from './ledger/program';
-import { onReaderGone, reportUncaughtErrors, writeFilesCompletely } from './process-end';
+import { onStdoutClosed, reportUncaughtErrors, retryPartialStdoutWrites } from './process-end';
 
 const interrupted = new AbortController();
-let endsWithReader = true;
+let exitOnClosedStdout = true;
 
 // The first Ctrl-C stops streams and benchmarks, which then print their results so far. The second one ends the
 // process.
 process.once('SIGINT', () => interrupted.abort());
 
 reportUncaughtErrors('ledger');
-writeFilesCompletely();
-onReaderGone(() => {
-  if (endsWithReader) process.exit();
+retryPartialStdoutWrites();
+onStdoutClosed(() => {
+  if (exitOnClosedStdout) process.exit();
 });
 
 // Replace the default warning handler, which adds the process id and advice about Node.js flags.
@@ -30,8 +30,8 @@ async function main(): Promise<void> {
     // boolean.
     colors: Boolean(stdout.isTTY) && environment['NO_COLOR'] === undefined,
     signal: interrupted.signal,
-    finishWithoutReader: () => {
-      endsWithReader = false;
+    continueIfStdoutCloses: () => {
+      exitOnClosedStdout = false;
     },
   });
 }

@@ -25,7 +25,7 @@ export function reportUncaughtErrors(program: string): () => void {
  * If stdout is a file, Node.js ignores partial writes on a nearly full disk, so the command would succeed with
  * truncated output. This function makes stdout write the remainder, so that the error is reported.
  */
-export function writeFilesCompletely(): void {
+export function retryPartialStdoutWrites(): void {
   const { stdout } = process;
   if (!fstatSync(stdout.fd).isFile()) return;
   stdout._write = (chunk: Buffer, _encoding, done) => {
@@ -39,7 +39,7 @@ export function writeFilesCompletely(): void {
 }
 
 /** Calls `end` when the reader closes stdout, as in `ledger consume | head`. */
-export function onReaderGone(end: () => void): void {
+export function onStdoutClosed(end: () => void): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE') throw new Error(`the output cannot be written: ${reasonOf(error)}`, { cause: error });
     end();

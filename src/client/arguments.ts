@@ -3,9 +3,9 @@
  * altered. All other validation is left to the ledger.
  */
 import { types } from 'node:util';
-import { isTimeNumber } from '../ledger/commands/time-numbers';
-import { isFieldBesideOffset, isFieldOfReturnedAccount, isFieldOfReturnedTransfer } from './returned-fields';
-import { type Fields, listOf, misfitText, objectOf, type ObjectShape, oneOf, plain, type Shape } from './shape';
+import { isPlausibleMicros } from '../ledger/commands/time-numbers';
+import { isFieldOfReturnedPosition, isFieldOfReturnedAccount, isFieldOfReturnedTransfer } from './returned-fields';
+import { type Fields, listOf, validationMessage, objectOf, type ObjectShape, oneOf, plain, type Shape } from './shape';
 import { isSqlParameter } from './sql-parameters';
 import {
   type AccountChange,
@@ -46,8 +46,8 @@ const MAX_U32 = 0xffff_ffff;
  * Size limits that keep one transfer from overflowing a batch. They are far above the ledger's own limits (1,024 bytes
  * of metadata), so a value between the two limits is sent, and the ledger refuses it with a result code.
  */
-const LONGEST_TEXT = 1_000;
-const LONGEST_METADATA = 4_096;
+const MAX_TEXT_LENGTH = 1_000;
+const MAX_METADATA_BYTES = 4_096;
 
 /** Rejects strings with an unpaired surrogate. It has no UTF-8 encoding, so the server would receive different text. */
 function isText(value: unknown): value is string {
@@ -66,7 +66,7 @@ export const name = plain<string>('well-formed, non-empty text', (value) => valu
 export const names = listOf(text);
 const amount = plain<string>(
   'text, such as "0.50" (a number may have lost digits)',
-  (value) => value !== '' && isText(value) && value.length <= LONGEST_TEXT,
+  (value) => value !== '' && isText(value) && value.length <= MAX_TEXT_LENGTH,
 );
 /** An amount or the empty string, which means "no amount" in objects that the client returns. */
 const amountOrNone: Shape<string> = (value) => (value === '' ? undefined : amount(value));
@@ -75,17 +75,17 @@ const limit = plain<string | null>(
   (value) => value === null || (value !== '' && isText(value)),
 );
 const shortText = plain<string>(
-  `well-formed text of at most ${LONGEST_TEXT} characters`,
-  (value) => isText(value) && value.length <= LONGEST_TEXT,
+  `well-formed text of at most ${MAX_TEXT_LENGTH} characters`,
+  (value) => isText(value) && value.length <= MAX_TEXT_LENGTH,
 );
 const shortName = plain<string>(
-  `well-formed, non-empty text of at most ${LONGEST_TEXT} characters`,
-  (value) => value !== '' && isText(value) && value.length <= LONGEST_TEXT,
+  `well-formed, non-empty text of at most ${MAX_TEXT_LENGTH} characters`,
+  (value) => value !== '' && isText(value) && value.length <= MAX_TEXT_LENGTH,
 );
 const flag = plain<boolean>('true or false', (value) => typeof value === 'boolean');
 const bytes = plain<Uint8Array>(
   'a Buffer of at most 1,024 bytes (for text, use Buffer.from(text))',
-  (value) => types.isUint8Array(value) && value.length <= LONGEST_METADATA,
+  (value) => types.isUint8Array(value) && value.length <= MAX_METADATA_BYTES,
 );
 const uint32 = plain<number>(
   'a whole number from 0 to 2^32 - 1',
@@ -99,10 +99,10 @@ const wholeNumber = uint64 as unknown as Shape<number>;
  * they would fall in January 1970.
  */
 const time: Shape<number> = (value) => {
-  if (!isUInt64(value) || isTimeNumber(Number(value))) return wholeNumber(value);
+  if (!isUInt64(value) || isPlausibleMicros(Number(value))) return wholeNumber(value);
   const advice = 'multiply seconds by 1,000,000, and milliseconds such as Date.now() by 1,000';
-  const what = `${String(value)} looks like another unit: ${advice}.`;
-  return { path: '', says: `must be in microseconds since the Unix epoch; ${what}` };
+  const explanation = `${String(value)} looks like another unit: ${advice}.`;
+  return { path: '', message: `must be in microseconds since the Unix epoch; ${explanation}` };
 };
 export const offset = plain<number>(
   'a whole number, 0 or greater',
@@ -121,7 +121,7 @@ function isUInt64(value: unknown): boolean {
  * Hints for unknown fields. Maps a name that other payment APIs use to the equivalent field here, or gives advice if
  * the field belongs to another method.
  */
-const ELSEWHERE = {
+const TRANSFER_FIELD_HINTS = {
   idempotencykey: 'id',
   requestid: 'id',
   transferid: 'id',
@@ -154,14 +154,18 @@ const TRANSFER_FIELDS: Fields<TransferInput> = {
   effectiveTime: time,
   importedTime: time,
 };
-const OF_A_TRANSFER = { elsewhere: ELSEWHERE, isReturned: isFieldOfReturnedTransfer, isNullMissing: true };
-export const transfer = objectOf<TransferInput>('a transfer', TRANSFER_FIELDS, OF_A_TRANSFER);
+const TRANSFER_SHAPE_OPTIONS = {
+  hints: TRANSFER_FIELD_HINTS,
+  isReturned: isFieldOfReturnedTransfer,
+  isNullMissing: true,
+};
+export const transfer = objectOf<TransferInput>('a transfer', TRANSFER_FIELDS, TRANSFER_SHAPE_OPTIONS);
 export const transfers = listOf(transfer);
 
 export const transaction = objectOf<TransactionInput>(
   'a transaction',
   { id: name, transfers },
-  { required: ['transfers'], elsewhere: ELSEWHERE, isReturned: isFieldOfReturnedTransfer },
+  { required: ['transfers'], hints: TRANSFER_FIELD_HINTS, isReturned: isFieldOfReturnedTransfer },
 );
 
 export const packableTransfers = listOf(
@@ -180,7 +184,7 @@ export const packableTransfers = listOf(
       pending: flag,
       balancing: flag,
     },
-    { required: ['debitHandle', 'creditHandle', 'amountMinor'], elsewhere: { amount: 'amountMinor' } },
+    { required: ['debitHandle', 'creditHandle', 'amountMinor'], hints: { amount: 'amountMinor' } },
   ),
 );
 
@@ -197,7 +201,7 @@ export const ledgers = listOf(
     },
     {
       required: ['code', 'scale'],
-      elsewhere: { name: 'code', minbalance: 'defaultMinBalance', maxbalance: 'defaultMaxBalance' },
+      hints: { name: 'code', minbalance: 'defaultMinBalance', maxbalance: 'defaultMaxBalance' },
     },
   ),
 );
@@ -216,7 +220,7 @@ export const accounts = listOf(
     },
     {
       required: ['name', 'ledger'],
-      elsewhere: { account: 'name', currency: 'ledger' },
+      hints: { account: 'name', currency: 'ledger' },
       isReturned: isFieldOfReturnedAccount,
     },
   ),
@@ -226,7 +230,7 @@ export const accountChanges = listOf(
   objectOf<AccountChange>(
     'an account change',
     { account: text, handle: uint64, minBalance: limit, maxBalance: limit, closed: flag },
-    { elsewhere: { name: 'account' }, isReturned: isFieldOfReturnedAccount },
+    { hints: { name: 'account' }, isReturned: isFieldOfReturnedAccount },
   ),
 );
 
@@ -236,7 +240,7 @@ export const dryRunInput = objectOf<DryRunInput>('a dry run', {
     objectOf<TransferInput & { readonly transaction?: string }>(
       'a transfer',
       { ...TRANSFER_FIELDS, transaction: text },
-      OF_A_TRANSFER,
+      TRANSFER_SHAPE_OPTIONS,
     ),
   ),
 });
@@ -271,23 +275,23 @@ const consistency: Shape<ReadConsistency> = (value) =>
 const pointInTime = objectOf<{ readonly offset?: number; readonly time?: number; readonly by?: TimeBasis }>(
   'a point in time',
   { offset: wholeNumber, time, by: oneOf('posting', 'effective') },
-  { oneOf: ['offset', 'time'], isReturned: isFieldBesideOffset },
+  { oneOf: ['offset', 'time'], isReturned: isFieldOfReturnedPosition },
 ) as unknown as Shape<PointInTime>;
 
 /**
  * Options that every call accepts. Writes accept and ignore `consistency`, so that a program can pass one options
  * object to all calls.
  */
-const ANY_CALL: Fields<ReadOptions> = { timeoutMs: milliseconds, signal, consistency };
-const OPTIONS = 'the options';
-const ELSEWHERE_IN_OPTIONS = { elsewhere: { timeout: 'timeoutMs', deadline: 'timeoutMs' } };
+const COMMON_OPTION_FIELDS: Fields<ReadOptions> = { timeoutMs: milliseconds, signal, consistency };
+const OPTIONS_LABEL = 'the options';
+const OPTION_FIELD_HINTS = { hints: { timeout: 'timeoutMs', deadline: 'timeoutMs' } };
 const optionsOf = <T extends object>(fields: Fields<T>): ObjectShape<T> =>
-  objectOf(OPTIONS, fields, { ...ELSEWHERE_IN_OPTIONS, isNullMissing: true });
+  objectOf(OPTIONS_LABEL, fields, { ...OPTION_FIELD_HINTS, isNullMissing: true });
 
-export const callOptions = optionsOf<ReadOptions>(ANY_CALL);
-export const balanceOptions = optionsOf<BalanceOptions>({ ...ANY_CALL, at: pointInTime });
-const PRODUCE: Fields<ReadOptions & ProduceOptions> = {
-  ...ANY_CALL,
+export const callOptions = optionsOf<ReadOptions>(COMMON_OPTION_FIELDS);
+export const balanceOptions = optionsOf<BalanceOptions>({ ...COMMON_OPTION_FIELDS, at: pointInTime });
+const PRODUCE_OPTION_FIELDS: Fields<ReadOptions & ProduceOptions> = {
+  ...COMMON_OPTION_FIELDS,
   atLeastOnce: flag,
   key: value,
   idempotencyKey: name,
@@ -297,12 +301,15 @@ const PRODUCE: Fields<ReadOptions & ProduceOptions> = {
     { required: ['id', 'sequence'] },
   ),
 };
-export const produceOptions = optionsOf(PRODUCE);
-export const streamProduceOptions = optionsOf<ReadOptions & StreamProduceOptions>({ ...PRODUCE, partition: uint32 });
+export const produceOptions = optionsOf(PRODUCE_OPTION_FIELDS);
+export const streamProduceOptions = optionsOf<ReadOptions & StreamProduceOptions>({
+  ...PRODUCE_OPTION_FIELDS,
+  partition: uint32,
+});
 export const partition = uint32;
-export const statusOptions = optionsOf<ReadOptions & StatusOptions>({ ...ANY_CALL, stateHash: flag });
+export const statusOptions = optionsOf<ReadOptions & StatusOptions>({ ...COMMON_OPTION_FIELDS, stateHash: flag });
 export const sqlOptions = optionsOf<ReadOptions & SqlOptions>({
-  ...ANY_CALL,
+  ...COMMON_OPTION_FIELDS,
   server: text,
   maxRows: uint32,
   parameters: listOf(
@@ -313,17 +320,17 @@ export const sqlOptions = optionsOf<ReadOptions & SqlOptions>({
   ),
   token: text,
 });
-export const pathOptions = optionsOf<PathOptions>({ ...ANY_CALL, partition: uint32 });
-export const sagaOptions = optionsOf<SagaOptions>({ ...ANY_CALL, partition: uint32, id: name });
+export const pathOptions = optionsOf<PathOptions>({ ...COMMON_OPTION_FIELDS, partition: uint32 });
+export const sagaOptions = optionsOf<SagaOptions>({ ...COMMON_OPTION_FIELDS, partition: uint32, id: name });
 export const listOptions = optionsOf<ListOptions>({
-  ...ANY_CALL,
+  ...COMMON_OPTION_FIELDS,
   ledger: text,
   prefix: text,
   pageSize: uint32,
   pageToken: text,
 });
 export const listTransfersOptions = optionsOf<ListTransfersOptions>({
-  ...ANY_CALL,
+  ...COMMON_OPTION_FIELDS,
   account: text,
   side: oneOf('debit', 'credit'),
   ids: names,
@@ -351,25 +358,28 @@ const recordFilter = objectOf<RecordFilter>('a record filter', {
   handles: listOf(uint64),
   results: names,
 });
-const CONSUME: Fields<ReadOptions & ConsumeOptions> = {
-  ...ANY_CALL,
+const CONSUME_OPTION_FIELDS: Fields<ReadOptions & ConsumeOptions> = {
+  ...COMMON_OPTION_FIELDS,
   filter: recordFilter,
   until: plain('an offset', (value) => value === Infinity || isUInt64(value)),
   onProgress: callback,
 };
-export const consumeOptions = optionsOf(CONSUME);
+export const consumeOptions = optionsOf(CONSUME_OPTION_FIELDS);
 export const webhookOptions = optionsOf<ReadOptions & WebhookOptions>({
-  ...ANY_CALL,
+  ...COMMON_OPTION_FIELDS,
   filter: recordFilter,
   from: offset,
 });
-export const listWebhooksOptions = optionsOf<ReadOptions & ListWebhooksOptions>({ ...ANY_CALL, fullUrls: flag });
+export const listWebhooksOptions = optionsOf<ReadOptions & ListWebhooksOptions>({
+  ...COMMON_OPTION_FIELDS,
+  fullUrls: flag,
+});
 export const rotateSecretOptions = optionsOf<ReadOptions & RotateSecretOptions>({
-  ...ANY_CALL,
+  ...COMMON_OPTION_FIELDS,
   overlapMs: wholeNumber,
 });
 export const resetConsumerOptions = optionsOf<ReadOptions & { readonly partition?: number }>({
-  ...ANY_CALL,
+  ...COMMON_OPTION_FIELDS,
   partition: uint32,
 });
 export const resetTarget = plain<'earliest' | 'latest' | number>(
@@ -377,17 +387,17 @@ export const resetTarget = plain<'earliest' | 'latest' | number>(
   (to) => to === 'earliest' || to === 'latest' || offset(to) === undefined,
 );
 export const joinOptions = optionsOf<ReadOptions & JoinOptions>({
-  ...ANY_CALL,
+  ...COMMON_OPTION_FIELDS,
   onAssigned: plain<NonNullable<JoinOptions['onAssigned']>>('a function', (given) => typeof given === 'function'),
 });
 export const streamConsumeOptions = optionsOf<ReadOptions & StreamConsumeOptions>({
-  ...CONSUME,
+  ...CONSUME_OPTION_FIELDS,
   partition: uint32,
   from: offset,
 });
 
 export const clientOptions = objectOf<ClientOptions>(
-  OPTIONS,
+  OPTIONS_LABEL,
   {
     addresses: names,
     clusterId: name,
@@ -403,7 +413,7 @@ export const clientOptions = objectOf<ClientOptions>(
     rowBatchesInFlight: positive,
     maxQueuedTransfers: positive,
   },
-  ELSEWHERE_IN_OPTIONS,
+  OPTION_FIELD_HINTS,
 );
 
 export const statement = plain<string>('text', (given) => typeof given === 'string');
@@ -413,5 +423,5 @@ export const rows = plain<Uint8Array>('the bytes returned by packTransfers()', t
  * Returns the reason why the client would reject this transfer without sending it, or undefined if it would send it.
  */
 export function whyUnsendable(input: TransferInput & { readonly id: string }): string | undefined {
-  return misfitText(transfer, input, 'transfer');
+  return validationMessage(transfer, input, 'transfer');
 }

@@ -1,6 +1,6 @@
 /** Streams the current balances and every later change, using ledger.v1.Ledger.WatchBalances. */
 import { clientDefinition } from '../proto/load';
-import { followed, type FollowOptions } from './followed-stream';
+import { resumableStream, type ResumeOptions } from './followed-stream';
 import { type SeenPosition } from './seen-position';
 import { balanceView, consistencyOut, positionOf } from './wire-views';
 import { type BalanceChanges, type BalanceView, type WatchOptions } from './types';
@@ -13,27 +13,30 @@ const LEDGER = clientDefinition('ledger.v1.Ledger');
  */
 export function balanceStream(
   names: readonly string[],
-  follow: FollowOptions,
+  follow: ResumeOptions,
   seen: SeenPosition,
   options: Pick<WatchOptions, 'consistency'>,
 ): AsyncGenerator<BalanceChanges, void, undefined> {
-  const shown = new Map<string, string>();
-  let newest: string | undefined;
-  return followed(follow, async function* (open) {
-    const consistency = consistencyOut(newest === undefined ? options.consistency : { atLeast: newest }, seen.token);
-    for await (const answer of open(LEDGER.WatchBalances, { accounts: [...names], consistency })) {
-      const position = positionOf(answer.position);
-      newest = position.token;
-      seen.see(position.token, position.offset);
-      const balances = answer.balances.map(balanceView).filter((balance) => isNews(shown, balance));
+  const lastYielded = new Map<string, string>();
+  let latestToken: string | undefined;
+  return resumableStream(follow, async function* (open) {
+    const consistency = consistencyOut(
+      latestToken === undefined ? options.consistency : { atLeast: latestToken },
+      seen.token,
+    );
+    for await (const response of open(LEDGER.WatchBalances, { accounts: [...names], consistency })) {
+      const position = positionOf(response.position);
+      latestToken = position.token;
+      seen.observe(position.token, position.offset);
+      const balances = response.balances.map(balanceView).filter((balance) => recordIfChanged(lastYielded, balance));
       if (balances.length > 0) yield { balances, position };
     }
   });
 }
 
-function isNews(shown: Map<string, string>, balance: BalanceView): boolean {
-  const print = `${balance.ledger} ${balance.version} ${balance.available}`;
-  if (shown.get(balance.account) === print) return false;
-  shown.set(balance.account, print);
+function recordIfChanged(lastYielded: Map<string, string>, balance: BalanceView): boolean {
+  const fingerprint = `${balance.ledger} ${balance.version} ${balance.available}`;
+  if (lastYielded.get(balance.account) === fingerprint) return false;
+  lastYielded.set(balance.account, fingerprint);
   return true;
 }

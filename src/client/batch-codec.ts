@@ -39,7 +39,7 @@ export interface BatchFailure {
 }
 
 /** A decoded SubmitBatchResponse. */
-export interface BatchAnswer {
+export interface BatchResponse {
   sequence: number;
   count: number;
   baseOffset: number;
@@ -98,9 +98,9 @@ export function appendTraceparent(writer: ProtobufWriter, traceparent: string): 
 }
 
 /** Throws a ProtobufFormatError if the bytes are not a SubmitBatchResponse. */
-export function decodeBatchAnswer(bytes: Buffer): BatchAnswer {
+export function decodeBatchResponse(bytes: Buffer): BatchResponse {
   const reader = new ProtobufReader(bytes);
-  const answer: BatchAnswer = {
+  const response: BatchResponse = {
     sequence: 0,
     count: 0,
     baseOffset: 0,
@@ -113,19 +113,19 @@ export function decodeBatchAnswer(bytes: Buffer): BatchAnswer {
     error: undefined,
   };
   while (reader.next()) {
-    if (reader.field === 1) answer.sequence = reader.uint();
-    else if (reader.field === 2) answer.refused.push(readRow(reader));
-    else if (reader.field === 3) answer.count = reader.uint();
-    else if (reader.field === 4) answer.baseOffset = reader.int();
-    else if (reader.field === 5) answer.timestamp = reader.uint();
-    else if (reader.field === 6) answer.items.push(readTransferResult(reader));
-    else if (reader.field === 7) answer.token = reader.ascii();
-    else if (reader.field === 8) answer.error = readFailure(reader);
-    else if (reader.field === 9) answer.repeats.push(readRow(reader));
-    else if (reader.field === 10) answer.amounts.push(readAmount(reader));
+    if (reader.field === 1) response.sequence = reader.uint();
+    else if (reader.field === 2) response.refused.push(readRow(reader));
+    else if (reader.field === 3) response.count = reader.uint();
+    else if (reader.field === 4) response.baseOffset = reader.int();
+    else if (reader.field === 5) response.timestamp = reader.uint();
+    else if (reader.field === 6) response.items.push(readTransferResult(reader));
+    else if (reader.field === 7) response.token = reader.ascii();
+    else if (reader.field === 8) response.error = readFailure(reader);
+    else if (reader.field === 9) response.repeats.push(readRow(reader));
+    else if (reader.field === 10) response.amounts.push(readAmount(reader));
     else reader.skip();
   }
-  return answer;
+  return response;
 }
 
 function readRow(reader: ProtobufReader): RowNote {
@@ -147,14 +147,14 @@ function readAmount(reader: ProtobufReader): RowAmount {
   const outer = reader.enter();
   while (reader.next()) {
     if (reader.field === 1) amount.row = reader.uint();
-    else if (reader.field === 2) amount.amountMinor = minorFrom(reader.blob());
+    else if (reader.field === 2) amount.amountMinor = decodeMinorUnits(reader.blob());
     else reader.skip();
   }
   reader.leave(outer);
   return amount;
 }
 
-function minorFrom(bytes: Buffer): bigint {
+function decodeMinorUnits(bytes: Buffer): bigint {
   if (bytes.length !== 16) throw new ProtobufFormatError(`an amount has 16 bytes, not ${bytes.length}`);
   return u128FromBytes(bytes);
 }

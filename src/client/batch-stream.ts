@@ -1,14 +1,14 @@
 import { type ServiceError } from '@grpc/grpc-js';
 import { clientDefinition } from '../proto/load';
-import { type BatchAnswer, decodeBatchAnswer } from './batch-codec';
+import { type BatchResponse, decodeBatchResponse } from './batch-codec';
 import { type BytesDuplex, type ServerConnection } from './environment';
 import { ClientReason, fromServiceError, LedgerError } from './errors';
 
 const PATH = clientDefinition('ledger.v1.Ledger').SubmitBatches.path;
-const CONNECT_TIMEOUT = 5_000;
+const CONNECT_TIMEOUT_MS = 5_000;
 
 interface BatchStreamEvents {
-  answered(answer: BatchAnswer): void;
+  answered(response: BatchResponse): void;
   /** Called once, when no more responses will arrive. Never called after `cancel` or during construction. */
   ended(stream: BatchStream, error: LedgerError): void;
 }
@@ -18,7 +18,7 @@ export class BatchStream {
   private stream: BytesDuplex | undefined;
   private waiting: Buffer[] = [];
   private isFinished = false;
-  private over = false;
+  private hasEnded = false;
 
   /** Throws a LedgerError if the connection is closed. */
   constructor(
@@ -27,8 +27,8 @@ export class BatchStream {
   ) {
     if (connection.isReady) this.open();
     else
-      connection.untilReady(CONNECT_TIMEOUT).then(
-        () => this.openLate(),
+      connection.untilReady(CONNECT_TIMEOUT_MS).then(
+        () => this.openAfterConnect(),
         (error: unknown) => this.end(error as LedgerError),
       );
   }
@@ -40,7 +40,7 @@ export class BatchStream {
 
   /** Sends a batch. No backpressure is needed here, because the caller limits the number of batches in flight. */
   send(batch: Buffer): void {
-    if (this.over) return;
+    if (this.hasEnded) return;
     if (this.stream) this.stream.write(batch);
     else this.waiting.push(batch);
   }
@@ -48,27 +48,27 @@ export class BatchStream {
   /** Half-closes the stream. Batches that were already sent still get their responses. */
   finish(): void {
     this.isFinished = true;
-    if (!this.over) this.stream?.end();
+    if (!this.hasEnded) this.stream?.end();
   }
 
   cancel(): void {
-    if (this.over) return;
-    this.over = true;
+    if (this.hasEnded) return;
+    this.hasEnded = true;
     this.stream?.cancel();
   }
 
   private open(): void {
     const stream = this.connection.openDuplex(PATH);
-    stream.on('data', (bytes: Buffer) => this.take(bytes));
+    stream.on('data', (bytes: Buffer) => this.handleResponse(bytes));
     stream.on('error', (error: ServiceError) => this.end(fromServiceError(error, this.connection.address)));
-    stream.on('end', () => this.end(this.lost('The server ended the stream.')));
+    stream.on('end', () => this.end(this.connectionLostError('The server ended the stream.')));
     this.stream = stream;
     for (const batch of this.waiting.splice(0)) stream.write(batch);
     if (this.isFinished) stream.end();
   }
 
-  private openLate(): void {
-    if (this.over) return;
+  private openAfterConnect(): void {
+    if (this.hasEnded) return;
     try {
       this.open();
     } catch (error) {
@@ -76,26 +76,26 @@ export class BatchStream {
     }
   }
 
-  private take(bytes: Buffer): void {
-    if (this.over) return;
-    let answer: BatchAnswer;
+  private handleResponse(bytes: Buffer): void {
+    if (this.hasEnded) return;
+    let response: BatchResponse;
     try {
-      answer = decodeBatchAnswer(bytes);
+      response = decodeBatchResponse(bytes);
     } catch (error) {
       this.stream?.cancel();
       this.end(new LedgerError('INTERNAL', 'MALFORMED_ANSWER', (error as Error).message, { cause: error }));
       return;
     }
-    this.events.answered(answer);
+    this.events.answered(response);
   }
 
   private end(error: LedgerError): void {
-    if (this.over) return;
-    this.over = true;
+    if (this.hasEnded) return;
+    this.hasEnded = true;
     this.events.ended(this, error);
   }
 
-  private lost(message: string): LedgerError {
+  private connectionLostError(message: string): LedgerError {
     const { address } = this.connection;
     return new LedgerError('UNAVAILABLE', ClientReason.CONNECTION_LOST, `${address}: ${message}`, { address });
   }

@@ -14,8 +14,8 @@ export interface CallSpan {
 
 /** Starts a child of the caller's active span. Returns undefined if there is no active span or it is not sampled. */
 export function startSpan(name: string): CallSpan | undefined {
-  const around = trace.getActiveSpan();
-  if (around === undefined || (around.spanContext().traceFlags & SAMPLED) === 0) return undefined;
+  const parent = trace.getActiveSpan();
+  if (parent === undefined || (parent.spanContext().traceFlags & SAMPLED) === 0) return undefined;
   const span = trace.getTracer('ledger-node').startSpan(name, { kind: SpanKind.CLIENT });
   const { traceId, spanId } = span.spanContext();
   return { traceparent: `00-${traceId}-${spanId}-01`, end: (error) => endSpan(span, error) };

@@ -71,7 +71,7 @@ export async function members(caller: Caller, limits: CallLimits): Promise<Membe
 /** Returns the status of every server, or an error for each server that does not respond. */
 export function status(directory: Directory, timeoutMs: number, stateHash: boolean): Promise<ServerStatus[]> {
   return Promise.all(
-    [...directory.connections(), ...directory.strangers()].map(async (server): Promise<ServerStatus> => {
+    [...directory.connections(), ...directory.foreignConnections()].map(async (server): Promise<ServerStatus> => {
       const { address } = server;
       try {
         const response = await server.unary(CLUSTER.Status, { state_hash: stateHash }, timeoutMs);
@@ -199,15 +199,24 @@ export async function readRows(
 function memberView(member: Member): MemberView {
   const { name, node_id, rpc_addr, gossip_addr, suffrage, liveness, is_leader } = member;
   return {
-    ...{ name, nodeId: node_id, rpcAddress: rpc_addr, gossipAddress: gossip_addr },
-    ...{ suffrage, liveness, isLeader: is_leader },
+    name,
+    nodeId: node_id,
+    rpcAddress: rpc_addr,
+    gossipAddress: gossip_addr,
+    suffrage,
+    liveness,
+    isLeader: is_leader,
   };
 }
 
 function nodeStatus(response: wire.StatusResponse): NodeStatus {
   const { cluster_id, node_name, node_id, version, projection } = response;
   return {
-    ...{ clusterId: cluster_id, nodeName: node_name, nodeId: node_id, version, projection },
+    clusterId: cluster_id,
+    nodeName: node_name,
+    nodeId: node_id,
+    version,
+    projection,
     projectionLagRecords: Number(response.projection_lag_records),
     diskFull: response.disk_full,
     diskFreeBytes: Number(response.disk_free_bytes),

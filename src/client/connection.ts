@@ -9,13 +9,13 @@ import {
 import { clientDefinition } from '../proto/load';
 import { inSpan, startSpan } from './call-spans';
 import { ClientCredentials } from './credentials';
-import { ClientReason, fromServiceError, LedgerError, mayHaveHappened } from './errors';
+import { ClientReason, fromServiceError, LedgerError, mayHaveBeenApplied } from './errors';
 
 const STATUS = clientDefinition('cluster.v1.Cluster').Status;
 /** Key of the response metadata that names the leader. */
 const LEADER_KEY = 'ledger-leader';
 /** Time allowed for connecting and learning which cluster the server belongs to. */
-const HANDSHAKE_TIMEOUT = 5_000;
+const HANDSHAKE_TIMEOUT_MS = 5_000;
 
 const CHANNEL_OPTIONS = {
   // By default gRPC waits up to two minutes between attempts, much longer than a server takes to restart.
@@ -87,9 +87,12 @@ export class Connection {
     const noteLeader = (metadata: Metadata): void => this.noteLeader(metadata);
     const span = startSpan(method.path.slice(1));
     if (span === undefined) return unary(client, this.address, method, request, { deadline, signal }, noteLeader);
-    const sent = new Metadata();
-    sent.set('traceparent', span.traceparent);
-    return inSpan(span, unary(client, this.address, method, request, { deadline, signal }, noteLeader, sent));
+    const requestMetadata = new Metadata();
+    requestMetadata.set('traceparent', span.traceparent);
+    return inSpan(
+      span,
+      unary(client, this.address, method, request, { deadline, signal }, noteLeader, requestMetadata),
+    );
   }
 
   /**
@@ -97,8 +100,8 @@ export class Connection {
    * `isReady`.
    */
   openDuplex(path: string): ClientDuplexStream<Buffer, Buffer> {
-    const asIs = (bytes: Buffer): Buffer => bytes;
-    const stream = this.readyClient().makeBidiStreamRequest(path, asIs, asIs);
+    const identity = (bytes: Buffer): Buffer => bytes;
+    const stream = this.readyClient().makeBidiStreamRequest(path, identity, identity);
     stream.on('metadata', (metadata) => this.noteLeader(metadata));
     return stream;
   }
@@ -148,8 +151,8 @@ export class Connection {
     const { link } = this;
     let timer: NodeJS.Timeout | undefined;
     const timeout = new Promise<never>((_, reject) => {
-      const refuse = (): void => reject(this.notConnected(`no connection within ${Math.ceil(timeoutMs)} ms.`));
-      if (timeoutMs < HANDSHAKE_TIMEOUT) timer = setTimeout(refuse, timeoutMs);
+      const onTimeout = (): void => reject(this.notConnected(`no connection within ${Math.ceil(timeoutMs)} ms.`));
+      if (timeoutMs < HANDSHAKE_TIMEOUT_MS) timer = setTimeout(onTimeout, timeoutMs);
     });
     try {
       await Promise.race([link.handshake, timeout]);
@@ -164,9 +167,9 @@ export class Connection {
     if (this.closed) throw this.notConnected('this server is no longer in the cluster.');
   }
 
-  private notConnected(what: string): LedgerError {
+  private notConnected(detail: string): LedgerError {
     const { address } = this;
-    return new LedgerError('UNAVAILABLE', ClientReason.NOT_CONNECTED, `${address}: ${what}`, { address });
+    return new LedgerError('UNAVAILABLE', ClientReason.NOT_CONNECTED, `${address}: ${detail}`, { address });
   }
 
   private noteLeader(metadata: Metadata): void {
@@ -190,7 +193,7 @@ class Link {
     const security = credentials.channel(address);
     this.client = new Client(address, security.credentials, { ...CHANNEL_OPTIONS, ...security.options });
     this.watch(connectivityState.IDLE);
-    this.handshake = this.shakeHands(address);
+    this.handshake = this.performHandshake(address);
     // Avoid an unhandled rejection if all callers have timed out. Callers that still await the handshake get the error.
     this.handshake.catch(() => undefined);
   }
@@ -211,9 +214,9 @@ class Link {
     process.nextTick(() => this.client.close());
   }
 
-  private async shakeHands(address: string): Promise<void> {
+  private async performHandshake(address: string): Promise<void> {
     try {
-      const deadline = Date.now() + HANDSHAKE_TIMEOUT;
+      const deadline = Date.now() + HANDSHAKE_TIMEOUT_MS;
       const { cluster_id: clusterId } = await unary(this.client, address, STATUS, { state_hash: false }, { deadline });
       if (this.state !== 'handshake') {
         const message = `${address}: the connection was lost right after it was made.`;
@@ -227,7 +230,7 @@ class Link {
       this.state = 'up';
     } catch (error) {
       this.close();
-      if (!(error instanceof LedgerError) || !mayHaveHappened(error)) throw error;
+      if (!(error instanceof LedgerError) || !mayHaveBeenApplied(error)) throw error;
       // Only the handshake was sent, not the caller's request.
       throw new LedgerError('UNAVAILABLE', ClientReason.NOT_CONNECTED, error.message, { address, cause: error });
     }
@@ -237,14 +240,14 @@ class Link {
    * Closes this link as soon as the channel stops being ready. The channel reports every state change immediately, so
    * all calls on the link reach the same process.
    */
-  private watch(last: connectivityState): void {
+  private watch(previousState: connectivityState): void {
     const channel = this.client.getChannel();
-    channel.watchConnectivityState(last, Infinity, () => {
+    channel.watchConnectivityState(previousState, Infinity, () => {
       if (this.state === 'closed') return;
-      const now = channel.getConnectivityState(false);
-      if (now === connectivityState.READY) this.state = 'handshake';
+      const currentState = channel.getConnectivityState(false);
+      if (currentState === connectivityState.READY) this.state = 'handshake';
       else if (this.state !== 'connecting') return this.close();
-      this.watch(now);
+      this.watch(currentState);
     });
   }
 }

@@ -12,7 +12,7 @@ import {
   type PartitionPosition,
 } from '../proto/log-v1';
 import { type Timers } from './environment';
-import { followed, type FollowOptions, streamError } from './followed-stream';
+import { resumableStream, type ResumeOptions, streamError } from './followed-stream';
 import { recordView } from './record-stream';
 import { type AssignedPartition, type ConsumedRecord } from './types';
 
@@ -21,11 +21,11 @@ const LOG = clientDefinition('log.v1.Log');
 type Call = ClientDuplexStream<Partial<JoinConsumerRequest<Int64>>, JoinConsumerResponse>;
 
 /** Interval between progress reports. The servers commit the reported positions once a second. */
-const REPORT_MS = 250;
+const REPORT_INTERVAL_MS = 250;
 /** Time allowed for the final progress report when this member leaves. */
-const LEAVE_MS = 3_000;
+const LEAVE_TIMEOUT_MS = 3_000;
 /** Size at which a batch is cut off, so that a batch of large records still fits in memory. */
-const MOST_BATCH_BYTES = 4 << 20;
+const MAX_BATCH_BYTES = 4 << 20;
 
 export interface ConsumerName {
   readonly consumer: string;
@@ -37,7 +37,7 @@ type OnAssigned = ((partitions: readonly AssignedPartition[]) => void) | undefin
 /** Like `consumerBatches`, but yields one record at a time. */
 export async function* consumerStream(
   name: ConsumerName,
-  follow: FollowOptions,
+  follow: ResumeOptions,
   onAssigned: OnAssigned,
 ): AsyncGenerator<ConsumedRecord, void, undefined> {
   for await (const records of consumerBatches(name, follow, onAssigned, 1)) yield* records;
@@ -50,32 +50,32 @@ export async function* consumerStream(
  */
 export function consumerBatches(
   name: ConsumerName,
-  follow: FollowOptions,
+  follow: ResumeOptions,
   onAssigned: OnAssigned,
-  most: number,
+  maxRecords: number,
 ): AsyncGenerator<readonly ConsumedRecord[], void, undefined> {
-  return followed(follow, async function* (_open, connection, serves) {
+  return resumableStream(follow, async function* (_open, connection, markHealthy) {
     const call = connection.openTypedDuplex(LOG.JoinConsumer);
-    call.once('metadata', serves);
+    call.once('metadata', markHealthy);
     call.write(name);
-    const progress = new Progress(call, follow.environment.timers);
+    const progress = new ProgressReporter(call, follow.environment.timers);
     // On abort, don't leave while the caller is processing a batch, so that the batch can still be reported as
     // processed.
-    let isWorking = false;
-    const leave = (): void => void (isWorking || progress.leave());
+    let isProcessing = false;
+    const leave = (): void => void (isProcessing || progress.leave());
     follow.signal.addEventListener('abort', leave, { once: true });
     if (follow.signal.aborted) leave();
     try {
-      for await (const answers of arrivals(call, most)) {
-        for (const { record, assigned } of answers) if (record === null) onAssigned?.(assigned.map(assignedView));
-        const records = answers.flatMap(({ record, partition }) =>
+      for await (const responses of responseBatches(call, maxRecords)) {
+        for (const { record, assigned } of responses) if (record === null) onAssigned?.(assigned.map(assignedView));
+        const records = responses.flatMap(({ record, partition }) =>
           record === null ? [] : [{ ...recordView(record), partition }],
         );
         // Records that arrive after the abort are left for the member that takes over the partition.
         if (records.length === 0 || follow.signal.aborted) continue;
-        isWorking = true;
+        isProcessing = true;
         yield records;
-        isWorking = false;
+        isProcessing = false;
         for (const { partition, offset } of records) progress.done(partition, offset + 1);
         if (follow.signal.aborted) leave();
       }
@@ -90,17 +90,20 @@ export function consumerBatches(
 }
 
 /** Yields the buffered responses, at most `maxRecords` at a time. Leaves the call open when the iteration ends. */
-async function* arrivals(call: Call, most: number): AsyncGenerator<readonly JoinConsumerResponse[], void, undefined> {
+async function* responseBatches(
+  call: Call,
+  maxRecords: number,
+): AsyncGenerator<readonly JoinConsumerResponse[], void, undefined> {
   let bytes = 0;
   let arrived: JoinConsumerResponse[] = [];
   // By default, leaving the loop would cancel the call before the final progress report is sent.
-  for await (const answer of call.iterator({ destroyOnReturn: false }) as AsyncIterable<JoinConsumerResponse>) {
-    arrived.push(answer);
-    bytes += answer.record?.value.length ?? 0;
-    const hasRoom = arrived.length < most && bytes < MOST_BATCH_BYTES;
+  for await (const response of call.iterator({ destroyOnReturn: false }) as AsyncIterable<JoinConsumerResponse>) {
+    arrived.push(response);
+    bytes += response.record?.value.length ?? 0;
+    const hasCapacity = arrived.length < maxRecords && bytes < MAX_BATCH_BYTES;
     // gRPC buffers only a few responses. Yield to the event loop so that it can add any others that have arrived.
-    if (hasRoom && call.readableLength === 0) await nextRound();
-    if (hasRoom && call.readableLength > 0) continue;
+    if (hasCapacity && call.readableLength === 0) await nextRound();
+    if (hasCapacity && call.readableLength > 0) continue;
     yield arrived;
     arrived = [];
     bytes = 0;
@@ -112,7 +115,7 @@ function assignedView({ partition, next_offset: next }: PartitionPosition): Assi
 }
 
 /** Periodically reports to the server which records have been processed. */
-class Progress {
+class ProgressReporter {
   private readonly positions = new Map<number, number>();
   private readonly stop: () => void;
   private hasLeft = false;
@@ -122,7 +125,7 @@ class Progress {
     private readonly call: Call,
     private readonly timers: Timers,
   ) {
-    this.stop = timers.every(REPORT_MS, () => this.report());
+    this.stop = timers.every(REPORT_INTERVAL_MS, () => this.report());
     this.ended = new Promise((resolve) => call.once('status', () => resolve()));
   }
 
@@ -141,11 +144,11 @@ class Progress {
   async end(): Promise<void> {
     this.stop();
     this.leave();
-    const giveUp = this.timers.after(LEAVE_MS, () => this.call.cancel());
+    const cancelTimeout = this.timers.after(LEAVE_TIMEOUT_MS, () => this.call.cancel());
     // Discard the remaining responses, because the call does not end until all of them have been read.
     this.call.resume();
     await this.ended;
-    giveUp();
+    cancelTimeout();
   }
 
   private report(): void {

@@ -35,18 +35,19 @@ export function readContexts(environment: Environment): ReadonlyMap<string, Cont
   }
   try {
     const content = JSON.parse(text) as Record<string, Record<string, unknown>>;
-    return new Map(Object.entries(content).map(([name, context]) => [name, contextOf(context)]));
+    return new Map(Object.entries(content).map(([name, context]) => [name, parseContext(context)]));
   } catch (error) {
     // Don't pass on the message of a syntax error: it quotes the file, which may contain an access token.
-    const why = (error as Error).name === 'SyntaxError' ? 'it is not valid JSON' : (error as Error).message;
-    throw invalidArgument(`${file} is damaged: ${why}. Correct it, or delete it.`);
+    const problem = (error as Error).name === 'SyntaxError' ? 'it is not valid JSON' : (error as Error).message;
+    throw invalidArgument(`${file} is damaged: ${problem}. Correct it, or delete it.`);
   }
 }
 
-function contextOf(fields: Record<string, unknown>): Context {
+function parseContext(fields: Record<string, unknown>): Context {
   for (const [key, value] of Object.entries(fields)) {
     if (typeof value !== 'string') throw new Error(`"${key}" is not text`);
-    if (!KEYS.includes(key as keyof Context)) throw new Error(`"${key}" is not known; the valid keys are ${KEYS.join(', ')}`);
+    if (!KEYS.includes(key as keyof Context))
+      throw new Error(`"${key}" is not known; the valid keys are ${KEYS.join(', ')}`);
   }
   return fields;
 }

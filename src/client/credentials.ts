@@ -3,18 +3,18 @@ import { isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { type ChannelCredentials, credentials, InterceptingCall, type Interceptor } from '@grpc/grpc-js';
 import { redactSecrets } from '../platform/redact';
-import { openKeyMode } from '../security/key-rights';
+import { insecureKeyMode } from '../security/key-rights';
 import { withTrustAnchors } from '../security/trust-anchors';
 import { invalidArgument } from './errors';
 import { type CredentialOptions } from './types';
 
-const SYSTEM = 'system';
+const SYSTEM_CA = 'system';
 /** Sent as the TLS server name (SNI) when the host is an IP address, because SNI does not allow IP addresses. */
-const NAMELESS = 'ledger-node';
+const FALLBACK_SERVER_NAME = 'ledger-node';
 /** Interval at which the access token file is reread, because an identity provider may replace it. */
-const TOKEN_MILLIS = 10_000;
+const TOKEN_RELOAD_INTERVAL_MS = 10_000;
 
-interface TlsParts {
+interface TlsMaterial {
   /** The CA certificates, or null to use those that Node.js trusts by default. */
   readonly ca: Buffer | null;
   readonly cert?: Buffer;
@@ -28,7 +28,7 @@ export interface ChannelSecurity {
 
 /** The credentials of one client. */
 export class ClientCredentials {
-  private tls: TlsParts | undefined;
+  private tls: TlsMaterial | undefined;
   private token: string | undefined;
   private tokenReadAt = 0;
 
@@ -39,12 +39,12 @@ export class ClientCredentials {
       throw invalidArgument('A certificate and its key belong together: give certFile and keyFile (--cert and --key).');
     }
     if (certFile !== undefined && caFile === undefined) {
-      throw invalidArgument(`TLS needs the authority of the servers: give caFile (--ca), a file or "${SYSTEM}".`);
+      throw invalidArgument(`TLS needs the authority of the servers: give caFile (--ca), a file or "${SYSTEM_CA}".`);
     }
     if (accessToken !== undefined && accessTokenFile !== undefined) {
       throw invalidArgument('There are two access tokens: give either accessToken or accessTokenFile.');
     }
-    if (caFile !== undefined) this.tls = readParts(options);
+    if (caFile !== undefined) this.tls = readTlsMaterial(options);
     this.token = accessToken ?? (accessTokenFile === undefined ? undefined : readToken(accessTokenFile));
     if (this.token !== undefined) checkToken(this.token);
     this.tokenReadAt = performance.now();
@@ -54,13 +54,13 @@ export class ClientCredentials {
   channel(address: string): ChannelSecurity {
     const interceptors = this.token === undefined ? {} : { interceptors: [this.sendToken] };
     if (this.tls === undefined) return { credentials: credentials.createInsecure(), options: interceptors };
-    const { ca, cert, key } = this.newestTls(this.tls);
+    const { ca, cert, key } = this.reloadTls(this.tls);
     const host = address.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
     return {
       credentials: credentials.createSsl(ca, key ?? null, cert ?? null, {
         checkServerIdentity: (_name, certificate) => checkServerIdentity(host, certificate),
       }),
-      options: { ...interceptors, ...(isIP(host) !== 0 && { 'grpc.ssl_target_name_override': NAMELESS }) },
+      options: { ...interceptors, ...(isIP(host) !== 0 && { 'grpc.ssl_target_name_override': FALLBACK_SERVER_NAME }) },
     };
   }
 
@@ -68,11 +68,11 @@ export class ClientCredentials {
    * Rereads the TLS files. While they are being replaced they may not match each other, in which case the previous
    * contents are used.
    */
-  private newestTls(last: TlsParts): TlsParts {
+  private reloadTls(previous: TlsMaterial): TlsMaterial {
     try {
-      this.tls = readParts(this.options);
+      this.tls = readTlsMaterial(this.options);
     } catch {
-      this.tls = last;
+      this.tls = previous;
     }
     return this.tls;
   }
@@ -80,15 +80,15 @@ export class ClientCredentials {
   private readonly sendToken: Interceptor = (options, nextCall) =>
     new InterceptingCall(nextCall(options), {
       start: (metadata, listener, next) => {
-        metadata.set('authorization', `Bearer ${this.newestToken()}`);
+        metadata.set('authorization', `Bearer ${this.currentToken()}`);
         next(metadata, listener);
       },
     });
 
-  private newestToken(): string {
+  private currentToken(): string {
     const { accessTokenFile } = this.options;
     const now = performance.now();
-    if (accessTokenFile !== undefined && now - this.tokenReadAt >= TOKEN_MILLIS) {
+    if (accessTokenFile !== undefined && now - this.tokenReadAt >= TOKEN_RELOAD_INTERVAL_MS) {
       this.tokenReadAt = now;
       try {
         this.token = readToken(accessTokenFile);
@@ -101,21 +101,21 @@ export class ClientCredentials {
   }
 }
 
-function readParts({ caFile = '', certFile, keyFile }: CredentialOptions): TlsParts {
-  const ca = caFile === SYSTEM ? null : read('The authority', caFile);
-  if (certFile === undefined || keyFile === undefined) return checkedParts({ ca }, caFile);
-  const parts = { ca, cert: read('The certificate', certFile), key: read('The key', keyFile) };
-  refuseOpenKey(keyFile);
-  return checkedParts(parts, certFile);
+function readTlsMaterial({ caFile = '', certFile, keyFile }: CredentialOptions): TlsMaterial {
+  const ca = caFile === SYSTEM_CA ? null : read('The authority', caFile);
+  if (certFile === undefined || keyFile === undefined) return validateTlsMaterial({ ca }, caFile);
+  const material = { ca, cert: read('The certificate', certFile), key: read('The key', keyFile) };
+  requirePrivateKeyMode(keyFile);
+  return validateTlsMaterial(material, certFile);
 }
 
-function checkedParts(parts: TlsParts, file: string): TlsParts {
-  if (parts.ca !== null && !parts.ca.includes('-----BEGIN CERTIFICATE-----')) {
+function validateTlsMaterial(material: TlsMaterial, file: string): TlsMaterial {
+  if (material.ca !== null && !material.ca.includes('-----BEGIN CERTIFICATE-----')) {
     throw invalidArgument(`The authority has no certificate in PEM format: ${file}.`);
   }
   try {
-    createSecureContext({ ...parts, ca: parts.ca ?? undefined });
-    return { ...parts, ca: parts.ca && withTrustAnchors(parts.ca) };
+    createSecureContext({ ...material, ca: material.ca ?? undefined });
+    return { ...material, ca: material.ca && withTrustAnchors(material.ca) };
   } catch (error) {
     throw invalidArgument(
       `${file} cannot be used: ${(error as Error).message}. Certificate and key must belong together.`,
@@ -123,17 +123,17 @@ function checkedParts(parts: TlsParts, file: string): TlsParts {
   }
 }
 
-function read(what: string, file: string): Buffer {
+function read(label: string, file: string): Buffer {
   try {
     return readFileSync(file);
   } catch (error) {
     // Redact the message, because the caller may have passed the key or access token itself instead of a file name.
-    throw invalidArgument(`${what} cannot be read: ${redactSecrets((error as Error).message)}.`);
+    throw invalidArgument(`${label} cannot be read: ${redactSecrets((error as Error).message)}.`);
   }
 }
 
-function refuseOpenKey(file: string): void {
-  const mode = openKeyMode(file);
+function requirePrivateKeyMode(file: string): void {
+  const mode = insecureKeyMode(file);
   if (mode === undefined) return;
   throw invalidArgument(`Others can read the private key ${file} (its mode is ${mode}). Run: chmod 600 ${file}`);
 }

@@ -6,26 +6,26 @@
 import { clientDefinition } from '../proto/load';
 import { type GetServersResponse } from '../proto/log-v1';
 import { type ClientEnvironment, type ServerConnection } from './environment';
-import { ClientReason, closedError, isCallerRefused, LedgerError } from './errors';
+import { ClientReason, closedError, isAuthError, LedgerError } from './errors';
 import { type ServerView } from './types';
 
 /** How long a failed server is avoided. The time doubles with each consecutive failure. */
-const SHORTEST_AVOIDANCE = 100;
-const LONGEST_AVOIDANCE = 2_000;
+const MIN_AVOID_MS = 100;
+const MAX_AVOID_MS = 2_000;
 /**
  * After this many consecutive failures, a server is avoided for much longer, or until it responds to a refresh of the
  * member list.
  */
-const FAILURES_BEFORE_PROOF = 5;
-const AVOIDANCE_WITHOUT_PROOF = 60_000;
+const FAILURES_BEFORE_LONG_AVOID = 5;
+const LONG_AVOID_MS = 60_000;
 /** Minimum interval between refreshes that are triggered by a response naming a different leader. */
-const HINT_INTERVAL = 100;
+const LEADER_HINT_INTERVAL_MS = 100;
 /** Timeout for requesting the member list or the cluster id from one server. */
-const ASK_TIMEOUT = 1_000;
+const DISCOVERY_TIMEOUT_MS = 1_000;
 /**
  * After the first response, how long to wait for the other seed addresses, in case one belongs to a different cluster.
  */
-const CONTRADICTION_TIMEOUT = 250;
+const CLUSTER_CONFLICT_WAIT_MS = 250;
 /** Upper limit on the length of a server list. Real clusters are far smaller. */
 const MAX_SERVERS = 64;
 
@@ -49,26 +49,26 @@ interface DirectoryOptions {
   readonly refreshIntervalMs: number;
   readonly environment: ClientEnvironment;
   /** Called after each refresh. */
-  readonly onNews: () => void;
+  readonly onRefresh: () => void;
 }
 
 export class Directory {
   private readonly entries = new Map<string, Entry>();
-  private readonly stopAsking: () => void;
+  private readonly stopRefreshing: () => void;
   private refreshing: Promise<void> | undefined;
-  private turn = 0;
+  private roundRobinCounter = 0;
   private closed = false;
   private leaderAddress: string | undefined;
-  private heardAt = -Infinity;
+  private refreshedAt = -Infinity;
   /** The id of the client's cluster. Unless the caller supplied it, it is undefined until the first response. */
-  private home: string | undefined;
+  private ownClusterId: string | undefined;
   /** Maps each address that turned out to belong to another cluster to that cluster's id. */
-  private readonly foreign = new Map<string, string>();
+  private readonly foreignClusterIds = new Map<string, string>();
 
   constructor(private readonly options: DirectoryOptions) {
-    this.home = options.clusterId;
+    this.ownClusterId = options.clusterId;
     for (const address of options.addresses) this.add(address, true);
-    this.stopAsking = options.environment.timers.everyInBackground(options.refreshIntervalMs, () => {
+    this.stopRefreshing = options.environment.timers.everyInBackground(options.refreshIntervalMs, () => {
       // Ignore background failures. A call that needs the member list does its own refresh and gets the error.
       this.refresh().catch(() => undefined);
     });
@@ -76,31 +76,31 @@ export class Directory {
 
   /** The id of the cluster; empty before the client has connected. */
   get clusterId(): string {
-    return this.home ?? '';
+    return this.ownClusterId ?? '';
   }
 
   /**
    * Determines which cluster the seed addresses belong to. Rejects if they belong to several clusters, because only the
    * caller knows which one is intended.
    */
-  private async meet(): Promise<void> {
+  private async discoverClusterId(): Promise<void> {
     const found = new Map<string, string>();
-    const asked = [...this.entries.values()].map(async ({ connection }) => {
-      found.set(connection.address, await connection.clusterId(ASK_TIMEOUT));
+    const requests = [...this.entries.values()].map(async ({ connection }) => {
+      found.set(connection.address, await connection.clusterId(DISCOVERY_TIMEOUT_MS));
     });
-    await Promise.any(asked).catch((error: unknown) => {
-      throw noCluster(error);
+    await Promise.any(requests).catch((error: unknown) => {
+      throw noClusterError(error);
     });
     await new Promise<void>((resolve) => {
-      const cancel = this.options.environment.timers.after(CONTRADICTION_TIMEOUT, resolve);
-      void Promise.allSettled(asked).then(() => {
+      const cancel = this.options.environment.timers.after(CLUSTER_CONFLICT_WAIT_MS, resolve);
+      void Promise.allSettled(requests).then(() => {
         cancel();
         resolve();
       });
     });
-    const [home, another] = new Set(found.values());
-    if (another !== undefined) throw severalClusters(found);
-    this.home = home;
+    const [ownClusterId, otherClusterId] = new Set(found.values());
+    if (otherClusterId !== undefined) throw multipleClustersError(found);
+    this.ownClusterId = ownClusterId;
   }
 
   /** The servers that the cluster lists. */
@@ -109,10 +109,10 @@ export class Directory {
   }
 
   /** Returns the connections to seed addresses that belong to another cluster. */
-  strangers(): ServerConnection[] {
+  foreignConnections(): ServerConnection[] {
     const entries = [...this.entries.values()];
     return entries
-      .filter((entry) => !entry.listed && this.foreign.has(entry.connection.address))
+      .filter((entry) => !entry.listed && this.foreignClusterIds.has(entry.connection.address))
       .map((entry) => entry.connection);
   }
 
@@ -152,7 +152,7 @@ export class Directory {
   /** Returns the connection to the leader, or undefined if the leader is unknown or has recently failed. */
   leader(): ServerConnection | undefined {
     const leader = this.leaderAddress === undefined ? undefined : this.entries.get(this.leaderAddress);
-    return leader && this.isFit(leader) ? leader.connection : undefined;
+    return leader && this.isHealthy(leader) ? leader.connection : undefined;
   }
 
   /** Reports a failure, so that other servers are preferred for a while. */
@@ -160,8 +160,8 @@ export class Directory {
     const entry = this.entries.get(connection.address);
     if (entry?.connection !== connection) return;
     entry.failures += 1;
-    const doubled = Math.min(LONGEST_AVOIDANCE, SHORTEST_AVOIDANCE * 2 ** Math.min(entry.failures - 1, 8));
-    const pause = entry.failures < FAILURES_BEFORE_PROOF ? doubled : AVOIDANCE_WITHOUT_PROOF;
+    const doubled = Math.min(MAX_AVOID_MS, MIN_AVOID_MS * 2 ** Math.min(entry.failures - 1, 8));
+    const pause = entry.failures < FAILURES_BEFORE_LONG_AVOID ? doubled : LONG_AVOID_MS;
     entry.avoidUntil = this.options.environment.now() + pause;
   }
 
@@ -175,7 +175,7 @@ export class Directory {
   /** Asks the servers for the current members. Concurrent calls share one refresh. */
   refresh(): Promise<void> {
     if (this.closed) return Promise.reject(closedError());
-    this.refreshing ??= this.ask().finally(() => {
+    this.refreshing ??= this.fetchServers().finally(() => {
       this.refreshing = undefined;
     });
     return this.refreshing;
@@ -183,14 +183,14 @@ export class Directory {
 
   close(): void {
     this.closed = true;
-    this.stopAsking();
+    this.stopRefreshing();
     for (const entry of this.entries.values()) entry.connection.close();
     this.entries.clear();
   }
 
   private add(address: string, seed: boolean): Entry {
     const connection = this.options.environment.connect(address, {
-      leaderNamed: (name) => this.heardOfLeader(name),
+      leaderNamed: (name) => this.handleLeaderHint(name),
       admit: (from, clusterId) => this.admit(from, clusterId),
     });
     const entry: Entry = { connection, seed, listed: undefined, failures: 0, avoidUntil: 0 };
@@ -199,19 +199,20 @@ export class Directory {
   }
 
   private admit(address: string, clusterId: string): void {
-    if (clusterId === this.home) {
-      this.foreign.delete(address);
+    if (clusterId === this.ownClusterId) {
+      this.foreignClusterIds.delete(address);
       return;
     }
     const message =
       `${address} belongs to cluster ${clusterId}, and this client to cluster ${this.clusterId}. Nothing is sent there. ` +
       'If it has replaced the old cluster, connect a new client.';
-    if (this.foreign.get(address) !== clusterId) this.options.environment.warn(ClientReason.OTHER_CLUSTER, message);
-    this.foreign.set(address, clusterId);
+    if (this.foreignClusterIds.get(address) !== clusterId)
+      this.options.environment.warn(ClientReason.OTHER_CLUSTER, message);
+    this.foreignClusterIds.set(address, clusterId);
     throw new LedgerError('UNAVAILABLE', ClientReason.OTHER_CLUSTER, message, { address });
   }
 
-  private isFit(entry: Entry): boolean {
+  private isHealthy(entry: Entry): boolean {
     return entry.avoidUntil <= this.options.environment.now();
   }
 
@@ -220,35 +221,35 @@ export class Directory {
    * If none is healthy, picks the server whose avoidance period ends first.
    */
   private pick(preferred: (entry: Entry) => boolean): ServerConnection {
-    const fit = [...this.entries.values()].filter((entry) => this.isFit(entry));
-    const ranks = [preferred, (entry: Entry) => entry.listed !== undefined, () => true];
-    for (const rank of ranks) {
-      const candidates = fit.filter(rank);
-      if (candidates.length > 0) return candidates[this.turn++ % candidates.length]!.connection;
+    const healthy = [...this.entries.values()].filter((entry) => this.isHealthy(entry));
+    const tiers = [preferred, (entry: Entry) => entry.listed !== undefined, () => true];
+    for (const tier of tiers) {
+      const candidates = healthy.filter(tier);
+      if (candidates.length > 0) return candidates[this.roundRobinCounter++ % candidates.length]!.connection;
     }
-    const rested = [...this.entries.values()].sort((a, b) => a.avoidUntil - b.avoidUntil)[0];
-    if (!rested) throw closedError();
-    return rested.connection;
+    const soonestAvailable = [...this.entries.values()].sort((a, b) => a.avoidUntil - b.avoidUntil)[0];
+    if (!soonestAvailable) throw closedError();
+    return soonestAvailable.connection;
   }
 
-  private heardOfLeader(name: string): void {
+  private handleLeaderHint(name: string): void {
     const known = this.servers().find((server) => server.isLeader)?.id;
     if (known === name || known === encodeURIComponent(name) || this.closed) return;
-    if (this.options.environment.now() - this.heardAt < HINT_INTERVAL) return;
+    if (this.options.environment.now() - this.refreshedAt < LEADER_HINT_INTERVAL_MS) return;
     // The response only has the leader's name. The refresh finds its address.
     this.refresh().catch(() => undefined);
   }
 
-  private async ask(): Promise<void> {
-    if (this.home === undefined) await this.meet();
-    const asked = [...this.entries.values()].map((entry) => this.askOne(entry));
-    const answer = await bestAnswer(asked, (servers) => this.namesFitLeader(servers));
-    if (!this.closed) this.learn(answer);
+  private async fetchServers(): Promise<void> {
+    if (this.ownClusterId === undefined) await this.discoverClusterId();
+    const requests = [...this.entries.values()].map((entry) => this.fetchServersFrom(entry));
+    const answer = await bestServerList(requests, (servers) => this.hasHealthyLeader(servers));
+    if (!this.closed) this.updateServers(answer);
   }
 
-  private async askOne(entry: Entry): Promise<ServerView[]> {
+  private async fetchServersFrom(entry: Entry): Promise<ServerView[]> {
     try {
-      const response: GetServersResponse = await entry.connection.unary(GET_SERVERS, {}, ASK_TIMEOUT);
+      const response: GetServersResponse = await entry.connection.unary(GET_SERVERS, {}, DISCOVERY_TIMEOUT_MS);
       this.answered(entry.connection);
       return response.servers.slice(0, MAX_SERVERS).map((server) => ({
         id: server.id,
@@ -265,14 +266,14 @@ export class Directory {
    * Returns true if the list names a healthy leader. A server may still name a leader that this client has just failed
    * to reach.
    */
-  private namesFitLeader(servers: readonly ServerView[]): boolean {
+  private hasHealthyLeader(servers: readonly ServerView[]): boolean {
     const leader = servers.find((server) => server.isLeader);
     if (!leader) return false;
     const entry = this.entries.get(leader.address);
-    return entry === undefined || this.isFit(entry);
+    return entry === undefined || this.isHealthy(entry);
   }
 
-  private learn(servers: readonly ServerView[]): void {
+  private updateServers(servers: readonly ServerView[]): void {
     for (const entry of this.entries.values()) entry.listed = undefined;
     for (const server of servers) {
       const entry = this.entries.get(server.address) ?? this.add(server.address, false);
@@ -282,31 +283,31 @@ export class Directory {
       if (entry.seed || entry.listed) continue;
       entry.connection.close();
       this.entries.delete(address);
-      this.foreign.delete(address);
+      this.foreignClusterIds.delete(address);
     }
     this.leaderAddress = servers.find((server) => server.isLeader)?.address ?? this.leaderAddress;
-    this.heardAt = this.options.environment.now();
-    this.options.onNews();
+    this.refreshedAt = this.options.environment.now();
+    this.options.onRefresh();
   }
 }
 
 /**
  * Returns the first server list that satisfies `isGood`, or else the first non-empty one. Rejects if there is neither.
  */
-async function bestAnswer(
-  asked: readonly Promise<ServerView[]>[],
+async function bestServerList(
+  requests: readonly Promise<ServerView[]>[],
   isGood: (servers: ServerView[]) => boolean,
 ): Promise<ServerView[]> {
-  const only = (wanted: (servers: ServerView[]) => boolean): Promise<ServerView[]> =>
+  const firstMatching = (wanted: (servers: ServerView[]) => boolean): Promise<ServerView[]> =>
     Promise.any(
-      asked.map(async (one) => {
-        const servers = await one;
+      requests.map(async (item) => {
+        const servers = await item;
         if (wanted(servers)) return servers;
         throw new Error('The response lists no usable server.');
       }),
     );
-  const good = only(isGood);
-  const any = only((servers) => servers.length > 0);
+  const good = firstMatching(isGood);
+  const any = firstMatching((servers) => servers.length > 0);
   // Avoid an unhandled rejection, because `any` may reject long before it is awaited.
   any.catch(() => undefined);
   try {
@@ -314,21 +315,21 @@ async function bestAnswer(
   } catch {
     // No reachable leader was named, so an election is probably in progress. The server list is still useful.
     return any.catch((error: unknown) => {
-      throw noCluster(error);
+      throw noClusterError(error);
     });
   }
 }
 
-function severalClusters(found: ReadonlyMap<string, string>): LedgerError {
+function multipleClustersError(found: ReadonlyMap<string, string>): LedgerError {
   const list = [...found].map(([address, clusterId]) => `${address} to ${clusterId}`).join(', ');
   const message = `The addresses belong to different clusters: ${list}. Give those of one cluster, or name it with the option clusterId.`;
   return new LedgerError('FAILED_PRECONDITION', ClientReason.OTHER_CLUSTER, message);
 }
 
-function noCluster(error: unknown): LedgerError {
+function noClusterError(error: unknown): LedgerError {
   const errors: unknown[] = error instanceof AggregateError ? error.errors : [error];
   // If a server rejected the client's credentials, report that error, because retrying will not help.
-  const refusal = errors.find((one) => one instanceof LedgerError && isCallerRefused(one));
+  const refusal = errors.find((item) => item instanceof LedgerError && isAuthError(item));
   if (refusal instanceof LedgerError) return refusal;
   const reasons = errors.map(messageOf);
   const message = `No server of the cluster answered. ${reasons.join(' ')}`;

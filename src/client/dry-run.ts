@@ -29,9 +29,9 @@ const LEDGER = clientDefinition('ledger.v1.Ledger');
  */
 export class DryRunStream {
   private call: DryRunCall | undefined;
-  private reflected: ReadPosition | undefined;
+  private basePosition: ReadPosition | undefined;
   /** Settles when the previous part has its response. */
-  private before: Promise<unknown> = Promise.resolve();
+  private previousPart: Promise<unknown> = Promise.resolve();
 
   /** @param signal cancels the dry run; it is also aborted when the client is closed */
   constructor(
@@ -49,7 +49,7 @@ export class DryRunStream {
    * console.log(trial.position?.offset);
    */
   get position(): ReadPosition | undefined {
-    return this.reflected;
+    return this.basePosition;
   }
 
   /**
@@ -63,17 +63,17 @@ export class DryRunStream {
    * console.log(transfers[0].result);
    */
   async send(items: DryRunInput): Promise<Pick<DryRunOutcome, 'accounts' | 'transfers'>> {
-    const asked = dryRunRequest(checked(dryRunInput, items, 'items'));
-    const sent = this.before.then(() => this.sendNow(asked));
-    this.before = sent.catch(() => undefined);
+    const prepared = dryRunRequest(checked(dryRunInput, items, 'items'));
+    const sent = this.previousPart.then(() => this.sendNow(prepared));
+    this.previousPart = sent.catch(() => undefined);
     return sent;
   }
 
-  private async sendNow({ request, ids }: DryRunQuestion): Promise<Pick<DryRunOutcome, 'accounts' | 'transfers'>> {
-    const response = this.call ? await this.call.ask(request) : await this.open(request);
-    this.see(response);
-    if (response.error) throw refused(response.error);
-    return triedOutcomes(response, ids);
+  private async sendNow({ request, ids }: PreparedDryRun): Promise<Pick<DryRunOutcome, 'accounts' | 'transfers'>> {
+    const response = this.call ? await this.call.exchange(request) : await this.open(request);
+    this.recordPosition(response);
+    if (response.error) throw toLedgerError(response.error);
+    return dryRunOutcomes(response, ids);
   }
 
   /**
@@ -85,7 +85,7 @@ export class DryRunStream {
    * }
    */
   async *balances(): AsyncGenerator<readonly BalanceView[], void, undefined> {
-    await this.before;
+    await this.previousPart;
     const { call } = this;
     if (!call) return;
     try {
@@ -123,7 +123,7 @@ export class DryRunStream {
         await server.untilReady(time);
         const call = new DryRunCall(server, this.signal);
         try {
-          const response = await call.ask(first);
+          const response = await call.exchange(first);
           this.call = call;
           return response;
         } catch (error) {
@@ -134,31 +134,31 @@ export class DryRunStream {
     );
   }
 
-  private see({ position }: DryRunResponse): void {
-    this.reflected = positionOf(position);
-    this.seen.see(this.reflected.token, this.reflected.offset);
+  private recordPosition({ position }: DryRunResponse): void {
+    this.basePosition = positionOf(position);
+    this.seen.observe(this.basePosition.token, this.basePosition.offset);
   }
 }
 
 /** One DryRunStream call to one server. */
 class DryRunCall {
   private readonly stream: ClientDuplexStream<DryRunRequestOut, DryRunResponse>;
-  private readonly answers: AsyncIterator<DryRunResponse, undefined>;
-  private readonly onEnd = (): void => this.cancel();
+  private readonly responses: AsyncIterator<DryRunResponse, undefined>;
+  private readonly onAbort = (): void => this.cancel();
 
   constructor(
     private readonly server: ServerConnection,
     private readonly signal: AbortSignal,
   ) {
     this.stream = server.openTypedDuplex(LEDGER.DryRunStream);
-    this.answers = this.stream[Symbol.asyncIterator]() as AsyncIterator<DryRunResponse, undefined>;
-    signal.addEventListener('abort', this.onEnd, { once: true });
+    this.responses = this.stream[Symbol.asyncIterator]() as AsyncIterator<DryRunResponse, undefined>;
+    signal.addEventListener('abort', this.onAbort, { once: true });
   }
 
-  async ask(request: DryRunRequestOut): Promise<DryRunResponse> {
+  async exchange(request: DryRunRequestOut): Promise<DryRunResponse> {
     this.stream.write(request);
-    const answer = await this.next();
-    if (answer) return answer;
+    const reply = await this.next();
+    if (reply) return reply;
     const { address } = this.server;
     const message = `${address}: the server ended the dry run. Nothing was done.`;
     throw new LedgerError('UNAVAILABLE', ClientReason.CONNECTION_LOST, message, { address });
@@ -167,8 +167,8 @@ class DryRunCall {
   /** Returns the next response, or undefined at the end of the stream. */
   async next(): Promise<DryRunResponse | undefined> {
     try {
-      const answer = await this.answers.next();
-      return answer.done === true ? undefined : answer.value;
+      const reply = await this.responses.next();
+      return reply.done === true ? undefined : reply.value;
     } catch (error) {
       throw fromServiceError(error as ServiceError, this.server.address);
     }
@@ -179,22 +179,22 @@ class DryRunCall {
   }
 
   cancel(): void {
-    this.signal.removeEventListener('abort', this.onEnd);
+    this.signal.removeEventListener('abort', this.onAbort);
     this.stream.cancel();
   }
 }
 
-function refused({ code, reason, message, retry_after_ms: retryAfterMs }: BatchError): LedgerError {
+function toLedgerError({ code, reason, message, retry_after_ms: retryAfterMs }: BatchError): LedgerError {
   return new LedgerError((status[code] ?? 'UNKNOWN') as ErrorCode, reason, message, { retryAfterMs });
 }
 
-interface DryRunQuestion {
+interface PreparedDryRun {
   readonly request: DryRunRequestOut;
   /** The ids of the transfers, in order. */
   readonly ids: readonly string[];
 }
 
-export function dryRunRequest({ accounts = [], transfers = [] }: DryRunInput): DryRunQuestion {
+export function dryRunRequest({ accounts = [], transfers = [] }: DryRunInput): PreparedDryRun {
   const ids = transfers.map((transfer) => transfer.id ?? uuidV7());
   const request = {
     accounts: accounts.map(accountSpecOut),
@@ -203,14 +203,17 @@ export function dryRunRequest({ accounts = [], transfers = [] }: DryRunInput): D
   return { request, ids };
 }
 
-export function triedOutcomes(
+export function dryRunOutcomes(
   response: DryRunResponse,
   ids: readonly string[],
 ): Pick<DryRunOutcome, 'accounts' | 'transfers'> {
   return {
     accounts: response.accounts.map(({ result }) => itemOutcome(result)),
     transfers: response.transfers.map(({ result, amount_moved, amount_held }, i) => ({
-      ...{ id: ids[i] ?? '', ...itemOutcome(result), amountMoved: amount_moved, amountHeld: amount_held },
+      id: ids[i] ?? '',
+      ...itemOutcome(result),
+      amountMoved: amount_moved,
+      amountHeld: amount_held,
     })),
   };
 }

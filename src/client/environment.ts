@@ -7,10 +7,10 @@ import { abortedError, ClientReason, LedgerError, unknownOutcome } from './error
 
 /** Times are in milliseconds. The returned functions cancel the timer. */
 export interface Timers {
-  after(millis: number, task: () => void): () => void;
-  every(millis: number, task: () => void): () => void;
+  after(ms: number, task: () => void): () => void;
+  every(ms: number, task: () => void): () => void;
   /** Like `every`, but doesn't keep the process alive. */
-  everyInBackground(millis: number, task: () => void): () => void;
+  everyInBackground(ms: number, task: () => void): () => void;
   /** Runs the task at the end of the current event loop iteration. */
   soon(task: () => void): void;
 }
@@ -49,16 +49,16 @@ export const systemEnvironment: ClientEnvironment = {
   now: () => performance.now(),
   random: () => Math.random(),
   timers: {
-    after: (millis, task) => {
-      const timer = setTimeout(task, millis);
+    after: (ms, task) => {
+      const timer = setTimeout(task, ms);
       return () => clearTimeout(timer);
     },
-    every: (millis, task) => {
-      const timer = setInterval(task, millis);
+    every: (ms, task) => {
+      const timer = setInterval(task, ms);
       return () => clearInterval(timer);
     },
-    everyInBackground: (millis, task) => {
-      const timer = setInterval(task, millis);
+    everyInBackground: (ms, task) => {
+      const timer = setInterval(task, ms);
       timer.unref();
       return () => clearInterval(timer);
     },
@@ -70,8 +70,8 @@ export const systemEnvironment: ClientEnvironment = {
   connect: (address, events) => new Connection(address, events),
 };
 
-export function paused(timers: Timers, millis: number): Promise<void> {
-  return new Promise((resolve) => timers.after(millis, resolve));
+export function sleep(timers: Timers, ms: number): Promise<void> {
+  return new Promise((resolve) => timers.after(ms, resolve));
 }
 
 /** Settles like `work`, or rejects with ABORTED as soon as the signal is aborted. Aborting does not stop `work`. */
@@ -86,7 +86,7 @@ export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefin
 }
 
 /** Like `unlessAborted`, for a write that has already been sent: aborting rejects with OUTCOME_UNKNOWN. */
-export async function sentUnlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+export async function awaitSentWrite<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (!signal) return work;
   try {
     return await unlessAborted(work, signal);

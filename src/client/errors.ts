@@ -109,7 +109,7 @@ export function fromServiceError(error: ServiceError, address: string): LedgerEr
     return new LedgerError(code, reason, message, { retryAfterMs, details: metadata, address, cause: error });
   }
   const reason = transportReason(error) ?? code;
-  return new LedgerError(code, reason, `${address}: ${transportText(error.details)}`, { address, cause: error });
+  return new LedgerError(code, reason, `${address}: ${transportMessage(error.details)}`, { address, cause: error });
 }
 
 /**
@@ -121,15 +121,15 @@ const NOTHING_SENT =
   /^(No connection established|Name resolution failed|Stream refused by server|Channel closed before call started)/;
 
 /** Rewrites TLS errors. grpc-js passes on OpenSSL's message, which doesn't tell the user what to change. */
-function transportText(details: string): string {
+function transportMessage(details: string): string {
   if (!NOTHING_SENT.test(details)) return details;
   const text = details.replace(/\s*Resolution note:\s*$/, '');
   if (text.includes('wrong version number')) {
     return 'The server does not use TLS. Leave out the authority: caFile, or ledger --ca.';
   }
-  const fault = /Last error: (?:Error: )?(.*certificate.*)$/i.exec(text)?.[1];
-  if (fault === undefined) return text;
-  return `The certificate of the server is not accepted: ${fault}. Check the authority: caFile, or ledger --ca.`;
+  const problem = /Last error: (?:Error: )?(.*certificate.*)$/i.exec(text)?.[1];
+  if (problem === undefined) return text;
+  return `The certificate of the server is not accepted: ${problem}. Check the authority: caFile, or ledger --ca.`;
 }
 
 function transportReason(error: ServiceError): string | undefined {
@@ -139,7 +139,7 @@ function transportReason(error: ServiceError): string | undefined {
 }
 
 /** How a call should be retried after an error. */
-type Remedy =
+type RetryStrategy =
   /** Retry on another server, or on the same one after a short delay. */
   | 'elsewhere'
   /** Retry on the same server once it is less busy. */
@@ -147,7 +147,7 @@ type Remedy =
   /** Don't retry, because the call would fail again. */
   | 'none';
 
-export function remedyOf(error: LedgerError): Remedy {
+export function retryStrategyOf(error: LedgerError): RetryStrategy {
   // The server is healthy, and its projection is catching up.
   if (error.reason === 'PROJECTION_BEHIND') return 'later';
   if (error.reason === ClientReason.CONNECTION_LOST || error.code === 'UNAVAILABLE') return 'elsewhere';
@@ -161,25 +161,25 @@ export function remedyOf(error: LedgerError): Remedy {
  * the deadline would turn a definite refusal into an unknown outcome, so no attempt starts in the last quarter of the
  * timeout.
  */
-export function isLastDiskFull(error: LedgerError, leftMs: number, timeoutMs: number): boolean {
-  return error.reason === 'DISK_FULL' && leftMs - (error.retryAfterMs ?? 0) < timeoutMs / 4;
+export function shouldReportDiskFull(error: LedgerError, remainingMs: number, timeoutMs: number): boolean {
+  return error.reason === 'DISK_FULL' && remainingMs - (error.retryAfterMs ?? 0) < timeoutMs / 4;
 }
 
 /** A write that fails with one of these codes may still have been applied. */
-const IN_THE_MIDDLE: ReadonlySet<ErrorCode> = new Set([
+const AMBIGUOUS_CODES: ReadonlySet<ErrorCode> = new Set([
   ...(['CANCELLED', 'UNKNOWN', 'DEADLINE_EXCEEDED', 'ABORTED', 'INTERNAL', 'DATA_LOSS'] as const),
 ]);
 
 /** Returns true if a write may have been applied despite this error. */
-export function mayHaveHappened(error: LedgerError): boolean {
-  return error.outcomeUnknown || error.reason === ClientReason.CONNECTION_LOST || IN_THE_MIDDLE.has(error.code);
+export function mayHaveBeenApplied(error: LedgerError): boolean {
+  return error.outcomeUnknown || error.reason === ClientReason.CONNECTION_LOST || AMBIGUOUS_CODES.has(error.code);
 }
 
 /**
  * Returns true if the server rejected the caller's credentials or permissions. The call had no effect, except for the
  * requests on a stream that already got their responses.
  */
-export function isCallerRefused({ code }: LedgerError): boolean {
+export function isAuthError({ code }: LedgerError): boolean {
   return code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED';
 }
 
@@ -194,29 +194,29 @@ export function unknownOutcome(last: LedgerError): LedgerError {
 }
 
 /** Tells the caller how to retry a write without applying it twice. */
-export interface Repeat {
+export interface RetryAdvice {
   readonly id?: string;
   readonly ids?: readonly string[];
   /** A sentence that is appended to the error message if the outcome is unknown. */
   readonly advice: string;
 }
 
-export function repeatWithId(id: string): Repeat {
+export function retryWithId(id: string): RetryAdvice {
   return { id, advice: `Send it again with the id ${id}: it is not done twice.` };
 }
 
 /** Returns a copy of a write's error with the ids and advice needed to retry the write. */
-export function ofWrite(error: LedgerError, { id, ids, advice }: Repeat): LedgerError {
+export function withRetryAdvice(error: LedgerError, { id, ids, advice }: RetryAdvice): LedgerError {
   const { address, cause, code, details, outcomeUnknown, reason, retryAfterMs } = error;
   const message = outcomeUnknown ? `${error.message} ${advice}` : error.message;
   return new LedgerError(code, reason, message, { address, cause, details, retryAfterMs, id, ids });
 }
 
 /** Builds the error that `transfers()` rejects with when at least one transfer has no outcome. */
-export function errorOfList(results: readonly PromiseSettledResult<TransferOutcome>[]): LedgerError {
-  const outcomes = results.map((one) => (one.status === 'fulfilled' ? one.value : (one.reason as LedgerError)));
-  const failures = outcomes.filter((one) => one instanceof LedgerError);
-  const inDoubt = failures.filter((one) => one.outcomeUnknown);
+export function transferListError(results: readonly PromiseSettledResult<TransferOutcome>[]): LedgerError {
+  const outcomes = results.map((item) => (item.status === 'fulfilled' ? item.value : (item.reason as LedgerError)));
+  const failures = outcomes.filter((item) => item instanceof LedgerError);
+  const inDoubt = failures.filter((item) => item.outcomeUnknown);
   const first = inDoubt[0] ?? failures[0]!;
   const { address, code, details, reason, retryAfterMs } = first;
   const options = { address, details, retryAfterMs, outcomes, cause: first, ids: outcomes.map(({ id }) => id ?? '') };
@@ -237,17 +237,17 @@ export function errorOfList(results: readonly PromiseSettledResult<TransferOutco
 }
 
 /** Builds the error for a call that timed out. `last` is the error of its final attempt. */
-export function outOfTime(timeoutMs: number, unknown: boolean, last: LedgerError | undefined): LedgerError {
-  const because = last === undefined ? '' : ` The last attempt failed with ${last.reason}: ${last.message}`;
+export function timeoutError(timeoutMs: number, isOutcomeUnknown: boolean, last: LedgerError | undefined): LedgerError {
+  const lastAttemptText = last === undefined ? '' : ` The last attempt failed with ${last.reason}: ${last.message}`;
   const options = { cause: last, address: last?.address, details: last?.details };
-  if (unknown) {
-    const message = `No answer within ${timeoutMs} ms; it is not known whether this was done.${because}`;
+  if (isOutcomeUnknown) {
+    const message = `No answer within ${timeoutMs} ms; it is not known whether this was done.${lastAttemptText}`;
     return new LedgerError('UNAVAILABLE', ClientReason.OUTCOME_UNKNOWN, message, options);
   }
   if (last === undefined) {
     return new LedgerError('DEADLINE_EXCEEDED', ClientReason.DEADLINE, `No answer within ${timeoutMs} ms.`);
   }
-  const message = `Gave up after ${timeoutMs} ms; nothing was done.${because}`;
+  const message = `Gave up after ${timeoutMs} ms; nothing was done.${lastAttemptText}`;
   return new LedgerError(last.code, last.reason, message, options);
 }
 

@@ -1,29 +1,29 @@
 /** Streams that resume on another server when their connection is lost. */
 import { type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
 import { type Directory } from './directory';
-import { type ClientEnvironment, paused, type ServerConnection } from './environment';
-import { ClientReason, fromServiceError, LedgerError, remedyOf } from './errors';
+import { type ClientEnvironment, sleep, type ServerConnection } from './environment';
+import { ClientReason, fromServiceError, LedgerError, retryStrategyOf } from './errors';
 
 /** Backoff between attempts to resume. It doubles with each attempt. */
-const SHORTEST_PAUSE = 25;
-const LONGEST_PAUSE = 500;
+const MIN_BACKOFF_MS = 25;
+const MAX_BACKOFF_MS = 500;
 
-export interface FollowOptions {
+export interface ResumeOptions {
   readonly directory: Directory;
   readonly environment: ClientEnvironment;
   /** The stream fails if no server has worked for this long. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
 /** The responses from one server. The generator never returns: it throws when the stream ends. */
-export type Answers<Response> = AsyncGenerator<Response, never, undefined>;
+export type Responses<Response> = AsyncGenerator<Response, never, undefined>;
 
 /** Opens a server stream on the currently chosen server. */
-export type OpenAt = <Request, Response>(
+export type OpenStream = <Request, Response>(
   method: MethodDefinition<Request, Response>,
   request: Request,
-) => Answers<Response>;
+) => Responses<Response>;
 
 /**
  * Yields everything that `read` yields. After a connection is lost, calls `read` again with another server, and `read`
@@ -31,49 +31,53 @@ export type OpenAt = <Request, Response>(
  *
  * Ends when `read` returns or the signal is aborted. Throws a LedgerError if trying another server would not help.
  */
-export async function* followed<T>(
-  { directory, environment, patienceMs, signal }: FollowOptions,
-  read: (open: OpenAt, connection: ServerConnection, serves: () => void) => AsyncGenerator<T, void, undefined>,
+export async function* resumableStream<T>(
+  { directory, environment, timeoutMs, signal }: ResumeOptions,
+  read: (open: OpenStream, connection: ServerConnection, markHealthy: () => void) => AsyncGenerator<T, void, undefined>,
 ): AsyncGenerator<T, void, undefined> {
   let failingSince: number | undefined;
   let failures = 0;
-  const serves = (): void => {
+  const markHealthy = (): void => {
     failingSince = undefined;
     failures = 0;
   };
   while (!signal.aborted) {
     const connection = directory.forRead();
     try {
-      await connection.untilReady(patienceMs);
+      await connection.untilReady(timeoutMs);
       if (signal.aborted) return;
-      yield* read((method, request) => answersOf(connection, method, request, signal, serves), connection, serves);
+      yield* read(
+        (method, request) => readResponses(connection, method, request, signal, markHealthy),
+        connection,
+        markHealthy,
+      );
       return;
     } catch (error) {
       if (!(error instanceof LedgerError)) throw error;
       if (signal.aborted) return;
       failingSince ??= environment.now();
-      const over = environment.now() - failingSince > patienceMs;
-      if (remedyOf(error) === 'none' || over) throw error;
+      const hasTimedOut = environment.now() - failingSince > timeoutMs;
+      if (retryStrategyOf(error) === 'none' || hasTimedOut) throw error;
       directory.failed(connection);
       await directory.refresh().catch(() => undefined);
-      await paused(environment.timers, Math.min(LONGEST_PAUSE, SHORTEST_PAUSE * 2 ** Math.min(failures++, 8)));
+      await sleep(environment.timers, Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** Math.min(failures++, 8)));
     }
   }
 }
 
-async function* answersOf<Request, Response>(
+async function* readResponses<Request, Response>(
   connection: ServerConnection,
   method: MethodDefinition<Request, Response>,
   request: Request,
   signal: AbortSignal,
-  serves: () => void,
-): Answers<Response> {
+  markHealthy: () => void,
+): Responses<Response> {
   const stream = connection.openServerStream(method, request);
   const stop = (): void => stream.cancel();
   signal.addEventListener('abort', stop, { once: true });
-  stream.on('metadata', serves);
+  stream.on('metadata', markHealthy);
   try {
-    for await (const answer of stream as AsyncIterable<Response>) yield answer;
+    for await (const response of stream as AsyncIterable<Response>) yield response;
   } catch (error) {
     throw streamError(error, connection);
   } finally {

@@ -5,7 +5,7 @@ import { type TransferProof } from '../proof/transfer-proof';
 import { type ReadPosition as WirePosition, type SignedHead as WireHead } from '../proto/ledger-v1';
 import { clientDefinition } from '../proto/load';
 import { type Attempt, type Caller } from './caller';
-import { dryRunRequest, triedOutcomes } from './dry-run';
+import { dryRunRequest, dryRunOutcomes } from './dry-run';
 import { type ServerConnection } from './environment';
 import { LedgerError } from './errors';
 import { type SeenPosition } from './seen-position';
@@ -67,21 +67,21 @@ export class LedgerCalls {
   async createLedgers(ledgers: readonly LedgerInput[], options: Timed<CallOptions>): Promise<ItemOutcome[]> {
     const request = { ledgers: ledgers.map(ledgerOut) };
     const response = await this.write(options, (server, time) => server.unary(LEDGER.CreateLedgers, request, time));
-    this.noted(response.position);
+    this.recordPosition(response.position);
     return response.results.map(itemOutcome);
   }
 
   async openAccounts(accounts: readonly AccountInput[], options: Timed<CallOptions>): Promise<OpenAccountOutcome[]> {
     const request = { accounts: accounts.map(accountSpecOut) };
     const response = await this.write(options, (server, time) => server.unary(LEDGER.OpenAccounts, request, time));
-    this.noted(response.position);
+    this.recordPosition(response.position);
     return response.results.map(openAccountOutcome);
   }
 
   async updateAccounts(changes: readonly AccountChange[], options: Timed<CallOptions>): Promise<ItemOutcome[]> {
     const request = { accounts: changes.map(accountUpdateOut) };
     const response = await this.write(options, (server, time) => server.unary(LEDGER.UpdateAccounts, request, time));
-    this.noted(response.position);
+    this.recordPosition(response.position);
     return response.results.map(itemOutcome);
   }
 
@@ -94,16 +94,16 @@ export class LedgerCalls {
   ): Promise<TransactionOutcome> {
     const request = { transfers: transfers.map((transfer, i) => transferOut(ids[i]!, transfer, id)) };
     const response = await this.write(options, (server, time) => server.unary(LEDGER.CreateTransfers, request, time));
-    this.noted(response.position);
+    this.recordPosition(response.position);
     return transactionOutcome(response, id, ids);
   }
 
   async dryRun(items: DryRunInput, options: Timed<ReadOptions>): Promise<DryRunOutcome> {
-    const { request: asked, ids } = dryRunRequest(items);
-    const request = { ...asked, consistency: this.consistency(options) };
+    const { request: baseRequest, ids } = dryRunRequest(items);
+    const request = { ...baseRequest, consistency: this.consistency(options) };
     const response = await this.read(options, (server, time) => server.unary(LEDGER.DryRun, request, time));
     const balances = response.balances.map(balanceView);
-    return { ...triedOutcomes(response, ids), balances, position: this.noted(response.position) };
+    return { ...dryRunOutcomes(response, ids), balances, position: this.recordPosition(response.position) };
   }
 
   async account(
@@ -113,7 +113,7 @@ export class LedgerCalls {
     const request = { name, consistency: this.consistency(options) };
     const response = await this.read(options, (server, time) => server.unary(LEDGER.GetAccount, request, time));
     const { account, balance, position } = response;
-    return { account: accountView(account), balance: balanceView(balance), position: this.noted(position) };
+    return { account: accountView(account), balance: balanceView(balance), position: this.recordPosition(position) };
   }
 
   async balance(
@@ -123,7 +123,7 @@ export class LedgerCalls {
     const at = options.at && { at: pointOut(options.at) };
     const request = { account: name, consistency: this.consistency(options), ...at };
     const response = await this.read(options, (server, time) => server.unary(LEDGER.GetBalance, request, time));
-    return { ...balanceView(response.balance), position: this.noted(response.position) };
+    return { ...balanceView(response.balance), position: this.recordPosition(response.position) };
   }
 
   async balances(
@@ -132,13 +132,13 @@ export class LedgerCalls {
   ): Promise<{ readonly balances: readonly BalanceView[]; readonly position: ReadPosition }> {
     const request = { accounts: [...names], consistency: this.consistency(options) };
     const response = await this.read(options, (server, time) => server.unary(LEDGER.GetBalances, request, time));
-    return { balances: response.balances.map(balanceView), position: this.noted(response.position) };
+    return { balances: response.balances.map(balanceView), position: this.recordPosition(response.position) };
   }
 
   async accountHandles(names: readonly string[], options: Timed<ReadOptions>): Promise<AccountHandle[]> {
     const request = { accounts: [...names], consistency: this.consistency(options) };
     const response = await this.read(options, (server, time) => server.unary(LEDGER.GetBalances, request, time));
-    this.noted(response.position);
+    this.recordPosition(response.position);
     return response.balances.flatMap((balance, i) => accountHandle(balance, names[i] ?? ''));
   }
 
@@ -148,13 +148,13 @@ export class LedgerCalls {
   ): Promise<TransferView & { readonly position: ReadPosition }> {
     const request = { id, consistency: this.consistency(options) };
     const response = await this.read(options, (server, time) => server.unary(LEDGER.GetTransfer, request, time));
-    return { ...transferView(response.transfer), position: this.noted(response.position) };
+    return { ...transferView(response.transfer), position: this.recordPosition(response.position) };
   }
 
   async listTransfers(options: Timed<ListTransfersOptions>): Promise<TransferPage> {
     const request = { ...listRequest(options), consistency: this.consistency(options) };
     const response = await this.read(options, (server, time) => server.unary(LEDGER.ListTransfers, request, time));
-    this.noted(response.position);
+    this.recordPosition(response.position);
     return transferPage(response);
   }
 
@@ -169,7 +169,7 @@ export class LedgerCalls {
         balance: balanceView(balance),
       })),
       nextPageToken: response.next_page_token,
-      position: this.noted(response.position),
+      position: this.recordPosition(response.position),
     };
   }
 
@@ -178,7 +178,7 @@ export class LedgerCalls {
     const { sagas, position } = await this.read(options, (server, time) =>
       server.unary(LEDGER.ListSagas, request, time),
     );
-    this.noted(position);
+    this.recordPosition(position);
     return sagas.map(({ start, started_at, out_of_order, debit_account, credit_account, ...rest }) => ({
       ...rest,
       side: rest.side === 'payer' ? 'payer' : 'payee',
@@ -196,20 +196,22 @@ export class LedgerCalls {
    */
   async proof(id: string, options: Timed<ReadOptions>): Promise<TransferProof> {
     const request = { id, consistency: this.consistency(options) };
-    const answer = await this.read(options, (server, time) => server.unary(LEDGER.GetProof, request, time));
-    const { batch, record, outcomes, path } = answer;
-    return { id: answer.id, batch, record, outcomes, path, head: headOf(answer.head) };
+    const response = await this.read(options, (server, time) => server.unary(LEDGER.GetProof, request, time));
+    const { batch, record, outcomes, path } = response;
+    return { id: response.id, batch, record, outcomes, path, head: toSignedHead(response.head) };
   }
 
   /**
    * Fetches the hashes of a consistency proof.
    * @param to size of the newer log; with 0, the server signs a new head that covers everything it has applied
    */
-  async continuation(from: number, to: number, options: Timed<PathOptions>): Promise<Continuation> {
+  async consistencyHashes(from: number, to: number, options: Timed<PathOptions>): Promise<Continuation> {
     const { partition = 0 } = options;
     const request = { from_size: from, to_size: to, consistency: this.consistency(options), partition };
-    const answer = await this.read(options, (server, time) => server.unary(LEDGER.GetConsistencyProof, request, time));
-    return { path: answer.path, ...(to === 0 && { newer: headOf(answer.head) }) };
+    const response = await this.read(options, (server, time) =>
+      server.unary(LEDGER.GetConsistencyProof, request, time),
+    );
+    return { path: response.path, ...(to === 0 && { newer: toSignedHead(response.head) }) };
   }
 
   private read<T>(options: Timed<CallOptions>, attempt: Attempt<T>): Promise<T> {
@@ -230,9 +232,9 @@ export class LedgerCalls {
     return consistencyOut(options.consistency, this.seen.token);
   }
 
-  private noted(position: WirePosition | null): ReadPosition {
+  private recordPosition(position: WirePosition | null): ReadPosition {
     const { token, offset } = positionOf(position);
-    this.seen.see(token, offset);
+    this.seen.observe(token, offset);
     return { token, offset };
   }
 }
@@ -242,7 +244,7 @@ export class LedgerCalls {
  * head is a statement by that particular node.
  */
 export async function signedHead(server: ServerConnection, partition: number, timeoutMs: number): Promise<SignedHead> {
-  return headOf(await server.unary(LEDGER.GetHead, { partition }, timeoutMs));
+  return toSignedHead(await server.unary(LEDGER.GetHead, { partition }, timeoutMs));
 }
 
 /** Like `signedHead`, but in the signed note format of a checkpoint. */
@@ -250,7 +252,7 @@ export async function checkpoint(server: ServerConnection, partition: number, ti
   return (await server.unary(LEDGER.GetCheckpoint, { partition }, timeoutMs)).checkpoint;
 }
 
-function headOf(head: WireHead | null): SignedHead {
+function toSignedHead(head: WireHead | null): SignedHead {
   if (head === null) throw new LedgerError('INTERNAL', 'MALFORMED_ANSWER', 'The answer has no head.');
   const { group, root, signature } = head;
   return {

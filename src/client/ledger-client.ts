@@ -27,31 +27,31 @@ import { Connection } from './connection';
 import { ClientCredentials } from './credentials';
 import { Directory } from './directory';
 import { DryRunStream } from './dry-run';
-import { type ClientEnvironment, paused, systemEnvironment, unlessAborted } from './environment';
+import { type ClientEnvironment, sleep, systemEnvironment, unlessAborted } from './environment';
 import {
   closedError,
-  errorOfList,
+  transferListError,
   invalidArgument,
   LedgerError,
-  mayHaveHappened,
-  ofWrite,
-  remedyOf,
-  type Repeat,
-  repeatWithId,
+  mayHaveBeenApplied,
+  withRetryAdvice,
+  retryStrategyOf,
+  type RetryAdvice,
+  retryWithId,
   unknownOutcome,
 } from './errors';
-import { type FollowOptions } from './followed-stream';
+import { type ResumeOptions } from './followed-stream';
 import { checkpoint, LedgerCalls, signedHead } from './ledger-calls';
 import { consume, logRange, produce, produceRequest, produceStream, type Values } from './log-calls';
 import { createStream, deleteStream, describeStream, listStreams, LogStream } from './log-stream';
 import { recordStream } from './record-stream';
 import { isReturnedTransfer } from './returned-fields';
-import { RowLane } from './row-lane';
+import { RowSender } from './row-lane';
 import { SeenPosition } from './seen-position';
 import { checked, fieldsOf, type ObjectShape } from './shape';
 import { sqlValueOf } from './sql-parameters';
-import { memberIds } from './transaction-ids';
-import { TransferLane } from './transfer-lane';
+import { transferIdsOf } from './transaction-ids';
+import { TransferBatcher } from './transfer-lane';
 import { uuidV7 } from './uuid-v7';
 import {
   createWebhook,
@@ -116,7 +116,7 @@ import {
 const MAX_WAITING = 1_000_000;
 const MAX_ADDRESSES = 64;
 /** Delay between attempts to reach a server while connecting. */
-const CONNECT_PAUSE = 50;
+const CONNECT_RETRY_DELAY_MS = 50;
 
 /**
  * A client for one cluster. It finds the leader, spreads reads over the followers, batches concurrent transfers, and
@@ -130,14 +130,14 @@ export class LedgerClient {
   private readonly caller: Caller;
   private readonly calls: LedgerCalls;
   private readonly transferPipe: BatchPipe;
-  private readonly transferLane: TransferLane;
+  private readonly transferBatcher: TransferBatcher;
   private readonly rowPipe: BatchPipe;
-  private readonly rowLane: RowLane;
+  private readonly rowSender: RowSender;
   private readonly seen = new SeenPosition();
   /** The limits for calls that don't specify their own. */
-  private readonly usualLimits: { readonly timeoutMs: number };
+  private readonly defaultLimits: { readonly timeoutMs: number };
   /** Aborted when the client is closed. */
-  private readonly ending = new AbortController();
+  private readonly closeController = new AbortController();
   private sequence = 0;
   private closing: Promise<void> | undefined;
 
@@ -150,30 +150,38 @@ export class LedgerClient {
     const random = (): number => environment.random();
     const nextSequence = (): number => ++this.sequence;
     checked(args.clientOptions, options, 'options');
-    this.usualLimits = { timeoutMs: options.timeoutMs ?? 10_000 };
+    this.defaultLimits = { timeoutMs: options.timeoutMs ?? 10_000 };
     const directory = new Directory({
       addresses: checkedAddresses(options.addresses),
       clusterId: options.clusterId,
       refreshIntervalMs: options.refreshIntervalMs ?? 5_000,
       environment,
-      onNews: () => this.followLeader(),
+      onRefresh: () => this.followLeader(),
     });
     this.directory = directory;
     const attemptTimeoutMs = options.attemptTimeoutMs ?? 2_500;
     this.caller = new Caller({ directory, attemptTimeoutMs, now, random, timers });
     this.calls = new LedgerCalls(this.caller, this.seen);
-    const shared = { now, timers, nextSequence, maxWaiting: MAX_WAITING, onPosition: this.seen.see };
+    const shared = { now, timers, nextSequence, maxWaiting: MAX_WAITING, onPosition: this.seen.observe };
     this.transferPipe = new BatchPipe({
-      ...{ directory, now, random, timers, onRoom: () => this.transferLane.flushSoon() },
+      directory,
+      now,
+      random,
+      timers,
+      onCapacity: () => this.transferBatcher.flushSoon(),
       maxInFlight: options.transferBatchesInFlight ?? 4,
     });
     const maxQueued = options.maxQueuedTransfers ?? 65_536;
-    this.transferLane = new TransferLane({ ...shared, pipe: this.transferPipe, maxQueued });
+    this.transferBatcher = new TransferBatcher({ ...shared, pipe: this.transferPipe, maxQueued });
     this.rowPipe = new BatchPipe({
-      ...{ directory, now, random, timers, onRoom: () => this.rowLane.letIn() },
+      directory,
+      now,
+      random,
+      timers,
+      onCapacity: () => this.rowSender.admitWaiting(),
       maxInFlight: options.rowBatchesInFlight ?? 8,
     });
-    this.rowLane = new RowLane({ ...shared, pipe: this.rowPipe });
+    this.rowSender = new RowSender({ ...shared, pipe: this.rowPipe });
   }
 
   /**
@@ -195,19 +203,19 @@ export class LedgerClient {
   /** @internal Like `connect`, with a custom environment. The simulator uses it. */
   static async connectIn(environment: ClientEnvironment, options: ClientOptions): Promise<LedgerClient> {
     const client = new LedgerClient(options, environment);
-    const deadline = environment.now() + client.usualLimits.timeoutMs;
+    const deadline = environment.now() + client.defaultLimits.timeoutMs;
     for (;;) {
       try {
         await client.directory.refresh();
         return client;
       } catch (error) {
-        const isFinal = error instanceof LedgerError && remedyOf(error) === 'none';
+        const isFinal = error instanceof LedgerError && retryStrategyOf(error) === 'none';
         if (isFinal || environment.now() >= deadline) {
           await client.close();
           throw error;
         }
       }
-      await paused(environment.timers, CONNECT_PAUSE);
+      await sleep(environment.timers, CONNECT_RETRY_DELAY_MS);
     }
   }
 
@@ -223,7 +231,10 @@ export class LedgerClient {
     // This is the hot path, so it avoids the cost of an async function and of an options object per call.
     try {
       checked(args.transfer, transfer, 'transfer');
-      return this.transferLane.submit(transfer, options ? this.timed(args.callOptions, options) : this.usualLimits);
+      return this.transferBatcher.submit(
+        transfer,
+        options ? this.timed(args.callOptions, options) : this.defaultLimits,
+      );
     } catch (error) {
       return Promise.reject(error instanceof Error ? error : new Error(String(error)));
     }
@@ -245,11 +256,11 @@ export class LedgerClient {
   async transfers(transfers: readonly TransferInput[], options: CallOptions = {}): Promise<TransferOutcome[]> {
     checked(args.transfers, transfers, 'transfers');
     const limits = this.timed(args.callOptions, options);
-    const sent = transfers.map((transfer) => this.transferLane.submit(transfer, limits));
+    const sent = transfers.map((transfer) => this.transferBatcher.submit(transfer, limits));
     try {
       return await Promise.all(sent);
     } catch {
-      throw errorOfList(await Promise.allSettled(sent));
+      throw transferListError(await Promise.allSettled(sent));
     }
   }
 
@@ -260,7 +271,7 @@ export class LedgerClient {
    * await client.hold({ id: 'order-7', debitAccount: 'Alice', creditAccount: 'Bob', amount: '5', timeoutMs: 60_000 });
    */
   async hold(transfer: Omit<TransferInput, 'kind' | 'pendingId'>, options: CallOptions = {}): Promise<TransferOutcome> {
-    return this.transfer(madeBy('hold', transfer, { kind: 'pending' }), options);
+    return this.transfer(withFixedFields('hold', transfer, { kind: 'pending' }), options);
   }
 
   /**
@@ -271,7 +282,7 @@ export class LedgerClient {
    */
   async post(pendingId: string, transfer: FollowingInput = {}, options: CallOptions = {}): Promise<TransferOutcome> {
     checked(args.name, pendingId, 'pendingId');
-    return this.transfer(madeBy('post', transfer, { kind: 'post', pendingId }), options);
+    return this.transfer(withFixedFields('post', transfer, { kind: 'post', pendingId }), options);
   }
 
   /**
@@ -286,7 +297,7 @@ export class LedgerClient {
     options: CallOptions = {},
   ): Promise<TransferOutcome> {
     checked(args.name, pendingId, 'pendingId');
-    return this.transfer(madeBy('void', transfer, { kind: 'void', pendingId }), options);
+    return this.transfer(withFixedFields('void', transfer, { kind: 'void', pendingId }), options);
   }
 
   /**
@@ -297,7 +308,7 @@ export class LedgerClient {
    */
   async reverse(id: string, transfer: FollowingInput = {}, options: CallOptions = {}): Promise<TransferOutcome> {
     checked(args.name, id, 'id');
-    return this.transfer(madeBy('reverse', transfer, { reverses: id }), options);
+    return this.transfer(withFixedFields('reverse', transfer, { reverses: id }), options);
   }
 
   /**
@@ -315,9 +326,9 @@ export class LedgerClient {
   async transaction(transaction: TransactionInput, options: CallOptions = {}): Promise<TransactionOutcome> {
     // Generate the ids before the first attempt, so that retries use the same ids.
     const { id = uuidV7(), transfers } = checked(args.transaction, transaction, 'transaction');
-    const ids = memberIds(id, transfers);
+    const ids = transferIdsOf(id, transfers);
     const call = this.calls.transaction(id, transfers, ids, this.timed(args.callOptions, options));
-    return written(call, { ...repeatWithId(id), ids });
+    return adviseOnFailure(call, { ...retryWithId(id), ids });
   }
 
   /**
@@ -346,7 +357,12 @@ export class LedgerClient {
    * }
    */
   dryRunStream(options: ReadOptions = {}): DryRunStream {
-    return new DryRunStream(this.caller, this.seen, this.timed(args.callOptions, options), this.endOf(options));
+    return new DryRunStream(
+      this.caller,
+      this.seen,
+      this.timed(args.callOptions, options),
+      this.abortSignalFor(options),
+    );
   }
 
   /**
@@ -368,8 +384,8 @@ export class LedgerClient {
    * const { baseOffset, refused } = await client.submitRows(rows);
    */
   async submitRows(rows: Uint8Array, options: CallOptions = {}): Promise<RowsOutcome> {
-    const submitted = this.rowLane.submit(checked(args.rows, rows, 'rows'), this.timed(args.callOptions, options));
-    return written(submitted, { advice: 'Submit the same rows again: their ids prevent duplicates.' });
+    const submitted = this.rowSender.submit(checked(args.rows, rows, 'rows'), this.timed(args.callOptions, options));
+    return adviseOnFailure(submitted, { advice: 'Submit the same rows again: their ids prevent duplicates.' });
   }
 
   /**
@@ -379,9 +395,9 @@ export class LedgerClient {
    */
   async createLedgers(ledgers: readonly LedgerInput[], options: CallOptions = {}): Promise<ItemOutcome[]> {
     const ids = checked(args.ledgers, ledgers, 'ledgers').map(({ code }) => code);
-    return written(this.calls.createLedgers(ledgers, this.timed(args.callOptions, options)), {
+    return adviseOnFailure(this.calls.createLedgers(ledgers, this.timed(args.callOptions, options)), {
       ids,
-      advice: SAY_AGAIN,
+      advice: SAFE_TO_RETRY,
     });
   }
 
@@ -392,9 +408,9 @@ export class LedgerClient {
    */
   async openAccounts(accounts: readonly AccountInput[], options: CallOptions = {}): Promise<OpenAccountOutcome[]> {
     const ids = checked(args.accounts, accounts, 'accounts').map(({ name }) => name);
-    return written(this.calls.openAccounts(accounts, this.timed(args.callOptions, options)), {
+    return adviseOnFailure(this.calls.openAccounts(accounts, this.timed(args.callOptions, options)), {
       ids,
-      advice: SAY_AGAIN,
+      advice: SAFE_TO_RETRY,
     });
   }
 
@@ -408,9 +424,9 @@ export class LedgerClient {
     const ids = checked(args.accountChanges, changes, 'changes').map(
       ({ account, handle }) => account ?? String(handle),
     );
-    return written(this.calls.updateAccounts(changes, this.timed(args.callOptions, options)), {
+    return adviseOnFailure(this.calls.updateAccounts(changes, this.timed(args.callOptions, options)), {
       ids,
-      advice: SAY_AGAIN,
+      advice: SAFE_TO_RETRY,
     });
   }
 
@@ -518,8 +534,8 @@ export class LedgerClient {
   async consistencyProof(older: SignedHead, newer?: SignedHead, options: ReadOptions = {}): Promise<ConsistencyProof> {
     const timed = this.timed(args.callOptions, options);
     const log = { ...timed, partition: older.group };
-    const answer = await this.calls.continuation(older.size, newer?.size ?? 0, log);
-    return { older, newer: newer ?? (answer.newer as SignedHead), path: answer.path };
+    const response = await this.calls.consistencyHashes(older.size, newer?.size ?? 0, log);
+    return { older, newer: newer ?? (response.newer as SignedHead), path: response.path };
   }
 
   /**
@@ -533,7 +549,7 @@ export class LedgerClient {
     if (checked(args.offset, from, 'from') < 1 || checked(args.offset, to, 'to') < from) {
       throw invalidArgument(`"from" must be at least 1 and "to" at least "from", but they are ${from} and ${to}.`);
     }
-    return (await this.calls.continuation(from, to, this.timed(args.pathOptions, options))).path;
+    return (await this.calls.consistencyHashes(from, to, this.timed(args.pathOptions, options))).path;
   }
 
   /**
@@ -546,7 +562,7 @@ export class LedgerClient {
   async produce(value: Value, options: ProduceOptions = {}): Promise<number> {
     const timed = this.timed(args.produceOptions, options);
     const request = produceRequest({ ...timed, value: checked(args.value, value, 'value') }, '');
-    return (await written(produce(this.caller, request, timed), LOOK_IN_LOG)).offset;
+    return (await adviseOnFailure(produce(this.caller, request, timed), CHECK_LOG)).offset;
   }
 
   /**
@@ -556,7 +572,7 @@ export class LedgerClient {
    * for await (const offset of client.produceStream(['first', 'second'])) console.log(offset);
    */
   async *produceStream(values: Values<KeyedValue>): AsyncGenerator<number, void, undefined> {
-    const places = produceStream(this.directory.forWrite(), values, this.usualLimits.timeoutMs, '');
+    const places = produceStream(this.directory.forWrite(), values, this.defaultLimits.timeoutMs, '');
     for await (const { offset } of places) yield offset;
   }
 
@@ -581,7 +597,7 @@ export class LedgerClient {
    */
   consumeStream(from: number, options: ConsumeOptions = {}): AsyncGenerator<RecordView, void, undefined> {
     const timed = this.timed(args.consumeOptions, options);
-    return recordStream(checked(args.offset, from, 'from'), this.following(timed), timed);
+    return recordStream(checked(args.offset, from, 'from'), this.resumeOptions(timed), timed);
   }
 
   /**
@@ -595,7 +611,7 @@ export class LedgerClient {
    */
   watchBalances(names: readonly string[], options: WatchOptions = {}): AsyncGenerator<BalanceChanges, void, undefined> {
     const timed = this.timed(args.callOptions, options);
-    return balanceStream(checked(args.names, names, 'names'), this.following(timed), this.seen, timed);
+    return balanceStream(checked(args.names, names, 'names'), this.resumeOptions(timed), this.seen, timed);
   }
 
   /**
@@ -620,9 +636,9 @@ export class LedgerClient {
     return new LogStream(name === undefined ? '' : checked(args.name, name, 'name'), {
       caller: this.caller,
       timed: (shape, options) => this.timed(shape, options),
-      following: (options) => this.following(options),
+      resumeOptions: (options) => this.resumeOptions(options),
       forWrite: () => this.directory.forWrite(),
-      written: (call) => written(call, LOOK_IN_LOG),
+      adviseOnFailure: (call) => adviseOnFailure(call, CHECK_LOG),
     });
   }
 
@@ -636,7 +652,9 @@ export class LedgerClient {
   async createStream(name: string, partitions = 1, options: CallOptions = {}): Promise<StreamView> {
     const count = checked(args.partition, partitions, 'partitions');
     const timed = this.timed(args.callOptions, options);
-    return written(createStream(this.caller, checked(args.name, name, 'name'), count, timed), { advice: SAY_AGAIN });
+    return adviseOnFailure(createStream(this.caller, checked(args.name, name, 'name'), count, timed), {
+      advice: SAFE_TO_RETRY,
+    });
   }
 
   /**
@@ -657,8 +675,8 @@ export class LedgerClient {
    * const { partitions, positions } = await client.describeStream('orders');
    */
   async describeStream(name?: string, options: CallOptions = {}): Promise<StreamDescription> {
-    const known = name === undefined ? '' : checked(args.name, name, 'name');
-    return describeStream(this.caller, known, this.timed(args.callOptions, options));
+    const streamName = name === undefined ? '' : checked(args.name, name, 'name');
+    return describeStream(this.caller, streamName, this.timed(args.callOptions, options));
   }
 
   /**
@@ -669,7 +687,7 @@ export class LedgerClient {
    */
   async deleteStream(name: string, options: CallOptions = {}): Promise<void> {
     const call = deleteStream(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
-    return written(call, { advice: 'Call streams() to check whether it was deleted.' });
+    return adviseOnFailure(call, { advice: 'Call streams() to check whether it was deleted.' });
   }
 
   /**
@@ -683,11 +701,13 @@ export class LedgerClient {
    */
   async createWebhook(name: string, url: string, options: WebhookOptions & CallOptions = {}): Promise<string> {
     const { filter, from, ...limits } = this.timed(args.webhookOptions, options);
-    const asked = {
-      ...{ name: checked(args.name, name, 'name'), url: checked(args.name, url, 'url') },
-      ...{ ...(filter && { filter }), ...(from !== undefined && { from }) },
+    const request = {
+      name: checked(args.name, name, 'name'),
+      url: checked(args.name, url, 'url'),
+      ...(filter && { filter }),
+      ...(from !== undefined && { from }),
     };
-    return written(createWebhook(this.caller, asked, limits), LOOK_AT_WEBHOOKS);
+    return adviseOnFailure(createWebhook(this.caller, request, limits), CHECK_WEBHOOKS);
   }
 
   /**
@@ -710,7 +730,7 @@ export class LedgerClient {
   async rotateWebhookSecret(name: string, options: RotateSecretOptions & CallOptions = {}): Promise<string> {
     const timed = this.timed(args.rotateSecretOptions, options);
     const call = rotateWebhookSecret(this.caller, checked(args.name, name, 'name'), timed);
-    return written(call, { advice: 'Rotate the secret again to get one that you know.' });
+    return adviseOnFailure(call, { advice: 'Rotate the secret again to get one that you know.' });
   }
 
   /**
@@ -720,7 +740,7 @@ export class LedgerClient {
    */
   async deleteWebhook(name: string, options: CallOptions = {}): Promise<void> {
     const call = deleteWebhook(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
-    return written(call, LOOK_AT_WEBHOOKS);
+    return adviseOnFailure(call, CHECK_WEBHOOKS);
   }
 
   /**
@@ -730,7 +750,7 @@ export class LedgerClient {
    * await client.pauseWebhook('shop');
    */
   async pauseWebhook(name: string, options: CallOptions = {}): Promise<void> {
-    return this.setWebhook(name, true, options);
+    return this.setWebhookPaused(name, true, options);
   }
 
   /**
@@ -740,12 +760,14 @@ export class LedgerClient {
    * await client.resumeWebhook('shop');
    */
   async resumeWebhook(name: string, options: CallOptions = {}): Promise<void> {
-    return this.setWebhook(name, false, options);
+    return this.setWebhookPaused(name, false, options);
   }
 
-  private async setWebhook(name: string, pauses: boolean, options: CallOptions): Promise<void> {
+  private async setWebhookPaused(name: string, isPaused: boolean, options: CallOptions): Promise<void> {
     const timed = this.timed(args.callOptions, options);
-    return written(pauseWebhook(this.caller, checked(args.name, name, 'name'), pauses, timed), { advice: SAY_AGAIN });
+    return adviseOnFailure(pauseWebhook(this.caller, checked(args.name, name, 'name'), isPaused, timed), {
+      advice: SAFE_TO_RETRY,
+    });
   }
 
   /**
@@ -778,7 +800,7 @@ export class LedgerClient {
    */
   async head(server = '', options: HeadOptions = {}): Promise<SignedHead> {
     const { partition = 0, ...timed } = this.timed(args.pathOptions, options);
-    return this.askOne(server, timed, (connection, timeoutMs) => signedHead(connection, partition, timeoutMs));
+    return this.callServer(server, timed, (connection, timeoutMs) => signedHead(connection, partition, timeoutMs));
   }
 
   /**
@@ -789,7 +811,7 @@ export class LedgerClient {
    */
   async checkpoint(server = '', options: HeadOptions = {}): Promise<string> {
     const { partition = 0, ...timed } = this.timed(args.pathOptions, options);
-    return this.askOne(server, timed, (connection, timeoutMs) => checkpoint(connection, partition, timeoutMs));
+    return this.callServer(server, timed, (connection, timeoutMs) => checkpoint(connection, partition, timeoutMs));
   }
 
   /**
@@ -804,7 +826,7 @@ export class LedgerClient {
       checked(args.text, name, 'name'),
       this.timed(args.callOptions, options),
     );
-    return written(call, LOOK_AT_MEMBERS);
+    return adviseOnFailure(call, CHECK_MEMBERS);
   }
 
   /**
@@ -815,7 +837,7 @@ export class LedgerClient {
    */
   async addMember(name: string, options: CallOptions = {}): Promise<void> {
     const call = addMember(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
-    return written(call, LOOK_AT_MEMBERS);
+    return adviseOnFailure(call, CHECK_MEMBERS);
   }
 
   /**
@@ -827,7 +849,7 @@ export class LedgerClient {
    */
   async createAccessKey(name: string, options: CallOptions = {}): Promise<string> {
     const call = createAccessKey(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
-    return written(call, LOOK_AT_KEYS);
+    return adviseOnFailure(call, CHECK_ACCESS_KEYS);
   }
 
   /**
@@ -847,7 +869,7 @@ export class LedgerClient {
    */
   async revokeAccessKey(name: string, options: CallOptions = {}): Promise<void> {
     const call = revokeAccessKey(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
-    return written(call, LOOK_AT_KEYS);
+    return adviseOnFailure(call, CHECK_ACCESS_KEYS);
   }
 
   /**
@@ -873,7 +895,7 @@ export class LedgerClient {
       checked(args.text, policy, 'policy'),
       this.timed(args.callOptions, options),
     );
-    return written(call, { advice: SAY_AGAIN });
+    return adviseOnFailure(call, { advice: SAFE_TO_RETRY });
   }
 
   /**
@@ -884,7 +906,7 @@ export class LedgerClient {
    */
   async removeMember(name: string, options: CallOptions = {}): Promise<void> {
     const call = removeMember(this.caller, checked(args.name, name, 'name'), this.timed(args.callOptions, options));
-    return written(call, LOOK_AT_MEMBERS);
+    return adviseOnFailure(call, CHECK_MEMBERS);
   }
 
   /**
@@ -895,10 +917,12 @@ export class LedgerClient {
    * const index = await client.takeSnapshot('node-1');
    */
   async takeSnapshot(server = '', options: CallOptions = {}): Promise<number> {
-    const call = this.askOne(server, this.timed(args.callOptions, options), takeSnapshot).catch((error: unknown) => {
-      throw error instanceof LedgerError && mayHaveHappened(error) ? unknownOutcome(error) : error;
-    });
-    return written(call, { advice: 'A snapshot that has started runs to completion; check it with status().' });
+    const call = this.callServer(server, this.timed(args.callOptions, options), takeSnapshot).catch(
+      (error: unknown) => {
+        throw error instanceof LedgerError && mayHaveBeenApplied(error) ? unknownOutcome(error) : error;
+      },
+    );
+    return adviseOnFailure(call, { advice: 'A snapshot that has started runs to completion; check it with status().' });
   }
 
   /**
@@ -917,7 +941,7 @@ export class LedgerClient {
       max_rows: maxRows,
       token: timed.token ?? (await this.tokenFor(consistency, timed)),
     };
-    return this.askOne(server, timed, (connection, timeoutMs) => readRows(connection, request, timeoutMs, signal));
+    return this.callServer(server, timed, (connection, timeoutMs) => readRows(connection, request, timeoutMs, signal));
   }
 
   /** Returns the consistency token that gives an SQL query the requested consistency. */
@@ -970,8 +994,8 @@ export class LedgerClient {
   }
 
   private async shutDown(): Promise<void> {
-    this.ending.abort(closedError());
-    await Promise.all([this.transferLane.drain(), this.rowLane.drain()]);
+    this.closeController.abort(closedError());
+    await Promise.all([this.transferBatcher.drain(), this.rowSender.drain()]);
     this.caller.close();
     this.transferPipe.close();
     this.rowPipe.close();
@@ -981,21 +1005,21 @@ export class LedgerClient {
   /** Validates the options and adds the default timeout. */
   private timed<T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions): Timed<T> {
     const given = fieldsOf(shape, checked(shape, options as T, 'options'));
-    return { ...this.usualLimits, ...given };
+    return { ...this.defaultLimits, ...given };
   }
 
   /** Returns a signal that is aborted by either the caller's signal or `close`. */
-  private endOf({ signal }: CallOptions): AbortSignal {
-    return signal ? AbortSignal.any([this.ending.signal, signal]) : this.ending.signal;
+  private abortSignalFor({ signal }: CallOptions): AbortSignal {
+    return signal ? AbortSignal.any([this.closeController.signal, signal]) : this.closeController.signal;
   }
 
-  private following(options: Timed<CallOptions>): FollowOptions {
+  private resumeOptions(options: Timed<CallOptions>): ResumeOptions {
     const { directory, environment } = this;
-    return { directory, environment, patienceMs: options.timeoutMs, signal: this.endOf(options) };
+    return { directory, environment, timeoutMs: options.timeoutMs, signal: this.abortSignalFor(options) };
   }
 
   /** Calls one specific server, without failing over to another. */
-  private async askOne<T>(name: string, { signal, timeoutMs }: CallLimits, attempt: Attempt<T>): Promise<T> {
+  private async callServer<T>(name: string, { signal, timeoutMs }: CallLimits, attempt: Attempt<T>): Promise<T> {
     if (checked(args.text, name, 'server') !== '') await this.directory.refresh();
     return unlessAborted(attempt(this.directory.connectionTo(name), timeoutMs), signal);
   }
@@ -1007,30 +1031,33 @@ export class LedgerClient {
 }
 
 function checkedAddresses(addresses: readonly string[]): readonly string[] {
-  const fault = addresses.find((address) => !/^\S+:\d{1,5}$/.test(address));
-  if (fault !== undefined) throw invalidArgument(`An address is host:port, such as localhost:8300, not "${fault}".`);
+  const invalid = addresses.find((address) => !/^\S+:\d{1,5}$/.test(address));
+  if (invalid !== undefined)
+    throw invalidArgument(`An address is host:port, such as localhost:8300, not "${invalid}".`);
   if (addresses.length < 1 || addresses.length > MAX_ADDRESSES) {
     throw invalidArgument(`A client takes 1 to ${MAX_ADDRESSES} addresses, not ${addresses.length}.`);
   }
   return addresses;
 }
 
-const SAY_AGAIN = 'It is safe to repeat the call: nothing is done twice.';
-const LOOK_IN_LOG: Repeat = {
+const SAFE_TO_RETRY = 'It is safe to repeat the call: nothing is done twice.';
+const CHECK_LOG: RetryAdvice = {
   advice: 'A value has no id: check whether it is in the log before you produce it again.',
 };
-const LOOK_AT_KEYS: Repeat = { advice: 'Check with accessKeys(). If a key was created but you never received it, revoke it.' };
-const LOOK_AT_WEBHOOKS: Repeat = {
+const CHECK_ACCESS_KEYS: RetryAdvice = {
+  advice: 'Check with accessKeys(). If a key was created but you never received it, revoke it.',
+};
+const CHECK_WEBHOOKS: RetryAdvice = {
   advice: 'Check with webhooks(). If a webhook was created but you never received its secret, delete it.',
 };
-const LOOK_AT_MEMBERS: Repeat = { advice: 'Check the result with members().' };
+const CHECK_MEMBERS: RetryAdvice = { advice: 'Check the result with members().' };
 
 /** Awaits a write. If it fails, adds advice to the error on how to retry it. */
-async function written<T>(call: Promise<T>, repeat: Repeat): Promise<T> {
+async function adviseOnFailure<T>(call: Promise<T>, retryAdvice: RetryAdvice): Promise<T> {
   try {
     return await call;
   } catch (error) {
-    throw error instanceof LedgerError ? ofWrite(error, repeat) : error;
+    throw error instanceof LedgerError ? withRetryAdvice(error, retryAdvice) : error;
   }
 }
 
@@ -1038,7 +1065,7 @@ async function written<T>(call: Promise<T>, repeat: Repeat): Promise<T> {
  * Adds the fields that a convenience method such as `hold` sets. It is an error if the caller has set one of them to a
  * different value, unless the object is a transfer that the client returned.
  */
-function madeBy(method: string, transfer: TransferInput, fixed: Partial<TransferInput>): TransferInput {
+function withFixedFields(method: string, transfer: TransferInput, fixed: Partial<TransferInput>): TransferInput {
   const given = fieldsOf(args.transfer, checked(args.transfer, transfer, 'transfer'));
   if (isReturnedTransfer(transfer)) return { ...given, ...fixed };
   if (given.amount === '' && method !== 'void') {

@@ -75,11 +75,11 @@ export interface LedgerRecord {
 }
 
 /** Fields that are empty for a plain transfer, and are omitted when empty. */
-const SELDOM = new Set([
+const OMITTED_WHEN_EMPTY = new Set([
   ...['timeout_ms', 'pending_id', 'pending_text_id', 'reverses', 'reverses_text_id', 'effective_time', 'imported_time'],
   ...['group_id', 'group_text_id', 'group_index', 'group_size'],
 ]);
-const IDS = new Set(['id', 'pending_id', 'reverses', 'group_id']);
+const ID_FIELDS = new Set(['id', 'pending_id', 'reverses', 'group_id']);
 
 /** Decodes a record of type 1. Throws if the bytes are not a ledger.v1.LogRecord. */
 export function decodeLedgerRecord(value: Buffer): LedgerRecord {
@@ -109,20 +109,20 @@ function commandFields({ transfer, starts, result, ...fields }: WireFields): Pla
 
 function plainFields(fields: WireFields): PlainFields {
   const plain: PlainFields = {};
-  const isGrouped = Number(fields['group_size'] ?? 0) > 0;
+  const isInTransaction = Number(fields['group_size'] ?? 0) > 0;
   for (const [name, value] of Object.entries(fields)) {
-    const says = Buffer.isBuffer(value) ? bytesText(name, value) : value;
-    if (typeof says !== 'string' && typeof says !== 'number' && typeof says !== 'boolean') continue;
+    const converted = Buffer.isBuffer(value) ? formatBytesField(name, value) : value;
+    if (typeof converted !== 'string' && typeof converted !== 'number' && typeof converted !== 'boolean') continue;
     // Within a transaction, 0 is the index of the first transfer, not an empty value.
-    const isSaid = says !== '' && says !== '0' && (says !== 0 || isGrouped);
-    if (isSaid || !SELDOM.has(name)) plain[name] = says;
+    const hasValue = converted !== '' && converted !== '0' && (converted !== 0 || isInTransaction);
+    if (hasValue || !OMITTED_WHEN_EMPTY.has(name)) plain[name] = converted;
   }
   return plain;
 }
 
 /** Formats ids as UUIDs and amounts as integers in minor units. Any other bytes are user data, and become base64. */
-function bytesText(name: string, value: Buffer): string {
-  if (IDS.has(name) && value.length === 16) return formatUuid(value);
+function formatBytesField(name: string, value: Buffer): string {
+  if (ID_FIELDS.has(name) && value.length === 16) return formatUuid(value);
   if (name === 'amount_minor' && value.length === 16) return u128FromBytes(value).toString();
   return value.toString('base64');
 }
@@ -132,7 +132,8 @@ function outcomeFields({ debit_account, credit_account, ...outcome }: WireOutcom
   const amount = (bytes: Buffer): string => formatMinor(bytes.length === 16 ? u128FromBytes(bytes) : 0n, outcome.scale);
   return {
     ...rest,
-    ...{ result: resultName(result), amount_moved: amount(amount_moved) },
+    result: resultName(result),
+    amount_moved: amount(amount_moved),
     ...(amount_held.length === 0 ? {} : { amount_held: amount(amount_held) }),
     ...(amount_released.length === 0 ? {} : { amount_released: amount(amount_released) }),
     ...(hold === '0' ? {} : { hold }),

@@ -4,7 +4,7 @@ import { clientDefinition } from '../proto/load';
 import { type ProduceRequestOut, type ProduceResponse } from '../proto/log-v1';
 import { type Caller, type CallLimits } from './caller';
 import { type ServerConnection } from './environment';
-import { ClientReason, LedgerError, mayHaveHappened } from './errors';
+import { ClientReason, LedgerError, mayHaveBeenApplied } from './errors';
 import { streamError } from './followed-stream';
 import { type PartitionName, recordView } from './record-stream';
 import {
@@ -20,7 +20,7 @@ import {
 const LOG = clientDefinition('log.v1.Log');
 
 /** Maximum number of values in flight on one ProduceStream. */
-const MAX_UNANSWERED = 8190;
+const MAX_IN_FLIGHT = 8190;
 
 export type Values<V> = Iterable<Value | V> | AsyncIterable<Value | V>;
 
@@ -34,7 +34,7 @@ export async function produce(
   const response = await caller.call({ target: 'leader', kind, timeoutMs, signal }, (server, time) =>
     server.unary(LOG.Produce, request, time),
   );
-  return placeOf(response);
+  return toRecordPlace(response);
 }
 
 /**
@@ -59,18 +59,18 @@ export async function* produceStream(
     for await (const response of stream as AsyncIterable<ProduceResponse>) {
       window.acknowledged += 1;
       window.wake();
-      yield placeOf(response);
+      yield toRecordPlace(response);
     }
     await pumping;
   } catch (error) {
-    if (window.failure === undefined) throw howFar(streamError(error, connection), window);
+    if (window.failure === undefined) throw withAcknowledgedCount(streamError(error, connection), window);
   } finally {
     stream.cancel();
     window.wake();
   }
   // An error thrown by the caller's iterable is passed on unchanged.
   if (window.failure !== undefined) throw window.failure;
-  if (window.acknowledged < window.sent) throw howFar(streamError(undefined, connection), window);
+  if (window.acknowledged < window.sent) throw withAcknowledgedCount(streamError(undefined, connection), window);
 }
 
 interface Window {
@@ -86,22 +86,22 @@ async function pump(
   window: Window,
   name: string,
 ): Promise<void> {
-  const until = (): Promise<void> => new Promise((resolve) => (window.wake = resolve));
+  const waitForWake = (): Promise<void> => new Promise((resolve) => (window.wake = resolve));
   stream.on('drain', () => window.wake());
   for await (const value of values) {
     if (stream.destroyed) return;
     window.sent += 1;
-    const flows = stream.write(produceRequest(value, name));
-    if (!flows || window.sent - window.acknowledged >= MAX_UNANSWERED) await until();
+    const canWrite = stream.write(produceRequest(value, name));
+    if (!canWrite || window.sent - window.acknowledged >= MAX_IN_FLIGHT) await waitForWake();
   }
   stream.end();
 }
 
-function howFar(error: LedgerError, window: Window): LedgerError {
+function withAcknowledgedCount(error: LedgerError, window: Window): LedgerError {
   const details = { ...error.details, acknowledged: String(window.acknowledged) };
   // The server appends values one at a time and stops at the first failure.
-  const unknown = window.sent > window.acknowledged && mayHaveHappened(error);
-  const reason = unknown ? ClientReason.OUTCOME_UNKNOWN : error.reason;
+  const isOutcomeUnknown = window.sent > window.acknowledged && mayHaveBeenApplied(error);
+  const reason = isOutcomeUnknown ? ClientReason.OUTCOME_UNKNOWN : error.reason;
   const message = `${error.message} ${window.acknowledged} values were acknowledged before.`;
   return new LedgerError(error.code, reason, message, { details, cause: error, address: error.address });
 }
@@ -139,12 +139,14 @@ export function produceRequest(given: Value | StreamValue, stream: string): Prod
     ...(partition !== undefined && { partition }),
     ...(idempotencyKey !== undefined && { idempotency_key: idempotencyKey }),
     ...(producer && {
-      ...{ producer_id: String(producer.id), producer_epoch: producer.epoch ?? 0, sequence: producer.sequence },
+      producer_id: String(producer.id),
+      producer_epoch: producer.epoch ?? 0,
+      sequence: producer.sequence,
     }),
   };
 }
 
-function placeOf({ partition, offset, replayed }: ProduceResponse): RecordPlace {
+function toRecordPlace({ partition, offset, replayed }: ProduceResponse): RecordPlace {
   return { partition, offset: Number(offset), replayed };
 }
 

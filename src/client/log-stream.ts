@@ -4,7 +4,7 @@ import * as args from './arguments';
 import { type Caller, type CallLimits } from './caller';
 import { type ServerConnection } from './environment';
 import { consumerBatches, consumerStream } from './consumer-stream';
-import { type FollowOptions } from './followed-stream';
+import { type ResumeOptions } from './followed-stream';
 import { logRange, produce, produceRequest, produceStream, type Values } from './log-calls';
 import { recordStream } from './record-stream';
 import { checked, type ObjectShape } from './shape';
@@ -26,18 +26,18 @@ import {
 } from './types';
 
 const LOG = clientDefinition('log.v1.Log');
-const MOST_RECORDS_AT_ONCE = 1_000;
+const MAX_BATCH_RECORDS = 1_000;
 
 /** The parts of LedgerClient that a LogStream needs. */
 export interface StreamClient {
   readonly caller: Caller;
   /** Validates the options and adds the default timeout. */
   timed<T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions): Timed<T>;
-  following(options: Timed<CallOptions>): FollowOptions;
+  resumeOptions(options: Timed<CallOptions>): ResumeOptions;
   /** Chooses the server for a stream of writes. */
   forWrite(): ServerConnection;
   /** Awaits a write. If it fails, adds retry advice to the error. */
-  written<T>(call: Promise<T>): Promise<T>;
+  adviseOnFailure<T>(call: Promise<T>): Promise<T>;
 }
 
 export interface ResetConsumerOptions extends CallOptions {
@@ -62,7 +62,7 @@ export class LogStream {
   async produce(value: Value, options: StreamProduceOptions = {}): Promise<RecordPlace> {
     const timed = this.client.timed(args.streamProduceOptions, options);
     const request = produceRequest({ ...timed, value: checked(args.value, value, 'value') }, this.name);
-    return this.client.written(produce(this.client.caller, request, timed));
+    return this.client.adviseOnFailure(produce(this.client.caller, request, timed));
   }
 
   /**
@@ -88,7 +88,7 @@ export class LogStream {
   consume(options: StreamConsumeOptions = {}): AsyncGenerator<RecordView, void, undefined> {
     const timed = this.client.timed(args.streamConsumeOptions, options);
     const { from = 0, partition = 0 } = timed;
-    return recordStream(from, this.client.following(timed), timed, { stream: this.name, partition });
+    return recordStream(from, this.client.resumeOptions(timed), timed, { stream: this.name, partition });
   }
 
   /**
@@ -102,7 +102,7 @@ export class LogStream {
   join(consumer: string, options: JoinOptions = {}): AsyncGenerator<ConsumedRecord, void, undefined> {
     const timed = this.client.timed(args.joinOptions, options);
     const name = { consumer: checked(args.name, consumer, 'consumer'), stream: this.name };
-    return consumerStream(name, this.client.following(timed), timed.onAssigned);
+    return consumerStream(name, this.client.resumeOptions(timed), timed.onAssigned);
   }
 
   /**
@@ -118,7 +118,7 @@ export class LogStream {
   ): AsyncGenerator<readonly ConsumedRecord[], void, undefined> {
     const timed = this.client.timed(args.joinOptions, options);
     const name = { consumer: checked(args.name, consumer, 'consumer'), stream: this.name };
-    return consumerBatches(name, this.client.following(timed), timed.onAssigned, MOST_RECORDS_AT_ONCE);
+    return consumerBatches(name, this.client.resumeOptions(timed), timed.onAssigned, MAX_BATCH_RECORDS);
   }
 
   /**
@@ -195,16 +195,20 @@ export async function listStreams(caller: Caller, limits: CallLimits): Promise<S
 }
 
 export async function describeStream(caller: Caller, name: string, limits: CallLimits): Promise<StreamDescription> {
-  const answer = await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
+  const response = await caller.call({ ...limits, target: 'leader', kind: 'read' }, (server, time) =>
     server.unary(LOG.DescribeStream, { name }, time),
   );
   return {
-    ...streamView(answer.stream!),
-    partitions: answer.partitions.map(({ partition, group, leader, members, first_offset, next_offset }) => ({
-      ...{ partition, group, leader, members },
-      ...{ firstOffset: Number(first_offset), nextOffset: Number(next_offset) },
+    ...streamView(response.stream!),
+    partitions: response.partitions.map(({ partition, group, leader, members, first_offset, next_offset }) => ({
+      partition,
+      group,
+      leader,
+      members,
+      firstOffset: Number(first_offset),
+      nextOffset: Number(next_offset),
     })),
-    positions: answer.positions.map(positionView),
+    positions: response.positions.map(positionView),
   };
 }
 

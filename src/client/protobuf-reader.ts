@@ -6,8 +6,8 @@ const TWO_32 = 0x1_0000_0000;
 
 /** Thrown when the bytes are not the expected message, which means that the server uses a different protocol. */
 export class ProtobufFormatError extends Error {
-  constructor(what: string) {
-    super(`The server's answer cannot be decoded: ${what}.`);
+  constructor(problem: string) {
+    super(`The server's answer cannot be decoded: ${problem}.`);
     this.name = 'ProtobufFormatError';
   }
 }
@@ -19,8 +19,8 @@ export class ProtobufFormatError extends Error {
 export class ProtobufReader {
   /** Number of the current field. */
   field = 0;
-  private wire = 0;
-  private at = 0;
+  private wireType = 0;
+  private position = 0;
   private end: number;
 
   constructor(private readonly bytes: Buffer) {
@@ -29,13 +29,13 @@ export class ProtobufReader {
 
   /** Moves to the next field. Returns false at the end of the message. */
   next(): boolean {
-    if (this.at >= this.end) {
-      if (this.at > this.end) throw new ProtobufFormatError('a field reaches beyond the end of its message');
+    if (this.position >= this.end) {
+      if (this.position > this.end) throw new ProtobufFormatError('a field reaches beyond the end of its message');
       return false;
     }
     const tag = this.uint();
     this.field = Math.floor(tag / 8);
-    this.wire = tag % 8;
+    this.wireType = tag % 8;
     return true;
   }
 
@@ -76,18 +76,18 @@ export class ProtobufReader {
   /** Reads a string that is known to be ASCII, such as a result name, an amount or a consistency token. */
   ascii(): string {
     const start = this.lengthDelimited();
-    return this.bytes.toString('latin1', start, this.at);
+    return this.bytes.toString('latin1', start, this.position);
   }
 
   text(): string {
     const start = this.lengthDelimited();
-    return this.bytes.toString('utf8', start, this.at);
+    return this.bytes.toString('utf8', start, this.position);
   }
 
   /** Reads a bytes field as a view into the message, without copying. */
   blob(): Buffer {
     const start = this.lengthDelimited();
-    return this.bytes.subarray(start, this.at);
+    return this.bytes.subarray(start, this.position);
   }
 
   /**
@@ -95,9 +95,9 @@ export class ProtobufReader {
    * consumes nothing.
    */
   isOk(): boolean {
-    const { bytes, at } = this;
-    if (bytes[at] !== 2 || bytes[at + 1] !== 0x6f || bytes[at + 2] !== 0x6b) return false;
-    this.at = at + 3;
+    const { bytes, position } = this;
+    if (bytes[position] !== 2 || bytes[position + 1] !== 0x6f || bytes[position + 2] !== 0x6b) return false;
+    this.position = position + 3;
     return true;
   }
 
@@ -105,35 +105,35 @@ export class ProtobufReader {
   enter(): number {
     const start = this.lengthDelimited();
     const outer = this.end;
-    this.end = this.at;
-    this.at = start;
+    this.end = this.position;
+    this.position = start;
     return outer;
   }
 
   leave(outer: number): void {
-    this.at = this.end;
+    this.position = this.end;
     this.end = outer;
   }
 
   /** Skips an unknown field. */
   skip(): void {
-    if (this.wire === 0) this.uint();
-    else if (this.wire === 1) this.at += 8;
-    else if (this.wire === 2) this.lengthDelimited();
-    else if (this.wire === 5) this.at += 4;
-    else throw new ProtobufFormatError(`field ${this.field} has wire type ${this.wire}`);
+    if (this.wireType === 0) this.uint();
+    else if (this.wireType === 1) this.position += 8;
+    else if (this.wireType === 2) this.lengthDelimited();
+    else if (this.wireType === 5) this.position += 4;
+    else throw new ProtobufFormatError(`field ${this.field} has wire type ${this.wireType}`);
   }
 
   private lengthDelimited(): number {
     const length = this.uint();
-    const start = this.at;
+    const start = this.position;
     if (length > this.end - start) throw new ProtobufFormatError(`field ${this.field} is cut off`);
-    this.at = start + length;
+    this.position = start + length;
     return start;
   }
 
   private byte(): number {
-    if (this.at >= this.end) throw new ProtobufFormatError('it ends inside a number');
-    return this.bytes[this.at++]!;
+    if (this.position >= this.end) throw new ProtobufFormatError('it ends inside a number');
+    return this.bytes[this.position++]!;
   }
 }

@@ -13,29 +13,29 @@ const SHORT_TEXT = 64;
 
 export class ProtobufWriter {
   private bytes: Buffer;
-  private at = 0;
+  private position = 0;
 
   constructor(initialBytes = 4096) {
     this.bytes = Buffer.allocUnsafeSlow(initialBytes);
   }
 
   get length(): number {
-    return this.at;
+    return this.position;
   }
 
   /** Discards everything from `length` on. */
   rewind(length = 0): void {
-    this.at = length;
+    this.position = length;
   }
 
   /** Returns a copy of the written bytes. */
   copy(): Buffer {
-    return Buffer.from(this.bytes.subarray(0, this.at));
+    return Buffer.from(this.bytes.subarray(0, this.position));
   }
 
   /** Returns the written bytes without copying them. Use it only if the writer will not be reused. */
   view(): Buffer {
-    return this.bytes.subarray(0, this.at);
+    return this.bytes.subarray(0, this.position);
   }
 
   /** Writes an unsigned integer field. A value of 0 is omitted, as in proto3. */
@@ -55,7 +55,7 @@ export class ProtobufWriter {
     this.varint(number * 8 + LENGTH_DELIMITED);
     if (text.length <= SHORT_TEXT && this.asciiText(text)) return;
     this.varint(Buffer.byteLength(text, 'utf8'));
-    this.at += this.bytes.write(text, this.at, 'utf8');
+    this.position += this.bytes.write(text, this.position, 'utf8');
   }
 
   bytesField(number: number, value: Uint8Array): void {
@@ -63,8 +63,8 @@ export class ProtobufWriter {
     this.reserve(2 * MAX_VARINT_BYTES + value.length);
     this.varint(number * 8 + LENGTH_DELIMITED);
     this.varint(value.length);
-    this.bytes.set(value, this.at);
-    this.at += value.length;
+    this.bytes.set(value, this.position);
+    this.position += value.length;
   }
 
   /** Starts a nested message. Pass the returned value to `endMessage`, which fills in the length. */
@@ -72,26 +72,26 @@ export class ProtobufWriter {
     this.reserve(2 * MAX_VARINT_BYTES);
     this.varint(number * 8 + LENGTH_DELIMITED);
     // Reserve one byte for the length. In the rare case that it needs more, `endMessage` moves the message.
-    return ++this.at;
+    return ++this.position;
   }
 
   endMessage(start: number): void {
-    const length = this.at - start;
+    const length = this.position - start;
     let lengthBytes = 1;
     for (let rest = length; rest >= 0x80; rest = Math.floor(rest / 0x80)) lengthBytes++;
     if (lengthBytes > 1) {
       this.reserve(lengthBytes);
-      this.bytes.copyWithin(start - 1 + lengthBytes, start, this.at);
+      this.bytes.copyWithin(start - 1 + lengthBytes, start, this.position);
     }
-    this.at = start - 1;
+    this.position = start - 1;
     this.varint(length);
-    this.at += length;
+    this.position += length;
   }
 
   /** Returns false and writes nothing if a character is not ASCII. */
   private asciiText(text: string): boolean {
     const { bytes } = this;
-    const start = this.at;
+    const start = this.position;
     // SHORT_TEXT is below 128, so the length takes one byte.
     bytes[start] = text.length;
     for (let i = 0; i < text.length; i++) {
@@ -99,32 +99,32 @@ export class ProtobufWriter {
       if (unit >= 0x80) return false;
       bytes[start + 1 + i] = unit;
     }
-    this.at = start + 1 + text.length;
+    this.position = start + 1 + text.length;
     return true;
   }
 
   private varint(value: number): void {
     let rest = value;
     while (rest >= 0x80) {
-      this.bytes[this.at++] = (rest % 0x80) | 0x80;
+      this.bytes[this.position++] = (rest % 0x80) | 0x80;
       rest = Math.floor(rest / 0x80);
     }
-    this.bytes[this.at++] = rest;
+    this.bytes[this.position++] = rest;
   }
 
   private bigVarint(value: bigint): void {
     let rest = value;
     while (rest >= 0x80n) {
-      this.bytes[this.at++] = Number(rest & 0x7fn) | 0x80;
+      this.bytes[this.position++] = Number(rest & 0x7fn) | 0x80;
       rest >>= 7n;
     }
-    this.bytes[this.at++] = Number(rest);
+    this.bytes[this.position++] = Number(rest);
   }
 
-  private reserve(more: number): void {
-    if (this.at + more <= this.bytes.length) return;
-    const larger = Buffer.allocUnsafeSlow(Math.max(this.bytes.length * 2, this.at + more));
-    this.bytes.copy(larger, 0, 0, this.at);
+  private reserve(extraBytes: number): void {
+    if (this.position + extraBytes <= this.bytes.length) return;
+    const larger = Buffer.allocUnsafeSlow(Math.max(this.bytes.length * 2, this.position + extraBytes));
+    this.bytes.copy(larger, 0, 0, this.position);
     this.bytes = larger;
   }
 }

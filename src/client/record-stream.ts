@@ -2,7 +2,7 @@
 import { clientDefinition } from '../proto/load';
 import { type ConsumeRequestOut, type Record } from '../proto/log-v1';
 import { LedgerError } from './errors';
-import { followed, type FollowOptions } from './followed-stream';
+import { resumableStream, type ResumeOptions } from './followed-stream';
 import { type ConsumeOptions, type RecordFilter, type RecordView } from './types';
 
 const LOG = clientDefinition('log.v1.Log');
@@ -13,30 +13,31 @@ export type PartitionName = Pick<ConsumeRequestOut, 'stream' | 'partition'>;
 /** Yields records without gaps or duplicates. If the connection is lost, resumes on another server. */
 export function recordStream(
   from: number,
-  follow: FollowOptions,
+  follow: ResumeOptions,
   { filter, until = Infinity, onProgress }: Pick<ConsumeOptions, 'filter' | 'until' | 'onProgress'>,
   log: PartitionName = {},
 ): AsyncGenerator<RecordView, void, undefined> {
   let next = from;
-  const reach = (offset: number): void => {
+  const advanceTo = (offset: number): void => {
     next = offset;
     onProgress?.(next);
   };
-  return followed(follow, async function* (open) {
+  return resumableStream(follow, async function* (open) {
     if (next >= until) return;
-    for await (const answer of open(LOG.ConsumeStream, {
+    for await (const response of open(LOG.ConsumeStream, {
       ...log,
       offset: next,
       ...(filter && { filter: filterOut(filter) }),
     })) {
-      const view = answer.record === null ? undefined : recordView(answer.record);
-      if (view && (view.offset < next || (!filter && view.offset !== next))) throw misplaced(view.offset, next);
+      const view = response.record === null ? undefined : recordView(response.record);
+      if (view && (view.offset < next || (!filter && view.offset !== next)))
+        throw unexpectedOffsetError(view.offset, next);
       if (view && view.offset >= until) return;
-      const reached = filter ? Number(answer.next_offset) : next + 1;
+      const reached = filter ? Number(response.next_offset) : next + 1;
       // A server that is too old to support filters sends every record and does not report its progress.
-      if (reached < next || (view && reached <= view.offset)) throw unfiltered();
+      if (reached < next || (view && reached <= view.offset)) throw filterUnsupportedError();
       if (view) yield view;
-      reach(reached);
+      advanceTo(reached);
       if (next >= until) return;
     }
   });
@@ -45,18 +46,21 @@ export function recordStream(
 export function filterOut(filter: RecordFilter): NonNullable<ConsumeRequestOut['filter']> {
   const { types = [], commands = [], ledgers = [], accounts = [], handles = [], results = [] } = filter;
   return {
-    ...{ types: [...types], commands: [...commands], ledgers: [...ledgers], accounts: [...accounts] },
+    types: [...types],
+    commands: [...commands],
+    ledgers: [...ledgers],
+    accounts: [...accounts],
     handles: handles.map((handle) => String(handle)),
     results: [...results],
   };
 }
 
-function misplaced(offset: number, next: number): LedgerError {
+function unexpectedOffsetError(offset: number, next: number): LedgerError {
   const message = `The stream has offset ${offset} where ${next} was expected.`;
   return new LedgerError('INTERNAL', 'MALFORMED_ANSWER', message);
 }
 
-function unfiltered(): LedgerError {
+function filterUnsupportedError(): LedgerError {
   const message = 'The server does not report its progress, so it is too old to filter records.';
   return new LedgerError('UNIMPLEMENTED', 'UNIMPLEMENTED', message);
 }

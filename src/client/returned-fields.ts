@@ -12,7 +12,7 @@ import {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const OF_TRANSFERS: ReadonlySet<string> = new Set([
+const RETURNED_TRANSFER_FIELDS: ReadonlySet<string> = new Set([
   'amountHeld',
   'amountMoved',
   'entry',
@@ -33,9 +33,9 @@ const OF_TRANSFERS: ReadonlySet<string> = new Set([
  * These fields alone don't mark an object as returned. They are more likely a mistaken request, such as `hold: true`,
  * which must not be ignored.
  */
-const AMBIGUOUS: ReadonlySet<string> = new Set(['hold', 'message', 'subject', 'timestamp', 'transaction']);
+const AMBIGUOUS_FIELDS: ReadonlySet<string> = new Set(['hold', 'message', 'subject', 'timestamp', 'transaction']);
 
-const OF_ACCOUNTS: ReadonlySet<string> = new Set([
+const RETURNED_ACCOUNT_FIELDS: ReadonlySet<string> = new Set([
   'closed',
   'handle',
   'importedTime',
@@ -48,11 +48,11 @@ const OF_ACCOUNTS: ReadonlySet<string> = new Set([
 
 /** Returns true if the object is a transfer or outcome that the client returned, or a copy of one. */
 export function isReturnedTransfer(object: object): boolean {
-  return Object.keys(object).some((name) => OF_TRANSFERS.has(name) && !AMBIGUOUS.has(name));
+  return Object.keys(object).some((name) => RETURNED_TRANSFER_FIELDS.has(name) && !AMBIGUOUS_FIELDS.has(name));
 }
 
 export function isFieldOfReturnedTransfer(name: string, object: Fields): boolean {
-  return OF_TRANSFERS.has(name) && (object[name] === '' || isReturnedTransfer(object));
+  return RETURNED_TRANSFER_FIELDS.has(name) && (object[name] === '' || isReturnedTransfer(object));
 }
 
 /**
@@ -69,13 +69,13 @@ export function isReturnedAccount(object: object): boolean {
 }
 
 export function isFieldOfReturnedAccount(name: string, object: Fields): boolean {
-  return OF_ACCOUNTS.has(name) && (isReturnedAccount(object) || typeof object['handle'] === 'bigint');
+  return RETURNED_ACCOUNT_FIELDS.has(name) && (isReturnedAccount(object) || typeof object['handle'] === 'bigint');
 }
 
 /**
  * Positions, outcomes and transfers can all be used as a point in time. Only their offset matters, so their other
  * fields are ignored.
  */
-export function isFieldBesideOffset(_name: string, object: Fields): boolean {
+export function isFieldOfReturnedPosition(_name: string, object: Fields): boolean {
   return object['offset'] !== undefined && ('token' in object || 'timestamp' in object);
 }

@@ -1,16 +1,16 @@
 import { MAX_ROWS, PACKED_ROW_BYTES } from '../ledger/commands/packed-rows';
-import { type BatchAnswer, encodeRowsBatch } from './batch-codec';
+import { type BatchResponse, encodeRowsBatch } from './batch-codec';
 import { type BatchPipe } from './batch-pipe';
 import { type CallLimits } from './caller';
-import { sentUnlessAborted, type Timers } from './environment';
+import { awaitSentWrite, type Timers } from './environment';
 import { abortedError, closedError, invalidArgument, type LedgerError } from './errors';
-import { WaitingRoom } from './waiting-room';
+import { WaitQueue } from './waiting-room';
 import { type RowsOutcome } from './types';
 
 /** Interval between checks for calls that have timed out. */
-const SWEEP = 50;
+const SWEEP_INTERVAL_MS = 50;
 
-interface RowLaneOptions {
+interface RowSenderOptions {
   readonly pipe: BatchPipe;
   readonly now: () => number;
   readonly timers: Timers;
@@ -20,15 +20,15 @@ interface RowLaneOptions {
 }
 
 /** Sends packed rows, one batch per call. Calls wait while the pipe is full. */
-export class RowLane {
-  private readonly waiting: WaitingRoom;
+export class RowSender {
+  private readonly waiting: WaitQueue;
   private stopSweeping: (() => void) | undefined;
   private closing = false;
   /** Number of calls that have left the wait queue but have not sent their batch yet. */
   private admitted = 0;
 
-  constructor(private readonly options: RowLaneOptions) {
-    this.waiting = new WaitingRoom(options.maxWaiting);
+  constructor(private readonly options: RowSenderOptions) {
+    this.waiting = new WaitQueue(options.maxWaiting);
   }
 
   /** Sends one batch. Rejects with a LedgerError. `rows` must not be modified until the promise settles. */
@@ -39,21 +39,21 @@ export class RowLane {
     checkRows(rows);
     const { pipe, now } = this.options;
     const deadline = now() + timeoutMs;
-    if (pipe.room - this.admitted <= 0 || this.waiting.size > 0) {
-      this.stopSweeping ??= this.options.timers.every(SWEEP, () => this.sweep());
+    if (pipe.capacity - this.admitted <= 0 || this.waiting.size > 0) {
+      this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
       await this.waiting.wait(deadline, limits);
       this.admitted -= 1;
       if (this.closing) throw closedError();
     }
-    return sentUnlessAborted(this.send(rows, deadline, timeoutMs), signal);
+    return awaitSentWrite(this.send(rows, deadline, timeoutMs), signal);
   }
 
   /** Admits waiting calls. Call this when the pipe has free capacity again. */
-  letIn(): void {
-    const count = Math.min(this.options.pipe.room - this.admitted, this.waiting.size);
+  admitWaiting(): void {
+    const count = Math.min(this.options.pipe.capacity - this.admitted, this.waiting.size);
     if (count <= 0) return;
     this.admitted += count;
-    this.waiting.letIn(count);
+    this.waiting.admit(count);
   }
 
   /** Rejects new and waiting calls. Resolves when all batches in flight have settled. */
@@ -66,15 +66,15 @@ export class RowLane {
     this.closing = true;
     this.stopSweeping?.();
     this.stopSweeping = undefined;
-    this.waiting.refuseAll(closedError());
+    this.waiting.rejectAll(closedError());
   }
 
   private send(rows: Uint8Array, deadline: number, timeoutMs: number): Promise<RowsOutcome> {
     const { pipe, nextSequence, onPosition } = this.options;
     return new Promise((resolve, reject: (error: LedgerError) => void) => {
       const sequence = nextSequence();
-      const settle = (answer: BatchAnswer): void => {
-        const { count, baseOffset, timestamp, refused, repeats, amounts, token } = answer;
+      const settle = (response: BatchResponse): void => {
+        const { count, baseOffset, timestamp, refused, repeats, amounts, token } = response;
         onPosition(token, baseOffset + count - 1);
         resolve({ count, baseOffset, timestamp, refused, repeats, amounts, token });
       };

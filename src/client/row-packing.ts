@@ -18,8 +18,13 @@ export function packTransfers(transfers: readonly PackableTransfer[]): Buffer {
       throw invalidArgument(`Only a UUID fits a packed row, not the id "${id}".`, { field: `transfers[${i}].id` });
     }
     writePackedRow(rows, i * PACKED_ROW_BYTES, {
-      ...{ id: bytes, debitHandle: Number(debitHandle), creditHandle: Number(creditHandle) },
-      ...{ amount: amountMinor, userData: BigInt(userData), code, flags: flagsOf(transfer) },
+      id: bytes,
+      debitHandle: Number(debitHandle),
+      creditHandle: Number(creditHandle),
+      amount: amountMinor,
+      userData: BigInt(userData),
+      code,
+      flags: flagsOf(transfer),
     });
   });
   return rows;

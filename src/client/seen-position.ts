@@ -1,8 +1,8 @@
 import { mergedToken } from '../partitions/merged-token';
 
 /** Length of a consistency token that has one position, and of its prefix that identifies the partition. */
-const ONE_POSITION = 27;
-const PARTITION = 5;
+const SINGLE_POSITION_LENGTH = 27;
+const PARTITION_PREFIX_LENGTH = 5;
 
 /**
  * Tracks the newest state that this client has seen. Within one partition, the response with the highest offset is the
@@ -14,7 +14,7 @@ export class SeenPosition {
   /** The consistency token of that state. Empty until the first response. */
   token = '';
 
-  readonly see = (token: string, offset: number): void => {
+  readonly observe = (token: string, offset: number): void => {
     if (token === '') return;
     const merged = this.token === '' || isSamePartition(token, this.token) ? undefined : mergedToken(this.token, token);
     if (merged === undefined && offset < this.offset) return;
@@ -24,5 +24,9 @@ export class SeenPosition {
 }
 
 function isSamePartition(one: string, other: string): boolean {
-  return one.length === ONE_POSITION && other.length === ONE_POSITION && one.startsWith(other.slice(0, PARTITION));
+  return (
+    one.length === SINGLE_POSITION_LENGTH &&
+    other.length === SINGLE_POSITION_LENGTH &&
+    one.startsWith(other.slice(0, PARTITION_PREFIX_LENGTH))
+  );
 }

@@ -45,24 +45,24 @@ export function settingsWith(
   const context = contextNamed(name ?? valueOf(environment, 'context'), environment);
   const layers: readonly (readonly [sources: Readonly<Record<string, string>>, values: Context])[] = [
     [{ addr: '--addr' }, given],
-    [VARIABLES, variablesIn(environment)],
+    [VARIABLES, readVariables(environment)],
     [{ addr: 'the context' }, context],
   ];
   const [sources, { addr }] = layers.find(([, values]) => values.addr !== undefined) ?? [{}, { addr: DEFAULT_ADDRESS }];
-  const values = layers.map(([, one]) => one);
-  const certified = values.find(({ certFile, keyFile }) => certFile !== undefined || keyFile !== undefined);
+  const values = layers.map(([, layer]) => layer);
+  const withCertificate = values.find(({ certFile, keyFile }) => certFile !== undefined || keyFile !== undefined);
   const withToken = values.find(
     ({ accessToken, accessTokenFile }) => accessToken !== undefined || accessTokenFile !== undefined,
   );
   return {
-    addresses: addressesIn(sources['addr'] ?? '', addr ?? ''),
-    ...picked(values.find(({ caFile }) => caFile !== undefined) ?? {}, ['caFile']),
-    ...picked(certified ?? {}, ['certFile', 'keyFile']),
-    ...picked(withToken ?? {}, ['accessToken', 'accessTokenFile']),
+    addresses: parseAddresses(sources['addr'] ?? '', addr ?? ''),
+    ...pickDefined(values.find(({ caFile }) => caFile !== undefined) ?? {}, ['caFile']),
+    ...pickDefined(withCertificate ?? {}, ['certFile', 'keyFile']),
+    ...pickDefined(withToken ?? {}, ['accessToken', 'accessTokenFile']),
   };
 }
 
-function picked(values: Context, keys: readonly (keyof CredentialOptions)[]): CredentialOptions {
+function pickDefined(values: Context, keys: readonly (keyof CredentialOptions)[]): CredentialOptions {
   return Object.fromEntries(keys.flatMap((key) => (values[key] === undefined ? [] : [[key, values[key]]])));
 }
 
@@ -71,7 +71,7 @@ function valueOf(environment: Environment, name: keyof typeof VARIABLES): string
   return environment[VARIABLES[name]]?.trim() || undefined;
 }
 
-function variablesIn(environment: Environment): Context {
+function readVariables(environment: Environment): Context {
   const names = Object.keys(VARIABLES).filter((name) => name !== 'context') as (keyof Context)[];
   return Object.fromEntries(
     names.flatMap((name) => {
@@ -96,7 +96,7 @@ function contextNamed(name: string | undefined, environment: Environment): Conte
  * Parses a comma-separated list of addresses.
  * @param source where the text came from, for use in error messages
  */
-export function addressesIn(source: string, text: string): readonly string[] {
+export function parseAddresses(source: string, text: string): readonly string[] {
   const addresses = text
     .split(',')
     .map((address) => address.trim())
@@ -104,7 +104,7 @@ export function addressesIn(source: string, text: string): readonly string[] {
   if (addresses.length === 0) {
     throw invalidArgument(`${source}: it has no addresses; write host:port, such as ${DEFAULT_ADDRESS}`);
   }
-  const wrong = addresses.find((address) => !/^\S+:\d{1,5}$/.test(address));
-  if (wrong === undefined) return addresses;
-  throw invalidArgument(`${source}: "${wrong}" is not an address; write host:port, such as ${DEFAULT_ADDRESS}`);
+  const invalid = addresses.find((address) => !/^\S+:\d{1,5}$/.test(address));
+  if (invalid === undefined) return addresses;
+  throw invalidArgument(`${source}: "${invalid}" is not an address; write host:port, such as ${DEFAULT_ADDRESS}`);
 }

@@ -8,15 +8,15 @@ import { types } from 'node:util';
 import { invalidArgument } from './errors';
 
 /** A validation error and its location within the value. The path is built only for invalid values. */
-interface Misfit {
+interface ValidationError {
   readonly path: string;
-  readonly says: string;
+  readonly message: string;
 }
 
 /** Returns undefined if the value is a valid `V`. */
-export type Shape<V> = ((value: unknown) => Misfit | undefined) & { readonly of?: (value: V) => V };
+export type Shape<V> = ((value: unknown) => ValidationError | undefined) & { readonly of?: (value: V) => V };
 
-type AnyShape = (value: unknown) => Misfit | undefined;
+type AnyShape = (value: unknown) => ValidationError | undefined;
 
 export type ObjectShape<T> = Shape<T> & { readonly names: readonly (keyof T)[] };
 
@@ -32,7 +32,7 @@ interface FieldOptions<T> {
    * Hints for field names that other APIs use, keyed by `normalizeName`. Each value is the corresponding field of `T`,
    * or a sentence of advice.
    */
-  readonly elsewhere?: Readonly<Record<string, string>>;
+  readonly hints?: Readonly<Record<string, string>>;
   /**
    * Returns true if an unknown field is present because the object was returned by the client. Such fields are ignored.
    */
@@ -45,24 +45,25 @@ interface FieldOptions<T> {
  * Returns the value if it is valid. Otherwise throws a LedgerError (INVALID_ARGUMENT) with the path in `details.field`.
  */
 export function checked<T>(shape: Shape<T>, value: T, argument: string): T {
-  const misfit = shape(value);
-  if (misfit === undefined) return value;
-  const field = argument + misfit.path;
-  throw invalidArgument(`${field} ${misfit.says}`, { field });
+  const error = shape(value);
+  if (error === undefined) return value;
+  const field = argument + error.path;
+  throw invalidArgument(`${field} ${error.message}`, { field });
 }
 
 /** Returns the validation error message, or undefined if the value is valid. */
-export function misfitText<T>(shape: Shape<T>, value: T, argument: string): string | undefined {
-  const misfit = shape(value);
-  return misfit && `${argument}${misfit.path} ${misfit.says}`;
+export function validationMessage<T>(shape: Shape<T>, value: T, argument: string): string | undefined {
+  const error = shape(value);
+  return error && `${argument}${error.path} ${error.message}`;
 }
 
 /**
  * Creates a shape from a predicate.
  * @param expected completes the sentence "… must be"
  */
-export function plain<V>(expected: string, fits: (value: unknown) => boolean): Shape<V> {
-  return (value) => (fits(value) ? undefined : { path: '', says: `must be ${expected}, not ${described(value)}.` });
+export function plain<V>(expected: string, isValid: (value: unknown) => boolean): Shape<V> {
+  return (value) =>
+    isValid(value) ? undefined : { path: '', message: `must be ${expected}, not ${describeValue(value)}.` };
 }
 
 export function oneOf<V extends string>(...values: readonly V[]): Shape<V> {
@@ -71,10 +72,10 @@ export function oneOf<V extends string>(...values: readonly V[]): Shape<V> {
 
 export function listOf<V>(item: Shape<V>): Shape<readonly V[]> {
   return (value) => {
-    if (!Array.isArray(value)) return { path: '', says: `must be a list, not ${described(value)}.` };
+    if (!Array.isArray(value)) return { path: '', message: `must be a list, not ${describeValue(value)}.` };
     for (let i = 0; i < value.length; i++) {
-      const misfit = item(value[i]);
-      if (misfit) return { path: `[${i}]${misfit.path}`, says: misfit.says };
+      const error = item(value[i]);
+      if (error) return { path: `[${i}]${error.path}`, message: error.message };
     }
     return undefined;
   };
@@ -87,18 +88,18 @@ export function listOf<V>(item: Shape<V>): Shape<readonly V[]> {
  * @param label describes the object in error messages, with its article: `a transfer`
  */
 export function objectOf<T extends object>(
-  what: string,
+  label: string,
   fields: Fields<T>,
-  { required = [], oneOf: alternatives = [], elsewhere = {}, isReturned, isNullMissing = false }: FieldOptions<T> = {},
+  { required = [], oneOf: alternatives = [], hints = {}, isReturned, isNullMissing = false }: FieldOptions<T> = {},
 ): ObjectShape<T> {
   const shapes = new Map<string, AnyShape>(Object.entries(fields));
-  const advise = (name: string): Advice | undefined => adviceFor(name, [...shapes.keys()], elsewhere);
+  const advise = (name: string): Advice | undefined => adviceFor(name, [...shapes.keys()], hints);
   // Cache the field order of the previous object. Most objects in a program have the same fields in the same order, so
   // this saves a map lookup per field.
   const lastNames: string[] = [];
   const lastShapes: AnyShape[] = [];
 
-  const misfitOf = (object: Readonly<Record<string, unknown>>): Misfit | undefined => {
+  const validatePlainObject = (object: Readonly<Record<string, unknown>>): ValidationError | undefined => {
     let i = -1;
     for (const name in object) {
       i += 1;
@@ -109,45 +110,45 @@ export function objectOf<T extends object>(
           // Skip undefined fields, fields that the client itself returned, and fields that a library added to
           // Object.prototype.
           if (object[name] === undefined || !Object.hasOwn(object, name) || isReturned?.(name, object)) continue;
-          return { path: `.${name}`, says: `is not a field of ${what}.${advise(name)?.says ?? ''}` };
+          return { path: `.${name}`, message: `is not a field of ${label}.${advise(name)?.message ?? ''}` };
         }
         lastNames[i] = name;
         lastShapes[i] = shape;
       }
       const value = object[name];
-      const misfit = value === undefined || (value === null && isNullMissing) ? undefined : shape(value);
-      if (misfit) return { path: `.${name}${misfit.path}`, says: misfit.says };
+      const error = value === undefined || (value === null && isNullMissing) ? undefined : shape(value);
+      if (error) return { path: `.${name}${error.path}`, message: error.message };
     }
     return undefined;
   };
 
-  const misfitOfInstance = (object: Readonly<Record<string, unknown>>): Misfit | undefined => {
+  const validateInstance = (object: Readonly<Record<string, unknown>>): ValidationError | undefined => {
     // Loop over the shape's fields, because a loop over the object would miss the accessors of its class.
     for (const [name, shape] of shapes) {
-      const misfit =
+      const error =
         object[name] === undefined || (object[name] === null && isNullMissing) ? undefined : shape(object[name]);
-      if (misfit) return { path: `.${name}${misfit.path}`, says: misfit.says };
+      if (error) return { path: `.${name}${error.path}`, message: error.message };
     }
     for (const name of Object.keys(object)) {
       if (shapes.has(name) || object[name] === undefined || typeof object[name] === 'function') continue;
       const advice = isReturned?.(name, object) ? undefined : advise(name);
       if (advice === undefined || (advice.field !== undefined && object[advice.field] !== undefined)) continue;
-      return { path: `.${name}`, says: `is not a field of ${what}.${advice.says}` };
+      return { path: `.${name}`, message: `is not a field of ${label}.${advice.message}` };
     }
     // An instance with none of the fields is the wrong kind of object, such as a promise that was not awaited, a Map or
     // a Date.
-    return [...shapes.keys()].some((name) => name in object) ? undefined : notAnObjectOf(what, object);
+    return [...shapes.keys()].some((name) => name in object) ? undefined : notAnObjectError(label, object);
   };
 
-  const shape = (value: unknown): Misfit | undefined => {
-    if (!isObject(value)) return notAnObjectOf(what, value);
-    const misfit = isPlainObject(value) ? misfitOf(value) : misfitOfInstance(value);
-    if (misfit) return misfit;
+  const shape = (value: unknown): ValidationError | undefined => {
+    if (!isObject(value)) return notAnObjectError(label, value);
+    const error = isPlainObject(value) ? validatePlainObject(value) : validateInstance(value);
+    if (error) return error;
     const missing = required.find((name) => value[name] === undefined || value[name] === null);
-    if (missing !== undefined) return { path: `.${missing}`, says: 'is missing.' };
+    if (missing !== undefined) return { path: `.${missing}`, message: 'is missing.' };
     if (alternatives.length === 0 || alternatives.filter((name) => value[name] !== undefined).length === 1)
       return undefined;
-    return { path: '', says: `must have exactly one of ${alternatives.join(' and ')}.` };
+    return { path: '', message: `must have exactly one of ${alternatives.join(' and ')}.` };
   };
   return Object.assign(shape, { names: Object.keys(fields) as (keyof T)[] });
 }
@@ -159,8 +160,8 @@ export function fieldsOf<T extends object>({ names }: ObjectShape<T>, object: T)
   return found as T;
 }
 
-function notAnObjectOf(what: string, value: unknown): Misfit {
-  return { path: '', says: `must be an object with the fields of ${what}, not ${described(value)}.` };
+function notAnObjectError(label: string, value: unknown): ValidationError {
+  return { path: '', message: `must be an object with the fields of ${label}, not ${describeValue(value)}.` };
 }
 
 function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
@@ -173,7 +174,7 @@ function isPlainObject(value: object): boolean {
   return prototype === Object.prototype || prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
-function described(value: unknown): string {
+function describeValue(value: unknown): string {
   if (value === null || value === undefined) return String(value);
   if (typeof value === 'string') return value === '' ? 'an empty text' : `"${value.slice(0, 40)}"`;
   if (typeof value === 'bigint') return `the bigint ${value}`;
@@ -187,7 +188,7 @@ function described(value: unknown): string {
 
 interface Advice {
   /** Text to append to the error message. It begins with a space. */
-  readonly says: string;
+  readonly message: string;
   /** The field that was probably meant. */
   readonly field: string | undefined;
 }
@@ -195,17 +196,17 @@ interface Advice {
 function adviceFor(
   name: string,
   known: readonly string[],
-  elsewhere: Readonly<Record<string, string>>,
+  hints: Readonly<Record<string, string>>,
 ): Advice | undefined {
-  const bare = bareName(name);
-  const said = Object.hasOwn(elsewhere, bare) ? elsewhere[bare] : undefined;
-  if (said !== undefined && !known.includes(said)) return { says: ` ${said}`, field: undefined };
-  const field = said ?? known.find((one) => isMisspelling(bare, bareName(one)));
-  return field === undefined ? undefined : { says: ` Did you mean ${field}?`, field };
+  const normalized = normalizeName(name);
+  const hint = Object.hasOwn(hints, normalized) ? hints[normalized] : undefined;
+  if (hint !== undefined && !known.includes(hint)) return { message: ` ${hint}`, field: undefined };
+  const field = hint ?? known.find((candidate) => isMisspelling(normalized, normalizeName(candidate)));
+  return field === undefined ? undefined : { message: ` Did you mean ${field}?`, field };
 }
 
 /** Normalizes a field name, so that `min_balance`, `MinBalance` and `minBalance` compare as equal. */
-function bareName(name: string): string {
+function normalizeName(name: string): string {
   return name.replace(/[_-]/g, '').toLowerCase();
 }
 
@@ -213,18 +214,18 @@ function bareName(name: string): string {
  * Allows one typo per four letters. The first letter must match, because a different one usually means a different
  * word.
  */
-function isMisspelling(written: string, meant: string): boolean {
-  const allowed = Math.floor(meant.length / 4);
-  if (written === meant) return true;
-  if (written[0] !== meant[0] || Math.abs(written.length - meant.length) > allowed) return false;
-  return slips(written, meant) <= allowed;
+function isMisspelling(actual: string, intended: string): boolean {
+  const allowed = Math.floor(intended.length / 4);
+  if (actual === intended) return true;
+  if (actual[0] !== intended[0] || Math.abs(actual.length - intended.length) > allowed) return false;
+  return editDistance(actual, intended) <= allowed;
 }
 
 /**
  * Returns the number of insertions, deletions, substitutions and swaps that turn `a` into `b` (optimal string alignment
  * distance).
  */
-function slips(a: string, b: string): number {
+function editDistance(a: string, b: string): number {
   const rows = [Array.from({ length: b.length + 1 }, (_, j) => j)];
   for (let i = 1; i <= a.length; i++) {
     const row = [i];

@@ -4,16 +4,24 @@
  * delayed, while a busy program fills its batches.
  */
 import * as args from './arguments';
-import { appendTraceparent, appendTransfer, beginTransferBatch, type BatchAnswer } from './batch-codec';
+import { appendTraceparent, appendTransfer, beginTransferBatch, type BatchResponse } from './batch-codec';
 import { type Batch, type BatchPipe } from './batch-pipe';
 import { inSpan, startSpan } from './call-spans';
 import { type CallLimits } from './caller';
-import { sentUnlessAborted, type Timers } from './environment';
-import { abortedError, closedError, LedgerError, ofWrite, outOfTime, repeatWithId, unknownOutcome } from './errors';
+import { awaitSentWrite, type Timers } from './environment';
+import {
+  abortedError,
+  closedError,
+  LedgerError,
+  withRetryAdvice,
+  timeoutError,
+  retryWithId,
+  unknownOutcome,
+} from './errors';
 import { ProtobufWriter } from './protobuf-writer';
 import { fieldsOf } from './shape';
 import { uuidV7 } from './uuid-v7';
-import { WaitingRoom } from './waiting-room';
+import { WaitQueue } from './waiting-room';
 import { type TransferInput, type TransferOutcome } from './types';
 
 /**
@@ -22,11 +30,11 @@ import { type TransferInput, type TransferOutcome } from './types';
  */
 const MAX_ITEMS = 8190;
 const MAX_BYTES = 768 * 1024;
-const MOST_TRACES = 16;
+const MAX_TRACES = 16;
 /** Interval between checks for transfers that have timed out. */
-const SWEEP = 50;
+const SWEEP_INTERVAL_MS = 50;
 
-interface TransferLaneOptions {
+interface TransferBatcherOptions {
   readonly pipe: BatchPipe;
   /** Milliseconds on a monotonic clock. */
   readonly now: () => number;
@@ -40,7 +48,7 @@ interface TransferLaneOptions {
   readonly onPosition: (token: string, offset: number) => void;
 }
 
-interface Pending {
+interface PendingTransfer {
   readonly id: string;
   readonly deadline: number;
   readonly timeoutMs: number;
@@ -48,20 +56,20 @@ interface Pending {
   readonly reject: (error: LedgerError) => void;
 }
 
-interface LaneBatch extends Batch {
-  readonly items: readonly Pending[];
+interface TransferBatch extends Batch {
+  readonly items: readonly PendingTransfer[];
   /** The earliest deadline among the batch's transfers. The batch's own `deadline` is the latest. */
-  readonly earliest: number;
+  readonly earliestDeadline: number;
 }
 
-export class TransferLane {
+export class TransferBatcher {
   private readonly writer = new ProtobufWriter(MAX_BYTES + 64 * 1024);
-  private readonly outside: WaitingRoom;
+  private readonly waitQueue: WaitQueue;
   /** Batches that are closed but not yet sent. */
-  private full: LaneBatch[] = [];
-  private readonly sent = new Set<LaneBatch>();
+  private sealed: TransferBatch[] = [];
+  private readonly sent = new Set<TransferBatch>();
   /** The transfers of the open batch, in order. */
-  private items: Pending[] = [];
+  private items: PendingTransfer[] = [];
   /** Number of trace contexts in the open batch. */
   private traces = 0;
   private sequence: number;
@@ -70,8 +78,8 @@ export class TransferLane {
   private closing = false;
   private stopSweeping: (() => void) | undefined;
 
-  constructor(private readonly options: TransferLaneOptions) {
-    this.outside = new WaitingRoom(options.maxWaiting);
+  constructor(private readonly options: TransferBatcherOptions) {
+    this.waitQueue = new WaitQueue(options.maxWaiting);
     this.sequence = this.begin();
   }
 
@@ -81,17 +89,17 @@ export class TransferLane {
    */
   submit(transfer: TransferInput, limits: CallLimits): Promise<TransferOutcome> {
     const span = startSpan('transfer');
-    return span ? inSpan(span, this.take(transfer, limits, span.traceparent)) : this.take(transfer, limits);
+    return span ? inSpan(span, this.accept(transfer, limits, span.traceparent)) : this.accept(transfer, limits);
   }
 
-  private take(
+  private accept(
     transfer: TransferInput,
     { timeoutMs, signal }: CallLimits,
     traceparent?: string,
   ): Promise<TransferOutcome> {
     const id = transfer.id ?? uuidV7();
     const deadline = this.options.now() + timeoutMs;
-    if (signal === undefined && !this.closing && this.queued < this.options.maxQueued && this.outside.size === 0) {
+    if (signal === undefined && !this.closing && this.queued < this.options.maxQueued && this.waitQueue.size === 0) {
       return this.enqueue(id, transfer, deadline, timeoutMs, traceparent);
     }
     return this.submitLater(id, transfer, deadline, { timeoutMs, signal }, traceparent);
@@ -111,20 +119,20 @@ export class TransferLane {
       if (signal?.aborted) throw abortedError(signal);
       // Copy the transfer, because the caller may reuse the object while it waits.
       const { metadata, ...fields } = fieldsOf(args.transfer, transfer);
-      const kept = metadata === undefined ? fields : { ...fields, metadata: Buffer.from(metadata) };
-      if (this.queued >= this.options.maxQueued || this.outside.size > 0) {
-        this.keepSweeping();
-        await this.outside.wait(deadline, limits);
+      const copy = metadata === undefined ? fields : { ...fields, metadata: Buffer.from(metadata) };
+      if (this.queued >= this.options.maxQueued || this.waitQueue.size > 0) {
+        this.ensureSweeping();
+        await this.waitQueue.wait(deadline, limits);
       }
-      return await sentUnlessAborted(this.enqueue(id, kept, deadline, timeoutMs, traceparent), signal);
+      return await awaitSentWrite(this.enqueue(id, copy, deadline, timeoutMs, traceparent), signal);
     } catch (error) {
-      throw error instanceof LedgerError && error.id === undefined ? ofWrite(error, repeatWithId(id)) : error;
+      throw error instanceof LedgerError && error.id === undefined ? withRetryAdvice(error, retryWithId(id)) : error;
     }
   }
 
   /** Schedules a flush. Call this when the pipe has free capacity again. */
   flushSoon(): void {
-    if (this.flushing || this.queued + this.outside.size === 0) return;
+    if (this.flushing || this.queued + this.waitQueue.size === 0) return;
     this.flushing = true;
     // Flush at the end of the event loop iteration, so that callers who got their responses together share the next
     // batch.
@@ -134,11 +142,11 @@ export class TransferLane {
   /** Rejects new transfers and those waiting for capacity. Resolves when all other transfers have settled. */
   async drain(): Promise<void> {
     this.closing = true;
-    this.outside.refuseAll(closedError());
+    this.waitQueue.rejectAll(closedError());
     for (;;) {
       this.flush();
       if (this.queued === 0) break;
-      await this.options.pipe.untilRoom();
+      await this.options.pipe.waitForCapacity();
     }
     await this.options.pipe.drain();
     this.abandon();
@@ -149,10 +157,10 @@ export class TransferLane {
     this.closing = true;
     this.stopSweeping?.();
     this.stopSweeping = undefined;
-    this.outside.refuseAll(closedError());
+    this.waitQueue.rejectAll(closedError());
     this.seal();
     this.queued = 0;
-    for (const batch of this.full.splice(0)) batch.fail(closedError());
+    for (const batch of this.sealed.splice(0)) batch.fail(closedError());
   }
 
   private enqueue(
@@ -164,25 +172,25 @@ export class TransferLane {
   ): Promise<TransferOutcome> {
     return new Promise((resolve, reject) => {
       if (this.closing) throw closedError();
-      this.keepSweeping();
+      this.ensureSweeping();
       appendTransfer(this.writer, id, transfer);
       if (traceparent !== undefined) this.appendTrace(traceparent);
       this.items.push({ id, deadline, timeoutMs, resolve, reject });
       this.queued += 1;
       if (this.items.length >= MAX_ITEMS || this.writer.length >= MAX_BYTES) this.seal();
-      if (!this.flushing && this.options.pipe.room > 0) this.flushSoon();
+      if (!this.flushing && this.options.pipe.capacity > 0) this.flushSoon();
     });
   }
 
   /** Adds a trace context to the batch, up to a limit, because the server creates spans for each one. */
   private appendTrace(traceparent: string): void {
-    if (this.traces >= MOST_TRACES) return;
+    if (this.traces >= MAX_TRACES) return;
     this.traces += 1;
     appendTraceparent(this.writer, traceparent);
   }
 
-  private keepSweeping(): void {
-    this.stopSweeping ??= this.options.timers.every(SWEEP, () => this.sweep());
+  private ensureSweeping(): void {
+    this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
   }
 
   private begin(): number {
@@ -195,7 +203,7 @@ export class TransferLane {
   /** Closes the open batch. */
   private seal(): void {
     if (this.items.length === 0) return;
-    this.full.push(this.batchOf(this.sequence, this.writer.copy(), this.items));
+    this.sealed.push(this.createBatch(this.sequence, this.writer.copy(), this.items));
     this.items = [];
     this.sequence = this.begin();
   }
@@ -203,74 +211,74 @@ export class TransferLane {
   private flush(): void {
     this.flushing = false;
     const { pipe, maxQueued } = this.options;
-    while (pipe.room > 0 && this.queued > 0) {
-      if (this.full.length === 0) this.seal();
-      const batch = this.full.shift()!;
+    while (pipe.capacity > 0 && this.queued > 0) {
+      if (this.sealed.length === 0) this.seal();
+      const batch = this.sealed.shift()!;
       this.queued -= batch.items.length;
       this.sent.add(batch);
       pipe.send(batch);
     }
-    this.outside.letIn(maxQueued - this.queued);
+    this.waitQueue.admit(maxQueued - this.queued);
   }
 
-  private batchOf(sequence: number, bytes: Buffer, items: readonly Pending[]): LaneBatch {
+  private createBatch(sequence: number, bytes: Buffer, items: readonly PendingTransfer[]): TransferBatch {
     let last = items[0]!;
-    let earliest = last.deadline;
+    let earliestDeadline = last.deadline;
     for (const item of items) {
       if (item.deadline > last.deadline) last = item;
-      if (item.deadline < earliest) earliest = item.deadline;
+      if (item.deadline < earliestDeadline) earliestDeadline = item.deadline;
     }
     const { deadline, timeoutMs } = last;
-    const batch: LaneBatch = {
+    const batch: TransferBatch = {
       sequence,
       bytes,
       deadline,
       timeoutMs,
       items,
-      earliest,
-      settle: (answer) => this.settle(batch, answer),
+      earliestDeadline,
+      settle: (response) => this.settle(batch, response),
       fail: (error) => this.fail(batch, error),
     };
     return batch;
   }
 
-  private settle(batch: LaneBatch, answer: BatchAnswer): void {
+  private settle(batch: TransferBatch, response: BatchResponse): void {
     const { items } = batch;
-    if (answer.items.length !== items.length) {
-      const message = `The server answered ${answer.items.length} results to a batch of ${items.length} transfers.`;
+    if (response.items.length !== items.length) {
+      const message = `The server answered ${response.items.length} results to a batch of ${items.length} transfers.`;
       this.fail(batch, unknownOutcome(new LedgerError('INTERNAL', 'MALFORMED_ANSWER', message)));
       return;
     }
     this.sent.delete(batch);
-    const { token } = answer;
+    const { token } = response;
     // There is no base offset if the batch was not logged, or was split across several partitions.
-    this.options.onPosition(token, answer.baseOffset >= 0 ? answer.baseOffset + items.length - 1 : -1);
+    this.options.onPosition(token, response.baseOffset >= 0 ? response.baseOffset + items.length - 1 : -1);
     for (let i = 0; i < items.length; i++) {
-      const { result, message, offset, timestamp, replayed, amountMoved, amountHeld } = answer.items[i]!;
+      const { result, message, offset, timestamp, replayed, amountMoved, amountHeld } = response.items[i]!;
       const { id, resolve } = items[i]!;
       resolve({ id, result, message, offset, timestamp, replayed, amountMoved, amountHeld, token });
     }
   }
 
-  private fail(batch: LaneBatch, error: LedgerError): void {
+  private fail(batch: TransferBatch, error: LedgerError): void {
     this.sent.delete(batch);
-    for (const { id, reject } of batch.items) reject(ofWrite(error, repeatWithId(id)));
+    for (const { id, reject } of batch.items) reject(withRetryAdvice(error, retryWithId(id)));
   }
 
   private sweep(): void {
     const now = this.options.now();
-    this.outside.expire(now);
+    this.waitQueue.expire(now);
     if (this.items.some((item) => item.deadline <= now)) this.seal();
-    const late = this.full.filter((batch) => batch.deadline <= now);
-    if (late.length > 0) {
-      this.full = this.full.filter((batch) => batch.deadline > now);
-      for (const batch of late) {
+    const expired = this.sealed.filter((batch) => batch.deadline <= now);
+    if (expired.length > 0) {
+      this.sealed = this.sealed.filter((batch) => batch.deadline > now);
+      for (const batch of expired) {
         this.queued -= batch.items.length;
-        batch.fail(outOfTime(batch.timeoutMs, false, undefined));
+        batch.fail(timeoutError(batch.timeoutMs, false, undefined));
       }
     }
-    for (const batch of [...this.full, ...this.sent]) this.expireItems(batch, now);
-    if (this.queued + this.sent.size + this.outside.size > 0) return;
+    for (const batch of [...this.sealed, ...this.sent]) this.expireItems(batch, now);
+    if (this.queued + this.sent.size + this.waitQueue.size > 0) return;
     this.stopSweeping?.();
     this.stopSweeping = undefined;
   }
@@ -280,12 +288,12 @@ export class TransferLane {
    * still be applied. Transfers that share the batch's deadline fail with the batch instead, because its error is more
    * informative.
    */
-  private expireItems(batch: LaneBatch, now: number): void {
-    if (batch.earliest > now) return;
+  private expireItems(batch: TransferBatch, now: number): void {
+    if (batch.earliestDeadline > now) return;
     for (const item of batch.items) {
       // Rejecting a transfer twice has no effect.
       if (item.deadline <= now && item.deadline < batch.deadline) {
-        item.reject(ofWrite(outOfTime(item.timeoutMs, true, undefined), repeatWithId(item.id)));
+        item.reject(withRetryAdvice(timeoutError(item.timeoutMs, true, undefined), retryWithId(item.id)));
       }
     }
   }

@@ -1,7 +1,7 @@
 import { type CallLimits } from './caller';
-import { abortedError, ClientReason, LedgerError, outOfTime } from './errors';
+import { abortedError, ClientReason, LedgerError, timeoutError } from './errors';
 
-interface Waiting {
+interface Waiter {
   readonly deadline: number;
   readonly timeoutMs: number;
   readonly enter: () => void;
@@ -9,11 +9,11 @@ interface Waiting {
 }
 
 /** The client's backpressure: a queue of callers that wait for capacity. */
-export class WaitingRoom {
-  private callers: Waiting[] = [];
+export class WaitQueue {
+  private callers: Waiter[] = [];
 
   /** @param maxWaiting maximum number of waiting callers. Further callers are rejected with BACKLOG_FULL */
-  constructor(private readonly places: number) {}
+  constructor(private readonly maxWaiting: number) {}
 
   get size(): number {
     return this.callers.length;
@@ -24,34 +24,34 @@ export class WaitingRoom {
    * aborted or times out.
    */
   wait(deadline: number, { timeoutMs, signal }: CallLimits): Promise<void> {
-    if (this.callers.length >= this.places) {
-      const message = `${this.places} calls are already queued; await some of them before making more.`;
+    if (this.callers.length >= this.maxWaiting) {
+      const message = `${this.maxWaiting} calls are already queued; await some of them before making more.`;
       return Promise.reject(new LedgerError('RESOURCE_EXHAUSTED', ClientReason.BACKLOG_FULL, message));
     }
     return new Promise((resolve, reject) => {
-      const leave = (): void => {
-        this.callers = this.callers.filter((one) => one !== caller);
+      const onAbort = (): void => {
+        this.callers = this.callers.filter((other) => other !== caller);
         reject(abortedError(signal!));
       };
-      const settled = (): void => signal?.removeEventListener('abort', leave);
-      const caller: Waiting = {
+      const removeAbortListener = (): void => signal?.removeEventListener('abort', onAbort);
+      const caller: Waiter = {
         deadline,
         timeoutMs,
         enter: () => {
-          settled();
+          removeAbortListener();
           resolve();
         },
         refuse: (error) => {
-          settled();
+          removeAbortListener();
           reject(error);
         },
       };
-      signal?.addEventListener('abort', leave, { once: true });
+      signal?.addEventListener('abort', onAbort, { once: true });
       this.callers.push(caller);
     });
   }
 
-  letIn(count: number): void {
+  admit(count: number): void {
     if (count <= 0 || this.callers.length === 0) return;
     for (const caller of this.callers.splice(0, count)) caller.enter();
   }
@@ -59,12 +59,12 @@ export class WaitingRoom {
   /** Rejects the callers that have timed out. Their requests were never sent. */
   expire(now: number): void {
     if (!this.callers.some((caller) => caller.deadline <= now)) return;
-    const late = this.callers.filter((caller) => caller.deadline <= now);
+    const expired = this.callers.filter((caller) => caller.deadline <= now);
     this.callers = this.callers.filter((caller) => caller.deadline > now);
-    for (const caller of late) caller.refuse(outOfTime(caller.timeoutMs, false, undefined));
+    for (const caller of expired) caller.refuse(timeoutError(caller.timeoutMs, false, undefined));
   }
 
-  refuseAll(error: LedgerError): void {
+  rejectAll(error: LedgerError): void {
     for (const caller of this.callers.splice(0)) caller.refuse(error);
   }
 }

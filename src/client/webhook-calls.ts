@@ -50,10 +50,10 @@ export interface ListWebhooksOptions {
  */
 export async function createWebhook(
   caller: Caller,
-  { filter, ...asked }: { readonly name: string; readonly url: string } & WebhookOptions,
+  { filter, ...definition }: { readonly name: string; readonly url: string } & WebhookOptions,
   limits: CallLimits,
 ): Promise<string> {
-  const request = { ...asked, ...(filter && { filter: filterOut(filter) }) };
+  const request = { ...definition, ...(filter && { filter: filterOut(filter) }) };
   const { secret } = await caller.call({ ...limits, target: 'leader', kind: 'once' }, (server, time) =>
     server.unary(LOG.CreateWebhook, request, time),
   );
@@ -96,18 +96,22 @@ export async function deleteWebhook(caller: Caller, name: string, limits: CallLi
 }
 
 /** @param isPaused true to pause the webhook, false to resume it */
-export async function pauseWebhook(caller: Caller, name: string, pauses: boolean, limits: CallLimits): Promise<void> {
+export async function pauseWebhook(caller: Caller, name: string, isPaused: boolean, limits: CallLimits): Promise<void> {
   await caller.call({ ...limits, target: 'leader', kind: 'idempotent' }, (server, time) =>
-    server.unary(pauses ? LOG.PauseWebhook : LOG.ResumeWebhook, { name }, time),
+    server.unary(isPaused ? LOG.PauseWebhook : LOG.ResumeWebhook, { name }, time),
   );
 }
 
-function webhookView(sent: Webhook): WebhookView {
-  const { filter, created_at, created_by, next_offset, next_offsets, since, lag, ...webhook } = sent;
+function webhookView(message: Webhook): WebhookView {
+  const { filter, created_at, created_by, next_offset, next_offsets, since, lag, ...webhook } = message;
   return {
     ...webhook,
     filter: filter === null ? undefined : { ...filter, handles: filter.handles.map(Number) },
-    ...{ createdAt: Number(created_at), createdBy: created_by, since: Number(since) },
-    ...{ nextOffset: Number(next_offset), nextOffsets: next_offsets.map(Number), lag: Number(lag) },
+    createdAt: Number(created_at),
+    createdBy: created_by,
+    since: Number(since),
+    nextOffset: Number(next_offset),
+    nextOffsets: next_offsets.map(Number),
+    lag: Number(lag),
   };
 }

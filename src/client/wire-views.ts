@@ -50,7 +50,10 @@ export function consistencyOut(consistency: ReadConsistency | undefined, newestT
 export function ledgerOut(ledger: LedgerInput): Partial<wire.LedgerSpec> {
   const { code, scale, autoOpen = false, rounding = 'reject', defaultMinBalance, defaultMaxBalance } = ledger;
   return {
-    ...{ code, scale: scale, auto_open: autoOpen, rounding: rounding === 'half_up' ? 1 : 0 },
+    code,
+    scale: scale,
+    auto_open: autoOpen,
+    rounding: rounding === 'half_up' ? 1 : 0,
     default_no_min_balance: defaultMinBalance === null,
     ...(typeof defaultMinBalance === 'string' ? { default_min_balance: defaultMinBalance } : {}),
     ...(defaultMaxBalance === undefined ? {} : { default_max_balance: defaultMaxBalance }),
@@ -62,7 +65,10 @@ export function accountSpecOut(account: AccountInput): wire.AccountSpecOut {
   // In an account that the client returned, undefined means "no minimum" rather than "the ledger's default".
   const { minBalance = isReturnedAccount(account) ? null : undefined } = account;
   return {
-    ...{ name, ledger, user_data: String(userData), no_min_balance: minBalance === null },
+    name,
+    ledger,
+    user_data: String(userData),
+    no_min_balance: minBalance === null,
     ...(typeof minBalance === 'string' ? { min_balance: minBalance } : {}),
     ...(maxBalance === undefined ? {} : { max_balance: maxBalance }),
     ...(metadata === undefined ? {} : { metadata: Buffer.from(metadata) }),
@@ -73,36 +79,45 @@ export function accountSpecOut(account: AccountInput): wire.AccountSpecOut {
 export function accountUpdateOut(change: AccountChange): wire.AccountUpdateOut {
   const { account = '', handle = 0, minBalance, maxBalance, closed } = change;
   return {
-    ...{ account, handle: String(handle) },
-    ...{ min_change: changeOf(minBalance), min_balance: textOf(minBalance) },
-    ...{ max_change: changeOf(maxBalance), max_balance: textOf(maxBalance) },
+    account,
+    handle: String(handle),
+    min_change: limitChangeOf(minBalance),
+    min_balance: limitTextOf(minBalance),
+    max_change: limitChangeOf(maxBalance),
+    max_balance: limitTextOf(maxBalance),
     ...(closed === undefined ? {} : { closed }),
   };
 }
 
-function changeOf(limit: string | null | undefined): number {
+function limitChangeOf(limit: string | null | undefined): number {
   if (limit === undefined) return wire.LimitChange.KEEP;
   if (limit === null) return wire.LimitChange.NONE;
   return limit === 'default' ? wire.LimitChange.LEDGER_DEFAULT : wire.LimitChange.SET;
 }
 
-function textOf(limit: string | null | undefined): string {
-  return changeOf(limit) === wire.LimitChange.SET ? (limit ?? '') : '';
+function limitTextOf(limit: string | null | undefined): string {
+  return limitChangeOf(limit) === wire.LimitChange.SET ? (limit ?? '') : '';
 }
 
 /** @param group id of the transaction that contains the transfer, or empty if there is none */
 export function transferOut(id: string, transfer: TransferInput, group: string): wire.TransferOut {
   return {
-    ...{ id, group, debit_account: transfer.debitAccount ?? '', credit_account: transfer.creditAccount ?? '' },
+    id,
+    group,
+    debit_account: transfer.debitAccount ?? '',
+    credit_account: transfer.creditAccount ?? '',
     debit_handle: String(transfer.debitHandle ?? 0),
     credit_handle: String(transfer.creditHandle ?? 0),
-    ...{ amount: requestedAmount(transfer), ledger: transfer.ledger ?? '' },
+    amount: requestedAmount(transfer),
+    ledger: transfer.ledger ?? '',
     code: transfer.code ?? 0,
     user_data: String(transfer.userData ?? 0),
     ...(transfer.metadata && { metadata: Buffer.from(transfer.metadata) }),
-    ...{ kind: KIND_NUMBERS[transfer.kind ?? 'plain'], pending_id: transfer.pendingId ?? '' },
+    kind: KIND_NUMBERS[transfer.kind ?? 'plain'],
+    pending_id: transfer.pendingId ?? '',
     timeout_ms: String(transfer.timeoutMs ?? 0),
-    ...{ balancing: transfer.balancing ?? false, reverses: transfer.reverses ?? '' },
+    balancing: transfer.balancing ?? false,
+    reverses: transfer.reverses ?? '',
     effective_time: String(transfer.effectiveTime ?? 0),
     imported_time: String(transfer.importedTime ?? 0),
   };
@@ -115,16 +130,19 @@ export function transactionOutcome(
   ids: readonly string[],
 ): TransactionOutcome {
   const { token } = positionOf(response.position);
-  const group = present(response.groups[0] ?? null, 'group');
+  const group = requireField(response.groups[0] ?? null, 'group');
   const transfers = response.results.map((result, i) => ({
-    ...{ id: ids[i] ?? '', ...itemOutcome(result.result) },
-    ...{ amountMoved: result.amount_moved, amountHeld: result.amount_held, token },
+    id: ids[i] ?? '',
+    ...itemOutcome(result.result),
+    amountMoved: result.amount_moved,
+    amountHeld: result.amount_held,
+    token,
   }));
   return { id, ...itemOutcome(group.result), failed: group.failed < 0 ? undefined : group.failed, transfers, token };
 }
 
 export function itemOutcome(result: wire.ItemResult | null): ItemOutcome {
-  const { result: name, message, offset, timestamp, replayed } = present(result, 'result');
+  const { result: name, message, offset, timestamp, replayed } = requireField(result, 'result');
   return { result: name, message, offset: Number(offset), timestamp: Number(timestamp), replayed };
 }
 
@@ -133,25 +151,38 @@ export function openAccountOutcome(result: wire.OpenAccountResult): OpenAccountO
 }
 
 export function positionOf(position: wire.ReadPosition | null): ReadPosition {
-  const { token, offset } = present(position, 'position');
+  const { token, offset } = requireField(position, 'position');
   return { token, offset: Number(offset) };
 }
 
 export function accountView(account: wire.Account | null): AccountView {
   const { name, handle, ledger, min_balance, max_balance, closed, user_data, metadata, opened_at, imported_time } =
-    present(account, 'account');
+    requireField(account, 'account');
   return {
-    ...{ name, handle: BigInt(handle), ledger, minBalance: min_balance, maxBalance: max_balance, closed },
-    ...{ userData: BigInt(user_data), metadata, openedAt: Number(opened_at) },
+    name,
+    handle: BigInt(handle),
+    ledger,
+    minBalance: min_balance,
+    maxBalance: max_balance,
+    closed,
+    userData: BigInt(user_data),
+    metadata,
+    openedAt: Number(opened_at),
     importedTime: Number(imported_time),
   };
 }
 
 export function balanceView(balance: wire.Balance | null): BalanceView {
-  const b = present(balance, 'balance');
+  const b = requireField(balance, 'balance');
   return {
-    ...{ account: b.account, ledger: b.ledger, debitsPosted: b.debits_posted, creditsPosted: b.credits_posted },
-    ...{ debitsPending: b.debits_pending, creditsPending: b.credits_pending, posted: b.posted, available: b.available },
+    account: b.account,
+    ledger: b.ledger,
+    debitsPosted: b.debits_posted,
+    creditsPosted: b.credits_posted,
+    debitsPending: b.debits_pending,
+    creditsPending: b.credits_pending,
+    posted: b.posted,
+    available: b.available,
     version: Number(b.version),
   };
 }
@@ -169,14 +200,29 @@ export function accountHandle(balance: wire.Balance, name: string): AccountHandl
 }
 
 export function transferView(transfer: wire.TransferView | null): TransferView {
-  const t = present(transfer, 'transfer');
+  const t = requireField(transfer, 'transfer');
   return {
-    ...{ id: t.id, debitAccount: t.debit_account, creditAccount: t.credit_account, ledger: t.ledger },
-    ...{ amount: t.amount, amountMoved: t.amount_moved, code: t.code, userData: BigInt(t.user_data) },
-    ...{ metadata: t.metadata, offset: Number(t.offset), timestamp: Number(t.timestamp), result: t.result },
-    ...{ kind: KIND_NAMES[t.kind] ?? 'plain', balancing: t.balancing, pendingId: t.pending_id, reverses: t.reverses },
-    ...{ reversedBy: t.reversed_by, timeoutMs: Number(t.timeout_ms), transaction: t.group },
-    ...{ effectiveTime: Number(t.effective_time), importedTime: Number(t.imported_time) },
+    id: t.id,
+    debitAccount: t.debit_account,
+    creditAccount: t.credit_account,
+    ledger: t.ledger,
+    amount: t.amount,
+    amountMoved: t.amount_moved,
+    code: t.code,
+    userData: BigInt(t.user_data),
+    metadata: t.metadata,
+    offset: Number(t.offset),
+    timestamp: Number(t.timestamp),
+    result: t.result,
+    kind: KIND_NAMES[t.kind] ?? 'plain',
+    balancing: t.balancing,
+    pendingId: t.pending_id,
+    reverses: t.reverses,
+    reversedBy: t.reversed_by,
+    timeoutMs: Number(t.timeout_ms),
+    transaction: t.group,
+    effectiveTime: Number(t.effective_time),
+    importedTime: Number(t.imported_time),
     hold: t.hold === null ? undefined : holdView(t.hold),
     ...(t.subject !== '' && { subject: t.subject }),
   };
@@ -187,14 +233,16 @@ const HOLD_STATUSES = ['pending', 'posted', 'voided', 'expired'] as const;
 
 function holdView({ amount, status, expires_at, resolved_by }: wire.Hold): HoldView {
   return {
-    ...{ amount, status: HOLD_STATUSES[status] ?? 'pending' },
-    ...{ expiresAt: Number(expires_at), resolvedBy: resolved_by },
+    amount,
+    status: HOLD_STATUSES[status] ?? 'pending',
+    expiresAt: Number(expires_at),
+    resolvedBy: resolved_by,
   };
 }
 
-function present<T>(value: T | null, what: string): T {
+function requireField<T>(value: T | null, fieldName: string): T {
   if (value !== null) return value;
-  throw new LedgerError('INTERNAL', 'MALFORMED_ANSWER', `The server's answer holds no ${what}.`);
+  throw new LedgerError('INTERNAL', 'MALFORMED_ANSWER', `The server's answer holds no ${fieldName}.`);
 }
 
 export function pointOut(at: PointInTime): Partial<wire.PointInTime<Int64>> {
@@ -211,10 +259,18 @@ export function listRequest(
   const number = (name: string, value: number | undefined): object =>
     value === undefined ? {} : { [name]: String(value) };
   return {
-    ...{ account, ids: [...ids], ledger, kinds: [...kinds], results: [...results] },
+    account,
+    ids: [...ids],
+    ledger,
+    kinds: [...kinds],
+    results: [...results],
     side: side === undefined ? wire.Side.ANY : side === 'debit' ? wire.Side.DEBIT : wire.Side.CREDIT,
     codes: codes.map((code) => code),
-    ...{ min_amount: minAmount, max_amount: maxAmount, by: basisOut(by), page_size: pageSize, page_token: pageToken },
+    min_amount: minAmount,
+    max_amount: maxAmount,
+    by: basisOut(by),
+    page_size: pageSize,
+    page_token: pageToken,
     newest_first: options.newestFirst ?? false,
     ...number('from_offset', options.fromOffset),
     ...number('to_offset', options.toOffset),
@@ -242,7 +298,9 @@ function listedTransfer({ transfer, entry }: wire.ListedTransfer): ListedTransfe
         ? undefined
         : {
             side: entry.side === wire.Side.DEBIT ? 'debit' : 'credit',
-            ...{ change: entry.change, pendingChange: entry.pending_change, balance: entry.balance },
+            change: entry.change,
+            pendingChange: entry.pending_change,
+            balance: entry.balance,
           },
   };
 }

@@ -10,24 +10,24 @@ interface AccountPage {
   readonly next_page_token: string;
 }
 
-const PAGE = 100;
+const PAGE_SIZE = 100;
 
 /** @param start the initial name prefix */
 export function Accounts({ start = '' }: { start?: string | undefined }) {
   const [prefix, setPrefix] = useState(start);
-  const path = `/api/v1/accounts?page_size=${PAGE}&prefix=${encodeURIComponent(prefix)}`;
-  const [further, setFurther] = useState<{ path: string; pages: readonly AccountPage[] }>({ path, pages: [] });
-  const pages = further.path === path ? further.pages : [];
+  const path = `/api/v1/accounts?page_size=${PAGE_SIZE}&prefix=${encodeURIComponent(prefix)}`;
+  const [extraPages, setExtraPages] = useState<{ path: string; pages: readonly AccountPage[] }>({ path, pages: [] });
+  const pages = extraPages.path === path ? extraPages.pages : [];
   const first = useLoaded<AccountPage>(path);
-  const more = async (token: string): Promise<void> => {
+  const loadMore = async (token: string): Promise<void> => {
     const page = await get<AccountPage>(`${path}&page_token=${encodeURIComponent(token)}`);
-    setFurther({ path, pages: [...pages, page] });
+    setExtraPages({ path, pages: [...pages, page] });
   };
   const last = pages.at(-1) ?? first.value;
   const isEmpty = [first.value, ...pages].every((page) => !page || page.accounts.length === 0);
   // The server scans a limited number of accounts per page, so a page can be empty although later pages have matches.
   useEffect(() => {
-    if (isEmpty && last && last.next_page_token !== '') void more(last.next_page_token).catch(first.reload);
+    if (isEmpty && last && last.next_page_token !== '') void loadMore(last.next_page_token).catch(first.reload);
   }, [last]);
   return (
     <>
@@ -52,7 +52,7 @@ export function Accounts({ start = '' }: { start?: string | undefined }) {
                   ])}
                 empty="No account has such a name."
               />
-              {next !== '' && <button onClick={() => void more(next)}>More</button>}
+              {next !== '' && <button onClick={() => void loadMore(next)}>More</button>}
             </>
           );
         }}

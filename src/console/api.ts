@@ -1,9 +1,9 @@
 /** HTTP calls to the node that the console currently uses. */
 import { currentNode, HOME } from './node';
-import { fetchElsewhere } from './reach';
+import { fetchFromOtherNode } from './reach';
 
-const TOKEN = 'token';
-const PATIENCE_MS = 10_000;
+const TOKEN_KEY = 'token';
+const TIMEOUT_MS = 10_000;
 
 export type Json = Readonly<Record<string, unknown>>;
 
@@ -19,27 +19,27 @@ export class CallError extends Error {
   }
 
   /** Whether a different access token might succeed. */
-  get asksForToken(): boolean {
+  get needsToken(): boolean {
     return this.status === 401 || this.status === 403;
   }
 }
 
 /** Stores the access token until the tab is closed. */
-export function useToken(token: string): void {
-  sessionStorage.setItem(TOKEN, token);
+export function saveToken(token: string): void {
+  sessionStorage.setItem(TOKEN_KEY, token);
 }
 
 function headers(): HeadersInit {
-  const token = sessionStorage.getItem(TOKEN);
+  const token = sessionStorage.getItem(TOKEN_KEY);
   return token === null ? {} : { Authorization: `Bearer ${token}` };
 }
 
-async function answerOf(path: string, init: RequestInit, node = currentNode()): Promise<Response> {
+async function request(path: string, init: RequestInit, node = currentNode()): Promise<Response> {
   let response: Response;
   try {
     // Cookies and client certificates go only to the node that served the page.
-    const asked = { ...init, headers: headers(), credentials: 'same-origin' } as const;
-    response = await (node === HOME ? fetch(path, asked) : fetchElsewhere(node + path, asked));
+    const options = { ...init, headers: headers(), credentials: 'same-origin' } as const;
+    response = await (node === HOME ? fetch(path, options) : fetchFromOtherNode(node + path, options));
   } catch (error) {
     if (init.signal?.aborted === true) throw error;
     throw new CallError('This node does not answer.', 0, 'no_answer');
@@ -50,17 +50,17 @@ async function answerOf(path: string, init: RequestInit, node = currentNode()): 
 }
 
 export function get<T>(path: string): Promise<T> {
-  return getFrom(currentNode(), path, PATIENCE_MS);
+  return getFrom(currentNode(), path, TIMEOUT_MS);
 }
 
 /** @param node base URL of the node; see ./node.ts */
-export async function getFrom<T>(node: string, path: string, patienceMs: number): Promise<T> {
-  const signal = AbortSignal.timeout(patienceMs);
-  const answer = await answerOf(path, { signal }, node).catch(noAnswer);
-  return answer.json().catch(noAnswer) as Promise<T>;
+export async function getFrom<T>(node: string, path: string, timeoutMs: number): Promise<T> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  const response = await request(path, { signal }, node).catch(throwAsTimeout);
+  return response.json().catch(throwAsTimeout) as Promise<T>;
 }
 
-function noAnswer(error: unknown): never {
+function throwAsTimeout(error: unknown): never {
   if (error instanceof CallError) throw error;
   throw new CallError('This node does not answer in time.', 0, 'no_answer');
 }
@@ -68,22 +68,27 @@ function noAnswer(error: unknown): never {
 /** Sends a write. Writes are allowed only to the node that served the page. */
 export async function post<T>(path: string, body: object): Promise<T> {
   if (currentNode() !== HOME) {
-    throw new CallError('The node that served this page is unreachable. To make changes, open the console of another node.', 0, 'away');
+    throw new CallError(
+      'The node that served this page is unreachable. To make changes, open the console of another node.',
+      0,
+      'away',
+    );
   }
-  return (await answerOf(path, { method: 'POST', body: JSON.stringify(body) })).json() as Promise<T>;
+  return (await request(path, { method: 'POST', body: JSON.stringify(body) })).json() as Promise<T>;
 }
 
 /** Maximum number of pages in a download, about a million lines. `ledger statement` can print more. */
-const MOST_PAGES = 1_000;
+const MAX_PAGES = 1_000;
 
 /** Downloads all pages of a response and saves them as one file. */
 export async function downloadPages(path: string, name: string, onPage: (count: number) => void): Promise<void> {
   const parts: Blob[] = [];
   for (let token = ''; parts.length === 0 || token !== '';) {
-    if (parts.length === MOST_PAGES) throw new Error('The export is too large for a browser. Choose a shorter date range.');
-    const answer = await answerOf(`${path}${token === '' ? '' : `&page_token=${encodeURIComponent(token)}`}`, {});
-    parts.push(await answer.blob());
-    token = answer.headers.get('Ledger-Next-Page-Token') ?? '';
+    if (parts.length === MAX_PAGES)
+      throw new Error('The export is too large for a browser. Choose a shorter date range.');
+    const response = await request(`${path}${token === '' ? '' : `&page_token=${encodeURIComponent(token)}`}`, {});
+    parts.push(await response.blob());
+    token = response.headers.get('Ledger-Next-Page-Token') ?? '';
     onPage(parts.length);
   }
   save(new Blob(parts, { type: 'text/csv' }), name);
@@ -103,7 +108,7 @@ export interface ServerEvent {
 
 /** Reads server-sent events with `fetch`, because EventSource cannot send an access token. */
 export async function* events(path: string, signal: AbortSignal): AsyncGenerator<ServerEvent> {
-  const response = await answerOf(path, { signal });
+  const response = await request(path, { signal });
   const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   for (let part = await reader.read(); !part.done; part = await reader.read()) {

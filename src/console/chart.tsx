@@ -24,42 +24,45 @@ const HEIGHT = 160;
 const COLOURS = 6;
 
 export function Chart({ title, times, lines, format = String, isStepped = false, gaps = 0 }: ChartProps) {
-  const place = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
   const names = lines.map(({ name }) => name).join('\n');
   useEffect(() => {
-    const element = place.current!;
+    const element = container.current!;
     const color = (name: string): string => getComputedStyle(element).getPropertyValue(name);
     const axis = { stroke: () => color('--text'), grid: { stroke: () => color('--line') } };
     const paths = isStepped ? { paths: uPlot.paths.stepped!({ align: 1 }) } : {};
-    const made = new uPlot(
+    const instance = new uPlot(
       {
-        ...{ width: element.clientWidth, height: HEIGHT, legend: { show: false }, cursor: { show: false } },
+        width: element.clientWidth,
+        height: HEIGHT,
+        legend: { show: false },
+        cursor: { show: false },
         axes: [axis, { ...axis, size: 70, values: (_, ticks) => ticks.map(format) }],
         series: [{}, ...lines.map((_, i) => ({ stroke: () => color(colourOf(i)), width: 2, ...paths }))],
       },
       [[], ...lines.map(() => [])],
       element,
     );
-    plot.current = made;
-    const resized = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height: HEIGHT }));
-    resized.observe(element);
+    plot.current = instance;
+    const resizeObserver = new ResizeObserver(() => instance.setSize({ width: element.clientWidth, height: HEIGHT }));
+    resizeObserver.observe(element);
     return () => {
-      resized.disconnect();
-      made.destroy();
+      resizeObserver.disconnect();
+      instance.destroy();
     };
   }, [names]);
   useEffect(() => plot.current?.setData([[...times], ...lines.map(({ values }) => [...values])]), [times, lines]);
-  const now = lines.map(({ name, values }) => {
+  const latest = lines.map(({ name, values }) => {
     const last = values.at(-1) ?? null;
     return { name, text: last === null ? 'no value' : format(last) };
   });
-  const said = now.map(({ name, text }) => (name === '' ? text : `${name} ${text}`)).join(', ');
+  const summary = latest.map(({ name, text }) => (name === '' ? text : `${name} ${text}`)).join(', ');
   return (
     <figure>
       <figcaption>
         {title}:{' '}
-        {now.map(({ name, text }, i) => (
+        {latest.map(({ name, text }, i) => (
           <span key={name} class="legend">
             {lines.length > 1 && <span class="swatch" style={`background: var(${colourOf(i)})`} />}
             {name} <strong>{text}</strong>
@@ -67,9 +70,9 @@ export function Chart({ title, times, lines, format = String, isStepped = false,
         ))}
       </figcaption>
       <div
-        ref={place}
+        ref={container}
         role="img"
-        aria-label={`${title}, now ${said}${gaps === 0 ? '' : `, interrupted ${gaps === 1 ? 'once' : `${gaps} times`}`}`}
+        aria-label={`${title}, now ${summary}${gaps === 0 ? '' : `, interrupted ${gaps === 1 ? 'once' : `${gaps} times`}`}`}
       />
     </figure>
   );

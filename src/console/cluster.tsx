@@ -2,31 +2,31 @@
 import { type ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { post } from './api';
-import { Fault, useLoaded } from './loading';
-import { type Watched } from './samples';
+import { ErrorAlert, useLoaded } from './loading';
+import { type MonitorState } from './samples';
 import { type Access, type Cluster, type Member } from './shapes';
 import { Size, Table, Time } from './table';
 
-export function ClusterView({ cluster, samples }: { cluster: Cluster; samples: Watched['samples'] }) {
+export function ClusterView({ cluster, samples }: { cluster: Cluster; samples: MonitorState['samples'] }) {
   const access = useLoaded<Access>('/api/v1/access');
   const isOperator = access.value?.everywhere.includes('admin') ?? false;
   const [error, setError] = useState<Error>();
-  const [said, setSaid] = useState('');
+  const [statusText, setStatusText] = useState('');
   const change = (question: string, done: string, path: string, body: object) => (): void => {
     if (!confirm(question)) return;
-    setSaid('Working…');
+    setStatusText('Working…');
     post(path, body).then(
       () => {
         setError(undefined);
-        setSaid(done);
+        setStatusText(done);
       },
       (reason: Error) => {
         setError(reason);
-        setSaid('');
+        setStatusText('');
       },
     );
   };
-  const lead = ({ name }: Member): ComponentChildren => (
+  const leadButton = ({ name }: Member): ComponentChildren => (
     <button onClick={change(`Let ${name} lead?`, `${name} leads.`, '/api/v1/cluster/leader', { node: name })}>
       Let {name} lead
     </button>
@@ -35,10 +35,10 @@ export function ClusterView({ cluster, samples }: { cluster: Cluster; samples: W
   return (
     <>
       <h1>Cluster</h1>
-      <Fault error={error} retry={access.reload} />
-      <p role="status">{said}</p>
-      {access.value && !isOperator && <p>{notAnOperator(access.value)}</p>}
-      <Members cluster={cluster} action={isOperator ? lead : undefined} />
+      <ErrorAlert error={error} retry={access.reload} />
+      <p role="status">{statusText}</p>
+      {access.value && !isOperator && <p>{readOnlyNotice(access.value)}</p>}
+      <Members cluster={cluster} action={isOperator ? leadButton : undefined} />
       <Snapshots nodes={samples.findLast(({ nodes }) => nodes.length > 0)?.nodes ?? []} />
       {isOperator && (
         <>
@@ -65,7 +65,7 @@ export function ClusterView({ cluster, samples }: { cluster: Cluster; samples: W
   );
 }
 
-function notAnOperator({ subject }: Access): string {
+function readOnlyNotice({ subject }: Access): string {
   return `${subject === '' ? 'You' : subject} may view the cluster, but changes require the "admin" permission.`;
 }
 

@@ -1,5 +1,5 @@
 /** Returns the trimmed value of a field of the submitted form. */
-export function typedIn(event: SubmitEvent, name: string): string {
+export function fieldValue(event: SubmitEvent, name: string): string {
   const field = (event.currentTarget as HTMLFormElement).elements.namedItem(name);
   return field instanceof HTMLInputElement ? field.value.trim() : '';
 }

@@ -6,33 +6,33 @@ import { type WriteSeconds } from './shapes';
  * were no writes.
  * @param fraction the quantile, such as 0.99
  */
-export function writeMs(sample: Sample, before: Sample | undefined, share: number): number | undefined {
+export function writeLatencyMs(sample: Sample, before: Sample | undefined, fraction: number): number | undefined {
   const bounds = sample.cluster?.write_seconds?.bounds;
   if (!before || !bounds) return undefined;
   const counts = new Array<number>(bounds.length + 1).fill(0);
-  for (const { node, write_seconds: now } of sample.nodes) {
-    const then = before.nodes.find((one) => one.node.name === node.name)?.write_seconds;
-    if (now && then) addNew(counts, now, then);
+  for (const { node, write_seconds: current } of sample.nodes) {
+    const previous = before.nodes.find((one) => one.node.name === node.name)?.write_seconds;
+    if (current && previous) addIncrease(counts, current, previous);
   }
-  return quantile(counts, bounds, share);
+  return quantile(counts, bounds, fraction);
 }
 
 /**
  * Adds the increase of each bucket to `counts`. A restarted node counts from zero again, so it is skipped for one
  * sample.
  */
-function addNew(counts: number[], now: WriteSeconds, then: WriteSeconds): void {
-  const added = now.counts.map((count, i) => count - (then.counts[i] ?? 0));
+function addIncrease(counts: number[], current: WriteSeconds, previous: WriteSeconds): void {
+  const added = current.counts.map((count, i) => count - (previous.counts[i] ?? 0));
   if (added.some((count) => count < 0)) return;
   added.forEach((count, i) => (counts[i]! += count));
 }
 
 /** Estimates a quantile, assuming as Prometheus does that the values within a bucket are evenly distributed. */
-function quantile(counts: readonly number[], bounds: readonly number[], share: number): number | undefined {
+function quantile(counts: readonly number[], bounds: readonly number[], fraction: number): number | undefined {
   const total = counts.reduce((sum, count) => sum + count, 0);
   if (total === 0) return undefined;
-  let left = total * share;
-  const at = counts.findIndex((count) => (left -= count) <= 0);
+  let remaining = total * fraction;
+  const at = counts.findIndex((count) => (remaining -= count) <= 0);
   const [low, high] = [bounds[at - 1] ?? 0, bounds[at] ?? bounds.at(-1)!];
-  return 1_000 * (high + (left / counts[at]!) * (high - low));
+  return 1_000 * (high + (remaining / counts[at]!) * (high - low));
 }

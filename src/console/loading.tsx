@@ -1,7 +1,7 @@
 import { type ComponentChildren } from 'preact';
 import { useCallback, useEffect, useState } from 'preact/hooks';
-import { CallError, get, useToken } from './api';
-import { typedIn } from './form-field';
+import { CallError, get, saveToken } from './api';
+import { fieldValue } from './form-field';
 import { useCurrentNode } from './node';
 
 interface Loaded<T> {
@@ -10,7 +10,7 @@ interface Loaded<T> {
   readonly reload: () => void;
 }
 
-interface Answer<T> {
+interface LoadState<T> {
   readonly path: string;
   readonly value: T | undefined;
   readonly error: Error | undefined;
@@ -20,44 +20,44 @@ interface Answer<T> {
  * Fetches `path` while the component is mounted, and again every `intervalMs`. The last value is kept if a later
  * request fails.
  */
-export function useLoaded<T>(path: string, everyMs = 0): Loaded<T> {
-  const [found, setFound] = useState<Answer<T>>({ path, value: undefined, error: undefined });
-  const [round, setRound] = useState(0);
-  const reload = useCallback(() => setRound((last) => last + 1), []);
+export function useLoaded<T>(path: string, intervalMs = 0): Loaded<T> {
+  const [state, setState] = useState<LoadState<T>>({ path, value: undefined, error: undefined });
+  const [reloadCount, setReloadCount] = useState(0);
+  const reload = useCallback(() => setReloadCount((last) => last + 1), []);
   const node = useCurrentNode();
   useEffect(() => {
-    let isShown = true;
+    let isMounted = true;
     let timer: number | undefined;
     const load = async (): Promise<void> => {
       const answer = await get<T>(path).then(
         (value) => ({ value, error: undefined }),
         (error: Error) => ({ value: undefined, error }),
       );
-      if (!isShown) return;
-      setFound((before) => ({
+      if (!isMounted) return;
+      setState((before) => ({
         path,
         ...answer,
         value: answer.value ?? (before.path === path ? before.value : undefined),
       }));
-      if (everyMs > 0) timer = window.setTimeout(() => void load(), everyMs);
+      if (intervalMs > 0) timer = window.setTimeout(() => void load(), intervalMs);
     };
     void load();
     return () => {
-      isShown = false;
+      isMounted = false;
       clearTimeout(timer);
     };
-  }, [path, everyMs, round, node]);
-  const { value, error } = found.path === path ? found : { value: undefined, error: undefined };
+  }, [path, intervalMs, reloadCount, node]);
+  const { value, error } = state.path === path ? state : { value: undefined, error: undefined };
   return { value, error, reload };
 }
 
 /** Shows an error, with a form for an access token if one could help. */
-export function Fault({ error, retry }: { error: Error | undefined; retry: () => void }) {
+export function ErrorAlert({ error, retry }: { error: Error | undefined; retry: () => void }) {
   if (!error) return <p role="status" />;
   return (
     <div role="alert" class="fault">
       <p>{error.message}</p>
-      {error instanceof CallError && error.asksForToken && <TokenForm done={retry} />}
+      {error instanceof CallError && error.needsToken && <TokenForm done={retry} />}
     </div>
   );
 }
@@ -65,7 +65,7 @@ export function Fault({ error, retry }: { error: Error | undefined; retry: () =>
 function TokenForm({ done }: { done: () => void }) {
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
-    useToken(typedIn(event, 'token'));
+    saveToken(fieldValue(event, 'token'));
     done();
   };
   return (
@@ -82,7 +82,7 @@ function TokenForm({ done }: { done: () => void }) {
 export function Loading<T>({ of, children }: { of: Loaded<T>; children: (value: T) => ComponentChildren }) {
   return (
     <>
-      <Fault error={of.error} retry={of.reload} />
+      <ErrorAlert error={of.error} retry={of.reload} />
       {of.value === undefined ? !of.error && <p>Loading…</p> : children(of.value)}
     </>
   );

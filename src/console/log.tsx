@@ -1,13 +1,13 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { type CallError, events, type Json } from './api';
-import { Fault } from './loading';
+import { ErrorAlert } from './loading';
 import { useCurrentNode } from './node';
 import { Table, Time } from './table';
 
-const MOST = 200;
-const SHOWN_BEFORE = 50;
+const MAX_RECORDS = 200;
+const INITIAL_RECORDS = 50;
 /** Delay before reconnecting after the event stream has ended. */
-const AGAIN_MS = 1_000;
+const RECONNECT_MS = 1_000;
 
 interface LogRecord {
   readonly offset: number;
@@ -22,41 +22,41 @@ interface LogRecord {
 export function Log({ nextOffset }: { nextOffset: number }) {
   const [records, setRecords] = useState<readonly LogRecord[]>([]);
   const [error, setError] = useState<CallError>();
-  const [round, setRound] = useState(0);
+  const [reloadCount, setReloadCount] = useState(0);
   const node = useCurrentNode();
-  const next = useRef(Math.max(0, nextOffset - SHOWN_BEFORE));
+  const next = useRef(Math.max(0, nextOffset - INITIAL_RECORDS));
   useEffect(() => {
-    const leaving = new AbortController();
+    const unmounted = new AbortController();
     let timer: number | undefined;
     const follow = async (): Promise<void> => {
-      for await (const { event, data } of events(`/api/v1/records/events?from=${next.current}`, leaving.signal)) {
+      for await (const { event, data } of events(`/api/v1/records/events?from=${next.current}`, unmounted.signal)) {
         if (event !== 'record') continue;
         const record = JSON.parse(data) as LogRecord;
         next.current = record.offset + 1;
         setError(undefined);
-        setRecords((before) => [record, ...before].slice(0, MOST));
+        setRecords((before) => [record, ...before].slice(0, MAX_RECORDS));
       }
     };
     const run = (): void => {
       const failed = (reason: CallError): void => {
-        if (!leaving.signal.aborted) setError(reason);
+        if (!unmounted.signal.aborted) setError(reason);
       };
       void follow()
         .catch(failed)
         .then(() => {
-          if (!leaving.signal.aborted) timer = window.setTimeout(run, AGAIN_MS);
+          if (!unmounted.signal.aborted) timer = window.setTimeout(run, RECONNECT_MS);
         });
     };
     run();
     return () => {
-      leaving.abort();
+      unmounted.abort();
       clearTimeout(timer);
     };
-  }, [round, node]);
+  }, [reloadCount, node]);
   return (
     <>
       <h1>Log</h1>
-      <Fault error={error} retry={() => setRound(round + 1)} />
+      <ErrorAlert error={error} retry={() => setReloadCount(reloadCount + 1)} />
       <Table
         caption="Records, newest first"
         head={['Offset#', 'Time', 'What', 'Result', 'Content']}
@@ -72,6 +72,8 @@ export function Log({ nextOffset }: { nextOffset: number }) {
 /** Formats the content of a record, omitting fields that are empty, zero or false. */
 function contentOf({ fields, value }: LogRecord): string {
   if (!fields) return value ?? 'bytes';
-  const said = Object.entries(fields).filter(([, field]) => !['', '0', 0, false].includes(field as string));
-  return said.map(([name, field]) => `${name} ${typeof field === 'string' ? field : JSON.stringify(field)}`).join(', ');
+  const nonEmpty = Object.entries(fields).filter(([, field]) => !['', '0', 0, false].includes(field as string));
+  return nonEmpty
+    .map(([name, field]) => `${name} ${typeof field === 'string' ? field : JSON.stringify(field)}`)
+    .join(', ');
 }

@@ -3,10 +3,10 @@ import { useEffect, useState } from 'preact/hooks';
 import { Accounts, AccountView } from './accounts';
 import { ClusterView } from './cluster';
 import { Log } from './log';
-import { News } from './news';
+import { Notices } from './news';
 import { Overview } from './overview';
 import { ProofView } from './proof';
-import { useSamples, type Watched } from './samples';
+import { useSamples, type MonitorState } from './samples';
 import { Search } from './search';
 import { StreamList, StreamView } from './streams';
 import './style.css';
@@ -26,12 +26,12 @@ const PAGES = {
 /**
  * Returns the current route. It is kept in the URL fragment, so that every view has a link that works on every node.
  */
-function usePlace(): readonly string[] {
+function useRoute(): readonly string[] {
   const read = (): readonly string[] => location.hash.replace(/^#\/?/, '').split('/').map(decodeURIComponent);
-  const [place, setPlace] = useState(read);
+  const [route, setRoute] = useState(read);
   useEffect(() => {
     const changed = (): void => {
-      setPlace(read());
+      setRoute(read());
       // Move the focus and scroll to the top, as a browser does when it loads a new page.
       focusMain();
       scrollTo(0, 0);
@@ -39,12 +39,12 @@ function usePlace(): readonly string[] {
     addEventListener('hashchange', changed);
     return () => removeEventListener('hashchange', changed);
   }, []);
-  return place;
+  return route;
 }
 
 function App() {
-  const [page = '', name, part] = usePlace();
-  const watched = useSamples();
+  const [page = '', name, part] = useRoute();
+  const monitor = useSamples();
   useEffect(() => {
     document.title = [name ?? PAGES[page as keyof typeof PAGES], 'ledger-node'].join(' · ');
   }, [page, name]);
@@ -62,8 +62,8 @@ function App() {
         <Search />
       </nav>
       <main id="main" tabIndex={-1}>
-        <News {...watched} />
-        <Page page={page} name={name} part={part} watched={watched} />
+        <Notices {...monitor} />
+        <Page page={page} name={name} part={part} monitor={monitor} />
       </main>
       <footer>
         <a href="/openapi.json">openapi.json</a> <a href="/metrics">metrics</a>
@@ -86,19 +86,19 @@ interface PageProps {
   readonly page: string;
   readonly name: string | undefined;
   readonly part: string | undefined;
-  readonly watched: Watched;
+  readonly monitor: MonitorState;
 }
 
-function Page({ page, name, part, watched }: PageProps) {
-  const cluster = watched.samples.findLast((sample) => sample.cluster)?.cluster;
+function Page({ page, name, part, monitor }: PageProps) {
+  const cluster = monitor.samples.findLast((sample) => sample.cluster)?.cluster;
   if (page === 'accounts') return name === undefined ? <Accounts /> : <AccountView key={name} name={name} />;
   if (page === 'find') return <Accounts key={name} start={name} />;
   if (page === 'transfers' && name !== undefined && part === 'proof') return <ProofView key={name} id={name} />;
   if (page === 'transfers') return name === undefined ? <Transfers /> : <TransferView key={name} id={name} />;
   if (page === 'webhooks') return <WebhookList />;
-  if (page === '') return <Overview {...watched} />;
+  if (page === '') return <Overview {...monitor} />;
   if (!cluster) return <p>Loading…</p>;
-  if (page === 'cluster') return <ClusterView cluster={cluster} samples={watched.samples} />;
+  if (page === 'cluster') return <ClusterView cluster={cluster} samples={monitor.samples} />;
   if (page === 'log') return <Log nextOffset={cluster.groups[0]?.next_offset ?? 0} />;
   if (page === 'streams')
     return name === undefined ? <StreamList cluster={cluster} /> : <StreamView key={name} name={name} />;

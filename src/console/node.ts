@@ -11,7 +11,7 @@ export function currentNode(): string {
   return current;
 }
 
-export function goOnAt(url: string): void {
+export function switchToNode(url: string): void {
   if (url === current) return;
   current = url;
   for (const changed of watchers) changed(url);

@@ -1,13 +1,13 @@
 import { Chart, type Line } from './chart';
-import { writeMs } from './latency';
-import { type Sample, type Watched } from './samples';
+import { writeLatencyMs } from './latency';
+import { type Sample, type MonitorState } from './samples';
 import { type Cluster } from './shapes';
 import { Table } from './table';
 
 const GIBIBYTE = 2 ** 30;
-const inMs = (value: number): string => `${value.toFixed(1)} ms`;
+const formatMs = (value: number): string => `${value.toFixed(1)} ms`;
 
-export function Overview({ samples }: Watched) {
+export function Overview({ samples }: MonitorState) {
   const cluster = samples.findLast((sample) => sample.cluster)?.cluster;
   if (!cluster) return <p>Loading…</p>;
   const gaps = samples.filter((sample, at) => !sample.cluster && samples[at - 1]?.cluster).length;
@@ -16,7 +16,7 @@ export function Overview({ samples }: Watched) {
     name,
     values: samples.map((sample, at) => value(sample, samples[at - 1]) ?? null),
   });
-  const ofNodes = (value: (node: Cluster, sample: Sample) => number | undefined): Line[] =>
+  const linePerNode = (value: (node: Cluster, sample: Sample) => number | undefined): Line[] =>
     cluster.members.map(({ name }) =>
       line((sample) => {
         const node = sample.nodes.find((one) => one.node.name === name);
@@ -34,22 +34,17 @@ export function Overview({ samples }: Watched) {
           title="Write latency"
           {...shared}
           lines={[
-            line((sample, before) => writeMs(sample, before, 0.5), 'median'),
-            line((sample, before) => writeMs(sample, before, 0.99), 'p99'),
+            line((sample, before) => writeLatencyMs(sample, before, 0.5), 'median'),
+            line((sample, before) => writeLatencyMs(sample, before, 0.99), 'p99'),
           ]}
-          format={inMs}
+          format={formatMs}
         />
-        <Chart
-          title="Linearizable read latency"
-          {...shared}
-          lines={[line(({ readMs }) => readMs)]}
-          format={inMs}
-        />
-        <Chart title="Entries still to apply" {...shared} lines={ofNodes(entriesBehind)} />
+        <Chart title="Linearizable read latency" {...shared} lines={[line(({ readMs }) => readMs)]} format={formatMs} />
+        <Chart title="Entries still to apply" {...shared} lines={linePerNode(entriesBehind)} />
         <Chart
           title="Free disk space"
           {...shared}
-          lines={ofNodes(({ disk }) => disk?.free_bytes)}
+          lines={linePerNode(({ disk }) => disk?.free_bytes)}
           format={(value) => `${(value / GIBIBYTE).toFixed(1)} GiB`}
         />
       </div>
@@ -91,9 +86,9 @@ function Warnings({ cluster: { members, disk, leader } }: { cluster: Cluster }) 
 }
 
 function recordsPerSecond(sample: Sample, before: Sample | undefined): number | undefined {
-  const [now, then] = [sample.cluster?.groups[0]?.next_offset, before?.cluster?.groups[0]?.next_offset];
-  if (before === undefined || now === undefined || then === undefined) return undefined;
-  return Math.max(0, Math.round((now - then) / (sample.time - before.time)));
+  const [current, previous] = [sample.cluster?.groups[0]?.next_offset, before?.cluster?.groups[0]?.next_offset];
+  if (before === undefined || current === undefined || previous === undefined) return undefined;
+  return Math.max(0, Math.round((current - previous) / (sample.time - before.time)));
 }
 
 /** Returns how many entries the node has yet to apply, relative to the highest commit index of any node. */

@@ -4,16 +4,16 @@
  * membership changes.
  */
 let frame: HTMLIFrameElement | undefined;
-let wanted = '';
+let requestedUrls = '';
 let reachable: ReadonlySet<string> = new Set();
 
 /**
  * Reloads the frame if the member URLs have changed. Call it with the URLs that the page's own node has just reported.
  */
-export function reach(urls: readonly string[]): void {
+export function updateReachableNodes(urls: readonly string[]): void {
   const all = [...urls].sort().join(' ');
-  if (all === wanted) return;
-  wanted = all;
+  if (all === requestedUrls) return;
+  requestedUrls = all;
   const next = document.createElement('iframe');
   next.hidden = true;
   next.src = '/reach';
@@ -21,7 +21,7 @@ export function reach(urls: readonly string[]): void {
     // An inaccessible document is the browser's error page, which means that the node did not answer.
     if (next.contentDocument === null) {
       next.remove();
-      wanted = '';
+      requestedUrls = '';
       return;
     }
     // Removing the old frame aborts its requests in flight. The log view then reconnects.
@@ -37,6 +37,6 @@ export function isReachable(url: string): boolean {
 }
 
 /** `fetch` for a URL of another node. */
-export function fetchElsewhere(url: string, init: RequestInit): Promise<Response> {
+export function fetchFromOtherNode(url: string, init: RequestInit): Promise<Response> {
   return (frame?.contentWindow ?? window).fetch(url, init);
 }

@@ -1,16 +1,16 @@
 /** Samples the cluster's status once a second while the page is open. */
 import { useEffect, useState } from 'preact/hooks';
 import { type CallError, getFrom } from './api';
-import { currentNode, goOnAt, HOME } from './node';
-import { isReachable, reach } from './reach';
+import { currentNode, switchToNode, HOME } from './node';
+import { isReachable, updateReachableNodes } from './reach';
 import { type Cluster } from './shapes';
 
-const EVERY_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 /** With this timeout, a node that is down is noticed within two seconds. */
-const PATIENCE_MS = 900;
-const MOST = 600;
+const TIMEOUT_MS = 900;
+const MAX_SAMPLES = 600;
 /** A node that this browser has never reached is no longer polled after this many attempts. */
-const MOST_ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 
 export interface Sample {
   /** Seconds since the Unix epoch. */
@@ -23,54 +23,55 @@ export interface Sample {
   readonly readMs?: number;
 }
 
-export interface Watched {
+export interface MonitorState {
   readonly samples: readonly Sample[];
   readonly error: CallError | undefined;
 }
 
-interface Found {
+interface NodeResponse {
   readonly url: string;
   readonly cluster: Cluster;
 }
 
 /** Polls all nodes and chooses the one that the console calls. */
-class Lookout {
-  private known: Cluster | undefined;
+class ClusterPoller {
+  private lastStatus: Cluster | undefined;
   /** The name of the node that served the page. */
-  private home: string | undefined;
+  private homeName: string | undefined;
   /** Connection attempts by URL. The count is -Infinity once a node has answered, so that it is always polled. */
   private readonly attempts = new Map<string, number>();
 
   /** Rejects with a CallError if no node answers. */
-  async look(): Promise<readonly Sample[]> {
+  async poll(): Promise<readonly Sample[]> {
     const time = Date.now() / 1_000;
-    const read = timeOfRead();
-    const answers = await Promise.allSettled([HOME, ...this.others()].map((url) => this.ask(url)));
+    const read = measureReadMs();
+    const answers = await Promise.allSettled([HOME, ...this.others()].map((url) => this.fetchStatus(url)));
     const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
     const chosen = choose(found);
     if (!chosen) throw errorOf(answers);
     const { url, cluster } = chosen;
-    if (url === HOME) reach(urlsOf(cluster));
-    const isBroken = this.known !== undefined && (url !== currentNode() || cluster.leader !== this.known.leader);
-    if (url === HOME) this.home = cluster.node.name;
-    this.known = cluster;
-    goOnAt(url);
+    if (url === HOME) updateReachableNodes(urlsOf(cluster));
+    const hasSwitched =
+      this.lastStatus !== undefined && (url !== currentNode() || cluster.leader !== this.lastStatus.leader);
+    if (url === HOME) this.homeName = cluster.node.name;
+    this.lastStatus = cluster;
+    switchToNode(url);
     const readMs = await read;
     const sample = { time, cluster, nodes: found.map((one) => one.cluster), ...(readMs !== undefined && { readMs }) };
-    return isBroken ? [{ time: time - EVERY_MS / 2_000, nodes: [] }, sample] : [sample];
+    return hasSwitched ? [{ time: time - POLL_INTERVAL_MS / 2_000, nodes: [] }, sample] : [sample];
   }
 
   private others(): string[] {
-    const others = (this.known?.members ?? []).filter(
-      ({ name, liveness }) => name !== this.home && liveness === 'alive',
+    const others = (this.lastStatus?.members ?? []).filter(
+      ({ name, liveness }) => name !== this.homeName && liveness === 'alive',
     );
     const urls = others.flatMap(({ page_url: url }) => url ?? []);
-    return urls.filter((url) => isReachable(url) && (this.attempts.get(url) ?? 0) < MOST_ATTEMPTS);
+    return urls.filter((url) => isReachable(url) && (this.attempts.get(url) ?? 0) < MAX_ATTEMPTS);
   }
 
-  private async ask(url: string): Promise<Found> {
+  private async fetchStatus(url: string): Promise<NodeResponse> {
     this.attempts.set(url, (this.attempts.get(url) ?? 0) + 1);
-    const cluster = await getFrom<Cluster>(url, '/api/v1/cluster', PATIENCE_MS);
+    const cluster = await getFrom<Cluster>(url, '/api/v1/cluster', TIMEOUT_MS);
     this.attempts.set(url, -Infinity);
     return { url, cluster };
   }
@@ -82,46 +83,46 @@ function urlsOf({ members }: Cluster): string[] {
 }
 
 /** Prefers a node that knows a leader, then the node that served the page, then the current node. */
-function choose(found: readonly Found[]): Found | undefined {
-  const rank = ({ url, cluster }: Found): number =>
+function choose(found: readonly NodeResponse[]): NodeResponse | undefined {
+  const rank = ({ url, cluster }: NodeResponse): number =>
     (cluster.leader === null ? 0 : 4) + (url === HOME ? 2 : url === currentNode() ? 1 : 0);
   return [...found].sort((one, other) => rank(other) - rank(one))[0];
 }
 
 /** Prefers an error response, such as one that asks for an access token, to a connection failure. */
-function errorOf(answers: readonly PromiseSettledResult<Found>[]): CallError {
+function errorOf(answers: readonly PromiseSettledResult<NodeResponse>[]): CallError {
   const errors = answers.map((answer) => (answer as PromiseRejectedResult).reason as CallError);
   return errors.find(({ status }) => status !== 0) ?? errors[0]!;
 }
 
-async function timeOfRead(): Promise<number | undefined> {
+async function measureReadMs(): Promise<number | undefined> {
   const startedAt = performance.now();
-  const read = getFrom(currentNode(), '/api/v1/accounts?page_size=1', PATIENCE_MS);
+  const read = getFrom(currentNode(), '/api/v1/accounts?page_size=1', TIMEOUT_MS);
   return read.then(
     () => performance.now() - startedAt,
     () => undefined,
   );
 }
 
-export function useSamples(): Watched {
-  const [watched, setWatched] = useState<Watched>({ samples: [], error: undefined });
+export function useSamples(): MonitorState {
+  const [state, setState] = useState<MonitorState>({ samples: [], error: undefined });
   useEffect(() => {
-    const lookout = new Lookout();
+    const poller = new ClusterPoller();
     let timer: number | undefined;
     const run = async (): Promise<void> => {
       const startedAt = performance.now();
       let found: readonly Sample[] = [{ time: Date.now() / 1_000, nodes: [] }];
       let error: CallError | undefined;
       try {
-        found = await lookout.look();
+        found = await poller.poll();
       } catch (reason) {
         error = reason as CallError;
       }
-      setWatched(({ samples }) => ({ samples: [...samples, ...found].slice(-MOST), error }));
-      timer = window.setTimeout(() => void run(), Math.max(0, startedAt + EVERY_MS - performance.now()));
+      setState(({ samples }) => ({ samples: [...samples, ...found].slice(-MAX_SAMPLES), error }));
+      timer = window.setTimeout(() => void run(), Math.max(0, startedAt + POLL_INTERVAL_MS - performance.now()));
     };
     void run();
     return () => clearTimeout(timer);
   }, []);
-  return watched;
+  return state;
 }

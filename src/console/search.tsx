@@ -1,12 +1,12 @@
 /** The search box on every page. It finds a transfer by id, or accounts by name prefix. */
 import { type CallError, get } from './api';
-import { typedIn } from './form-field';
+import { fieldValue } from './form-field';
 
 export function Search() {
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
-    const text = typedIn(event, 'sought');
-    if (text !== '') void placeOf(text).then((place) => (location.hash = place));
+    const text = fieldValue(event, 'sought');
+    if (text !== '') void routeFor(text).then((route) => (location.hash = route));
   };
   return (
     <form role="search" onSubmit={submit}>
@@ -21,12 +21,12 @@ export function Search() {
   );
 }
 
-async function placeOf(text: string): Promise<string> {
-  const word = encodeURIComponent(text);
+async function routeFor(text: string): Promise<string> {
+  const encoded = encodeURIComponent(text);
   for (const kind of ['transfers', 'accounts']) {
-    if (await exists(`/api/v1/${kind}/${word}`)) return `#/${kind}/${word}`;
+    if (await exists(`/api/v1/${kind}/${encoded}`)) return `#/${kind}/${encoded}`;
   }
-  return `#/find/${word}`;
+  return `#/find/${encoded}`;
 }
 
 /** Also resolves to true on other errors, so that the target page can show the error. */

@@ -2,57 +2,57 @@
 import { useEffect, useState } from 'preact/hooks';
 import { downloadPages, get } from './api';
 import { Chart } from './chart';
-import { Fault, useLoaded } from './loading';
+import { ErrorAlert, useLoaded } from './loading';
 import { type Account, type Entry, type Statement as Page } from './shapes';
 import { AccountLink, Table, Time, TransferLink } from './table';
 
-const PAGE = 100;
+const PAGE_SIZE = 100;
 /** Number of balance samples in the chart when the range has more than one page of entries. */
-const POINTS = 40;
+const SAMPLE_COUNT = 40;
 const DAY_MS = 86_400_000;
 
-interface Span {
+interface DateRange {
   /** Dates such as `2026-01-31`, or empty for no limit. Both ends are inclusive. */
   readonly from: string;
   readonly to: string;
 }
 
 export function Statement({ account }: { account: Account }) {
-  const [span, setSpan] = useState<Span>({ from: '', to: '' });
-  const place = `/api/v1/accounts/${encodeURIComponent(account.name)}`;
-  const filter = `&from=${span.from}&to=${span.to === '' ? '' : dayAfter(span.to)}`;
-  const path = `${place}/statement?newest_first=true&page_size=${PAGE}${filter}`;
+  const [range, setRange] = useState<DateRange>({ from: '', to: '' });
+  const accountPath = `/api/v1/accounts/${encodeURIComponent(account.name)}`;
+  const filter = `&from=${range.from}&to=${range.to === '' ? '' : dayAfter(range.to)}`;
+  const path = `${accountPath}/statement?newest_first=true&page_size=${PAGE_SIZE}${filter}`;
   const first = useLoaded<Page>(path, 2_000);
-  const [further, setFurther] = useState<{ path: string; pages: readonly Page[] }>({ path, pages: [] });
+  const [extraPages, setExtraPages] = useState<{ path: string; pages: readonly Page[] }>({ path, pages: [] });
   const [error, setError] = useState<Error>();
-  const [said, setSaid] = useState('');
-  if (!first.value) return <Fault error={first.error} retry={first.reload} />;
-  const pages = further.path === path ? further.pages : [];
+  const [statusText, setStatusText] = useState('');
+  if (!first.value) return <ErrorAlert error={first.error} retry={first.reload} />;
+  const pages = extraPages.path === path ? extraPages.pages : [];
   const shown = pages.length > 0 ? pages : [first.value];
   const next = shown.at(-1)!.next_page_token;
-  const more = async (): Promise<void> => {
+  const loadMore = async (): Promise<void> => {
     // Keep the current first page from now on, so that it stays consistent with the pages that follow it.
     const page = await get<Page>(`${path}&page_token=${encodeURIComponent(next)}`);
-    setFurther({ path, pages: [...shown, page] });
+    setExtraPages({ path, pages: [...shown, page] });
   };
   const save = (): Promise<void> =>
-    downloadPages(`${place}/statement?format=csv&page_size=1000${filter}`, `${account.name}.csv`, (count) =>
-      setSaid(`${count} pages…`),
-    ).then(() => setSaid('Saved.'));
-  const change = (end: keyof Span) => (event: InputEvent) =>
-    setSpan({ ...span, [end]: (event.currentTarget as HTMLInputElement).value });
+    downloadPages(`${accountPath}/statement?format=csv&page_size=1000${filter}`, `${account.name}.csv`, (count) =>
+      setStatusText(`${count} pages…`),
+    ).then(() => setStatusText('Saved.'));
+  const change = (end: keyof DateRange) => (event: InputEvent) =>
+    setRange({ ...range, [end]: (event.currentTarget as HTMLInputElement).value });
   return (
     <>
-      <Fault error={error ?? first.error} retry={first.reload} />
+      <ErrorAlert error={error ?? first.error} retry={first.reload} />
       <p>
         <label>
-          From <input type="date" value={span.from} onInput={change('from')} />
+          From <input type="date" value={range.from} onInput={change('from')} />
         </label>{' '}
         <label>
-          to <input type="date" value={span.to} onInput={change('to')} />
+          to <input type="date" value={range.to} onInput={change('to')} />
         </label>
       </p>
-      <Balance account={account} span={span} newest={first.value} />
+      <Balance account={account} range={range} newest={first.value} />
       <Table
         caption="Statement, newest first"
         head={['Time', 'Transfer', 'Other account', 'Change#', 'Balance#']}
@@ -64,9 +64,9 @@ export function Statement({ account }: { account: Account }) {
           ])}
       />
       <p class="actions">
-        {next !== '' && <button onClick={() => void more().catch(setError)}>More</button>}
+        {next !== '' && <button onClick={() => void loadMore().catch(setError)}>More</button>}
         <button onClick={() => void save().catch(setError)}>Export as CSV</button>
-        <span role="status">{said}</span>
+        <span role="status">{statusText}</span>
       </p>
     </>
   );
@@ -79,25 +79,25 @@ interface Points {
 
 interface BalanceProps {
   readonly account: Account;
-  readonly span: Span;
+  readonly range: DateRange;
   readonly newest: Page;
 }
 
 /** Charts the balance: exactly if all entries fit on one page, otherwise approximately from samples. */
-function Balance({ account, span, newest }: BalanceProps) {
+function Balance({ account, range, newest }: BalanceProps) {
   const [points, setPoints] = useState<Points>({ times: [], values: [] });
-  const isWhole = newest.next_page_token === '';
+  const hasAllEntries = newest.next_page_token === '';
   useEffect(() => {
-    if (isWhole) return undefined;
-    let isShown = true;
-    void pointsIn(account, span, () => isShown).then((found) => {
-      if (isShown) setPoints(found);
+    if (hasAllEntries) return undefined;
+    let isMounted = true;
+    void sampleBalances(account, range, () => isMounted).then((found) => {
+      if (isMounted) setPoints(found);
     });
     return () => {
-      isShown = false;
+      isMounted = false;
     };
-  }, [account.name, span, isWhole]);
-  const { times, values } = isWhole ? pointsOf(newest.entries) : points;
+  }, [account.name, range, hasAllEntries]);
+  const { times, values } = hasAllEntries ? pointsOf(newest.entries) : points;
   if (times.length < 2) return null;
   return (
     <Chart
@@ -105,7 +105,7 @@ function Balance({ account, span, newest }: BalanceProps) {
       times={times}
       lines={[{ name: '', values }]}
       format={(value) => value.toFixed(2)}
-      isStepped={isWhole}
+      isStepped={hasAllEntries}
     />
   );
 }
@@ -119,11 +119,15 @@ function pointsOf(entries: readonly Entry[]): Points {
 }
 
 /** Fetches the samples one at a time, so that the page's other requests are not queued behind them. */
-async function pointsIn({ name, opened_at }: Account, { from, to }: Span, isWanted: () => boolean): Promise<Points> {
+async function sampleBalances(
+  { name, opened_at }: Account,
+  { from, to }: DateRange,
+  isWanted: () => boolean,
+): Promise<Points> {
   const opened = opened_at / 1_000;
   const start = Math.max(opened, from === '' ? 0 : Date.parse(from));
   const end = Math.min(Date.now(), to === '' ? Infinity : Date.parse(to) + DAY_MS);
-  const times = Array.from({ length: POINTS }, (_, i) => start + ((end - start) * (i + 1)) / POINTS);
+  const times = Array.from({ length: SAMPLE_COUNT }, (_, i) => start + ((end - start) * (i + 1)) / SAMPLE_COUNT);
   const values: (number | null)[] = [];
   for (const time of times) {
     if (isWanted()) values.push(await balanceAt(name, time));

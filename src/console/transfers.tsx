@@ -1,23 +1,23 @@
 import { type ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { post } from './api';
-import { typedIn } from './form-field';
-import { Fault, Loading, useLoaded } from './loading';
+import { fieldValue } from './form-field';
+import { ErrorAlert, Loading, useLoaded } from './loading';
 import { type Access, type Hold, type Transfer } from './shapes';
 import { AccountLink, Table, Time, TransferLink } from './table';
 
-const SHOWN = 100;
+const PAGE_SIZE = 100;
 
 export function Transfers() {
   const [result, setResult] = useState('');
   const filter = result === '' ? '' : `&result=${result}`;
   const list = useLoaded<{ transfers: readonly Transfer[] }>(
-    `/api/v1/transfers?newest_first=true&page_size=${SHOWN}${filter}`,
+    `/api/v1/transfers?newest_first=true&page_size=${PAGE_SIZE}${filter}`,
     2_000,
   );
   const open = (event: SubmitEvent): void => {
     event.preventDefault();
-    const id = typedIn(event, 'id');
+    const id = fieldValue(event, 'id');
     if (id !== '') location.hash = `#/transfers/${encodeURIComponent(id)}`;
   };
   return (
@@ -37,15 +37,15 @@ export function Transfers() {
         </label>
       </form>
       <Loading of={list}>
-        {({ transfers }) => <TransferTable caption={`The newest ${SHOWN}`} transfers={transfers} />}
+        {({ transfers }) => <TransferTable caption={`The newest ${PAGE_SIZE}`} transfers={transfers} />}
       </Loading>
     </>
   );
 }
 
 export function TransferView({ id }: { id: string }) {
-  const place = `/api/v1/transfers/${encodeURIComponent(id)}`;
-  const transfer = useLoaded<Transfer>(place, 2_000);
+  const transferPath = `/api/v1/transfers/${encodeURIComponent(id)}`;
+  const transfer = useLoaded<Transfer>(transferPath, 2_000);
   return (
     <>
       <h1>Transfer {id}</h1>
@@ -79,8 +79,8 @@ export function TransferView({ id }: { id: string }) {
                 <Optional key={reversal} name="Reversed by" value={reversal} isTransfer />
               ))}
             </dl>
-            <Actions transfer={one} place={place} done={transfer.reload} />
-            {one.transaction !== null && <Linked transfer={one} />}
+            <Actions transfer={one} transferPath={transferPath} done={transfer.reload} />
+            {one.transaction !== null && <TransactionTransfers transfer={one} />}
           </>
         )}
       </Loading>
@@ -106,12 +106,14 @@ function HoldFields({ hold }: { hold: Hold }) {
 }
 
 /** How many offsets on each side are searched for the transfers of a transaction, which are contiguous in the log. */
-const NEAR = 100;
+const SEARCH_RADIUS = 100;
 
 /** Shows the transfers that belong to the same transaction as this one. */
-function Linked({ transfer: { offset, transaction } }: { transfer: Transfer }) {
-  const range = `from=${Math.max(0, offset - NEAR)}&to=${offset + NEAR}`;
-  const list = useLoaded<{ transfers: readonly Transfer[] }>(`/api/v1/transfers?page_size=${2 * NEAR}&${range}`);
+function TransactionTransfers({ transfer: { offset, transaction } }: { transfer: Transfer }) {
+  const range = `from=${Math.max(0, offset - SEARCH_RADIUS)}&to=${offset + SEARCH_RADIUS}`;
+  const list = useLoaded<{ transfers: readonly Transfer[] }>(
+    `/api/v1/transfers?page_size=${2 * SEARCH_RADIUS}&${range}`,
+  );
   return (
     <Loading of={list}>
       {({ transfers }) => (
@@ -172,14 +174,17 @@ function MayPay({
 }
 
 /** Buttons to post, void or reverse a transfer, shown to users who have the permission. */
-function Actions({ transfer, place, done }: { transfer: Transfer; place: string; done: () => void }) {
+function Actions({ transfer, transferPath, done }: { transfer: Transfer; transferPath: string; done: () => void }) {
   const [error, setError] = useState<Error>();
   const [isBusy, setBusy] = useState(false);
-  const follow = (action: 'post' | 'void' | 'reverse', question: string) => (): void => {
+  const submitAction = (action: 'post' | 'void' | 'reverse', question: string) => (): void => {
     if (!confirm(question)) return;
     setBusy(true);
     // Each click gets one id, so that a retried request cannot move money twice.
-    const answered = post(`${place}/${action}`, { request_id: newId() }).then(() => setError(undefined), setError);
+    const answered = post(`${transferPath}/${action}`, { request_id: newId() }).then(
+      () => setError(undefined),
+      setError,
+    );
     void answered.then(() => {
       setBusy(false);
       done();
@@ -190,21 +195,21 @@ function Actions({ transfer, place, done }: { transfer: Transfer; place: string;
   const amount = amountOf(transfer);
   return (
     <>
-      <Fault error={error} retry={done} />
+      <ErrorAlert error={error} retry={done} />
       <p class="actions">
         {isHeld && (
           <MayPay ledger={transfer.ledger} from={transfer.from} to={transfer.to}>
-            <button disabled={isBusy} onClick={follow('post', `Pay ${amount} to ${transfer.to}?`)}>
+            <button disabled={isBusy} onClick={submitAction('post', `Pay ${amount} to ${transfer.to}?`)}>
               Post
             </button>
-            <button disabled={isBusy} onClick={follow('void', `Release ${amount} to ${transfer.from}?`)}>
+            <button disabled={isBusy} onClick={submitAction('void', `Release ${amount} to ${transfer.from}?`)}>
               Void
             </button>
           </MayPay>
         )}
         {canReverse && (
           <MayPay ledger={transfer.ledger} from={transfer.to} to={transfer.from}>
-            <button disabled={isBusy} onClick={follow('reverse', `Send ${amount} back to ${transfer.from}?`)}>
+            <button disabled={isBusy} onClick={submitAction('reverse', `Send ${amount} back to ${transfer.from}?`)}>
               Reverse
             </button>
           </MayPay>

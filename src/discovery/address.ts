@@ -9,13 +9,13 @@ export interface Address {
 /** Maximum length of an address. A datagram stores the length in one byte and also needs space for other fields. */
 export const MAX_ADDRESS_BYTES = 255;
 
-const WRITTEN =
+const ADDRESS_PATTERN =
   /^(?:\[([0-9a-fA-F:.]+(?:%[0-9A-Za-z._-]+)?)\]|([A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?)):(0|[1-9]\d{0,4})$/;
 
 /** Parses an address. Returns undefined if it is invalid. Port 0 means that any free port is used. */
 export function parseAddress(text: string): Address | undefined {
   if (text.length > MAX_ADDRESS_BYTES) return undefined;
-  const match = WRITTEN.exec(text);
+  const match = ADDRESS_PATTERN.exec(text);
   const host = match?.[1] ?? match?.[2];
   const port = Number(match?.[3]);
   if (host === undefined || port > 65_535) return undefined;

@@ -1,6 +1,6 @@
 import { type Clock, type EventLog, type Random } from '../platform/environment';
 
-export interface ContactOptions {
+export interface ClusterContactOptions {
   readonly self: string;
   /** The join addresses and those known from an earlier run. This node's own address is ignored. */
   readonly seeds: readonly string[];
@@ -9,7 +9,7 @@ export interface ContactOptions {
   readonly resyncMs: number;
   readonly sync: (hosts: readonly string[]) => void;
   /** Pings the join addresses; see JoinAddresses. */
-  readonly askAddresses: () => void;
+  readonly pingJoinAddresses: () => void;
   readonly liveHosts: () => readonly string[];
   readonly failedHosts: () => readonly string[];
   readonly clock: Clock;
@@ -17,12 +17,12 @@ export interface ContactOptions {
   readonly log: EventLog;
 }
 
-const ASKED_AT_ONCE = 16;
+const SEEDS_PER_ATTEMPT = 16;
 /**
  * Number of failed or silent hosts contacted per resync. There are several because a member that has lost its disk
  * waits only a few seconds for its cluster to find it.
  */
-const LOST_AT_ONCE = 4;
+const UNREACHABLE_HOSTS_PER_RESYNC = 4;
 /**
  * Updates are piggybacked on probes, so a full exchange with a live member is only a safeguard and can be infrequent.
  */
@@ -36,7 +36,7 @@ const MEMBERS_AT_FULL_RATE = 32;
  * answered, and occasionally with a live member. SWIM never contacts failed members again, so without this the two
  * sides of a healed network partition would not find each other.
  */
-export class Contact {
+export class ClusterContact {
   private readonly seeds: readonly string[];
   private attempts = 0;
   private nextJoinAt = -Infinity;
@@ -44,10 +44,10 @@ export class Contact {
   private resyncs = 0;
   private found: boolean;
 
-  constructor(private readonly options: ContactOptions) {
+  constructor(private readonly options: ClusterContactOptions) {
     this.seeds = [...new Set(options.seeds)].filter((seed) => seed !== options.self);
     this.found = this.seeds.length === 0;
-    this.nextResyncAt = options.clock.monotonicMillis() + options.resyncMs;
+    this.nextResyncAt = options.clock.monotonicMs() + options.resyncMs;
   }
 
   /** True once a member of the cluster has answered, or if there are no seeds to contact. */
@@ -79,8 +79,8 @@ export class Contact {
     else log.warn(fields, 'no member of a cluster has answered yet; asking again');
     this.attempts += 1;
     this.nextJoinAt = now + pause;
-    this.options.askAddresses();
-    this.options.sync(this.sample(this.seeds, ASKED_AT_ONCE));
+    this.options.pingJoinAddresses();
+    this.options.sync(this.sample(this.seeds, SEEDS_PER_ATTEMPT));
   }
 
   private resync(now: number): void {
@@ -88,10 +88,13 @@ export class Contact {
     const live = this.options.liveHosts();
     const pause = resyncMs * Math.max(1, (live.length + 1) / MEMBERS_AT_FULL_RATE);
     this.nextResyncAt = now + pause * (0.75 + 0.5 * random.next());
-    const lost = new Set([...this.options.failedHosts(), ...this.seeds]);
-    for (const host of live) lost.delete(host);
-    const isRound = this.resyncs++ % RESYNCS_PER_EXCHANGE === 0;
-    const chosen = [...this.sample(live, isRound ? 1 : 0), ...this.sample([...lost], LOST_AT_ONCE)];
+    const unreachable = new Set([...this.options.failedHosts(), ...this.seeds]);
+    for (const host of live) unreachable.delete(host);
+    const includesLiveMember = this.resyncs++ % RESYNCS_PER_EXCHANGE === 0;
+    const chosen = [
+      ...this.sample(live, includesLiveMember ? 1 : 0),
+      ...this.sample([...unreachable], UNREACHABLE_HOSTS_PER_RESYNC),
+    ];
     if (chosen.length > 0) sync(chosen);
   }
 

@@ -1,5 +1,5 @@
 import { clusterConflict, nameConflictText } from '../platform/cluster-identity';
-import { type Drops } from './drops';
+import { type DropCounter } from './drops';
 import { openEnvelope, type OpenedEnvelope } from './envelope';
 import { type Keyring } from './keyring';
 import { parseMessages, type GossipMessage } from './messages';
@@ -18,12 +18,12 @@ export interface DatagramGuardOptions {
    * Called when a node with a different cluster name expects a reply, so that one can be sent. That node drops the
    * reply but logs both names as well, which helps because it is probably the node that was given the wrong address.
    */
-  readonly onOtherName: (from: string) => void;
+  readonly onClusterNameMismatch: (from: string) => void;
   readonly keyring: Keyring | undefined;
   /** Maximum number of senders for which replayed datagrams are detected. */
   readonly senderLimit: number;
-  readonly monotonicMillis: () => number;
-  readonly drops: Drops;
+  readonly monotonicMs: () => number;
+  readonly drops: DropCounter;
 }
 
 export interface AcceptedDatagram {
@@ -54,7 +54,7 @@ export class DatagramGuard {
       drops.count(opened, { from, bytes: datagram.length });
       return undefined;
     }
-    if (!this.isWelcome(opened, from)) return undefined;
+    if (!this.acceptsSender(opened, from)) return undefined;
     const messages = parseMessages(opened.message);
     if (!messages) {
       drops.count('malformed', { from, sender: opened.sender, bytes: datagram.length });
@@ -64,12 +64,12 @@ export class DatagramGuard {
     return { sender, clusterId, clusterName, messages };
   }
 
-  private isWelcome(opened: OpenedEnvelope, from: string): boolean {
+  private acceptsSender(opened: OpenedEnvelope, from: string): boolean {
     const { sender, clusterId, session, counter, authentic } = opened;
     const { self, ownSession, drops } = this.options;
     if (sender === self) {
       const isOwn = session.id === ownSession();
-      if (isOwn) this.noticeOwnPing(opened.message);
+      if (isOwn) this.handleOwnPing(opened.message);
       drops.count(isOwn ? 'own_datagram' : 'address_conflict', { from, sender });
       return false;
     }
@@ -80,26 +80,31 @@ export class DatagramGuard {
       return false;
     }
     if (conflict === 'name') {
-      this.refuseName(opened, from);
+      this.rejectClusterName(opened, from);
       return false;
     }
     // Skip replay detection for unencrypted gossip: anyone could forge a later session and make this node ignore the
     // real sender.
     if (!authentic) return true;
-    const verdict = this.senders.accept(sender, session, counter, this.options.monotonicMillis());
+    const verdict = this.senders.accept(sender, session, counter, this.options.monotonicMs());
     if (verdict !== 'accepted') drops.count(verdict, { from, sender });
     return verdict === 'accepted';
   }
 
-  private noticeOwnPing(message: Buffer): void {
-    for (const said of parseMessages(message) ?? []) if (said.type === 'ping') this.options.onOwnPing(said.seq);
+  private handleOwnPing(message: Buffer): void {
+    for (const parsedMessage of parseMessages(message) ?? [])
+      if (parsedMessage.type === 'ping') this.options.onOwnPing(parsedMessage.seq);
   }
 
-  private refuseName({ sender, clusterName, message }: OpenedEnvelope, from: string): void {
-    const { self, clusterName: ownName, drops, onOtherName } = this.options;
-    const why = nameConflictText(`node ${self}`, ownName, `node ${sender}`, clusterName);
-    drops.count('other_cluster_name', { from, sender, clusterName, ownClusterName: ownName }, `dropped gossip: ${why}`);
+  private rejectClusterName({ sender, clusterName, message }: OpenedEnvelope, from: string): void {
+    const { self, clusterName: ownName, drops, onClusterNameMismatch } = this.options;
+    const explanation = nameConflictText(`node ${self}`, ownName, `node ${sender}`, clusterName);
+    drops.count(
+      'other_cluster_name',
+      { from, sender, clusterName, ownClusterName: ownName },
+      `dropped gossip: ${explanation}`,
+    );
     // Reply only to requests. Otherwise two nodes would keep replying to each other forever.
-    if (parseMessages(message)?.some(({ type }) => type === 'ping' || type === 'sync')) onOtherName(from);
+    if (parseMessages(message)?.some(({ type }) => type === 'ping' || type === 'sync')) onClusterNameMismatch(from);
   }
 }

@@ -17,17 +17,18 @@ export type DropReason =
   | 'unknown_destination'
   | 'undeliverable';
 
-const LOG_EVERY_MS = 10_000;
+const LOG_INTERVAL_MS = 10_000;
 
 /**
  * Log messages for the reasons that an operator can act on. The other reasons are normal network noise and are only
  * counted.
  */
-const ADVICE: Partial<Record<DropReason, string>> = {
+const LOG_MESSAGES: Partial<Record<DropReason, string>> = {
   malformed: 'dropped a datagram that is not valid gossip',
   plaintext_refused: 'dropped unencrypted gossip: this node has a gossip keyring, the sender has none',
   encrypted_refused: 'dropped encrypted gossip: this node has no gossip keyring; start it with --encrypt-key-file',
-  undecryptable: 'dropped gossip that no key of this keyring can decrypt: the sender uses a different keyring, or the datagram is forged',
+  undecryptable:
+    'dropped gossip that no key of this keyring can decrypt: the sender uses a different keyring, or the datagram is forged',
   address_conflict:
     'dropped gossip from another node that advertises the address of this one; give each node its own address',
   foreign_cluster:
@@ -46,7 +47,7 @@ interface LogState {
  * Counts dropped datagrams and messages. Logs each reason at most once every ten seconds, so that junk cannot flood the
  * log.
  */
-export class Drops {
+export class DropCounter {
   private readonly counts = new Map<DropReason, number>();
   private readonly logs = new Map<DropReason, LogState>();
 
@@ -56,18 +57,18 @@ export class Drops {
   ) {}
 
   /** @param advice message to log instead of the default one for this reason */
-  count(reason: DropReason, fields: Readonly<Record<string, unknown>>, advice = ADVICE[reason]): void {
+  count(reason: DropReason, fields: Readonly<Record<string, unknown>>, advice = LOG_MESSAGES[reason]): void {
     this.counts.set(reason, (this.counts.get(reason) ?? 0) + 1);
     if (advice === undefined) return;
     const state = this.logs.get(reason) ?? { nextAt: -Infinity, suppressed: 0 };
     this.logs.set(reason, state);
-    const now = this.clock.monotonicMillis();
+    const now = this.clock.monotonicMs();
     if (now < state.nextAt) {
       state.suppressed += 1;
       return;
     }
     this.log.warn({ reason, ...fields, suppressed: state.suppressed }, advice);
-    state.nextAt = now + LOG_EVERY_MS;
+    state.nextAt = now + LOG_INTERVAL_MS;
     state.suppressed = 0;
   }
 

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { isClusterName } from '../platform/cluster-identity';
 import { isReachable } from './address';
-import { wallMillis, type Clock } from '../platform/environment';
+import { wallMs, type Clock } from '../platform/environment';
 import { AUTH_TAG_BYTES, NONCE_BYTES, type Keyring } from './keyring';
 import { type Session } from './replay-window';
 
@@ -27,8 +27,8 @@ import { type Session } from './replay-window';
  * datagrams.
  */
 
-const NAMELESS = 1;
-const NAMED = 2;
+const FORMAT_WITHOUT_NAME = 1;
+const FORMAT_WITH_NAME = 2;
 const PLAIN = 0;
 const AES_256_GCM = 1;
 const SESSION_BYTES = 8;
@@ -39,7 +39,7 @@ const CLUSTER_ID_AT = 6;
 const SENDER_LENGTH_AT = CLUSTER_ID_AT + CLUSTER_ID_BYTES;
 const SENDER_AT = SENDER_LENGTH_AT + 1;
 const MAX_COUNTER = 0xffff_ffff;
-const JOINING = '0'.repeat(CLUSTER_ID_BYTES * 2);
+const JOINING_CLUSTER_ID = '0'.repeat(CLUSTER_ID_BYTES * 2);
 
 /** Maximum size of a datagram. It fits into an Ethernet frame without fragmentation, even with IPv6 and a tunnel. */
 export const MAX_DATAGRAM_BYTES = 1_372;
@@ -62,7 +62,7 @@ export interface OpenedEnvelope {
  * Wraps outgoing messages in envelopes. Each node must use exactly one instance, which holds the session and its
  * counter.
  */
-export class Sealer {
+export class EnvelopeSealer {
   private current: Session;
   private sessionBytes: Buffer;
   private counter = 0;
@@ -75,7 +75,7 @@ export class Sealer {
     private readonly clusterName = '',
   ) {
     this.sessionBytes = randomBytes(SESSION_BYTES);
-    this.current = { id: this.sessionBytes.toString('hex'), startedAt: wallMillis(clock) };
+    this.current = { id: this.sessionBytes.toString('hex'), startedAt: wallMs(clock) };
   }
 
   get session(): Session {
@@ -93,7 +93,7 @@ export class Sealer {
     if (this.counter > MAX_COUNTER) this.beginSession();
     const header = Buffer.alloc(HEADER_BYTES);
     const name = format === 'nameless' ? '' : this.clusterName;
-    header.writeUInt8(name === '' ? NAMELESS : NAMED, 0);
+    header.writeUInt8(name === '' ? FORMAT_WITHOUT_NAME : FORMAT_WITH_NAME, 0);
     header.writeUInt8(this.keyring ? AES_256_GCM : PLAIN, 1);
     this.sessionBytes.copy(header, 2);
     header.writeUInt32LE(this.counter, 2 + SESSION_BYTES);
@@ -101,10 +101,10 @@ export class Sealer {
     const sender = Buffer.from(this.sender, 'ascii');
     const fixed = Buffer.alloc(SENDER_AT);
     fixed.writeUIntLE(this.current.startedAt, 0, CLUSTER_ID_AT);
-    fixed.write(clusterId === '' ? JOINING : clusterId, CLUSTER_ID_AT, 'hex');
+    fixed.write(clusterId === '' ? JOINING_CLUSTER_ID : clusterId, CLUSTER_ID_AT, 'hex');
     fixed.writeUInt8(sender.length, SENDER_LENGTH_AT);
-    const named = name === '' ? [] : [Buffer.of(name.length), Buffer.from(name, 'ascii')];
-    const body = Buffer.concat([fixed, sender, ...named, message]);
+    const nameParts = name === '' ? [] : [Buffer.of(name.length), Buffer.from(name, 'ascii')];
+    const body = Buffer.concat([fixed, sender, ...nameParts, message]);
     if (this.keyring) return Buffer.concat([header, this.keyring.encrypt(header.subarray(2), header, body)]);
     const checksum = Buffer.alloc(CHECKSUM_BYTES);
     checksum.writeUInt32LE(crc32(body, crc32(header)));
@@ -114,25 +114,25 @@ export class Sealer {
   private beginSession(): void {
     const previous = this.current;
     this.sessionBytes = randomBytes(SESSION_BYTES);
-    const startedAt = Math.max(wallMillis(this.clock), previous.startedAt + 1);
+    const startedAt = Math.max(wallMs(this.clock), previous.startedAt + 1);
     this.current = { id: this.sessionBytes.toString('hex'), startedAt };
     this.counter = 0;
   }
 }
 
-type EnvelopeFault = 'malformed' | 'plaintext_refused' | 'encrypted_refused' | 'undecryptable';
+type EnvelopeRejection = 'malformed' | 'plaintext_refused' | 'encrypted_refused' | 'undecryptable';
 
 /** Unwraps a datagram, or returns the reason why it is invalid. Never throws, whatever the input. */
-export function openEnvelope(datagram: Buffer, keyring: Keyring | undefined): OpenedEnvelope | EnvelopeFault {
+export function openEnvelope(datagram: Buffer, keyring: Keyring | undefined): OpenedEnvelope | EnvelopeRejection {
   if (datagram.length < HEADER_BYTES || datagram.length > MAX_DATAGRAM_BYTES) return 'malformed';
   const format = datagram.readUInt8(0);
-  if (format !== NAMELESS && format !== NAMED) return 'malformed';
-  const sealing = datagram.readUInt8(1);
-  if (sealing !== PLAIN && sealing !== AES_256_GCM) return 'malformed';
-  if (sealing === PLAIN && keyring) return 'plaintext_refused';
+  if (format !== FORMAT_WITHOUT_NAME && format !== FORMAT_WITH_NAME) return 'malformed';
+  const encryption = datagram.readUInt8(1);
+  if (encryption !== PLAIN && encryption !== AES_256_GCM) return 'malformed';
+  if (encryption === PLAIN && keyring) return 'plaintext_refused';
   const header = datagram.subarray(0, HEADER_BYTES);
   let body: Buffer | undefined = datagram.subarray(HEADER_BYTES);
-  if (sealing === AES_256_GCM) {
+  if (encryption === AES_256_GCM) {
     if (!keyring) return 'encrypted_refused';
     body = keyring.decrypt(header.subarray(2), header, body);
     if (!body) return 'undecryptable';
@@ -140,7 +140,7 @@ export function openEnvelope(datagram: Buffer, keyring: Keyring | undefined): Op
     body = withoutChecksum(datagram);
     if (!body) return 'malformed';
   }
-  return readBody(header, body, sealing === AES_256_GCM) ?? 'malformed';
+  return readBody(header, body, encryption === AES_256_GCM) ?? 'malformed';
 }
 
 /** Returns the body of an unencrypted datagram, or undefined if its checksum does not match. */
@@ -156,12 +156,13 @@ function readBody(header: Buffer, body: Buffer, authentic: boolean): OpenedEnvel
   if (body.length < senderEnd) return undefined;
   const sender = body.toString('latin1', SENDER_AT, senderEnd);
   if (!isReachable(sender)) return undefined;
-  const name = header.readUInt8(0) === NAMED ? readName(body, senderEnd) : { clusterName: '', end: senderEnd };
+  const name =
+    header.readUInt8(0) === FORMAT_WITH_NAME ? readName(body, senderEnd) : { clusterName: '', end: senderEnd };
   if (!name) return undefined;
   const clusterId = body.toString('hex', CLUSTER_ID_AT, SENDER_LENGTH_AT);
   return {
     sender,
-    clusterId: clusterId === JOINING ? '' : clusterId,
+    clusterId: clusterId === JOINING_CLUSTER_ID ? '' : clusterId,
     clusterName: name.clusterName,
     session: { id: header.toString('hex', 2, 2 + SESSION_BYTES), startedAt: body.readUIntLE(0, CLUSTER_ID_AT) },
     counter: header.readUInt32LE(2 + SESSION_BYTES),

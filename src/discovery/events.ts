@@ -10,7 +10,7 @@ import {
 const MAX_QUEUED = 128;
 const FANOUT = 3;
 
-interface Queued {
+interface QueuedEvent {
   readonly bytes: Buffer;
   readonly origin: string;
   sendsLeft: number;
@@ -37,7 +37,7 @@ export interface UserEventsOptions {
  */
 export class UserEvents {
   private readonly seen: SenderSessions;
-  private readonly queue: Queued[] = [];
+  private readonly queue: QueuedEvent[] = [];
   private nextNumber = 0;
 
   constructor(private readonly options: UserEventsOptions) {

@@ -1,12 +1,12 @@
 import { EventEmitter } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { formatAddress } from './address';
-import { Contact, pickAtRandom } from './contact';
-import { wallMillis } from '../platform/environment';
-import { upkeepTimers } from '../platform/upkeep-timers';
+import { ClusterContact, pickAtRandom } from './contact';
+import { wallMs } from '../platform/environment';
+import { maintenanceTimers } from '../platform/upkeep-timers';
 import { DatagramGuard, type AcceptedDatagram } from './datagram-guard';
-import { Drops, type DropReason } from './drops';
-import { Sealer } from './envelope';
+import { DropCounter, type DropReason } from './drops';
+import { EnvelopeSealer } from './envelope';
 import { messageOf } from './error-message';
 import { UserEvents } from './events';
 import { HardenedSwim } from './hardened-swim';
@@ -32,9 +32,9 @@ interface GossipEvents {
   event: [name: string, payload: Buffer, from: string];
 }
 
-const GOODBYES = 3;
-const GOODBYE_PAUSE_MS = 30;
-const ANNOUNCED_AT_ONCE = 16;
+const DEPARTURE_NOTICES = 3;
+const DEPARTURE_NOTICE_INTERVAL_MS = 30;
+const ANNOUNCE_FANOUT = 16;
 /**
  * Updates about an unknown member that has been gone for more than this fraction of `reapAfterMs` are ignored.
  * Otherwise nodes would keep reintroducing the member to each other, and it would never be forgotten everywhere.
@@ -48,32 +48,32 @@ const REAP_MARGIN = 0.9;
  */
 export class Gossip extends EventEmitter<GossipEvents> {
   private readonly intervals: GossipIntervals;
-  private readonly sealer: Sealer;
+  private readonly sealer: EnvelopeSealer;
   private readonly swim: HardenedSwim;
   private readonly table: MemberTable;
   private readonly suspicions: Suspicions;
   private readonly events: UserEvents;
-  private readonly contact: Contact;
+  private readonly contact: ClusterContact;
   private readonly addresses: JoinAddresses;
   /** Members of this cluster whose last datagram had no cluster name. Their version may not support names. */
-  private readonly nameless = new Set<string>();
+  private readonly peersWithoutClusterName = new Set<string>();
   private readonly guard: DatagramGuard;
   private readonly startedAt: number;
   private readonly maxMembers: number;
   private stopRounds = (): void => undefined;
   private lastRoundAt: number;
-  private ownNews = false;
+  private ownRecordChanged = false;
   /** Nodes that probed this node while it had no cluster, and that were sent its record in response. */
-  private readonly greeted = new Set<string>();
+  private readonly introducedTo = new Set<string>();
   private departure: Promise<void> | undefined;
 
   /** Binds, starts probing, and looks for the cluster in the background. Rejects if an option or the address is invalid. */
   static async start(options: GossipOptions): Promise<Gossip> {
     const bind = checkedBindAddress(options);
-    const drops = new Drops(options.log, options.clock);
+    const drops = new DropCounter(options.log, options.clock);
     const socket = await (options.openSocket ?? openUdpSocket)(
       bind,
-      () => options.clock.monotonicMillis(),
+      () => options.clock.monotonicMs(),
       (to, error) => drops.count('undeliverable', { to, error: messageOf(error) }),
     );
     const self = options.advertiseAddr ?? formatAddress({ host: bind.host, port: socket.bound.port });
@@ -92,19 +92,19 @@ export class Gossip extends EventEmitter<GossipEvents> {
     /** The gossip address that this node advertises. */
     readonly gossipAddr: string,
     private readonly socket: DatagramSocket,
-    private readonly drops: Drops,
+    private readonly drops: DropCounter,
   ) {
     super();
     const { clock, keyring, log, tags } = options;
     this.maxMembers = options.maxMembers ?? DEFAULT_MAX_MEMBERS;
     const { maxMembers } = this;
     this.intervals = checkedIntervals(options.intervals);
-    this.startedAt = wallMillis(clock);
-    this.lastRoundAt = clock.monotonicMillis();
-    this.sealer = new Sealer(gossipAddr, keyring, clock, options.clusterName);
+    this.startedAt = wallMs(clock);
+    this.lastRoundAt = clock.monotonicMs();
+    this.sealer = new EnvelopeSealer(gossipAddr, keyring, clock, options.clusterName);
     this.suspicions = new Suspicions(this.intervals.suspectMs);
     const { reapAfterMs } = this.intervals;
-    this.table = new MemberTable({ clock, maxMembers, reapAfterMs, onChange: (...news) => this.onChange(...news) });
+    this.table = new MemberTable({ clock, maxMembers, reapAfterMs, onChange: (...change) => this.onChange(...change) });
     this.swim = new HardenedSwim({
       ...this.intervals,
       self: gossipAddr,
@@ -113,8 +113,8 @@ export class Gossip extends EventEmitter<GossipEvents> {
       ipv6: socket.bound.host.includes(':'),
       maxMessageBytes: this.sealer.maxMessageBytes,
       send: (message, to) => this.send(message, to),
-      onNews: (record) => this.onNews(record),
-      onOwnNews: () => (this.ownNews = true),
+      onMemberUpdate: (record) => this.onMemberUpdate(record),
+      onOwnRecordChange: () => (this.ownRecordChanged = true),
       goneForMs: (host) => this.table.goneForMs(host),
     });
     this.events = new UserEvents({
@@ -127,14 +127,14 @@ export class Gossip extends EventEmitter<GossipEvents> {
       deliver: ({ name, payload, origin }) => this.emit('event', name, payload, origin),
     });
     this.addresses = new JoinAddresses(options.joinAddrs, (number, to) => this.send(encodeProbe('ping', number), to));
-    this.contact = new Contact({
+    this.contact = new ClusterContact({
       ...this.intervals,
       self: gossipAddr,
       seeds: [...options.joinAddrs, ...(options.knownPeers ?? [])],
       retryMinMs: this.intervals.joinRetryMinMs,
       retryMaxMs: this.intervals.joinRetryMaxMs,
       sync: (hosts) => this.swim.sync(hosts),
-      askAddresses: () => this.addresses.ask(),
+      pingJoinAddresses: () => this.addresses.pingAll(),
       liveHosts: () => this.table.hosts('alive', 'suspect'),
       failedHosts: () => this.table.hosts('failed'),
       clock,
@@ -151,7 +151,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
 
   /** Pings the join addresses again. `joinAddresses` returns the answers. */
   askJoinAddresses(): void {
-    if (!this.departure) this.addresses.ask();
+    if (!this.departure) this.addresses.pingAll();
   }
 
   /**
@@ -194,7 +194,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
     for (const member of this.table.members()) {
       if (!mayGossip(tags.clusterId, member.tags.clusterId)) this.forget(member.gossipAddr);
     }
-    this.swim.announce(this.pickLive(ANNOUNCED_AT_ONCE));
+    this.swim.announce(this.pickLive(ANNOUNCE_FANOUT));
   }
 
   /**
@@ -203,7 +203,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
    */
   broadcast(name: string, payload: Buffer): void {
     this.assertRunning('broadcast');
-    this.events.broadcast(name, payload, this.options.clock.monotonicMillis());
+    this.events.broadcast(name, payload, this.options.clock.monotonicMs());
   }
 
   /** Leaves the cluster permanently. The other members list this node as `left`. */
@@ -222,16 +222,16 @@ export class Gossip extends EventEmitter<GossipEvents> {
     this.socket.onDatagram((datagram, from) => this.receive(datagram, from));
     await this.swim.start();
     this.round();
-    this.stopRounds = upkeepTimers.every(this.roundMs, () => this.round());
+    this.stopRounds = maintenanceTimers.every(this.roundMs, () => this.round());
   }
 
   private async depart(left: boolean): Promise<void> {
     this.stopRounds();
     const others = this.table.hosts('alive', 'suspect');
     this.swim.stop();
-    for (let said = 0; said < GOODBYES && others.length > 0; said++) {
-      this.swim.sayGoodbye(others, left);
-      await pause(GOODBYE_PAUSE_MS);
+    for (let sent = 0; sent < DEPARTURE_NOTICES && others.length > 0; sent++) {
+      this.swim.announceDeparture(others, left);
+      await pause(DEPARTURE_NOTICE_INTERVAL_MS);
     }
     await this.socket.close();
   }
@@ -241,20 +241,20 @@ export class Gossip extends EventEmitter<GossipEvents> {
   }
 
   private round(): void {
-    const now = this.options.clock.monotonicMillis();
+    const now = this.options.clock.monotonicMs();
     const lateMs = now - this.lastRoundAt - this.roundMs;
     this.lastRoundAt = now;
     if (lateMs > 2 * this.roundMs) this.suspicions.postpone(lateMs);
-    for (const { host, incarnation } of this.suspicions.due(now)) this.swim.declareFailed(host, incarnation);
+    for (const { host, incarnation } of this.suspicions.takeExpired(now)) this.swim.declareFailed(host, incarnation);
     this.contact.round(now);
     this.events.round();
-    if (this.ownNews) this.swim.announce(this.pickLive(ANNOUNCED_AT_ONCE));
-    this.ownNews = false;
+    if (this.ownRecordChanged) this.swim.announce(this.pickLive(ANNOUNCE_FANOUT));
+    this.ownRecordChanged = false;
     for (const host of this.table.reapable()) this.forget(host);
   }
 
-  private onNews(record: MemberRecord): void {
-    this.suspicions.observe(record.gossipAddr, record.state, record.incarnation, this.options.clock.monotonicMillis());
+  private onMemberUpdate(record: MemberRecord): void {
+    this.suspicions.observe(record.gossipAddr, record.state, record.incarnation, this.options.clock.monotonicMs());
     this.table.observe(record);
   }
 
@@ -274,14 +274,14 @@ export class Gossip extends EventEmitter<GossipEvents> {
   }
 
   private send(message: Buffer, to: string): void {
-    const format = this.nameless.has(to) ? 'nameless' : 'current';
+    const format = this.peersWithoutClusterName.has(to) ? 'nameless' : 'current';
     this.socket.send(this.sealer.seal(this.swim.tags.clusterId, message, format), to);
   }
 
-  private heardFrom(sender: string, from: string, clusterName: string): void {
+  private trackClusterNameSupport(sender: string, from: string, clusterName: string): void {
     for (const address of [sender, from]) {
-      if (clusterName !== '' || !this.options.clusterName) this.nameless.delete(address);
-      else if (this.nameless.size < 2 * this.maxMembers) this.nameless.add(address);
+      if (clusterName !== '' || !this.options.clusterName) this.peersWithoutClusterName.delete(address);
+      else if (this.peersWithoutClusterName.size < 2 * this.maxMembers) this.peersWithoutClusterName.add(address);
     }
   }
 
@@ -289,8 +289,8 @@ export class Gossip extends EventEmitter<GossipEvents> {
     return pickAtRandom(this.table.hosts('alive', 'suspect'), count, this.options.random);
   }
 
-  private assertRunning(what: string): void {
-    if (this.departure) throw new Error(`Gossip of ${this.gossipAddr} has stopped; it cannot ${what} any more.`);
+  private assertRunning(action: string): void {
+    if (this.departure) throw new Error(`Gossip of ${this.gossipAddr} has stopped; it cannot ${action} any more.`);
   }
 
   private makeGuard(): DatagramGuard {
@@ -298,13 +298,13 @@ export class Gossip extends EventEmitter<GossipEvents> {
     return new DatagramGuard({
       self: this.gossipAddr,
       ownSession: () => this.sealer.session.id,
-      onOwnPing: (seq) => this.addresses.answered(seq, this.gossipAddr, this.swim.tags.clusterId),
+      onOwnPing: (seq) => this.addresses.handleAck(seq, this.gossipAddr, this.swim.tags.clusterId),
       clusterId: () => this.swim.tags.clusterId,
       clusterName,
-      onOtherName: (from) => this.send(encodeProbe('ack', 0), from),
+      onClusterNameMismatch: (from) => this.send(encodeProbe('ack', 0), from),
       keyring,
       senderLimit: 2 * this.maxMembers,
-      monotonicMillis: () => clock.monotonicMillis(),
+      monotonicMs: () => clock.monotonicMs(),
       drops: this.drops,
     });
   }
@@ -314,7 +314,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
     const accepted = this.guard.admit(datagram, from);
     if (!accepted) return;
     const { sender, clusterId, clusterName, messages } = accepted;
-    this.heardFrom(sender, from, clusterName);
+    this.trackClusterNameSupport(sender, from, clusterName);
     // Any cluster may contact a joining node, so only a datagram from this node's own cluster counts as contact here.
     if (clusterId !== '' && clusterId === this.swim.tags.clusterId) this.contact.heardFromCluster(sender, clusterId);
     for (const message of messages) {
@@ -327,27 +327,27 @@ export class Gossip extends EventEmitter<GossipEvents> {
     const { swim, drops, gossipAddr } = this;
     switch (message.type) {
       case 'ping':
-        this.greet(sender, from);
-        return swim.pinged(message.seq, sender, from);
+        this.introduceSelf(sender, from);
+        return swim.handlePing(message.seq, sender, from);
       case 'ack':
-        if (!this.addresses.answered(message.seq, sender, clusterId)) return swim.acknowledged(message.seq, sender);
+        if (!this.addresses.handleAck(message.seq, sender, clusterId)) return swim.handleAck(message.seq, sender);
         if (clusterId !== '') this.contact.heardFromCluster(sender, clusterId);
         return;
       case 'pingReq':
         // In a two-node cluster, the node that did not answer is asked to probe itself. Treat that as a direct ping.
-        if (message.destination === gossipAddr) return swim.pinged(message.seq, sender, from);
-        if (swim.isKnown(message.destination)) return swim.askedToProbe(message.seq, message.destination, from);
+        if (message.destination === gossipAddr) return swim.handlePing(message.seq, sender, from);
+        if (swim.isKnown(message.destination)) return swim.handlePingRequest(message.seq, message.destination, from);
         return drops.count('unknown_destination', { sender, destination: message.destination });
       case 'sync':
         // The reply is sent to the address in the record, so only the node at that address may request it.
         if (message.record.gossipAddr !== sender) return drops.count('malformed', { from, sender });
-        if (this.accepts(message.record, sender)) swim.synced(message.record);
+        if (this.accepts(message.record, sender)) swim.handleSync(message.record);
         return;
       case 'update':
-        if (this.accepts(message.record, sender)) swim.updated(message.record);
+        if (this.accepts(message.record, sender)) swim.handleUpdate(message.record);
         return;
       case 'event':
-        return this.events.receive(message.event, this.options.clock.monotonicMillis());
+        return this.events.receive(message.event, this.options.clock.monotonicMs());
     }
   }
 
@@ -357,9 +357,10 @@ export class Gossip extends EventEmitter<GossipEvents> {
    * prober who is here now. It does not matter whether the prober is already known, because an earlier update may have
    * mentioned it.
    */
-  private greet(sender: string, from: string): void {
-    if (this.swim.tags.clusterId !== '' || this.greeted.has(sender) || this.greeted.size > this.maxMembers) return;
-    this.greeted.add(sender);
+  private introduceSelf(sender: string, from: string): void {
+    if (this.swim.tags.clusterId !== '' || this.introducedTo.has(sender) || this.introducedTo.size > this.maxMembers)
+      return;
+    this.introducedTo.add(sender);
     this.swim.sync([from]);
   }
 
@@ -372,19 +373,19 @@ export class Gossip extends EventEmitter<GossipEvents> {
       return false;
     }
     if (this.swim.isKnown(gossipAddr)) return true;
-    if (isLive(state)) return this.makeRoomFor(record, sender);
+    if (isLive(state)) return this.freeSlotFor(record, sender);
     // This is an unknown member that has already failed or left. It must never evict another member from the table, or
     // two nodes would keep sending each other the evicted records.
-    return goneForMs < this.intervals.reapAfterMs * REAP_MARGIN && this.table.makeRoom()?.length === 0;
+    return goneForMs < this.intervals.reapAfterMs * REAP_MARGIN && this.table.hostsToEvict()?.length === 0;
   }
 
-  private makeRoomFor({ gossipAddr, tags }: MemberRecord, sender: string): boolean {
-    const room = this.table.makeRoom();
-    if (!room) {
+  private freeSlotFor({ gossipAddr, tags }: MemberRecord, sender: string): boolean {
+    const evicted = this.table.hostsToEvict();
+    if (!evicted) {
       this.drops.count('too_many_members', { sender, gossipAddr, name: tags.name });
       return false;
     }
-    for (const host of room) this.forget(host);
+    for (const host of evicted) this.forget(host);
     return true;
   }
 }

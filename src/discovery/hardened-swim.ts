@@ -19,7 +19,7 @@ import { encodeRecord, SYNC, UPDATE, type MemberRecord } from './messages';
 const ALIVE = 0;
 const SUSPECT = 1;
 const FAULTY = 2;
-const PROBE_RELAYS = 3;
+const INDIRECT_PROBE_COUNT = 3;
 
 interface SwimMeta {
   readonly tags: Tags;
@@ -38,9 +38,9 @@ export interface HardenedSwimOptions {
   readonly maxMessageBytes: number;
   readonly send: (message: Buffer, to: string) => void;
   /** Called with each accepted update about another member. */
-  readonly onNews: (record: MemberRecord) => void;
+  readonly onMemberUpdate: (record: MemberRecord) => void;
   /** Called when this node's tags change or when it refutes a suspicion. */
-  readonly onOwnNews: () => void;
+  readonly onOwnRecordChange: () => void;
   readonly goneForMs: (host: string) => number;
 }
 
@@ -59,7 +59,7 @@ export class HardenedSwim {
       interval: options.probeMs,
       pingTimeout: options.probeTimeoutMs,
       pingReqTimeout: options.indirectProbeTimeoutMs,
-      pingReqGroupSize: PROBE_RELAYS,
+      pingReqGroupSize: INDIRECT_PROBE_COUNT,
       suspectTimeout: 1,
       udp: { type: options.ipv6 ? 'udp6' : 'udp4', maxDgramSize: options.maxMessageBytes },
       preferCurrentMeta: true,
@@ -102,28 +102,28 @@ export class HardenedSwim {
    * Handles a ping.
    * @param replyTo source address of the datagram; `sender` may be a host name or a different address
    */
-  pinged(seq: number, sender: string, replyTo: string): void {
-    const held = this.swim.membership.hostToFaulty[sender];
+  handlePing(seq: number, sender: string, replyTo: string): void {
+    const failedMember = this.swim.membership.hostToFaulty[sender];
     // The prober is alive although this node lists it as failed. Send it that record, so that it can refute it
     // immediately.
-    if (held) this.swim.net.sendMessages([{ type: UPDATE, data: held.data() }], replyTo);
+    if (failedMember) this.swim.net.sendMessages([{ type: UPDATE, data: failedMember.data() }], replyTo);
     this.swim.net.emit('ping', { seq }, replyTo);
   }
 
-  acknowledged(seq: number, sender: string): void {
+  handleAck(seq: number, sender: string): void {
     this.swim.net.emit('ack', { seq }, sender);
   }
 
-  askedToProbe(seq: number, destination: string, replyTo: string): void {
+  handlePingRequest(seq: number, destination: string, replyTo: string): void {
     this.swim.net.emit('pingreq', { seq, destination }, replyTo);
   }
 
   /** Answers a request for a full exchange with all known members, and stores the sender's own record. */
-  synced(record: MemberRecord): void {
+  handleSync(record: MemberRecord): void {
     this.swim.net.emit('sync', this.toSwim(record));
   }
 
-  updated(record: MemberRecord): void {
+  handleUpdate(record: MemberRecord): void {
     this.goneForMs = record.goneForMs;
     this.swim.net.emit('update', this.toSwim(record));
     this.goneForMs = 0;
@@ -165,7 +165,7 @@ export class HardenedSwim {
    * Tells the hosts that this node has stopped or, if `left` is set, has left permanently. Call `stop` first, or this
    * node will refute its own announcement.
    */
-  sayGoodbye(hosts: readonly string[], left: boolean): void {
+  announceDeparture(hosts: readonly string[], left: boolean): void {
     const own = this.swim.membership.local.data();
     const meta: SwimMeta = { tags: own.meta.tags, left };
     const data = { ...own, meta, state: FAULTY, incarnation: own.incarnation + 1 } as const;
@@ -173,8 +173,8 @@ export class HardenedSwim {
   }
 
   private onUpdate(data: Swim.MemberData<SwimMeta>): void {
-    if (this.swim.membership.isLocal(data.host)) this.options.onOwnNews();
-    else this.options.onNews(toRecord(data, data.state === FAULTY ? this.goneForMs : 0));
+    if (this.swim.membership.isLocal(data.host)) this.options.onOwnRecordChange();
+    else this.options.onMemberUpdate(toRecord(data, data.state === FAULTY ? this.goneForMs : 0));
   }
 
   private replaceNet(): void {
@@ -192,7 +192,9 @@ export class HardenedSwim {
         ? encodeRecord(toRecord(data, this.options.goneForMs(data.host)))
         : Buffer.from(JSON.stringify(data));
     codec.decode = () => {
-      throw new Error('swim must not decode messages itself: every message is validated and parsed before it is passed to swim');
+      throw new Error(
+        'swim must not decode messages itself: every message is validated and parsed before it is passed to swim',
+      );
     };
   }
 
@@ -212,9 +214,9 @@ export class HardenedSwim {
     const { membership } = this.swim;
     const original = membership.updateFaulty.bind(membership);
     membership.updateFaulty = (data) => {
-      const held = membership.hostToFaulty[data.host];
+      const failedMember = membership.hostToFaulty[data.host];
       if (membership.isLocal(data.host) || membership.get(data.host)) return original(data);
-      if (held && held.incarnation >= data.incarnation) {
+      if (failedMember && failedMember.incarnation >= data.incarnation) {
         membership.emit('drop', data);
         return;
       }

@@ -10,34 +10,35 @@ export interface AddressAnswer {
 }
 
 /** Lowest sequence number used here. SWIM's own probes have smaller numbers, so the two cannot collide. */
-const FIRST_NUMBER = 2 ** 49;
-const NUMBERS = 2 ** 47;
+const MIN_SEQUENCE_NUMBER = 2 ** 49;
+const SEQUENCE_NUMBER_RANGE = 2 ** 47;
 
 /**
  * Determines which node and cluster is at each join address. The sender address in a datagram does not prove that, so
  * each address is pinged with a random sequence number, which only the node that received the ping can return.
  */
 export class JoinAddresses {
-  private readonly numbers = new Map<number, string>();
+  private readonly addressBySequenceNumber = new Map<number, string>();
   private readonly latest = new Map<string, AddressAnswer>();
 
   constructor(
     addresses: readonly string[],
     private readonly ping: (number: number, address: string) => void,
   ) {
-    for (const address of new Set(addresses)) this.numbers.set(FIRST_NUMBER + randomInt(NUMBERS), address);
+    for (const address of new Set(addresses))
+      this.addressBySequenceNumber.set(MIN_SEQUENCE_NUMBER + randomInt(SEQUENCE_NUMBER_RANGE), address);
   }
 
-  ask(): void {
-    for (const [number, address] of this.numbers) this.ping(number, address);
+  pingAll(): void {
+    for (const [number, address] of this.addressBySequenceNumber) this.ping(number, address);
   }
 
   /**
    * Records an ack.
    * @returns false if the number belongs to one of SWIM's own probes
    */
-  answered(number: number, gossipAddr: string, clusterId: string): boolean {
-    const address = this.numbers.get(number);
+  handleAck(number: number, gossipAddr: string, clusterId: string): boolean {
+    const address = this.addressBySequenceNumber.get(number);
     if (address === undefined) return false;
     this.latest.set(address, { address, gossipAddr, clusterId });
     return true;

@@ -32,10 +32,10 @@ export class Keyring {
   static parse(text: string): Keyring {
     const keys: Buffer[] = [];
     for (const [at, line] of text.split(/\r?\n/).entries()) {
-      const written = line.trim();
-      if (written === '' || written.startsWith('#')) continue;
-      const key = Buffer.from(written, 'base64');
-      if (key.length !== KEY_BYTES || key.toString('base64') !== written) {
+      const encoded = line.trim();
+      if (encoded === '' || encoded.startsWith('#')) continue;
+      const key = Buffer.from(encoded, 'base64');
+      if (key.length !== KEY_BYTES || key.toString('base64') !== encoded) {
         throw new KeyringError(
           `line ${at + 1} is not ${KEY_BYTES} bytes in base64; make a key with: openssl rand -base64 32`,
         );
@@ -68,11 +68,11 @@ export class Keyring {
   }
 
   /** Returns the ciphertext followed by its tag. Never use a nonce twice. */
-  encrypt(nonce: Buffer, additional: Buffer, plaintext: Buffer): Buffer {
+  encrypt(nonce: Buffer, associatedData: Buffer, plaintext: Buffer): Buffer {
     const [first] = this.keys;
     if (first === undefined) throw new KeyringError('a keyring always holds a key');
     const cipher = createCipheriv(CIPHER, first, nonce);
-    cipher.setAAD(additional);
+    cipher.setAAD(associatedData);
     return Buffer.concat([cipher.update(plaintext), cipher.final(), cipher.getAuthTag()]);
   }
 
@@ -80,13 +80,13 @@ export class Keyring {
    * Returns the plaintext, or undefined if no key decrypts it because the data is forged or corrupt, or the key is
    * missing.
    */
-  decrypt(nonce: Buffer, additional: Buffer, sealed: Buffer): Buffer | undefined {
+  decrypt(nonce: Buffer, associatedData: Buffer, sealed: Buffer): Buffer | undefined {
     if (sealed.length < AUTH_TAG_BYTES) return undefined;
     const ciphertext = sealed.subarray(0, sealed.length - AUTH_TAG_BYTES);
     const tag = sealed.subarray(sealed.length - AUTH_TAG_BYTES);
     for (const key of this.keys) {
       const decipher = createDecipheriv(CIPHER, key, nonce, { authTagLength: AUTH_TAG_BYTES });
-      decipher.setAAD(additional);
+      decipher.setAAD(associatedData);
       decipher.setAuthTag(tag);
       const plaintext = decipher.update(ciphertext);
       try {

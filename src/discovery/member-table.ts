@@ -1,4 +1,4 @@
-import { wallMillis, type Clock } from '../platform/environment';
+import { wallMs, type Clock } from '../platform/environment';
 import { isLive, sameTags, type GossipMember, type MemberState } from './member';
 import { type MemberRecord } from './messages';
 
@@ -26,9 +26,9 @@ export class MemberTable {
     const { clock, onChange } = this.options;
     const { gossipAddr, tags, state, incarnation, goneForMs } = record;
     const previous = this.entries.get(gossipAddr);
-    const same = previous?.member.state === state;
-    const since = same ? previous.member.since : wallMillis(clock) - goneForMs;
-    const sinceMonotonic = same ? previous.sinceMonotonic : clock.monotonicMillis() - goneForMs;
+    const sameState = previous?.member.state === state;
+    const since = sameState ? previous.member.since : wallMs(clock) - goneForMs;
+    const sinceMonotonic = sameState ? previous.sinceMonotonic : clock.monotonicMs() - goneForMs;
     const member: GossipMember = Object.freeze({
       gossipAddr,
       tags: Object.freeze({ ...tags }),
@@ -37,8 +37,8 @@ export class MemberTable {
       since,
     });
     this.entries.set(gossipAddr, { member, sinceMonotonic });
-    const news = !same || !sameTags(previous.member.tags, tags);
-    if (news && !this.isSuperseded(member)) onChange(member, previous?.member.state);
+    const changed = !sameState || !sameTags(previous.member.tags, tags);
+    if (changed && !this.isSuperseded(member)) onChange(member, previous?.member.state);
   }
 
   /** Returns the members, omitting the old addresses of nodes that have moved. */
@@ -55,7 +55,7 @@ export class MemberTable {
   /** Milliseconds since a member failed or left; 0 if it is alive or unknown. */
   goneForMs(host: string): number {
     const entry = this.entries.get(host);
-    return entry && !isLive(entry.member.state) ? this.options.clock.monotonicMillis() - entry.sinceMonotonic : 0;
+    return entry && !isLive(entry.member.state) ? this.options.clock.monotonicMs() - entry.sinceMonotonic : 0;
   }
 
   forget(host: string): void {
@@ -71,7 +71,7 @@ export class MemberTable {
    * Returns the hosts to forget so that one more member fits: none if the table is not full, otherwise the member that
    * has been gone the longest. Returns undefined if the table is full and all members are alive.
    */
-  makeRoom(): readonly string[] | undefined {
+  hostsToEvict(): readonly string[] | undefined {
     if (this.entries.size < this.options.maxMembers) return [];
     const gone = this.hosts('failed', 'left').sort((a, b) => this.goneForMs(b) - this.goneForMs(a));
     return gone[0] === undefined ? undefined : [gone[0]];
@@ -80,8 +80,8 @@ export class MemberTable {
   private isSuperseded(member: GossipMember): boolean {
     if (member.state === 'alive') return false;
     for (const { member: other } of this.entries.values()) {
-      const elsewhere = other.tags.nodeId === member.tags.nodeId && other.gossipAddr !== member.gossipAddr;
-      if (elsewhere && other.state === 'alive' && other.incarnation > member.incarnation) return true;
+      const sameNodeAtOtherAddress = other.tags.nodeId === member.tags.nodeId && other.gossipAddr !== member.gossipAddr;
+      if (sameNodeAtOtherAddress && other.state === 'alive' && other.incarnation > member.incarnation) return true;
     }
     return false;
   }

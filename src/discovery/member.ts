@@ -48,7 +48,7 @@ const MAX_FORMAT_VERSION = 65_535;
 const MAX_PARTITIONS = 65_536;
 
 /** Returns a description of what is invalid in the tags, or undefined if they are valid. */
-export function tagsFault(tags: Tags): string | undefined {
+export function tagsValidationError(tags: Tags): string | undefined {
   if (!CLUSTER_ID.test(tags.clusterId)) return `the cluster id "${tags.clusterId}" is not empty and not 32 hex digits`;
   if (!NODE_ID.test(tags.nodeId)) return `the node id "${tags.nodeId}" is not 16 hex digits`;
   if (!NODE_NAME.test(tags.name)) return `the node name "${tags.name}" is not 1 to 63 letters, digits, ".", "_" or "-"`;

@@ -1,5 +1,5 @@
 import { isReachable } from './address';
-import { tagsFault, type MemberState, type Tags } from './member';
+import { tagsValidationError, type MemberState, type Tags } from './member';
 import { readUserEvent, USER_EVENT, type UserEvent } from './user-event';
 
 /*
@@ -103,7 +103,7 @@ function parseMessage(bytes: Buffer): GossipMessage | undefined {
   switch (type) {
     case PING:
     case ACK:
-      if (!hasExactly(fields, ['seq']) || !isCount(fields['seq'])) return undefined;
+      if (!hasExactKeys(fields, ['seq']) || !isNonNegativeInteger(fields['seq'])) return undefined;
       return { type: type === PING ? 'ping' : 'ack', seq: fields['seq'] };
     case PING_REQ:
       return parsePingRequest(fields);
@@ -132,7 +132,7 @@ function parseObject(bytes: Buffer): Fields | undefined {
 
 function parsePingRequest(fields: Fields): GossipMessage | undefined {
   const { seq, destination } = fields;
-  if (!hasExactly(fields, ['seq', 'destination']) || !isCount(seq)) return undefined;
+  if (!hasExactKeys(fields, ['seq', 'destination']) || !isNonNegativeInteger(seq)) return undefined;
   if (typeof destination !== 'string' || !isReachable(destination)) return undefined;
   return { type: 'pingReq', seq, destination };
 }
@@ -141,10 +141,10 @@ function parseRecord(fields: Fields): MemberRecord | undefined {
   const { h: gossipAddr, s, i: incarnation, a, t } = fields;
   const state = typeof s === 'number' ? STATES[s] : undefined;
   if (state === undefined || typeof gossipAddr !== 'string' || !isReachable(gossipAddr)) return undefined;
-  if (!isCount(incarnation) || incarnation > MAX_INCARNATION) return undefined;
+  if (!isNonNegativeInteger(incarnation) || incarnation > MAX_INCARNATION) return undefined;
   const gone = state === 'failed' || state === 'left';
-  if (!hasExactly(fields, gone ? ['h', 's', 'i', 'a', 't'] : ['h', 's', 'i', 't'])) return undefined;
-  if (gone && (!isCount(a) || a > MAX_AGE_MS)) return undefined;
+  if (!hasExactKeys(fields, gone ? ['h', 's', 'i', 'a', 't'] : ['h', 's', 'i', 't'])) return undefined;
+  if (gone && (!isNonNegativeInteger(a) || a > MAX_AGE_MS)) return undefined;
   const tags = isObject(t) ? parseTags(t) : undefined;
   if (!tags) return undefined;
   return { gossipAddr, tags, state, incarnation, goneForMs: typeof a === 'number' ? a : 0 };
@@ -153,11 +153,11 @@ function parseRecord(fields: Fields): MemberRecord | undefined {
 function parseTags(fields: Fields): Tags | undefined {
   const { c, i, n, r, j, v, f, p } = fields;
   const keys = ['c', 'i', 'n', 'r', 'j', 'v', 'f'];
-  if (!hasExactly(fields, p === undefined ? keys : [...keys, 'p'])) return undefined;
+  if (!hasExactKeys(fields, p === undefined ? keys : [...keys, 'p'])) return undefined;
   if (typeof c !== 'string' || typeof i !== 'string' || typeof n !== 'string' || typeof r !== 'string')
     return undefined;
-  if ((j !== 0 && j !== 1) || (v !== 0 && v !== 1) || !isCount(f)) return undefined;
-  if (p !== undefined && !isCount(p)) return undefined;
+  if ((j !== 0 && j !== 1) || (v !== 0 && v !== 1) || !isNonNegativeInteger(f)) return undefined;
+  if (p !== undefined && !isNonNegativeInteger(p)) return undefined;
   const tags: Tags = {
     clusterId: c,
     nodeId: i,
@@ -168,10 +168,10 @@ function parseTags(fields: Fields): Tags | undefined {
     formatVersion: f,
     ...(p === undefined ? {} : { partitions: p }),
   };
-  return tagsFault(tags) === undefined ? tags : undefined;
+  return tagsValidationError(tags) === undefined ? tags : undefined;
 }
 
-function hasExactly(fields: Fields, keys: readonly string[]): boolean {
+function hasExactKeys(fields: Fields, keys: readonly string[]): boolean {
   return Object.keys(fields).length === keys.length && keys.every((key) => Object.hasOwn(fields, key));
 }
 
@@ -179,6 +179,6 @@ function isObject(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function isCount(value: unknown): value is number {
+function isNonNegativeInteger(value: unknown): value is number {
   return Number.isSafeInteger(value) && Number(value) >= 0;
 }

@@ -1,13 +1,13 @@
 import { lookup } from 'node:dns/promises';
 
-const FRESH_MS = 30_000;
+const CACHE_TTL_MS = 30_000;
 const RETRY_MS = 2_000;
 const MAX_NAMES = 256;
 
-interface Name {
+interface CacheEntry {
   /** The most recently resolved address; undefined until a lookup has succeeded. */
   address: string | undefined;
-  askAgainAt: number;
+  refreshAt: number;
 }
 
 type Lookup = (name: string, family: 4 | 6) => Promise<string>;
@@ -20,7 +20,7 @@ const systemLookup: Lookup = async (name, family) => (await lookup(name, { famil
  * completes.
  */
 export class NameResolver {
-  private readonly names = new Map<string, Name>();
+  private readonly names = new Map<string, CacheEntry>();
   private busy = false;
 
   /** @param now milliseconds on the monotonic clock */
@@ -28,7 +28,7 @@ export class NameResolver {
     private readonly family: 4 | 6,
     private readonly now: () => number,
     private readonly onFailure: (name: string, error: unknown) => void,
-    private readonly ask: Lookup = systemLookup,
+    private readonly lookupAddress: Lookup = systemLookup,
   ) {}
 
   /**
@@ -36,30 +36,30 @@ export class NameResolver {
    * caller can drop the datagram, because gossip is retransmitted anyway.
    */
   resolve(name: string): string | undefined {
-    const known = this.names.get(name) ?? this.add(name);
-    if (!this.busy && this.now() >= known.askAgainAt) {
+    const entry = this.names.get(name) ?? this.add(name);
+    if (!this.busy && this.now() >= entry.refreshAt) {
       this.busy = true;
-      void this.refresh(name, known);
+      void this.refresh(name, entry);
     }
-    return known.address;
+    return entry.address;
   }
 
-  private async refresh(name: string, known: Name): Promise<void> {
+  private async refresh(name: string, entry: CacheEntry): Promise<void> {
     try {
-      known.address = await this.ask(name, this.family);
-      known.askAgainAt = this.now() + FRESH_MS;
+      entry.address = await this.lookupAddress(name, this.family);
+      entry.refreshAt = this.now() + CACHE_TTL_MS;
     } catch (error) {
-      known.askAgainAt = this.now() + RETRY_MS;
+      entry.refreshAt = this.now() + RETRY_MS;
       this.onFailure(name, error);
     } finally {
       this.busy = false;
     }
   }
 
-  private add(name: string): Name {
+  private add(name: string): CacheEntry {
     const [oldest] = this.names.keys();
     if (this.names.size >= MAX_NAMES && oldest !== undefined) this.names.delete(oldest);
-    const fresh: Name = { address: undefined, askAgainAt: -Infinity };
+    const fresh: CacheEntry = { address: undefined, refreshAt: -Infinity };
     this.names.set(name, fresh);
     return fresh;
   }

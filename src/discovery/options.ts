@@ -2,7 +2,7 @@ import { CLUSTER_NAME_RULE, isClusterName } from '../platform/cluster-identity';
 import { formatAddress, isReachable, isWildcard, parseAddress, type Address } from './address';
 import { type Clock, type EventLog, type Random } from '../platform/environment';
 import { type Keyring } from './keyring';
-import { tagsFault, type Tags } from './member';
+import { tagsValidationError, type Tags } from './member';
 import { type OpenSocket } from './udp-socket';
 
 /** Gossip intervals and timeouts, all in milliseconds. */
@@ -89,12 +89,12 @@ export function checkedBindAddress(options: GossipOptions): Address {
 
 /** Throws `RangeError` if other nodes would reject these tags. */
 export function checkTags(tags: Tags): void {
-  const fault = tagsFault(tags);
-  if (fault !== undefined) throw new RangeError(`These tags cannot be gossiped: ${fault}.`);
+  const validationError = tagsValidationError(tags);
+  if (validationError !== undefined) throw new RangeError(`These tags cannot be gossiped: ${validationError}.`);
 }
 
-export function checkedIntervals(given: Partial<GossipIntervals> | undefined): GossipIntervals {
-  const intervals = { ...DEFAULT_INTERVALS, ...given };
+export function checkedIntervals(overrides: Partial<GossipIntervals> | undefined): GossipIntervals {
+  const intervals = { ...DEFAULT_INTERVALS, ...overrides };
   for (const [name, value] of Object.entries(intervals)) {
     if (!(value > 0 && Number.isFinite(value)))
       throw new RangeError(`The gossip interval ${name} is ${value}, but must be finite and greater than 0 ms.`);

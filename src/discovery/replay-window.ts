@@ -4,7 +4,7 @@ const WORDS = 32;
  * Numbers this far or further behind the highest one can no longer be checked. One word of the ring buffer is always
  * being reused, so it does not count.
  */
-const REACH = (WORDS - 1) * WORD_BITS;
+const WINDOW_SIZE = (WORDS - 1) * WORD_BITS;
 
 /** Detects replayed counter values in constant memory, using the sliding window of RFC 6479. */
 export class ReplayWindow {
@@ -15,7 +15,7 @@ export class ReplayWindow {
   accept(number: number): boolean {
     if (number > this.highest) {
       this.moveTo(number);
-    } else if (this.highest - number >= REACH) {
+    } else if (this.highest - number >= WINDOW_SIZE) {
       return false;
     }
     const word = Math.floor(number / WORD_BITS) % WORDS;
@@ -45,10 +45,10 @@ export interface Session {
 
 type SessionVerdict = 'accepted' | 'repeated' | 'old_session';
 
-interface Heard {
+interface SenderState {
   readonly session: Session;
   readonly window: ReplayWindow;
-  heardAt: number;
+  lastSeenAt: number;
 }
 
 /**
@@ -63,34 +63,34 @@ const TAKEOVER_SILENCE_MS = 10_000;
  * incarnation numbers are outdated.
  */
 export class SenderSessions {
-  private readonly heard = new Map<string, Heard>();
+  private readonly senderState = new Map<string, SenderState>();
 
   /** @param limit maximum number of tracked senders; the one that has been silent the longest is evicted first */
   constructor(private readonly limit: number) {}
 
   /** @param now milliseconds on the monotonic clock */
   accept(sender: string, session: Session, number: number, now: number): SessionVerdict {
-    const known = this.heard.get(sender);
+    const known = this.senderState.get(sender);
     if (known?.session.id === session.id) {
       if (!known.window.accept(number)) return 'repeated';
       this.remember(sender, known, now);
       return 'accepted';
     }
-    if (known && session.startedAt <= known.session.startedAt && now - known.heardAt < TAKEOVER_SILENCE_MS) {
+    if (known && session.startedAt <= known.session.startedAt && now - known.lastSeenAt < TAKEOVER_SILENCE_MS) {
       return 'old_session';
     }
-    const fresh: Heard = { session, window: new ReplayWindow(), heardAt: now };
+    const fresh: SenderState = { session, window: new ReplayWindow(), lastSeenAt: now };
     fresh.window.accept(number);
     this.remember(sender, fresh, now);
     return 'accepted';
   }
 
-  private remember(sender: string, heard: Heard, now: number): void {
-    heard.heardAt = now;
-    this.heard.delete(sender);
-    this.heard.set(sender, heard);
-    if (this.heard.size <= this.limit) return;
-    const [oldest] = this.heard.keys();
-    if (oldest !== undefined) this.heard.delete(oldest);
+  private remember(sender: string, senderState: SenderState, now: number): void {
+    senderState.lastSeenAt = now;
+    this.senderState.delete(sender);
+    this.senderState.set(sender, senderState);
+    if (this.senderState.size <= this.limit) return;
+    const [oldest] = this.senderState.keys();
+    if (oldest !== undefined) this.senderState.delete(oldest);
   }
 }

@@ -40,7 +40,7 @@ export class Suspicions {
   }
 
   /** Removes and returns the suspects whose deadline has passed. */
-  due(now: number): { host: string; incarnation: number }[] {
+  takeExpired(now: number): { host: string; incarnation: number }[] {
     const expired: { host: string; incarnation: number }[] = [];
     for (const [host, { incarnation, deadline }] of this.suspects) {
       if (now < deadline) continue;

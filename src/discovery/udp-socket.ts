@@ -17,12 +17,12 @@ export interface DatagramSocket {
 
 export type OpenSocket = (
   bind: Address,
-  monotonicMillis: () => number,
-  onProblem: (to: string, error: unknown) => void,
+  monotonicMs: () => number,
+  onError: (to: string, error: unknown) => void,
 ) => Promise<DatagramSocket>;
 
 /** Opens a UDP socket on exactly this address. Rejects if the system cannot bind it. */
-export const openUdpSocket: OpenSocket = async (bind, monotonicMillis, onProblem) => {
+export const openUdpSocket: OpenSocket = async (bind, monotonicMs, onError) => {
   const family = isIPv6(bind.host) ? 6 : 4;
   const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
   const listening = once(socket, 'listening');
@@ -37,8 +37,8 @@ export const openUdpSocket: OpenSocket = async (bind, monotonicMillis, onProblem
       { cause: error },
     );
   }
-  socket.on('error', (error) => onProblem(formatAddress(bind), error));
-  return new UdpSocket(socket, new NameResolver(family, monotonicMillis, onProblem), onProblem);
+  socket.on('error', (error) => onError(formatAddress(bind), error));
+  return new UdpSocket(socket, new NameResolver(family, monotonicMs, onError), onError);
 };
 
 class UdpSocket implements DatagramSocket {
@@ -49,7 +49,7 @@ class UdpSocket implements DatagramSocket {
   constructor(
     private readonly socket: Socket,
     private readonly names: NameResolver,
-    private readonly onProblem: (to: string, error: unknown) => void,
+    private readonly onError: (to: string, error: unknown) => void,
   ) {
     const { address, port } = socket.address();
     this.bound = { host: address, port };
@@ -62,13 +62,13 @@ class UdpSocket implements DatagramSocket {
     if (this.closed) return;
     const address = parseAddress(to);
     if (!address || address.port === 0) {
-      this.onProblem(to, new Error(`"${to}" is not an address that a datagram can be sent to`));
+      this.onError(to, new Error(`"${to}" is not an address that a datagram can be sent to`));
       return;
     }
     const host = isIP(address.host) === 0 ? this.names.resolve(address.host) : address.host;
     if (host === undefined) return;
     this.socket.send(datagram, address.port, host, (error) => {
-      if (error && !this.closed) this.onProblem(to, error);
+      if (error && !this.closed) this.onError(to, error);
     });
   }
 

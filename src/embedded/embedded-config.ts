@@ -31,7 +31,7 @@ export interface EmbeddedOptions {
 const NODE_NAME = 'embedded';
 /** Short timeouts, because a single node has no peers to wait for and no heartbeats to miss. */
 const TIMING = { 'election-timeout': '20ms-40ms', 'heartbeat-interval': '10ms' };
-const KNOWN: readonly (keyof EmbeddedOptions)[] = [
+const KNOWN_OPTIONS: readonly (keyof EmbeddedOptions)[] = [
   'dataDir',
   'port',
   'httpPort',
@@ -46,7 +46,7 @@ const MAX_PORT = 65_535;
  * Builds the node configuration from these options. Throws a TypeError or an OptionError that names the invalid option.
  */
 export function nodeConfigOf(options: EmbeddedOptions, dataDir: string): NodeConfig {
-  check(options);
+  checkOptions(options);
   const { port = 0, httpPort, databaseUrl = 'off', dev = false } = options;
   const raw: RawOptions = {
     'node-name': NODE_NAME,
@@ -62,10 +62,10 @@ export function nodeConfigOf(options: EmbeddedOptions, dataDir: string): NodeCon
 }
 
 /** Validates the options at run time, because JavaScript callers have no compiler to catch a misspelt option. */
-function check(options: EmbeddedOptions): void {
+function checkOptions(options: EmbeddedOptions): void {
   for (const name of Object.keys(options)) {
-    if ((KNOWN as readonly string[]).includes(name)) continue;
-    throw new TypeError(`startLedger: "${name}" is not an option. There are ${KNOWN.join(', ')}.`);
+    if ((KNOWN_OPTIONS as readonly string[]).includes(name)) continue;
+    throw new TypeError(`startLedger: "${name}" is not an option. There are ${KNOWN_OPTIONS.join(', ')}.`);
   }
   for (const name of ['port', 'httpPort'] as const) {
     const port = options[name];

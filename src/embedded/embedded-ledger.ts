@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LedgerClient, LedgerError } from '../client';
-import { RunsInPlace } from '../ids/run-maker';
+import { InThreadRunMaker } from '../ids/run-maker';
 import { LedgerNode, type ProgramParts } from '../node/ledger-node';
 import type { EventLog } from '../platform/environment';
 import { nodeConfigOf, type EmbeddedOptions } from './embedded-config';
@@ -28,9 +28,9 @@ const MEMORY_BYTES = 1024 * 1024 * 1024;
 const SQL_START_TIMEOUT_MS = 180_000;
 const SQL_POLL_MS = 50;
 
-const SILENT: EventLog = { debug: nothing, info: nothing, warn: nothing, error: nothing };
+const SILENT: EventLog = { debug: noop, info: noop, warn: noop, error: noop };
 
-function nothing(): void {
+function noop(): void {
   // Without the `log` option, messages are discarded.
 }
 
@@ -51,7 +51,7 @@ export async function startLedger(options: EmbeddedOptions = {}): Promise<Embedd
   const config = nodeConfigOf(options, dataDir);
   const parts: ProgramParts = {
     alone: true,
-    ...(inMemory && { memoryBytes: MEMORY_BYTES, ids: { maker: (folder) => new RunsInPlace(folder) } }),
+    ...(inMemory && { memoryBytes: MEMORY_BYTES, ids: { maker: (folder) => new InThreadRunMaker(folder) } }),
   };
   const closeNode = async (): Promise<void> => {
     await node.stop();
@@ -65,7 +65,7 @@ export async function startLedger(options: EmbeddedOptions = {}): Promise<Embedd
   try {
     await node.start();
     client = await LedgerClient.connect({ addresses: [node.addresses.rpc] });
-    if (config.database.kind === 'embedded') await untilSqlWorks(client);
+    if (config.database.kind === 'embedded') await waitForSql(client);
   } catch (error) {
     await client?.close();
     await closeNode();
@@ -81,12 +81,12 @@ export async function startLedger(options: EmbeddedOptions = {}): Promise<Embedd
 }
 
 /** Waits until SQL queries work. A paused projection may still serve its rows, so it does not block startup. */
-async function untilSqlWorks(client: LedgerClient): Promise<void> {
+async function waitForSql(client: LedgerClient): Promise<void> {
   const deadline = performance.now() + SQL_START_TIMEOUT_MS;
   for (;;) {
     const [server] = await client.status();
     const state = server?.status?.projection ?? 'starting';
-    if (state === 'running' || (state.startsWith('paused') && (await answersSql(client)))) return;
+    if (state === 'running' || (state.startsWith('paused') && (await isSqlAvailable(client)))) return;
     if (performance.now() > deadline) {
       throw new Error(`startLedger: the embedded Postgres did not start within ${SQL_START_TIMEOUT_MS} ms (${state}).`);
     }
@@ -94,7 +94,7 @@ async function untilSqlWorks(client: LedgerClient): Promise<void> {
   }
 }
 
-async function answersSql(client: LedgerClient): Promise<boolean> {
+async function isSqlAvailable(client: LedgerClient): Promise<boolean> {
   try {
     await client.sql('SELECT 1');
     return true;

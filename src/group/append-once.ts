@@ -18,28 +18,28 @@ export async function appendOnce(
   port: Pick<GroupPort, 'submit'>,
   records: readonly ProducedRecord[],
   subject: string,
-  millisLeft: () => number,
+  remainingMs: () => number,
 ): Promise<readonly AppendedRecord[]> {
-  const submit = (some: readonly ProducedRecord[]): Promise<Committed> => {
+  const submit = (batch: readonly ProducedRecord[]): Promise<Committed> => {
     const request = {
       type: 0,
       kind: 'records',
-      chunk: encodeProducedChunk(some),
-      count: some.length,
+      chunk: encodeProducedChunk(batch),
+      count: batch.length,
       subject,
     } as const;
-    return port.submit(request, millisLeft());
+    return port.submit(request, remainingMs());
   };
   try {
-    return placesOf(await submit(records), records.length);
+    return appendedRecordsOf(await submit(records), records.length);
   } catch (error) {
     if (!(error instanceof NodeError) || error.reason !== 'PARTLY_REPEATED' || records.length === 1) throw error;
   }
-  const places: AppendedRecord[] = [];
-  for (const record of records) places.push(...placesOf(await submit([record]), 1));
-  return places;
+  const appended: AppendedRecord[] = [];
+  for (const record of records) appended.push(...appendedRecordsOf(await submit([record]), 1));
+  return appended;
 }
 
-function placesOf({ baseOffset, replayed = false }: Committed, count: number): readonly AppendedRecord[] {
+function appendedRecordsOf({ baseOffset, replayed = false }: Committed, count: number): readonly AppendedRecord[] {
   return Array.from({ length: count }, (_, i) => ({ offset: baseOffset + i, replayed }));
 }

@@ -1,7 +1,7 @@
 /** Runs `task` once after `millis` milliseconds. Returns a function that cancels the timer. */
-export type After = (millis: number, task: () => void) => () => void;
+export type ScheduleOnce = (millis: number, task: () => void) => () => void;
 
-export const systemAfter: After = (millis, task) => {
+export const systemScheduleOnce: ScheduleOnce = (millis, task) => {
   const timer = setTimeout(task, millis);
   timer.unref();
   return () => clearTimeout(timer);
@@ -11,7 +11,7 @@ export const systemAfter: After = (millis, task) => {
 export class ChangeSignal {
   private waiters = new Set<() => void>();
 
-  constructor(private readonly after: After = systemAfter) {}
+  constructor(private readonly after: ScheduleOnce = systemScheduleOnce) {}
 
   /** Wakes all waiters. Each waiter must then recheck its own condition. */
   notify(): void {

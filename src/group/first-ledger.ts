@@ -15,8 +15,8 @@ interface FirstLedgerOptions {
 
 const ROUNDING_REJECT = 0;
 const ROUNDING_HALF_UP = 1;
-const DEADLINE_MILLIS = 10_000;
-const RETRY_MILLIS = 50;
+const DEADLINE_MS = 10_000;
+const RETRY_MS = 50;
 
 /**
  * Creates the ledger `USD` with two decimal places, and activates the newest rules. Resolves when the ledger exists. It
@@ -45,26 +45,26 @@ export async function createFirstLedger(
   while (machine.reader.ledger('USD') === undefined) {
     try {
       // Another bootstrap member may have created the ledger, or this node may have done so before a restart.
-      await replica.linearizable(DEADLINE_MILLIS);
+      await replica.linearizable(DEADLINE_MS);
       if (machine.reader.ledger('USD') !== undefined) break;
       if (machine.rulesVersion < machine.rules.newest) {
-        await replica.submit(EntryKind.version, encodeRulesVersion(machine.rules.newest), 0, DEADLINE_MILLIS);
+        await replica.submit(EntryKind.version, encodeRulesVersion(machine.rules.newest), 0, DEADLINE_MS);
       }
-      await replica.submit(EntryKind.system, chunk, records.length, DEADLINE_MILLIS);
+      await replica.submit(EntryKind.system, chunk, records.length, DEADLINE_MS);
     } catch (error) {
       if (!(error instanceof ReplicaError) || error.reason === 'STOPPING') throw error;
       events.debug({ reason: error.reason }, 'waiting for a leader to create the first ledger');
-      await group.leaderSignal.next(RETRY_MILLIS);
+      await group.leaderSignal.next(RETRY_MS);
     }
   }
-  warnOfOtherAge(machine.reader.dedupAgeMs(), dedupAge, events);
+  warnIfDedupAgeDiffers(machine.reader.dedupAgeMs(), dedupAge, events);
 }
 
 /**
  * Warns if `--dedup-age` had no effect. If the bootstrap members were started with different values, the cluster uses
  * the value of the member that created the ledger.
  */
-function warnOfOtherAge(actual: number, wanted: number | undefined, events: EventLog): void {
+function warnIfDedupAgeDiffers(actual: number, wanted: number | undefined, events: EventLog): void {
   if (wanted === undefined || wanted === actual) return;
   const age = actual === 0 ? 'for ever' : `for ${actual} ms`;
   events.warn({}, `--dedup-age has no effect: the cluster was created with another value, and remembers ids ${age}`);
@@ -77,6 +77,7 @@ function warnOfOtherAge(actual: number, wanted: number | undefined, events: Even
 export function needsFirstLedger(group: GroupRuntime, firstConfiguration?: Configuration): boolean {
   const { id } = group.replica;
   const { voters } = group.replica.status().configuration;
-  const isFounder = (voters.length === 1 && voters[0] === id) || firstConfiguration?.voters.includes(id) === true;
-  return isFounder && group.machine.nextOffset === 0 && group.machine.reader.ledgers().length === 0;
+  const isBootstrapMember =
+    (voters.length === 1 && voters[0] === id) || firstConfiguration?.voters.includes(id) === true;
+  return isBootstrapMember && group.machine.nextOffset === 0 && group.machine.reader.ledgers().length === 0;
 }

@@ -3,12 +3,12 @@ import type { NodeId } from '../raft/core';
 import type { EventLog } from '../platform/environment';
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
-import { type AskMember, decodeJson, encodeJson, PEER_CALLS, PeerBodyError } from './peer-calls';
+import { type QueryMember, decodeJson, encodeJson, PEER_CALLS, PeerBodyError } from './peer-calls';
 
-interface FullDiskOptions {
+interface FullDiskHandoverOptions {
   readonly space: Pick<DiskSpace, 'full'>;
   readonly replica: Pick<Replica, 'isLeader' | 'status'>;
-  readonly call: AskMember;
+  readonly call: QueryMember;
   /** Starts a leadership transfer. Rejects if a transfer is not possible now. */
   readonly handOver: (to: NodeId) => Promise<void>;
   readonly nameOf: (id: NodeId) => string;
@@ -19,10 +19,10 @@ interface FullDiskOptions {
  * Transfers leadership when the leader's disk is full, because such a leader can't accept writes. The new leader is the
  * most up-to-date voter with free disk space. If there is none, this node stays leader, so that reads still work.
  */
-export class FullDisk {
+export class FullDiskHandover {
   private busy = false;
 
-  constructor(private readonly options: FullDiskOptions) {}
+  constructor(private readonly options: FullDiskHandoverOptions) {}
 
   /** Serves PEER_CALLS.disk. */
   serve(): Buffer {
@@ -45,7 +45,7 @@ export class FullDisk {
 
   private async handOver(): Promise<void> {
     for (const voter of this.candidates()) {
-      if (!(await this.hasRoom(voter))) continue;
+      if (!(await this.hasFreeSpace(voter))) continue;
       const { space, replica, events, nameOf, handOver } = this.options;
       if (!space.full || !replica.isLeader) return;
       events.warn({ to: nameOf(voter) }, 'the disk is full: handing leadership over to a voter with free space');
@@ -57,12 +57,12 @@ export class FullDisk {
   private candidates(): NodeId[] {
     const { id, configuration, peers } = this.options.replica.status();
     const voters = new Set(configuration.voters);
-    const able = peers.filter((peer) => peer.id !== id && voters.has(peer.id) && peer.recentActive);
-    return able.sort((a, b) => b.match - a.match).map((peer) => peer.id);
+    const eligible = peers.filter((peer) => peer.id !== id && voters.has(peer.id) && peer.recentActive);
+    return eligible.sort((a, b) => b.match - a.match).map((peer) => peer.id);
   }
 
   /** Also resolves to false if the voter does not respond, or runs a version that lacks this call. */
-  private async hasRoom(voter: NodeId): Promise<boolean> {
+  private async hasFreeSpace(voter: NodeId): Promise<boolean> {
     try {
       return decodeJson(await this.options.call(voter, PEER_CALLS.disk, encodeJson({})))['full'] === false;
     } catch (error) {

@@ -5,7 +5,7 @@ import type { LogBoundary } from '../log/log-store';
 import type { SegmentedLog } from '../log/segmented-log';
 import { type BackedUpEntries, type BackupHeader, type BackupSource, snapshotBytes, writeBackup } from '../raft/backup';
 import { systemClock } from '../platform/environment';
-import { OutcomeDamageError, type OutcomeKeeper } from './outcome-keeper';
+import { OutcomeDamageError, type OutcomeManager } from './outcome-keeper';
 import type { Replica } from '../raft/replica/replica';
 import type { Snapshotter } from '../raft/replica/snapshotter';
 import { SnapshotError, type AttachmentStore, type SnapshotReader, type SnapshotStore } from '../raft/snapshot';
@@ -21,7 +21,7 @@ export interface GroupBackupOptions {
   readonly attachments: Pick<AttachmentStore, 'check' | 'read'>;
   readonly snapshotter: Pick<Snapshotter, 'holdLog'>;
   /** See `RecordReaderOptions.readOutcomes`. */
-  readonly readOutcomes: OutcomeKeeper['read'];
+  readonly readOutcomes: OutcomeManager['read'];
   /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided one. */
   readonly repairOutcomes: (damage: OutcomeDamageError) => Promise<boolean>;
   /** The offset after the last applied record. */
@@ -29,7 +29,7 @@ export interface GroupBackupOptions {
 }
 
 const PART_BYTES = 1024 * 1024;
-const RETRY_AFTER_MILLIS = 5_000;
+const RETRY_AFTER_MS = 5_000;
 
 /** The last entry of a backup, and the offset after its records. */
 type BackupEnd = Pick<BackupHeader, 'lastIndex' | 'nextOffset'>;
@@ -77,7 +77,7 @@ export class GroupBackup {
   async prepare(): Promise<PreparedBackup> {
     if (this.running) {
       const message = 'This node is already making a backup; wait until it is done, or ask another node.';
-      throw new NodeError('RESOURCE_EXHAUSTED', 'BACKUP_UNDER_WAY', message, { retryAfterMs: RETRY_AFTER_MILLIS });
+      throw new NodeError('RESOURCE_EXHAUSTED', 'BACKUP_UNDER_WAY', message, { retryAfterMs: RETRY_AFTER_MS });
     }
     this.running = true;
     const release = this.options.snapshotter.holdLog();
@@ -103,7 +103,7 @@ export class GroupBackup {
       entries: (from, to) => entriesOf(log, from, to),
       run: (end) => {
         if ((reader?.meta.index ?? 0) < startOf(log).index) throw logReplaced();
-        const source = new RunningSource(this.options, reader, end);
+        const source = new LiveBackupSource(this.options, reader, end);
         return { expectedBytes: source.expectedBytes, bytes: withNodeErrors(writeBackup(source)), close };
       },
       close,
@@ -123,12 +123,12 @@ export class GroupBackup {
     } catch (cause) {
       if (!(cause instanceof SnapshotError)) throw cause;
       const message = `${cause.message} Make the backup on another node; this one is repaired at its next start.`;
-      throw new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MILLIS, cause });
+      throw new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
     }
   }
 }
 
-class RunningSource implements BackupSource {
+class LiveBackupSource implements BackupSource {
   readonly header: BackupHeader;
 
   constructor(
@@ -171,7 +171,7 @@ class RunningSource implements BackupSource {
     const { before, lastIndex } = this.header;
     for await (const batches of entriesOf(this.options.log, before.index + 1, lastIndex)) {
       const [first, last] = [readHeader(batches[0]!), readHeader(batches.at(-1)!)];
-      const outcomes = await soundOutcomes(
+      const outcomes = await readVerifiedOutcomes(
         this.options,
         first.baseOffset,
         last.baseOffset + last.count - first.baseOffset,
@@ -198,7 +198,7 @@ function headerOf({ meta, bytes }: SnapshotReader): BackupHeader['snapshot'] {
 }
 
 /** Reads outcomes and repairs corrupt ones, since a backup can't be restored without them. */
-async function soundOutcomes(
+async function readVerifiedOutcomes(
   { readOutcomes, repairOutcomes }: GroupBackupOptions,
   offset: number,
   count: number,
@@ -212,7 +212,7 @@ async function soundOutcomes(
       if (!(error instanceof OutcomeDamageError)) throw error;
       if (repairs < count && (await repairOutcomes(error))) continue;
       const message = `${error.message} No peer has sent it; make the backup on another node.`;
-      throw new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MILLIS, cause: error });
+      throw new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause: error });
     }
   }
 }
@@ -233,7 +233,7 @@ async function* withNodeErrors(bytes: AsyncIterable<Buffer>): AsyncGenerator<Buf
 function logReplaced(cause?: unknown): NodeError {
   const message =
     'The leader sent this node a snapshot, which replaced the log during the backup; begin the backup again.';
-  return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MILLIS, cause });
+  return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
 }
 
 /** Returns the position just before the first entry of the log. */

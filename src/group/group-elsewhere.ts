@@ -1,5 +1,5 @@
 import type { LedgerReader } from '../ledger/reader';
-import { KEEPS_ACCESS } from '../ledger/tables/tables';
+import { ACCESS_CONTROL_VERSION } from '../ledger/tables/tables';
 import type { EventLog } from '../platform/environment';
 import type { NodeId } from '../raft/core';
 import { ReplicaError } from '../raft/replica/errors';
@@ -9,10 +9,10 @@ import type { GroupEnvironment } from './group-environment';
 import type { GroupRuntime } from './group-runtime';
 import {
   decodePosition,
-  encodeQuestion,
-  positionIn,
+  encodePositionQuery,
+  localPosition,
   type MemberPosition,
-  type PositionQuestion,
+  type PositionQuery,
 } from './member-position';
 import {
   NodeError,
@@ -28,7 +28,7 @@ import { PeerRecords } from './peer-records';
 import { encodeToken, tokenInvalid } from './token';
 import { WriteForwarding } from './write-forwarding';
 
-interface GroupElsewhereOptions {
+interface RemoteGroupOptions {
   readonly group: number;
   /** Id of this node. */
   readonly self: NodeId;
@@ -47,32 +47,45 @@ interface GroupElsewhereOptions {
   readonly environment: GroupEnvironment;
 }
 
-const ASK_MILLIS = 1_000;
-const PAUSE_MILLIS = 25;
+const QUERY_TIMEOUT_MS = 1_000;
+const RETRY_DELAY_MS = 25;
 /** How long a member waits for the next record before it responds. */
-const LONG_POLL_MILLIS = 10_000;
+const LONG_POLL_MS = 10_000;
 /** Error codes that are worth retrying, on another member or a little later. */
-const TEMPORARY: ReadonlySet<string> = new Set(['UNAVAILABLE', 'INTERNAL', 'RESOURCE_EXHAUSTED', 'DEADLINE_EXCEEDED']);
-const UNKNOWN: MemberPosition = { leader: '', appliedIndex: 0, firstOffset: 0, nextOffset: 0, members: [], names: [] };
+const RETRYABLE_CODES: ReadonlySet<string> = new Set([
+  'UNAVAILABLE',
+  'INTERNAL',
+  'RESOURCE_EXHAUSTED',
+  'DEADLINE_EXCEEDED',
+]);
+const UNKNOWN_POSITION: MemberPosition = {
+  leader: '',
+  appliedIndex: 0,
+  firstOffset: 0,
+  nextOffset: 0,
+  members: [],
+  names: [],
+};
 
 /** Proxy for a group of which this node has no open replica. Calls go to the group's members. */
-export class GroupElsewhere implements GroupPort {
+export class RemoteGroup implements GroupPort {
   /** The most recent position that a member reported. */
-  private known = UNKNOWN;
-  private readonly moved: ChangeSignal;
+  private known = UNKNOWN_POSITION;
+  private readonly positionChanged: ChangeSignal;
   private readonly now: () => number;
-  private following: Promise<void> | undefined;
-  private followers = 0;
+  private polling: Promise<void> | undefined;
+  private waiterCount = 0;
   private readonly writes: WriteForwarding;
   private readonly records: PeerRecords;
 
-  constructor(private readonly options: GroupElsewhereOptions) {
+  constructor(private readonly options: RemoteGroupOptions) {
     const { self, call, nameOf, members, events, local, environment } = options;
-    const now = (): number => environment.clock.monotonicMillis();
+    const now = (): number => environment.clock.monotonicMs();
     this.now = now;
-    this.moved = new ChangeSignal(environment.after);
+    this.positionChanged = new ChangeSignal(environment.after);
     const leaderId = (): NodeId => this.leaderId();
-    const notHere = (): Promise<never> => Promise.reject(new ReplicaError('NOT_LEADER', 'The group is not open here.'));
+    const rejectNotOpen = (): Promise<never> =>
+      Promise.reject(new ReplicaError('NOT_LEADER', 'The group is not open here.'));
     this.writes = new WriteForwarding({
       replica: {
         id: self,
@@ -80,13 +93,13 @@ export class GroupElsewhere implements GroupPort {
           return leaderId();
         },
         wake: () => undefined,
-        submit: (...write) => local()?.replica.submit(...write) ?? notHere(),
+        submit: (...write) => local()?.replica.submit(...write) ?? rejectNotOpen(),
       },
       call,
       nameOf,
       now,
       // Every group except group 0 starts with this rules version, and group 0 is never remote.
-      rulesVersion: () => KEEPS_ACCESS,
+      rulesVersion: () => ACCESS_CONTROL_VERSION,
       leaderChange: (millis) => this.findLeader(millis),
     });
     this.records = new PeerRecords({ peers: members, call, events, now });
@@ -102,7 +115,7 @@ export class GroupElsewhere implements GroupPort {
   }
 
   async barrier(consistency: Consistency, deadlineMs: number): Promise<void> {
-    await this.ask({ consistency }, deadlineMs);
+    await this.queryWithRetries({ consistency }, deadlineMs);
   }
 
   position(): NodePosition {
@@ -116,42 +129,42 @@ export class GroupElsewhere implements GroupPort {
 
   async readRecords(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage> {
     const until = this.now() + deadlineMs;
-    if (from >= this.known.nextOffset) await this.ask({}, deadlineMs);
+    if (from >= this.known.nextOffset) await this.queryWithRetries({}, deadlineMs);
     const { firstOffset, nextOffset } = this.known;
     if (from >= nextOffset) return { records: [], firstOffset, nextOffset };
-    const left = Math.max(1, until - this.now());
+    const remainingMs = Math.max(1, until - this.now());
     const local = this.options.local();
     const page = local
-      ? await local.records.page(from, maxBytes, left)
-      : await this.records.records(from, maxBytes, left);
+      ? await local.records.page(from, maxBytes, remainingMs)
+      : await this.records.records(from, maxBytes, remainingMs);
     if (page) return page;
     // Refresh the first offset, because another member may have retained more of its log.
-    await this.ask({}, Math.max(1, until - this.now()));
+    await this.queryWithRetries({}, Math.max(1, until - this.now()));
     if (from < this.known.firstOffset) return { records: [], firstOffset: this.known.firstOffset, nextOffset };
     throw new NodeError(
       'UNAVAILABLE',
       'NOT_READY',
       `The records from offset ${from} on exist, but no member of group ${this.options.group} has sent them; try again.`,
-      { retryAfterMs: ASK_MILLIS },
+      { retryAfterMs: QUERY_TIMEOUT_MS },
     );
   }
 
   async waitForOffset(offset: number, signal: AbortSignal): Promise<void> {
-    this.followers += 1;
+    this.waiterCount += 1;
     try {
       while (this.known.nextOffset <= offset) {
         signal.throwIfAborted();
         this.options.assertRunning();
-        this.following ??= this.follow().finally(() => (this.following = undefined));
-        await this.moved.next(LONG_POLL_MILLIS, signal);
+        this.polling ??= this.pollForRecords().finally(() => (this.polling = undefined));
+        await this.positionChanged.next(LONG_POLL_MS, signal);
       }
     } finally {
-      this.followers -= 1;
+      this.waiterCount -= 1;
     }
   }
 
   async leaderOffset(deadlineMs: number): Promise<number> {
-    return (await this.ask({ consistency: { level: 'LINEARIZABLE' } }, deadlineMs)).nextOffset;
+    return (await this.queryWithRetries({ consistency: { level: 'LINEARIZABLE' } }, deadlineMs)).nextOffset;
   }
 
   leaderId(): NodeId {
@@ -160,25 +173,25 @@ export class GroupElsewhere implements GroupPort {
 
   /** Resolves to the position of another member that has applied everything committed before the call. */
   newestPosition(deadlineMs: number): Promise<MemberPosition> {
-    return this.askMembers({ consistency: { level: 'LINEARIZABLE' } }, deadlineMs);
+    return this.queryMembers({ consistency: { level: 'LINEARIZABLE' } }, deadlineMs);
   }
 
   /** Wakes all waiters. Called when this node stops. */
   notify(): void {
-    this.moved.notify();
+    this.positionChanged.notify();
   }
 
   /** Long-polls the members for new records, on behalf of all callers of `waitForOffset`. */
-  private async follow(): Promise<void> {
-    while (this.followers > 0) {
+  private async pollForRecords(): Promise<void> {
+    while (this.waiterCount > 0) {
       const { nextOffset } = this.known;
       try {
-        await this.ask({ offset: nextOffset }, LONG_POLL_MILLIS);
+        await this.queryWithRetries({ offset: nextOffset }, LONG_POLL_MS);
       } catch (error) {
         if (!(error instanceof NodeError)) throw error;
         this.options.events.debug({ group: this.options.group, err: error }, 'no member reported its log position');
-        this.moved.notify();
-        await this.moved.next(ASK_MILLIS);
+        this.positionChanged.notify();
+        await this.positionChanged.next(QUERY_TIMEOUT_MS);
       }
     }
   }
@@ -187,61 +200,65 @@ export class GroupElsewhere implements GroupPort {
     const startedAt = this.now();
     const before = this.known.leader;
     try {
-      await this.askOnce({}, ASK_MILLIS);
+      await this.queryOnce({}, QUERY_TIMEOUT_MS);
     } catch (error) {
       if (!(error instanceof NodeError)) throw error;
     }
     const { leader } = this.known;
     if (leader !== '' && leader !== before) return;
     // Wait out the interval, so that a group without a leader is not polled in a tight loop.
-    await this.moved.next(Math.max(1, millis - (this.now() - startedAt)));
+    await this.positionChanged.next(Math.max(1, millis - (this.now() - startedAt)));
   }
 
   /** Queries the position, and retries until a member responds or the deadline passes. Rejects with NodeError. */
-  private async ask(question: PositionQuestion, deadlineMs: number): Promise<MemberPosition> {
+  private async queryWithRetries(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
     const until = this.now() + deadlineMs;
     for (;;) {
       this.options.assertRunning();
       try {
-        return await this.askOnce(question, Math.max(1, until - this.now()));
+        return await this.queryOnce(query, Math.max(1, until - this.now()));
       } catch (error) {
-        const isOver = this.now() + PAUSE_MILLIS >= until;
-        if (!(error instanceof NodeError) || !TEMPORARY.has(error.code) || isOver) throw error;
-        await this.moved.next(PAUSE_MILLIS);
+        const isOutOfTime = this.now() + RETRY_DELAY_MS >= until;
+        if (!(error instanceof NodeError) || !RETRYABLE_CODES.has(error.code) || isOutOfTime) throw error;
+        await this.positionChanged.next(RETRY_DELAY_MS);
       }
     }
   }
 
-  private async askOnce(question: PositionQuestion, deadlineMs: number): Promise<MemberPosition> {
-    const here = this.options.local();
-    return here ? this.learn(await positionIn(here, question, deadlineMs)) : this.askMembers(question, deadlineMs);
+  private async queryOnce(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
+    const localGroup = this.options.local();
+    return localGroup
+      ? this.updatePosition(await localPosition(localGroup, query, deadlineMs))
+      : this.queryMembers(query, deadlineMs);
   }
 
   /** Queries the members in order, each at most once, and returns the first response. */
-  private async askMembers(question: PositionQuestion, deadlineMs: number): Promise<MemberPosition> {
+  private async queryMembers(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
     const { group, members, call } = this.options;
     const until = this.now() + deadlineMs;
-    let last = new NodeError('UNAVAILABLE', 'NOT_READY', `No member of group ${group} answers; try again.`, {
-      retryAfterMs: ASK_MILLIS,
+    let lastError = new NodeError('UNAVAILABLE', 'NOT_READY', `No member of group ${group} answers; try again.`, {
+      retryAfterMs: QUERY_TIMEOUT_MS,
     });
     for (const member of members()) {
-      const left = until - this.now();
-      if (left <= 0) break;
+      const remainingMs = until - this.now();
+      if (remainingMs <= 0) break;
       try {
-        return this.learn(decodePosition(await call(member, PEER_CALLS.position, encodeQuestion(question), left)));
+        return this.updatePosition(
+          decodePosition(await call(member, PEER_CALLS.position, encodePositionQuery(query), remainingMs)),
+        );
       } catch (error) {
-        last = nodeErrorOf(error);
-        if (!TEMPORARY.has(last.code)) throw last;
+        lastError = nodeErrorOf(error);
+        if (!RETRYABLE_CODES.has(lastError.code)) throw lastError;
       }
     }
-    throw last;
+    throw lastError;
   }
 
   /** Updates the known position. From a member that is behind, only the leader is taken. */
-  private learn(position: MemberPosition): MemberPosition {
+  private updatePosition(position: MemberPosition): MemberPosition {
     const isNewer = position.appliedIndex >= this.known.appliedIndex;
     this.known = isNewer ? position : { ...this.known, leader: position.leader };
-    if (isNewer) this.moved.notify();
+    if (isNewer) this.positionChanged.notify();
     return position;
   }
 }
@@ -252,10 +269,10 @@ function nodeErrorOf(error: unknown): NodeError {
   const { reason, message, remote } = error;
   if (remote && reason === 'TOKEN_INVALID') return tokenInvalid('consistency.token', message);
   if (remote && (reason === 'NO_LEADER' || reason === 'STALE_READ')) {
-    return new NodeError('UNAVAILABLE', reason, message, { retryAfterMs: ASK_MILLIS });
+    return new NodeError('UNAVAILABLE', reason, message, { retryAfterMs: QUERY_TIMEOUT_MS });
   }
   return new NodeError('UNAVAILABLE', 'NOT_READY', `A member of the group did not answer: ${message}.`, {
-    retryAfterMs: ASK_MILLIS,
+    retryAfterMs: QUERY_TIMEOUT_MS,
     cause: error,
   });
 }

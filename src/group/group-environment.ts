@@ -6,8 +6,8 @@ import {
   type Random,
   type Scheduler,
 } from '../platform/environment';
-import { upkeepTimers } from '../platform/upkeep-timers';
-import { systemAfter, type After } from './change-signal';
+import { maintenanceTimers } from '../platform/upkeep-timers';
+import { systemScheduleOnce, type ScheduleOnce } from './change-signal';
 
 /**
  * The clock, timers and random source of a node's Raft groups. The simulator provides a separate one for each simulated
@@ -17,15 +17,15 @@ export interface GroupEnvironment {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   /** Schedules maintenance tasks, which run about once a second. */
-  readonly upkeep: Pick<Scheduler, 'every'>;
-  readonly after: After;
+  readonly maintenance: Pick<Scheduler, 'every'>;
+  readonly after: ScheduleOnce;
   readonly random: Random;
 }
 
 export const systemEnvironment: GroupEnvironment = {
   clock: systemClock,
   scheduler: systemScheduler,
-  upkeep: upkeepTimers,
-  after: systemAfter,
+  maintenance: maintenanceTimers,
+  after: systemScheduleOnce,
   random: systemRandom,
 };

@@ -1,14 +1,14 @@
 import { basename, join } from 'node:path';
 import { FIRST_STREAM_GROUP } from '../ledger/tables/catalog-table';
 import { LogDamageError, LogVersionError, type LogDamage } from '../log/log-errors';
-import { highestIndexIn, setSegmentsAside } from '../log/set-aside';
+import { highestIndexIn, quarantineSegments } from '../log/set-aside';
 import { firstIndexOf } from '../log/segment-header';
 import { repairSegment, RepairRefusedError } from '../log/segment-repair';
 import { SegmentedLog } from '../log/segmented-log';
 import type { WatchedDisk } from '../platform/disk-space';
 import type { EventLog } from '../platform/environment';
 import type { FileSystem } from '../platform/files';
-import { EMPTY_CONFIGURATION, isAtLeast, type HardState, type LogPosition } from '../raft/core';
+import { EMPTY_CONFIGURATION, isAtLeastAsUpToDate, type HardState, type LogPosition } from '../raft/core';
 import { SEGMENTS_PER_AGE } from '../raft/replica/age-retention';
 import type { StableStore } from '../raft/stable';
 import { LogRepair, type RepairPeers } from './log-repair';
@@ -49,7 +49,7 @@ export interface GroupRecoveryOptions {
  */
 const STREAM_LOG = { firstSegmentBytes: 64 << 10, usedBeforeNext: 1 / 8 };
 
-const WEEK_MILLIS = 7 * 24 * 3_600_000;
+const WEEK_MS = 7 * 24 * 3_600_000;
 
 /**
  * Opens the log at startup, even if part of it was lost. Corruption is repaired with entries from peers. If that is
@@ -59,9 +59,9 @@ const WEEK_MILLIS = 7 * 24 * 3_600_000;
 export class GroupRecovery {
   private readonly dir: string;
   /** The location (file and position) that was last repaired with entries from peers. */
-  private repaired: string | undefined;
+  private lastPeerRepair: string | undefined;
   /** Locations for which a local repair was attempted. If one is still corrupt, peers are needed. */
-  private readonly repairedAlone = new Set<string>();
+  private readonly locallyRepaired = new Set<string>();
 
   constructor(
     private readonly options: GroupRecoveryOptions,
@@ -92,7 +92,7 @@ export class GroupRecovery {
     const { group, peers, data, events } = this.options;
     if (!peers || peers.alone()) return false;
     const mark = await this.markLoss();
-    const setAside = await setSegmentsAside({ ...this.place, fromIndex: 1, lostIndex: mark.index });
+    const setAside = await quarantineSegments({ ...this.location, fromIndex: 1, lostIndex: mark.index });
     // Clear the configuration. With one that is older than the lost log, this node could elect itself.
     await data.stable.saveSnapshot(group, { index: 0, term: 0, file: '', configuration: EMPTY_CONFIGURATION });
     events.warn({ why, setAside, mark }, 'this node starts over and will resync everything from the leader');
@@ -100,7 +100,7 @@ export class GroupRecovery {
   }
 
   /** The last entry that this node may have acknowledged and no longer has, according to the log and the stable store. */
-  async loss(log: SegmentedLog): Promise<LogPosition | undefined> {
+  async possibleLoss(log: SegmentedLog): Promise<LogPosition | undefined> {
     const { group, data } = this.options;
     const { stable } = data;
     const marked = stable.lossMark(group);
@@ -109,7 +109,7 @@ export class GroupRecovery {
     // The term of a lost entry is unknown, but it can't be above the stored one.
     const cut = known ? undefined : { index: lostAcknowledged, term: this.hardState.term };
     const mark = higher(higher(marked, cut), stable.logEnd(group));
-    if (!mark || isAtLeast({ index: log.lastIndex, term: log.lastTerm }, mark)) {
+    if (!mark || isAtLeastAsUpToDate({ index: log.lastIndex, term: log.lastTerm }, mark)) {
       if (marked) await stable.saveLossMark(group, undefined);
       if (lostAcknowledged !== undefined) await log.settleLoss();
       return undefined;
@@ -136,18 +136,18 @@ export class GroupRecovery {
   private async repair(error: LogDamageError): Promise<void> {
     const { group, peers, data, events } = this.options;
     const { damage } = error;
-    if (await this.repairAlone(damage)) return;
+    if (await this.repairLocally(damage)) return;
     if (!peers || peers.alone()) throw new StartupError(error.message, 1);
     events.warn({ ...damage, err: error }, 'the log is damaged; asking the peers for the entries');
     // If the same location is corrupt again, either the disk loses writes or the fetched entries don't match the log.
-    const place = placeOf(damage);
-    const isRepeated = this.repaired === place;
-    this.repaired = place;
-    const repair = new LogRepair({ ...this.place, peers, events });
+    const location = locationOf(damage);
+    const isRepeated = this.lastPeerRepair === location;
+    this.lastPeerRepair = location;
+    const repair = new LogRepair({ ...this.location, peers, events });
     if (!isRepeated && (await repair.run(damage)) === 'repaired') return;
     const mark = await this.markLoss();
     const fromIndex = firstIndexOf(basename(damage.file)) ?? 1;
-    const setAside = await setSegmentsAside({ ...this.place, fromIndex, lostIndex: mark.index });
+    const setAside = await quarantineSegments({ ...this.location, fromIndex, lostIndex: mark.index });
     // The remaining log may end before a configuration change, and under the initial configuration this node could
     // elect itself.
     const pointer = data.stable.snapshot(group);
@@ -161,12 +161,12 @@ export class GroupRecovery {
   }
 
   /** Tries a repair without peers. Flush marks and segment headers can be rebuilt from the entries around them. */
-  private async repairAlone(damage: LogDamage): Promise<boolean> {
-    const place = placeOf(damage);
-    if (this.repairedAlone.has(place)) return false;
-    this.repairedAlone.add(place);
+  private async repairLocally(damage: LogDamage): Promise<boolean> {
+    const location = locationOf(damage);
+    if (this.locallyRepaired.has(location)) return false;
+    this.locallyRepaired.add(location);
     try {
-      await repairSegment({ ...this.place, damage, batches: [], committed: 0 });
+      await repairSegment({ ...this.location, damage, batches: [], committed: 0 });
     } catch (error) {
       if (error instanceof LogDamageError || error instanceof RepairRefusedError) return false;
       throw error;
@@ -175,7 +175,7 @@ export class GroupRecovery {
     return true;
   }
 
-  private get place() {
+  private get location() {
     return { group: this.options.group, dir: this.dir, files: this.options.data.files };
   }
 
@@ -204,15 +204,15 @@ export class GroupRecovery {
  * @param retentionAge in milliseconds
  * @returns the age in microseconds
  */
-function segmentAgeOf(retentionAge = WEEK_MILLIS * SEGMENTS_PER_AGE): number {
+function segmentAgeOf(retentionAge = WEEK_MS * SEGMENTS_PER_AGE): number {
   return (retentionAge * 1_000) / SEGMENTS_PER_AGE;
 }
 
 function higher(a: LogPosition | undefined, b: LogPosition | undefined): LogPosition | undefined {
   if (!a || !b) return a ?? b;
-  return isAtLeast(a, b) ? a : b;
+  return isAtLeastAsUpToDate(a, b) ? a : b;
 }
 
-function placeOf({ file, position }: LogDamage): string {
+function locationOf({ file, position }: LogDamage): string {
   return `${file}:${position}`;
 }

@@ -3,8 +3,8 @@ import { DiskSpace, reserveFor, type WatchedDisk } from '../platform/disk-space'
 import { FIRST_STREAM_GROUP } from '../ledger/tables/catalog-table';
 import type { SegmentedLog } from '../log/segmented-log';
 import type { NodeId, Server } from '../raft/core';
-import { CatchUpPace } from '../raft/replica/catch-up-pace';
-import { keepBallast } from '../platform/ballast';
+import { CatchUpThrottle } from '../raft/replica/catch-up-pace';
+import { ensureReserveFile } from '../platform/ballast';
 import type { Scheduler } from '../platform/environment';
 import { Replica } from '../raft/replica/replica';
 import type { SharedQueue } from '../raft/replica/proposal-queue';
@@ -18,7 +18,7 @@ import type { SnapshotTransfer } from '../raft/replica/snapshot-transfer';
 import type { UnreadLog } from '../raft/replica/unread-log';
 import type { CallHandler, IncomingCall, PeerTransport } from '../raft/transport';
 import { ChangeSignal } from './change-signal';
-import { FullDisk } from './full-disk';
+import { FullDiskHandover } from './full-disk';
 import { GroupBackup, type GroupBackupOptions } from './group-backup';
 import { type GroupEnvironment, systemEnvironment } from './group-environment';
 import type { GroupDirectory } from './group-recovery';
@@ -29,7 +29,7 @@ import { Leadership } from './leadership';
 import type { LedgerMachine } from './ledger-machine';
 import { MemberChanges } from './member-changes';
 import type { SnapshotView } from './node-port';
-import { OutcomeKeeper, type OutcomeDamageError } from './outcome-keeper';
+import { OutcomeManager, type OutcomeDamageError } from './outcome-keeper';
 import { servePosition } from './member-position';
 import { BackupSender } from './peer-backup';
 import { type CallMember, PEER_CALLS } from './peer-calls';
@@ -42,10 +42,10 @@ import { ReadBarrier } from './read-barrier';
 import { RecordReader } from './record-reader';
 import { RulesUpgrade } from './rules-upgrade';
 import { serveSnapshots, snapshotTransfer } from './snapshot-calls';
-import { StateWatch } from './state-watch';
-import { StorageUpkeep } from './storage-upkeep';
+import { StateMonitor } from './state-watch';
+import { StorageMaintenance } from './storage-upkeep';
 import { TransferProofs } from './transfer-proofs';
-import { type CrossingWrites, WriteForwarding, type WriteTracing } from './write-forwarding';
+import { type CrossTransferWrites, WriteForwarding, type WriteTracing } from './write-forwarding';
 
 export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly config: GroupStorageOptions['config'] & {
@@ -67,7 +67,7 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   /** The node's disk space monitor, if there is one already. Otherwise the group opens its own. */
   readonly disk?: WatchedDisk | undefined;
   /** Hooks for cross-partition transfers. */
-  readonly crossings?: CrossingWrites | undefined;
+  readonly crossTransfers?: CrossTransferWrites | undefined;
   /** Resumes the traces of a forwarded write. Undefined if tracing is off. */
   readonly resumeTraces?: WriteTracing['resume'] | undefined;
   /** The size limit that the proposal queues of several groups on this node share. */
@@ -75,29 +75,29 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   /** Schedules the replica's periodic work. Defaults to the environment's scheduler. */
   readonly scheduler?: Scheduler | undefined;
   /** Schedules maintenance tasks, which run about once a second. */
-  readonly upkeep?: Pick<Scheduler, 'every'> | undefined;
+  readonly maintenance?: Pick<Scheduler, 'every'> | undefined;
   /** Defaults to `systemEnvironment`. */
   readonly environment?: GroupEnvironment | undefined;
   /** Replaces `new Replica`. The simulator uses it to set smaller limits and to observe the replica. */
   readonly createReplica?: ((options: ReplicaOptions, storage: GroupStorage) => Replica) | undefined;
 }
 
-const HAND_OVER_POLL_MILLIS = 10;
+const HANDOVER_POLL_MS = 10;
 /** Timeout of small queries to a member. A query that times out is retried later. */
-const ASK_MILLIS = 2_000;
+const QUERY_TIMEOUT_MS = 2_000;
 /**
  * Interval at which states are compared, and at which a leader with a full disk or a diverged state tries to transfer
  * leadership.
  */
-const UPKEEP_MILLIS = 1_000;
+const MAINTENANCE_INTERVAL_MS = 1_000;
 const HEARTBEAT_TICKS = 5;
 /**
  * Idle time after which a group becomes quiescent. Waking up has a cost, so short gaps between calls should not trigger
  * it.
  */
-const REST_MILLIS = 3_000;
+const QUIESCE_AFTER_MS = 3_000;
 /** Maximum interval between maintenance runs of a quiescent group. */
-const REST_UPKEEP_MILLIS = 10_000;
+const QUIESCENT_MAINTENANCE_INTERVAL_MS = 10_000;
 
 type CheckedOutcomes = Pick<GroupBackupOptions, 'readOutcomes' | 'repairOutcomes'>;
 
@@ -119,23 +119,23 @@ export class GroupRuntime {
   readonly memberChanges: MemberChanges;
   readonly backup: GroupBackup;
   readonly rulesUpgrade: RulesUpgrade;
-  readonly stateWatch: StateWatch;
+  readonly stateMonitor: StateMonitor;
   readonly proofs: TransferProofs | undefined;
-  readonly outcomes: OutcomeKeeper;
+  readonly outcomes: OutcomeManager;
   private readonly environment: GroupEnvironment;
   private readonly peerRecords: PeerRecords;
   private readonly snapshotTransfer: SnapshotTransfer;
-  private readonly fullDisk: FullDisk;
-  private readonly upkeep: StorageUpkeep;
+  private readonly fullDiskHandover: FullDiskHandover;
+  private readonly maintenance: StorageMaintenance;
   private readonly holdExpiry: HoldExpiry;
-  private stopUpkeep: (() => void) | undefined;
+  private stopMaintenance: (() => void) | undefined;
 
   private constructor(
     private readonly options: GroupOptions,
     private readonly storage: GroupStorage,
     readonly space: WatchedDisk,
   ) {
-    const { group, data, transport, events, nameOf, livePeers, crossings, resumeTraces: resume } = options;
+    const { group, data, transport, events, nameOf, livePeers, crossTransfers, resumeTraces: resume } = options;
     const { log, machine, outcomes } = storage;
     const { environment = systemEnvironment } = options;
     this.environment = environment;
@@ -152,26 +152,33 @@ export class GroupRuntime {
     const leaderChange = (millis: number): Promise<void> => this.leaderSignal.next(millis);
     const rulesVersion = (): number => machine.rulesVersion;
     this.writes = new WriteForwarding({
-      ...{ replica, call, nameOf, now, rulesVersion, leaderChange, crossings },
+      replica,
+      call,
+      nameOf,
+      now,
+      rulesVersion,
+      leaderChange,
+      crossTransfers,
       tracing: resume && { group, committedAt: () => replica.committedAt, resume },
     });
     this.barrier = new ReadBarrier(replica, group, () => data.clusterId);
     this.leadership = new Leadership({ replica, call });
     this.memberChanges = this.makeMemberChanges(call);
     this.rulesUpgrade = this.makeRulesUpgrade();
-    this.fullDisk = this.makeFullDisk();
-    this.upkeep = this.makeUpkeep();
-    this.stateWatch = this.makeStateWatch();
+    this.fullDiskHandover = this.makeFullDiskHandover();
+    this.maintenance = this.makeMaintenance();
+    this.stateMonitor = this.makeStateMonitor();
     this.holdExpiry = new HoldExpiry({ replica, reader: () => machine.reader, events, environment });
     this.peerRecords = new PeerRecords({ peers: livePeers, call, events, now });
     const fromPeers = (fromIndex: number, maxBytes: number) => this.peerRecords.batches(fromIndex, maxBytes);
-    const keeper = new OutcomeKeeper({ log, outcomes, fromPeers, events });
-    this.outcomes = keeper;
+    const outcomeManager = new OutcomeManager({ log, outcomes, fromPeers, events });
+    this.outcomes = outcomeManager;
     const shared = {
       log,
-      readOutcomes: (offset: number, count: number, batches: readonly Buffer[]) => keeper.read(offset, count, batches),
-      repairOutcomes: (damage: OutcomeDamageError) => keeper.repair(damage),
-      damageAt: (offset: number) => keeper.damageAt(offset),
+      readOutcomes: (offset: number, count: number, batches: readonly Buffer[]) =>
+        outcomeManager.read(offset, count, batches),
+      repairOutcomes: (damage: OutcomeDamageError) => outcomeManager.repair(damage),
+      damageAt: (offset: number) => outcomeManager.damageAt(offset),
       appliedIndex: () => replica.appliedIndex,
       nextOffset: () => machine.nextOffset,
     };
@@ -193,7 +200,7 @@ export class GroupRuntime {
   }
 
   get quarantine(): Quarantine {
-    return this.stateWatch.quarantine;
+    return this.stateMonitor.quarantine;
   }
 
   private get scheduler(): Scheduler {
@@ -201,7 +208,7 @@ export class GroupRuntime {
   }
 
   private now(): number {
-    return this.environment.clock.monotonicMillis();
+    return this.environment.clock.monotonicMs();
   }
 
   get snapshot(): SnapshotView | undefined {
@@ -213,15 +220,15 @@ export class GroupRuntime {
    * A scheduler that runs maintenance less often while the group is quiescent. Group 0 is exempt, because it also runs
    * node-wide maintenance.
    */
-  private get upkeepScheduler(): Pick<Scheduler, 'every'> {
-    const { upkeep = this.environment.upkeep } = this.options;
+  private get maintenanceScheduler(): Pick<Scheduler, 'every'> {
+    const { maintenance = this.environment.maintenance } = this.options;
     return {
       every: (millis, task) => {
         let left = 0;
-        return upkeep.every(millis, () => {
+        return maintenance.every(millis, () => {
           left -= millis;
-          if (left > 0 && this.id !== 0 && this.replica.isResting) return;
-          left = REST_UPKEEP_MILLIS;
+          if (left > 0 && this.id !== 0 && this.replica.isQuiescent) return;
+          left = QUIESCENT_MAINTENANCE_INTERVAL_MS;
           task();
         });
       },
@@ -239,12 +246,16 @@ export class GroupRuntime {
   static async open(options: GroupOptions): Promise<GroupRuntime> {
     const space = options.disk?.share() ?? (await watchDisk(options));
     try {
-      const { ids = RunThread.usual, environment = systemEnvironment, scheduler = environment.scheduler } = options;
+      const {
+        ids = RunThread.defaultStoreOptions,
+        environment = systemEnvironment,
+        scheduler = environment.scheduler,
+      } = options;
       const storage = await GroupStorage.open({ ...options, space, ids, scheduler });
       const group = new GroupRuntime(options, storage, space);
       storage.snapshotter.attach(group.replica);
       group.replica.start();
-      group.startUpkeep();
+      group.startMaintenance();
       // Streams have no accounts, and therefore no holds.
       if (options.group < FIRST_STREAM_GROUP) group.holdExpiry.start();
       return group;
@@ -262,7 +273,7 @@ export class GroupRuntime {
     const until = this.now() + deadlineMs;
     if (!this.replica.isLeader || this.replica.status().configuration.voters.length < 2) return;
     await this.leadership.handOver('', deadlineMs);
-    while (this.replica.isLeader && this.now() < until) await this.leaderSignal.next(HAND_OVER_POLL_MILLIS);
+    while (this.replica.isLeader && this.now() < until) await this.leaderSignal.next(HANDOVER_POLL_MS);
   }
 
   takeSnapshot(): Promise<number> {
@@ -271,8 +282,8 @@ export class GroupRuntime {
 
   async stop(): Promise<void> {
     this.appliedSignal.notify();
-    this.stopUpkeep?.();
-    const stopping = [this.upkeep.stop(), this.holdExpiry.stop(), this.replica.stop()];
+    this.stopMaintenance?.();
+    const stopping = [this.maintenance.stop(), this.holdExpiry.stop(), this.replica.stop()];
     // Close the disk monitor now. The stopping replica waits for its writes, which would block forever on a full disk.
     this.space.close();
     await Promise.all(stopping);
@@ -280,11 +291,11 @@ export class GroupRuntime {
     await this.storage.close();
   }
 
-  private startUpkeep(): void {
-    this.upkeep.start();
-    this.stopUpkeep = this.upkeepScheduler.every(UPKEEP_MILLIS, () => {
-      void this.fullDisk.step();
-      void this.stateWatch.step();
+  private startMaintenance(): void {
+    this.maintenance.start();
+    this.stopMaintenance = this.maintenanceScheduler.every(MAINTENANCE_INTERVAL_MS, () => {
+      void this.fullDiskHandover.step();
+      void this.stateMonitor.step();
     });
   }
 
@@ -292,27 +303,27 @@ export class GroupRuntime {
     const { quarantine, peerRecords } = this;
     const handle = (method: number, handler: CallHandler): void =>
       this.options.transport.handleInGroup(this.id, method, handler);
-    const millisLeft = (deadline: number): number => Math.max(1, deadline - this.now());
-    const submit = (call: IncomingCall) => this.writes.serve(call.body, millisLeft(call.deadline));
+    const remainingMs = (deadline: number): number => Math.max(1, deadline - this.now());
+    const submit = (call: IncomingCall) => this.writes.serve(call.body, remainingMs(call.deadline));
     const records = (call: IncomingCall) => peerRecords.serveRecords(this.records, call.body);
     const batches = (call: IncomingCall) => peerRecords.serveBatches(this.projectionFeed, call.body);
     handle(PEER_CALLS.submit, quarantine.guarded(submit));
-    const submitTraced = (call: IncomingCall) => this.writes.serveTraced(call.body, millisLeft(call.deadline));
+    const submitTraced = (call: IncomingCall) => this.writes.serveTraced(call.body, remainingMs(call.deadline));
     handle(PEER_CALLS.submitTraced, quarantine.guarded(submitTraced));
     handle(PEER_CALLS.records, quarantine.guarded(records));
     handle(PEER_CALLS.batches, quarantine.guarded(batches));
     handle(
       PEER_CALLS.position,
-      quarantine.guarded((call: IncomingCall) => servePosition(this, call.body, millisLeft(call.deadline))),
+      quarantine.guarded((call: IncomingCall) => servePosition(this, call.body, remainingMs(call.deadline))),
     );
     const sender = new BackupSender(this.backup, this.scheduler);
-    const backup = (call: IncomingCall) => sender.serve(call.body, millisLeft(call.deadline));
+    const backup = (call: IncomingCall) => sender.serve(call.body, remainingMs(call.deadline));
     handle(PEER_CALLS.backup, quarantine.guarded(backup));
-    handle(PEER_CALLS.checks, async () => this.stateWatch.comparison.serve());
+    handle(PEER_CALLS.checks, async () => this.stateMonitor.comparison.serve());
     handle(PEER_CALLS.changeMember, (call) => this.memberChanges.serve(call.body));
     handle(PEER_CALLS.transferLeadership, (call) => this.leadership.serve(call.body));
     handle(PEER_CALLS.entries, (call) => serveEntries(this.log, this.replica.status().commit, call.body));
-    handle(PEER_CALLS.disk, async () => this.fullDisk.serve());
+    handle(PEER_CALLS.disk, async () => this.fullDiskHandover.serve());
     serveSnapshots(handle, this.snapshotTransfer);
   }
 
@@ -329,14 +340,14 @@ export class GroupRuntime {
       configurations: storage.configurations,
       ...(storage.mayHaveLost && { mayHaveLost: storage.mayHaveLost }),
       saveHardState: (hardState) => data.stable.saveHardState(group, hardState),
-      lossSettled: () => storage.settleLoss(),
+      lossRecovered: () => storage.settleLoss(),
       diskFull: () => this.space.full,
       appendCheck: new ProducerCheck(storage.machine, () => this.replica.logMicros()),
       send: (to, message) => transport.send(to, group, message),
       isLinked: (peer) => transport.isLinked(peer),
       snapshots: {
         send: async (to, term) =>
-          this.quarantine.why === undefined ? this.snapshotTransfer.send(to, term) : undefined,
+          this.quarantine.reason === undefined ? this.snapshotTransfer.send(to, term) : undefined,
         install: (meta) => storage.snapshotter.install(meta).then(() => appliedSignal.notify()),
       },
       clock: this.environment.clock,
@@ -350,7 +361,7 @@ export class GroupRuntime {
       timing: timingOf(config),
       events,
       listener: this.replicaListener(),
-      timesCommits: this.options.resumeTraces !== undefined,
+      recordCommitTime: this.options.resumeTraces !== undefined,
     };
     return this.options.createReplica?.(options, storage) ?? new Replica(options);
   }
@@ -361,7 +372,7 @@ export class GroupRuntime {
       applied: (header, batch) => {
         this.storage.snapshotter.applied(header, batch.length);
         this.appliedSignal.notify();
-        this.holdExpiry.look();
+        this.holdExpiry.scheduleNext();
       },
       leaderChanged: (leader, term) => {
         events.info({ leader: leader === '' ? 'none' : nameOf(leader), term }, 'leader');
@@ -373,27 +384,27 @@ export class GroupRuntime {
   }
 
   /** Sends a small query to a member, with a short timeout. */
-  private ask(to: NodeId, method: number, body: Buffer): Promise<Buffer> {
-    return this.options.transport.call(to, this.id, method, body, { deadlineMs: ASK_MILLIS });
+  private queryMember(to: NodeId, method: number, body: Buffer): Promise<Buffer> {
+    return this.options.transport.call(to, this.id, method, body, { deadlineMs: QUERY_TIMEOUT_MS });
   }
 
-  private makeStateWatch(): StateWatch {
+  private makeStateMonitor(): StateMonitor {
     const { nameOf, events } = this.options;
-    return new StateWatch({
+    return new StateMonitor({
       replica: this.replica,
       checks: () => this.machine.logTree.checks,
-      call: (to, method, body) => this.ask(to, method, body),
-      handOver: () => this.leadership.handOver('', ASK_MILLIS),
-      forbidSnapshots: (why) => this.storage.snapshotter.forbid(why),
+      call: (to, method, body) => this.queryMember(to, method, body),
+      handOver: () => this.leadership.handOver('', QUERY_TIMEOUT_MS),
+      forbidSnapshots: (why) => this.storage.snapshotter.disable(why),
       nameOf,
       events,
     });
   }
 
-  private makeUpkeep(): StorageUpkeep {
+  private makeMaintenance(): StorageMaintenance {
     const { config, data, events } = this.options;
     const { log, snapshots, snapshotter, unread } = this.storage;
-    return new StorageUpkeep({
+    return new StorageMaintenance({
       log,
       snapshots,
       snapshotter,
@@ -402,9 +413,9 @@ export class GroupRuntime {
       retentionAge: config.retentionAge,
       space: this.space,
       // The node has a single reserve file, which group 0 maintains.
-      ...(this.id === 0 && { keepBallast: () => keepBallast(data.files, config.dataDir) }),
+      ...(this.id === 0 && { ensureReserveFile: () => ensureReserveFile(data.files, config.dataDir) }),
       logMicros: () => this.replica.logMicros(),
-      scheduler: this.upkeepScheduler,
+      scheduler: this.maintenanceScheduler,
       events,
     });
   }
@@ -414,18 +425,18 @@ export class GroupRuntime {
       replica: this.replica,
       rules: this.machine.rules,
       activeVersion: () => this.machine.rulesVersion,
-      call: (to, method, body) => this.ask(to, method, body),
+      call: (to, method, body) => this.queryMember(to, method, body),
       events: this.options.events,
     });
   }
 
-  private makeFullDisk(): FullDisk {
+  private makeFullDiskHandover(): FullDiskHandover {
     const { nameOf, events } = this.options;
-    return new FullDisk({
+    return new FullDiskHandover({
       space: this.space,
       replica: this.replica,
-      call: (to, method, body) => this.ask(to, method, body),
-      handOver: (to) => this.leadership.handOver(to, ASK_MILLIS),
+      call: (to, method, body) => this.queryMember(to, method, body),
+      handOver: (to) => this.leadership.handOver(to, QUERY_TIMEOUT_MS),
       nameOf,
       events,
     });
@@ -488,7 +499,7 @@ export class GroupRuntime {
       group,
       events,
       call: (to, toGroup, method, body, deadlineMs) => transport.call(to, toGroup, method, body, { deadlineMs }),
-      pace: new CatchUpPace(this.environment.clock, this.environment.scheduler, config.catchUpBytes),
+      throttle: new CatchUpThrottle(this.environment.clock, this.environment.scheduler, config.catchUpBytes),
     });
   }
 }
@@ -500,12 +511,16 @@ function watchDisk({ config, data, events, environment = systemEnvironment }: Gr
     files: data.files,
     directory,
     reserveBytes: reserveFor(config.segmentBytes),
-    every: (millis, task) => environment.upkeep.every(millis, task),
+    every: (millis, task) => environment.maintenance.every(millis, task),
     onChange: (full, freeBytes) => {
-      if (full) events.error({ freeBytes, directory }, 'the disk is full: reads continue, but writes are refused; free some disk space');
+      if (full)
+        events.error(
+          { freeBytes, directory },
+          'the disk is full: reads continue, but writes are refused; free some disk space',
+        );
       else events.info({ freeBytes, directory }, 'the disk has free space again: writes are accepted');
     },
-    onUnknown: (error) => events.warn({ err: error, directory }, 'the free space of the disk could not be read'),
+    onMeasureError: (error) => events.warn({ err: error, directory }, 'the free space of the disk could not be read'),
   });
 }
 
@@ -513,11 +528,11 @@ function watchDisk({ config, data, events, environment = systemEnvironment }: Gr
 function timingOf({ heartbeatInterval, electionTimeout }: GroupOptions['config']): ReplicaTiming {
   const tickMillis = heartbeatInterval / HEARTBEAT_TICKS;
   const [low, high] = electionTimeout;
-  const least = Math.max(HEARTBEAT_TICKS + 1, Math.round(low / tickMillis));
+  const minTicks = Math.max(HEARTBEAT_TICKS + 1, Math.round(low / tickMillis));
   return {
-    tickMillis,
+    tickMs: tickMillis,
     heartbeatTicks: HEARTBEAT_TICKS,
-    restTicks: Math.ceil(REST_MILLIS / tickMillis),
-    electionTicks: [least, Math.max(least + 1, Math.round(high / tickMillis))],
+    quiesceTicks: Math.ceil(QUIESCE_AFTER_MS / tickMillis),
+    electionTicks: [minTicks, Math.max(minTicks + 1, Math.round(high / tickMillis))],
   };
 }

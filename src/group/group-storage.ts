@@ -10,11 +10,11 @@ import { configurationsAbove, type ConfigurationAt } from '../raft/replica/entri
 import { NoUsableSnapshotError, Snapshotter } from '../raft/replica/snapshotter';
 import { UnreadLog } from '../raft/replica/unread-log';
 import { SnapshotError, SnapshotStore } from '../raft/snapshot';
-import { StableStoreError, whenRoom } from '../raft/stable';
+import { StableStoreError, retryOnFullDisk } from '../raft/stable';
 import { GroupRecovery, type GroupRecoveryOptions } from './group-recovery';
 import { NodeError } from './node-port';
 import type { IdFileDamageError } from '../ids/run-format';
-import { IDS, IdStore, type IdStoreOptions } from '../ids/id-store';
+import { IDS_DIRECTORY, IdStore, type IdStoreOptions } from '../ids/id-store';
 import { firstRulesOf, LedgerMachine } from './ledger-machine';
 import type { Scheduler } from '../platform/environment';
 import { StartupError } from '../platform/startup-error';
@@ -78,10 +78,10 @@ export class GroupStorage {
     try {
       return await GroupStorage.openParts(options);
     } catch (error) {
-      if (!lacksRoom(error)) throw error;
-      const what = error instanceof Error ? error.message : '';
+      if (!isOutOfSpace(error)) throw error;
+      const detail = error instanceof Error ? error.message : '';
       throw new StartupError(
-        `${options.config.dataDir}: the disk is full (${what}) Free some disk space, and start again`,
+        `${options.config.dataDir}: the disk is full (${detail}) Free some disk space, and start again`,
         1,
         { cause: error },
       );
@@ -95,7 +95,7 @@ export class GroupStorage {
     const { hardState } = vote;
     const recovery = new GroupRecovery(options, hardState);
     const log = await recovery.openLog();
-    reportLog(log, options);
+    logRecoveryResult(log, options);
     const outcomes = await OutcomeStore.open({ log, files: data.files, space, scheduler: options.scheduler });
     // Each node has its own seed, so that an attacker can't choose ids and names that collide in the hash tables of all
     // nodes.
@@ -129,7 +129,7 @@ export class GroupStorage {
     if (!(await snapshots.isReceiving())) await ids.removeOrphans(attachmentsOf(snapshots));
     ids.beginMerging();
     const configurations = await readConfigurations(log, snapshotMeta.index, rules, config.dataDir);
-    const mayHaveLost = await recovery.loss(log);
+    const mayHaveLost = await recovery.possibleLoss(log);
     if (mayHaveLost && options.peers?.alone()) throw entriesLost(log, mayHaveLost, data.groupFolder(group));
     return new GroupStorage(options, {
       log,
@@ -152,7 +152,7 @@ export class GroupStorage {
   async settleLoss(): Promise<void> {
     const { group, data } = this.options;
     await this.log.settleLoss();
-    await whenRoom(this.space, () => data.stable.saveLossMark(group, undefined));
+    await retryOnFullDisk(this.space, () => data.stable.saveLossMark(group, undefined));
   }
 
   async close(): Promise<void> {
@@ -165,14 +165,14 @@ export class GroupStorage {
       // Entries that were waiting for free space were never acknowledged, so it is safe to lose them.
       if (!(error instanceof DiskFullError)) throw error;
     }
-    await this.rememberEnd();
+    await this.saveLogEnd();
   }
 
   /**
    * Persists the end position of the log. If the tail is missing at the next startup, the log alone may not reveal
    * that.
    */
-  private async rememberEnd(): Promise<void> {
+  private async saveLogEnd(): Promise<void> {
     const { group, data } = this.options;
     const { durableIndex: index } = this.log;
     const term = this.log.termAt(index);
@@ -181,12 +181,12 @@ export class GroupStorage {
       await data.stable.saveLogEnd(group, { index, term });
     } catch (error) {
       // The previous value remains. It is an earlier end of the same log, so it is still a valid lower bound.
-      if (!lacksRoom(error)) throw error;
+      if (!isOutOfSpace(error)) throw error;
     }
   }
 }
 
-function reportLog(log: SegmentedLog, { events }: GroupStorageOptions): void {
+function logRecoveryResult(log: SegmentedLog, { events }: GroupStorageOptions): void {
   const { torn } = log.recovery;
   if (torn) {
     const copy = torn.keptAs ? 'a copy of its bytes was saved' : 'there was no space to save a copy';
@@ -198,7 +198,7 @@ function reportLog(log: SegmentedLog, { events }: GroupStorageOptions): void {
 function openIds(options: GroupStorageOptions, seed: number): Promise<IdStore> {
   const { group, data, events, fatal, ids } = options;
   return IdStore.open({
-    directory: join(data.groupFolder(group), IDS),
+    directory: join(data.groupFolder(group), IDS_DIRECTORY),
     files: data.files,
     seed,
     events,
@@ -217,7 +217,7 @@ function attachmentsOf(store: SnapshotStore): ReadonlySet<string> {
   return new Set(store.list().flatMap(({ meta }) => (meta.attachments ?? []).map(({ name }) => name)));
 }
 
-function lacksRoom(error: unknown): boolean {
+function isOutOfSpace(error: unknown): boolean {
   if (error instanceof StableStoreError || error instanceof SnapshotError) return error.code === 'DISK_FULL';
   return error instanceof DiskFullError || isDiskFull(error);
 }

@@ -7,7 +7,7 @@ import { ReplicaError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
 import { type GroupEnvironment, systemEnvironment } from './group-environment';
 
-type HoldReader = Pick<LedgerReader, 'nextExpiry' | 'holdsDue'>;
+type HoldReader = Pick<LedgerReader, 'nextExpiry' | 'countExpiredHolds'>;
 
 interface HoldExpiryOptions {
   readonly replica: Pick<Replica, 'isLeader' | 'submit' | 'logMicros'>;
@@ -18,11 +18,11 @@ interface HoldExpiryOptions {
 }
 
 /** Minimum timer delay, so that holds that expire close together are released in one batch. */
-const GATHER_MILLIS = 100;
-const LOOK_MILLIS = 1_000;
+const BATCH_WINDOW_MS = 100;
+const POLL_INTERVAL_MS = 1_000;
 /** Maximum number of holds in one batch. Client batches have the same limit by default. */
 const MAX_HOLDS = 8190;
-const DEADLINE_MILLIS = 10_000;
+const DEADLINE_MS = 10_000;
 const EXPIRE_HOLD = encodeCommand({ kind: 'expire_hold' });
 
 /** Builds one record for each expired hold, to release its funds. Returns undefined if no hold has expired. */
@@ -32,7 +32,7 @@ export function expiryRecords(
 ): { readonly chunk: Buffer; readonly count: number } | undefined {
   const next = reader.nextExpiry();
   if (next === undefined || next > nowMicros) return undefined;
-  const count = reader.holdsDue(nowMicros, MAX_HOLDS);
+  const count = reader.countExpiredHolds(nowMicros, MAX_HOLDS);
   const records = Array.from({ length: count }, () => EXPIRE_HOLD);
   return { chunk: encodeValues(RecordType.Ledger, records), count };
 }
@@ -46,43 +46,43 @@ export class HoldExpiry {
   private readonly environment: GroupEnvironment;
   private cancelTimer: (() => void) | undefined;
   /** Log time of the expiry for which the timer is set. */
-  private timerFor = Infinity;
+  private scheduledExpiry = Infinity;
   private running: Promise<void> | undefined;
-  private stopLooking: (() => void) | undefined;
+  private stopPolling: (() => void) | undefined;
 
   constructor(private readonly options: HoldExpiryOptions) {
     this.environment = options.environment ?? systemEnvironment;
   }
 
   start(): void {
-    this.stopLooking = this.environment.upkeep.every(LOOK_MILLIS, () => this.look());
+    this.stopPolling = this.environment.maintenance.every(POLL_INTERVAL_MS, () => this.scheduleNext());
   }
 
   /** Resolves when the current step has finished. */
   async stop(): Promise<void> {
-    this.stopLooking?.();
-    this.stopLooking = undefined;
+    this.stopPolling?.();
+    this.stopPolling = undefined;
     this.cancelTimer?.();
     await this.running;
   }
 
   /** Sets the timer if a hold expires within the next second. Called every second, and after each state change. */
-  look(): void {
+  scheduleNext(): void {
     const { replica, reader } = this.options;
-    const next = this.stopLooking && replica.isLeader ? reader().nextExpiry() : undefined;
-    if (next === undefined || next >= this.timerFor) return;
+    const next = this.stopPolling && replica.isLeader ? reader().nextExpiry() : undefined;
+    if (next === undefined || next >= this.scheduledExpiry) return;
     const millis = (next - replica.logMicros()) / 1_000;
-    if (millis > LOOK_MILLIS) return;
+    if (millis > POLL_INTERVAL_MS) return;
     this.cancelTimer?.();
-    this.timerFor = next;
-    this.cancelTimer = this.environment.after(Math.max(GATHER_MILLIS, millis), () => this.run());
+    this.scheduledExpiry = next;
+    this.cancelTimer = this.environment.after(Math.max(BATCH_WINDOW_MS, millis), () => this.run());
   }
 
   private run(): void {
     this.running ??= this.step().finally(() => {
       this.running = undefined;
-      this.timerFor = Infinity;
-      this.look();
+      this.scheduledExpiry = Infinity;
+      this.scheduleNext();
     });
   }
 
@@ -94,7 +94,7 @@ export class HoldExpiry {
     if (!expired) return;
     const { chunk, count } = expired;
     try {
-      await replica.submit(EntryKind.records, chunk, count, DEADLINE_MILLIS);
+      await replica.submit(EntryKind.records, chunk, count, DEADLINE_MS);
       events.debug({ holds: count }, 'released expired holds');
     } catch (error) {
       const reason = error instanceof ReplicaError ? error.reason : undefined;

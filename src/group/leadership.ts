@@ -59,9 +59,9 @@ export class Leadership {
 /** Returns the most up-to-date voter among those that have responded recently. */
 export function bestSuccessor(status: CoreStatus): NodeId | undefined {
   const voters = new Set(status.configuration.voters);
-  const able = status.peers.filter((peer) => voters.has(peer.id) && peer.recentActive);
-  able.sort((a, b) => b.match - a.match);
-  return able[0]?.id;
+  const eligible = status.peers.filter((peer) => voters.has(peer.id) && peer.recentActive);
+  eligible.sort((a, b) => b.match - a.match);
+  return eligible[0]?.id;
 }
 
 function voterNamed(status: CoreStatus, name: string): NodeId | undefined {
@@ -71,8 +71,8 @@ function voterNamed(status: CoreStatus, name: string): NodeId | undefined {
 
 function cannotHandOver(name: string, refusal: string): NodeError {
   const to = name === '' ? 'another voter' : `"${name}"`;
-  const isNobodyThere = name === '' && refusal === 'not_a_voter';
-  const why = isNobodyThere ? 'no other voter has answered recently' : refusal.replaceAll('_', ' ');
+  const hasNoCandidate = name === '' && refusal === 'not_a_voter';
+  const why = hasNoCandidate ? 'no other voter has answered recently' : refusal.replaceAll('_', ' ');
   return new NodeError(
     'FAILED_PRECONDITION',
     refusal.toUpperCase(),

@@ -1,12 +1,12 @@
 import { BatchKind, payloadOf, type BatchHeader } from '../log/batch';
 import type { OutcomeStore } from '../log/outcomes';
-import { OUTCOME_ROW_BYTES, sealOutcomes } from '../ledger/commands/outcome-row';
+import { OUTCOME_ROW_BYTES, writeOutcomeChecksums } from '../ledger/commands/outcome-row';
 import type { LedgerReader } from '../ledger/reader';
 import { decodeRulesVersion, Rules } from '../ledger/rules-versions';
 import { SnapshotReader } from '../ledger/snapshot/snapshot-reader';
-import { endingWith } from '../ledger/snapshot/snapshot-writer';
+import { withCleanup } from '../ledger/snapshot/snapshot-writer';
 import { LedgerState } from '../ledger/state';
-import { KEEPS_ACCESS, Tables } from '../ledger/tables/tables';
+import { ACCESS_CONTROL_VERSION, Tables } from '../ledger/tables/tables';
 import type { RestorePoint, StateMachine } from '../raft/replica/state-machine';
 import type { Attachment } from '../raft/snapshot';
 import type { IdArchive } from '../ids/id-archive';
@@ -20,7 +20,7 @@ const NO_OUTCOMES = Buffer.alloc(0);
 
 /** Returns the initial rules version of a group. Groups other than group 0 require version 3, so they start with it. */
 export function firstRulesOf(group: number): number {
-  return group === 0 ? 1 : KEEPS_ACCESS;
+  return group === 0 ? 1 : ACCESS_CONTROL_VERSION;
 }
 
 /**
@@ -31,8 +31,8 @@ export class LedgerMachine implements StateMachine {
   private state: LedgerState;
   private records = 0;
   /** Index of the batch whose ids were looked up last. */
-  private prepared = 0;
-  private lookingUp: Promise<void> | undefined;
+  private preparedIndex = 0;
+  private pendingLookup: Promise<void> | undefined;
   private entries = new LogTree();
 
   constructor(
@@ -82,19 +82,20 @@ export class LedgerMachine implements StateMachine {
   /** Prefetches the ids of the next batch to be applied. Returns undefined if nothing has to be read from disk. */
   prepare(batch: Buffer, header: BatchHeader): Promise<void> | undefined {
     const { ids, state } = this;
-    const holdsRecords = header.kind === BatchKind.Records || header.kind === BatchKind.System;
-    if (!ids || state.transfers.rows.first === 0 || !holdsRecords || this.prepared === header.index) return undefined;
-    const found = ids.lookUp(state.idsIn(payloadOf(batch)));
+    const hasRecords = header.kind === BatchKind.Records || header.kind === BatchKind.System;
+    if (!ids || state.transfers.rows.first === 0 || !hasRecords || this.preparedIndex === header.index)
+      return undefined;
+    const found = ids.lookUp(state.collectIds(payloadOf(batch)));
     if (!found) {
-      state.recall([]);
-      this.prepared = header.index;
+      state.preload([]);
+      this.preparedIndex = header.index;
       return undefined;
     }
-    this.lookingUp = found.then((rows) => {
-      state.recall(rows);
-      this.prepared = header.index;
+    this.pendingLookup = found.then((rows) => {
+      state.preload(rows);
+      this.preparedIndex = header.index;
     });
-    return this.lookingUp;
+    return this.pendingLookup;
   }
 
   apply(batch: Buffer, header: BatchHeader): Buffer {
@@ -118,7 +119,7 @@ export class LedgerMachine implements StateMachine {
         `Batch ${header.index} has ${count} records, but the ledger gave ${rows.length} bytes of outcomes.`,
       );
     }
-    sealOutcomes(rows, baseOffset);
+    writeOutcomeChecksums(rows, baseOffset);
     this.store(batch, baseOffset, rows);
     this.records = baseOffset + count;
     this.ids?.afterBatch(this.state.transfers);
@@ -128,18 +129,18 @@ export class LedgerMachine implements StateMachine {
   private store(batch: Buffer, baseOffset: number, rows: Buffer): void {
     // Until newer rules are activated, a node can be downgraded to the first release, which can't read the compact
     // one-row-per-chunk format.
-    if (this.rulesVersion < KEEPS_ACCESS) return this.outcomes.write(baseOffset, rows);
+    if (this.rulesVersion < ACCESS_CONTROL_VERSION) return this.outcomes.write(baseOffset, rows);
     for (const part of rowsToStore(batch, rows)) this.outcomes.write(part.offset, part.rows);
   }
 
   /** See LedgerState.dryRun. Nothing is written, and the state stays as it is. */
-  dryRun<T>(time: number, payload: Buffer, look: (outcomes: Buffer) => T): T {
-    return this.state.dryRun(time, payload, look);
+  dryRun<T>(time: number, payload: Buffer, inspect: (outcomes: Buffer) => T): T {
+    return this.state.dryRun(time, payload, inspect);
   }
 
   /** Like `dryRun`, but for several chunks in sequence. Delegates to LedgerState. */
-  tryOut<T>(time: number, work: (apply: (chunk: Buffer) => Buffer) => T): T {
-    return this.state.tryOut(time, work);
+  runDryRun<T>(time: number, work: (apply: (chunk: Buffer) => Buffer) => T): T {
+    return this.state.dryRunSteps(time, work);
   }
 
   /**
@@ -155,7 +156,7 @@ export class LedgerMachine implements StateMachine {
       frames: state.snapshot(),
       chain: new Uint8Array(archive?.chain ?? []),
       lookUp: async (names) => {
-        const found = (await ids?.lookUpToRead(names)) ?? [];
+        const found = (await ids?.lookUpForQuery(names)) ?? [];
         if (this.state !== state || ids?.archive !== archive)
           throw dryRunEnded("a snapshot has replaced this node's state");
         // Skip rows that were archived after the capture, because the copy already has them.
@@ -178,7 +179,7 @@ export class LedgerMachine implements StateMachine {
 
   async restore(chunks: AsyncIterable<Buffer>, at: Omit<RestorePoint, 'index'>): Promise<void> {
     // Wait for a running lookup, because it reads files that are closed below. Its own caller handles any error.
-    await this.lookingUp?.catch(() => undefined);
+    await this.pendingLookup?.catch(() => undefined);
     const archive = await this.ids?.restore(at.attachments ?? []);
     try {
       await this.restoreState(archive, chunks, at);
@@ -215,7 +216,7 @@ export class LedgerMachine implements StateMachine {
       );
     }
     this.state = state;
-    this.prepared = 0;
+    this.preparedIndex = 0;
     this.entries = entries;
     this.records = at.nextOffset;
   }
@@ -263,7 +264,7 @@ function concatenated(...parts: readonly Iterable<Buffer>[]): Iterable<Buffer> {
     }
   }
   // A snapshot keeps old versions of changed rows until it is closed, even if it was never read.
-  return endingWith(all(), () => {
+  return withCleanup(all(), () => {
     for (const iterator of open) iterator.return?.();
   });
 }

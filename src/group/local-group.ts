@@ -18,7 +18,7 @@ import { encodeToken } from './token';
 import type { TransferProofs } from './transfer-proofs';
 
 /** The parts of a group that serve requests. */
-export interface AnsweringGroup extends Pick<GroupRuntime, 'machine' | 'writes' | 'barrier' | 'records' | 'replica'> {
+export interface ServingGroup extends Pick<GroupRuntime, 'machine' | 'writes' | 'barrier' | 'records' | 'replica'> {
   readonly appliedSignal: Pick<ChangeSignal, 'next' | 'notify'>;
   /** Blocks all requests if this node's state has diverged from that of its peers. */
   readonly quarantine?: Quarantine;
@@ -29,14 +29,14 @@ interface LocalGroupOptions {
   readonly group: number;
   readonly clusterId: () => string;
   /** Returns the group if it is serving requests. Otherwise throws a NodeError with the reason. */
-  readonly running: () => AnsweringGroup;
+  readonly running: () => ServingGroup;
   /** Returns the group once it is open, even if it is not serving requests yet. */
-  readonly open: () => AnsweringGroup | undefined;
+  readonly open: () => ServingGroup | undefined;
   /** The empty state that readers see before the group is open. */
   readonly emptyReader: LedgerReader;
 }
 
-const WAIT_SLICE_MILLIS = 60_000;
+const WAIT_SLICE_MS = 60_000;
 
 /** A group whose log and state are on this node. */
 export class LocalGroup implements GroupPort {
@@ -50,14 +50,14 @@ export class LocalGroup implements GroupPort {
     return this.options.running().writes.submit(request, deadlineMs);
   }
 
-  dryRun<T>(chunk: Buffer, look: (outcomes: Buffer) => T): T {
+  dryRun<T>(chunk: Buffer, inspect: (outcomes: Buffer) => T): T {
     const { machine, replica } = this.options.running();
-    return machine.dryRun(replica.logMicros(), chunk, look);
+    return machine.dryRun(replica.logMicros(), chunk, inspect);
   }
 
-  tryOut<T>(work: (apply: (chunk: Buffer) => Buffer) => T): T {
+  runDryRun<T>(work: (apply: (chunk: Buffer) => Buffer) => T): T {
     const { machine, replica } = this.options.running();
-    return machine.tryOut(replica.logMicros(), work);
+    return machine.runDryRun(replica.logMicros(), work);
   }
 
   barrier(consistency: Consistency, deadlineMs: number): Promise<void> {
@@ -83,7 +83,7 @@ export class LocalGroup implements GroupPort {
     while (group.machine.nextOffset <= offset) {
       signal.throwIfAborted();
       this.options.running();
-      await group.appliedSignal.next(WAIT_SLICE_MILLIS, signal);
+      await group.appliedSignal.next(WAIT_SLICE_MS, signal);
     }
   }
 

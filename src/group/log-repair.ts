@@ -1,5 +1,5 @@
 import { readHeader } from '../log/batch';
-import { endAfter } from '../log/continuity';
+import { boundaryAfter } from '../log/continuity';
 import type { FileSystem } from '../platform/files';
 import { LogDamageError, type LogDamage } from '../log/log-errors';
 import { repairSegment, RepairRefusedError } from '../log/segment-repair';
@@ -29,13 +29,13 @@ interface LogRepairOptions {
   readonly events: EventLog;
 }
 
-const CALL_MILLIS = 3_000;
-const PAUSE_MILLIS = { least: 100, most: 2_000 };
+const CALL_TIMEOUT_MS = 3_000;
+const BACKOFF_MS = { min: 100, max: 2_000 };
 /**
  * Number of rounds with at least one response after which the repair gives up. Several are needed, because an entry may
  * only be known as committed once the peers have elected a leader, and a peer that is down now may respond later.
  */
-const ANSWERED_ROUNDS = 8;
+const MAX_ANSWERED_ROUNDS = 8;
 /** Maximum number of entries that are fetched for one repair. No segment has more. */
 const MAX_ENTRIES = 1_000_000;
 
@@ -49,8 +49,8 @@ export class LogRepair {
    */
   async run(damage: LogDamage): Promise<'repaired' | 'unavailable'> {
     const { peers, events } = this.options;
-    let pause = PAUSE_MILLIS.least;
-    for (let answered = 0; answered < ANSWERED_ROUNDS;) {
+    let pause = BACKOFF_MS.min;
+    for (let answered = 0; answered < MAX_ANSWERED_ROUNDS;) {
       const asked = peers.peers();
       let hasAnswer = false;
       for (const peer of asked) {
@@ -64,13 +64,13 @@ export class LogRepair {
       if (hasAnswer) answered += 1;
       events.warn({ ...damage, asked, answered }, 'the log is damaged; waiting for a peer that has the entries');
       await peers.pause(pause);
-      pause = Math.min(2 * pause, PAUSE_MILLIS.most);
+      pause = Math.min(2 * pause, BACKOFF_MS.max);
     }
     return 'unavailable';
   }
 
   private async repairFrom(peer: NodeId, damage: LogDamage): Promise<'repaired' | 'answered' | 'silent'> {
-    const fetched = new FetchedEntries((from, to) => this.ask(peer, from, to));
+    const fetched = new FetchedEntries((from, to) => this.requestEntries(peer, from, to));
     try {
       return (await this.repairWith(fetched, damage)) ? 'repaired' : 'answered';
     } catch (error) {
@@ -99,7 +99,7 @@ export class LogRepair {
           group,
           damage,
           batches: fetched.from(damage.fromIndex),
-          ...(before && { before: endAfter(readHeader(before)) }),
+          ...(before && { before: boundaryAfter(readHeader(before)) }),
           committed: fetched.commit,
         });
         return true;
@@ -111,9 +111,14 @@ export class LogRepair {
     }
   }
 
-  private async ask(peer: NodeId, from: number, to: number): Promise<PeerEntries> {
-    const answer = await this.options.peers.call(peer, PEER_CALLS.entries, encodeEntriesRequest(from, to), CALL_MILLIS);
-    return decodeEntries(answer, from);
+  private async requestEntries(peer: NodeId, from: number, to: number): Promise<PeerEntries> {
+    const response = await this.options.peers.call(
+      peer,
+      PEER_CALLS.entries,
+      encodeEntriesRequest(from, to),
+      CALL_TIMEOUT_MS,
+    );
+    return decodeEntries(response, from);
   }
 }
 
@@ -122,7 +127,7 @@ class FetchedEntries {
   commit = 0;
   private readonly batches = new Map<number, Buffer>();
 
-  constructor(private readonly ask: (from: number, to: number) => Promise<PeerEntries>) {}
+  constructor(private readonly requestEntries: (from: number, to: number) => Promise<PeerEntries>) {}
 
   get(index: number): Buffer | undefined {
     return this.batches.get(index);
@@ -139,7 +144,7 @@ class FetchedEntries {
   async fetch(from: number, to: number, needed: number): Promise<boolean> {
     let next = from;
     while (next <= to && this.batches.size < MAX_ENTRIES) {
-      const { batches, firstIndex, commit } = await this.ask(next, to);
+      const { batches, firstIndex, commit } = await this.requestEntries(next, to);
       this.commit = Math.max(this.commit, commit);
       for (const batch of batches) this.batches.set(readHeader(batch).index, batch);
       if (batches.length > 0) next += batches.length;

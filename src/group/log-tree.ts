@@ -27,13 +27,13 @@ export interface StateCheck {
 }
 
 export class LogTree {
-  private kept: StateCheck[] = [];
+  private recentChecks: StateCheck[] = [];
 
   constructor(readonly tree: MerkleTree = new MerkleTree()) {}
 
   /** The latest checks, oldest first. */
   get checks(): readonly StateCheck[] {
-    return this.kept;
+    return this.recentChecks;
   }
 
   /**
@@ -52,8 +52,8 @@ export class LogTree {
       .update(tree.root())
       .update(slice(header.index / CHECK_EVERY))
       .digest();
-    this.kept.push({ index: header.index, digest });
-    if (this.kept.length > CHECKS_KEPT) this.kept.shift();
+    this.recentChecks.push({ index: header.index, digest });
+    if (this.recentChecks.length > CHECKS_KEPT) this.recentChecks.shift();
   }
 
   /** Serializes the current tree for a snapshot. Entries that are added later don't affect the result. */
@@ -74,7 +74,7 @@ export class LogTree {
 export class LogTreeReader {
   private head = Buffer.alloc(0);
   private body: Buffer[] = [];
-  private missing = 0;
+  private missingBytes = 0;
   private entries: number | undefined;
 
   /**
@@ -88,25 +88,25 @@ export class LogTreeReader {
       this.head = Buffer.concat([this.head, rest.subarray(0, wanted)]);
       rest = rest.subarray(wanted);
       if (this.head.length < HEAD_BYTES) return rest;
-      this.entries = entriesIn(this.head);
-      this.missing = MerkleTree.hashesOf(this.entries) * HASH_BYTES;
+      this.entries = readEntryCount(this.head);
+      this.missingBytes = MerkleTree.capturedHashCount(this.entries) * HASH_BYTES;
     }
     // Copy the bytes, since the caller may reuse the chunk.
-    const own = Buffer.from(rest.subarray(0, this.missing));
-    if (own.length > 0) this.body.push(own);
-    this.missing -= own.length;
-    return rest.subarray(own.length);
+    const treeBytes = Buffer.from(rest.subarray(0, this.missingBytes));
+    if (treeBytes.length > 0) this.body.push(treeBytes);
+    this.missingBytes -= treeBytes.length;
+    return rest.subarray(treeBytes.length);
   }
 
   finish(): LogTree {
-    if (this.entries === undefined || this.missing > 0) {
+    if (this.entries === undefined || this.missingBytes > 0) {
       throw new SnapshotFormatError('The snapshot is incomplete: it ends within the log tree.');
     }
     return new LogTree(MerkleTree.restore(this.entries, Buffer.concat(this.body)));
   }
 }
 
-function entriesIn(head: Buffer): number {
+function readEntryCount(head: Buffer): number {
   const version = head.readUInt32LE(4);
   if (head.readUInt32LE(0) !== MAGIC || version !== VERSION) {
     throw new SnapshotFormatError(

@@ -16,11 +16,11 @@ interface MemberChangesOptions {
   readonly pause: (millis: number) => Promise<void>;
 }
 
-const POLL_MILLIS = 20;
+const POLL_MS = 20;
 /** A voter that does not respond within this time counts as down. */
-const ANSWER_MILLIS = 2_000;
+const PROBE_TIMEOUT_MS = 2_000;
 /** Temporary refusals, after which the same change may soon be possible. */
-const TEMPORARY: readonly ConfigurationRefusal[] = [
+const TEMPORARY_REFUSALS: readonly ConfigurationRefusal[] = [
   'not_leader',
   'transferring',
   'leaving',
@@ -60,10 +60,10 @@ export class MemberChanges {
     const until = now() + deadlineMs;
     let last: Pending = { why: 'no leader is known', began: false };
     while (now() < until) {
-      const outcome = await this.try({ change, name, began: last.began }, until - now());
+      const outcome = await this.attempt({ change, name, began: last.began }, until - now());
       if (outcome === 'done') return;
       last = { why: outcome.why, began: last.began || outcome.began };
-      await pause(POLL_MILLIS);
+      await pause(POLL_MS);
     }
     const message = `The membership was not changed in time: ${last.why}. Check "ledger members", and try again.`;
     throw new NodeError('UNAVAILABLE', 'MEMBERSHIP_BUSY', message, { retryAfterMs: 500 });
@@ -77,7 +77,7 @@ export class MemberChanges {
     const change = textField(request, 'change') === 'add' ? 'add' : 'remove';
     const name = textField(request, 'name');
     try {
-      const outcome = await this.lead({ change, name, began: request['began'] === true });
+      const outcome = await this.stepOnLeader({ change, name, began: request['began'] === true });
       return encodeJson(outcome === 'done' ? {} : outcome);
     } catch (error) {
       if (error instanceof NodeError) throw new CallError(error.code, error.reason, error.message, { sent: true });
@@ -85,15 +85,15 @@ export class MemberChanges {
     }
   }
 
-  private async try(request: Request, deadlineMs: number): Promise<Pending | 'done'> {
+  private async attempt(request: Request, deadlineMs: number): Promise<Pending | 'done'> {
     const { replica, call } = this.options;
-    if (replica.isLeader) return this.lead(request);
+    if (replica.isLeader) return this.stepOnLeader(request);
     const { leader } = replica.status();
     if (leader === '') return notYet('no leader is known');
     try {
       const body = encodeJson(request);
-      const answer = decodeJson(await call(leader, PEER_CALLS.changeMember, body, Math.ceil(deadlineMs)));
-      return 'why' in answer ? { why: textField(answer, 'why'), began: answer['began'] === true } : 'done';
+      const response = decodeJson(await call(leader, PEER_CALLS.changeMember, body, Math.ceil(deadlineMs)));
+      return 'why' in response ? { why: textField(response, 'why'), began: response['began'] === true } : 'done';
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       if (error.remote && (error.code === 'FAILED_PRECONDITION' || error.code === 'NOT_FOUND')) {
@@ -114,12 +114,12 @@ export class MemberChanges {
     const { id: self, configuration } = replica.status();
     const named = serverNamed(configuration, name)?.id;
     if (named === undefined) return [];
-    const asked = configuration.voters.filter((id) => id !== named);
-    const answers = await Promise.all(
-      asked.map(async (id) => {
+    const probed = configuration.voters.filter((id) => id !== named);
+    const responded = await Promise.all(
+      probed.map(async (id) => {
         if (id === self) return true;
         try {
-          await call(id, PEER_CALLS.identify, encodeJson({}), ANSWER_MILLIS);
+          await call(id, PEER_CALLS.identify, encodeJson({}), PROBE_TIMEOUT_MS);
           return true;
         } catch (error) {
           if (error instanceof CallError) return false;
@@ -127,15 +127,15 @@ export class MemberChanges {
         }
       }),
     );
-    return asked.filter((_, i) => answers[i]);
+    return probed.filter((_, i) => responded[i]);
   }
 
   /** Takes one step towards the change, on the leader. */
-  private async lead({ change, name, began }: Request): Promise<Pending | 'done'> {
+  private async stepOnLeader({ change, name, began }: Request): Promise<Pending | 'done'> {
     const { replica, handOver } = this.options;
     const alive = change === 'remove' ? await this.liveVoters(name) : [];
     const status = replica.status();
-    const step = change === 'add' ? addition(status, name, began) : removal(status, name, alive);
+    const step = change === 'add' ? nextAddStep(status, name, began) : nextRemoveStep(status, name, alive);
     // A configuration takes effect before it is committed, and until then it may still be overwritten.
     if (step === 'done') return status.commit >= status.configurationIndex ? 'done' : COMMITTING;
     if (step === 'hand_over') {
@@ -144,7 +144,7 @@ export class MemberChanges {
     }
     const refusal = replica.changeConfiguration(step.change);
     if (refusal === undefined) return COMMITTING;
-    if (TEMPORARY.includes(refusal)) return notYet(refusal.replaceAll('_', ' '));
+    if (TEMPORARY_REFUSALS.includes(refusal)) return notYet(refusal.replaceAll('_', ' '));
     throw new NodeError('FAILED_PRECONDITION', refusal.toUpperCase(), `"${name}": ${refusal.replaceAll('_', ' ')}.`);
   }
 }
@@ -157,7 +157,7 @@ function notYet(why: string): Pending {
  * Returns the next step for adding a member.
  * @param began whether an earlier attempt may have readmitted the node, which is then unknown until it joins
  */
-function addition({ configuration }: CoreStatus, name: string, began: boolean): Step {
+function nextAddStep({ configuration }: CoreStatus, name: string, began: boolean): Step {
   const server = serverNamed(configuration, name);
   if (server && configuration.learners.includes(server.id)) return { change: { type: 'promote', id: server.id } };
   if (server) return 'done';
@@ -166,7 +166,7 @@ function addition({ configuration }: CoreStatus, name: string, began: boolean): 
   throw unknownMember(name, 'Nodes join by themselves: start the node with --start-join-addrs.');
 }
 
-function removal(status: CoreStatus, name: string, alive: readonly NodeId[]): Step {
+function nextRemoveStep(status: CoreStatus, name: string, alive: readonly NodeId[]): Step {
   const { configuration } = status;
   const server = serverNamed(configuration, name);
   if (!server) {
@@ -175,22 +175,22 @@ function removal(status: CoreStatus, name: string, alive: readonly NodeId[]): St
   }
   const change = { change: { type: 'remove', id: server.id, forGood: true } } as const;
   if (!configuration.voters.includes(server.id)) return change;
-  const left = configuration.voters.filter((id) => id !== server.id);
-  if (left.length === 0) {
+  const remainingVoters = configuration.voters.filter((id) => id !== server.id);
+  if (remainingVoters.length === 0) {
     const message = `"${name}" is the only voter. Without it, nothing could be committed.`;
     throw new NodeError('FAILED_PRECONDITION', 'LAST_VOTER', message);
   }
-  assertQuorumLeft(name, left, alive);
+  assertQuorumLeft(name, remainingVoters, alive);
   return server.id === status.id ? 'hand_over' : change;
 }
 
 /** Like etcd's strict reconfiguration check: a majority of the remaining voters must be alive. */
-function assertQuorumLeft(name: string, left: readonly NodeId[], live: readonly NodeId[]): void {
-  const alive = left.filter((id) => live.includes(id));
-  const needed = Math.floor(left.length / 2) + 1;
+function assertQuorumLeft(name: string, remainingVoters: readonly NodeId[], live: readonly NodeId[]): void {
+  const alive = remainingVoters.filter((id) => live.includes(id));
+  const needed = Math.floor(remainingVoters.length / 2) + 1;
   if (alive.length >= needed) return;
   const message =
-    `Without "${name}" there would be ${left.length} voters. Writes need ${needed} of them, but only ${alive.length} answer. ` +
+    `Without "${name}" there would be ${remainingVoters.length} voters. Writes need ${needed} of them, but only ${alive.length} answer. ` +
     'Start the others again first, or remove those that are gone.';
   throw new NodeError('FAILED_PRECONDITION', 'QUORUM_AT_RISK', message);
 }

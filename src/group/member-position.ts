@@ -11,7 +11,7 @@ import { NodeError, type Consistency } from './node-port';
 import { decodeJson, encodeJson, numberField, PeerBodyError, textField } from './peer-calls';
 import type { ReadBarrier } from './read-barrier';
 
-export interface PositionQuestion {
+export interface PositionQuery {
   /** How recent the member's state must be. */
   readonly consistency?: Consistency | undefined;
   /** If set, the member long-polls until it has the record at this offset. */
@@ -32,7 +32,7 @@ export interface MemberPosition {
   readonly names: readonly string[];
 }
 
-interface AskedGroup {
+interface QueriedGroup {
   readonly barrier: Pick<ReadBarrier, 'wait'>;
   readonly replica: Pick<Replica, 'leaderId' | 'appliedIndex' | 'configurationAt'>;
   readonly machine: Pick<LedgerMachine, 'nextOffset'>;
@@ -41,9 +41,9 @@ interface AskedGroup {
 }
 
 /** Waits as the query requires, and returns the position of the local replica. Rejects with NodeError. */
-export async function positionIn(
-  group: AskedGroup,
-  { consistency, offset = -1 }: PositionQuestion,
+export async function localPosition(
+  group: QueriedGroup,
+  { consistency, offset = -1 }: PositionQuery,
   deadlineMs: number,
 ): Promise<MemberPosition> {
   const until = performance.now() + deadlineMs;
@@ -62,32 +62,32 @@ export async function positionIn(
 }
 
 /** Fraction of the caller's deadline that is reserved for delivering the response. */
-const WAY_BACK = 0.1;
+const RESPONSE_TIME_FRACTION = 0.1;
 
 /** Serves PEER_CALLS.position. */
-export async function servePosition(group: AskedGroup, body: Buffer, deadlineMs: number): Promise<Buffer> {
-  const question = decodeQuestion(body);
+export async function servePosition(group: QueriedGroup, body: Buffer, deadlineMs: number): Promise<Buffer> {
+  const query = decodePositionQuery(body);
   try {
-    return encodeJson(await positionIn(group, question, deadlineMs * (1 - WAY_BACK)));
+    return encodeJson(await localPosition(group, query, deadlineMs * (1 - RESPONSE_TIME_FRACTION)));
   } catch (error) {
     if (error instanceof NodeError) throw new CallError(error.code, error.reason, error.message, { sent: true });
     throw error;
   }
 }
 
-export function encodeQuestion(question: PositionQuestion): Buffer {
-  return encodeJson(question);
+export function encodePositionQuery(query: PositionQuery): Buffer {
+  return encodeJson(query);
 }
 
-function decodeQuestion(body: Buffer): PositionQuestion {
-  const question = decodeJson(body);
+function decodePositionQuery(body: Buffer): PositionQuery {
+  const query = decodeJson(body);
   return {
-    ...(question['offset'] !== undefined && { offset: numberField(question, 'offset') }),
-    ...(question['consistency'] !== undefined && { consistency: consistencyIn(question['consistency']) }),
+    ...(query['offset'] !== undefined && { offset: numberField(query, 'offset') }),
+    ...(query['consistency'] !== undefined && { consistency: parseConsistency(query['consistency']) }),
   };
 }
 
-function consistencyIn(value: unknown): Consistency {
+function parseConsistency(value: unknown): Consistency {
   const fields = (value ?? {}) as Readonly<Record<string, unknown>>;
   switch (fields['level']) {
     case 'LINEARIZABLE':
@@ -108,12 +108,12 @@ export function decodePosition(body: Buffer): MemberPosition {
     appliedIndex: numberField(position, 'appliedIndex'),
     firstOffset: numberField(position, 'firstOffset'),
     nextOffset: numberField(position, 'nextOffset'),
-    members: textsField(position, 'members'),
-    names: textsField(position, 'names'),
+    members: stringListField(position, 'members'),
+    names: stringListField(position, 'names'),
   };
 }
 
-function textsField(object: Readonly<Record<string, unknown>>, name: string): string[] {
+function stringListField(object: Readonly<Record<string, unknown>>, name: string): string[] {
   const value = object[name];
   if (Array.isArray(value) && value.every((text): text is string => typeof text === 'string')) return value;
   throw new PeerBodyError(`A peer sent a JSON body whose "${name}" is not a list of strings.`);

@@ -7,7 +7,7 @@
 import { type Command } from '../ledger/commands/commands';
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { type ResultInfo } from '../ledger/commands/result-codes';
-import { type AnswerTo, type AsOf, type HistoryQuestion } from '../ledger/history';
+import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../ledger/history';
 import { type LedgerReader } from '../ledger/reader';
 import { type Continuation } from '../proof/consistency-proof';
 import { type SignedHead } from '../proof/signed-head';
@@ -54,18 +54,18 @@ export interface SubmitRequest {
 }
 
 /** Maximum number of traces per write. Further traces get no spans. */
-export const MOST_TRACES = 16;
+export const MAX_TRACES = 16;
 
 /** The traces that a write belongs to (W3C Trace Context). */
 export interface WriteTrace {
   /** The `traceparent` values, which are passed on when the write is forwarded to another node. */
   readonly parents: readonly string[];
   /** Called when this node has applied the write. */
-  readonly wrote: (group: number, index: number, parts: WriteParts) => void;
+  readonly onApplied: (group: number, index: number, phases: WritePhases) => void;
 }
 
 /** Durations of the phases of a write, in milliseconds. */
-export interface WriteParts {
+export interface WritePhases {
   /** Time from the proposal until a majority had the write on disk. */
   readonly replicated: number;
   /** Time from the commit until the outcome was known. */
@@ -222,7 +222,7 @@ export interface RowsRequest {
 }
 
 /** Result of a SQL query. Values are in Postgres text format, with null for NULL. */
-export interface RowsAnswer {
+export interface RowsResult {
   readonly columns: readonly string[];
   readonly rows: readonly (readonly (string | null)[])[];
   /** True if the result was truncated, because it has more rows than were requested or than fit into a response. */
@@ -280,9 +280,9 @@ export interface GroupPort {
    * Temporarily applies a chunk of ledger records (transfers and new accounts) to this node's state, within one event
    * loop turn. While `inspect` runs, `ledger` shows the resulting state. Afterwards the records are rolled back.
    */
-  dryRun?<T>(chunk: Buffer, look: (outcomes: Buffer) => T): T;
+  dryRun?<T>(chunk: Buffer, inspect: (outcomes: Buffer) => T): T;
   /** Like `dryRun`, but for several chunks in sequence. `apply` returns the outcomes of each chunk. */
-  tryOut?<T>(work: (apply: (chunk: Buffer) => Buffer) => T): T;
+  runDryRun?<T>(work: (apply: (chunk: Buffer) => Buffer) => T): T;
   /** Resolves when the applied state of this node is recent enough. */
   barrier(consistency: Consistency, deadlineMs: number): Promise<void>;
   position(): NodePosition;
@@ -290,7 +290,7 @@ export interface GroupPort {
    * Runs a history query against the projection, once the projection has reached `needs`. Rejects if there is no
    * projection.
    */
-  history?<Q extends HistoryQuestion>(question: Q, needs: AsOf, deadlineMs: number): Promise<AnswerTo<Q>>;
+  history?<Q extends HistoryQuery>(question: Q, needs: AsOf, deadlineMs: number): Promise<HistoryResultOf<Q>>;
   /** Returns a consistency token for `AT_LEAST` reads that must see everything up to `index`. */
   tokenFor(index: number): string;
 
@@ -323,7 +323,7 @@ export type ReadPort = Pick<GroupPort, 'ledger' | 'barrier' | 'position'>;
 export type WatchPort = ReadPort & Pick<GroupPort, 'waitForOffset'>;
 
 /** Combined result of a write to several partitions. */
-export interface PartitionedAnswer {
+export interface PartitionedResult {
   /**
    * One outcome per command, in order. A command that was refused before it reached a log has a ResultInfo with the
    * reason.
@@ -339,7 +339,7 @@ export interface PartitionedAnswer {
 }
 
 /** Result of submitting packed rows. */
-export interface PackedAnswer {
+export interface PackedResult {
   /** One outcome row per submitted row, in the same order. */
   readonly outcomes: Buffer;
   readonly token: string;
@@ -366,21 +366,21 @@ export interface LedgerPartitions {
     subject: string,
     deadlineMs: number,
     trace?: WriteTrace,
-  ): Promise<PartitionedAnswer>;
+  ): Promise<PartitionedResult>;
   /** Like `submit`, for packed rows whose format has already been validated. */
-  submitRows(rows: Buffer, subject: string, deadlineMs: number, trace?: WriteTrace): Promise<PackedAnswer>;
+  submitRows(rows: Buffer, subject: string, deadlineMs: number, trace?: WriteTrace): Promise<PackedResult>;
   /**
    * Like `GroupPort.dryRun`, including all steps of cross-partition transfers. Throws a NodeError if a partition is not
    * open on this node.
    */
-  dryRun<T>(commands: readonly Command[], look: (outcomes: PartitionedAnswer['outcomes']) => T): T;
+  dryRun<T>(commands: readonly Command[], inspect: (outcomes: PartitionedResult['outcomes']) => T): T;
   /** Like `GroupPort.history`, for one partition. Account handles are local to that partition. */
-  history<Q extends HistoryQuestion>(
+  history<Q extends HistoryQuery>(
     partition: number,
     question: Q,
     needs: AsOf,
     deadlineMs: number,
-  ): Promise<AnswerTo<Q>>;
+  ): Promise<HistoryResultOf<Q>>;
 }
 
 /** A stream partition that is assigned to a member of a named consumer. */
@@ -464,7 +464,7 @@ export interface NodePort extends GroupPort {
    * Queries this node's projection, once it has reached the consistency token. With an empty token, the query does not
    * wait.
    */
-  readRows?(request: RowsRequest, token: string, deadlineMs: number): Promise<RowsAnswer>;
+  readRows?(request: RowsRequest, token: string, deadlineMs: number): Promise<RowsResult>;
   readiness(): Readiness;
   /** The term in which this node leads group 0, or 0 if it does not. */
   leaderTerm?(): number;
@@ -519,8 +519,8 @@ export class NodeError extends Error {
  * Returns the error for a feature that requires a single-partition ledger.
  * @param feature name of the feature, in the plural
  */
-export function onlyOnePartition(what: string): NodeError {
-  const message = `${what} are not available yet for a ledger with several partitions, which this cluster has.`;
+export function singlePartitionOnly(feature: string): NodeError {
+  const message = `${feature} are not available yet for a ledger with several partitions, which this cluster has.`;
   return new NodeError('FAILED_PRECONDITION', 'LEDGER_PARTITIONED', message);
 }
 

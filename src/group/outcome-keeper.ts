@@ -3,10 +3,10 @@ import { RecordType } from '../log/chunk';
 import { LogDamageError, LogRangeError } from '../log/log-errors';
 import type { LogStore } from '../log/log-store';
 import type { OutcomeStore } from '../log/outcomes';
-import { firstUnsoundOutcome, isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
+import { firstCorruptOutcome, isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
 import type { FetchedBatch } from '../projection/source';
 import type { EventLog } from '../platform/environment';
-import { chunksOf, readWholeRows } from './plain-outcomes';
+import { chunksOf, readExpandedRows } from './plain-outcomes';
 
 /** An outcome on this node's disk is corrupt or missing. */
 export class OutcomeDamageError extends Error {
@@ -15,16 +15,16 @@ export class OutcomeDamageError extends Error {
   constructor(
     /** Offset of the record. */
     readonly offset: number,
-    place: { readonly file: string; readonly position: number } | undefined,
+    location: { readonly file: string; readonly position: number } | undefined,
   ) {
     super(
-      `The outcome of the record at offset ${offset} is damaged or missing: ${place?.file ?? 'the log no longer holds it'}` +
-        `${place ? ` from byte ${place.position} on` : ''}. This node does not return it; it can be repaired from a peer.`,
+      `The outcome of the record at offset ${offset} is damaged or missing: ${location?.file ?? 'the log no longer holds it'}` +
+        `${location ? ` from byte ${location.position} on` : ''}. This node does not return it; it can be repaired from a peer.`,
     );
   }
 }
 
-interface OutcomeKeeperOptions {
+interface OutcomeManagerOptions {
   readonly log: Pick<LogStore, 'firstOffset' | 'indexOfOffset' | 'read'>;
   readonly outcomes: Pick<OutcomeStore, 'read' | 'write' | 'placeOf'>;
   /** Gets committed batches and their outcomes from a peer. */
@@ -33,11 +33,11 @@ interface OutcomeKeeperOptions {
 }
 
 /** Reads and verifies outcomes, and replaces corrupt ones with a peer's copy. */
-export class OutcomeKeeper {
+export class OutcomeManager {
   /** Repairs in progress, by batch index, so that concurrent readers share one repair. */
   private readonly repairs = new Map<number, Promise<boolean>>();
 
-  constructor(private readonly options: OutcomeKeeperOptions) {}
+  constructor(private readonly options: OutcomeManagerOptions) {}
 
   /**
    * Returns `count` rows starting at `offset`, with zeros for missing ones. Rejects with OutcomeDamageError if a row is
@@ -46,13 +46,13 @@ export class OutcomeKeeper {
    */
   async read(offset: number, count: number, batches: readonly Buffer[]): Promise<Buffer> {
     const { log, outcomes } = this.options;
-    const rows = await readWholeRows(offset, count, batches, (from, records) => outcomes.read(from, records));
+    const rows = await readExpandedRows(offset, count, batches, (from, records) => outcomes.read(from, records));
     // The rows of dropped records read as zeros, which must not be mistaken for corruption.
     if (offset < log.firstOffset) {
       throw new LogRangeError('compacted', `Record ${offset} was dropped: the log begins with ${log.firstOffset}.`);
     }
-    const unsound = firstUnsoundOutcome(rows, offset);
-    if (unsound >= 0) throw this.damageAt(offset + unsound);
+    const firstCorrupt = firstCorruptOutcome(rows, offset);
+    if (firstCorrupt >= 0) throw this.damageAt(offset + firstCorrupt);
     return rows;
   }
 
@@ -84,8 +84,8 @@ export class OutcomeKeeper {
   private async repairAt({ offset, message }: OutcomeDamageError): Promise<boolean> {
     const index = await this.options.log.indexOfOffset(offset);
     if (index === undefined) return false;
-    const known = this.repairs.get(index);
-    if (known) return known;
+    const runningRepair = this.repairs.get(index);
+    if (runningRepair) return runningRepair;
     this.options.events.warn({ offset, index }, message);
     const repair = this.repairBatch(index).finally(() => this.repairs.delete(index));
     this.repairs.set(index, repair);
@@ -94,8 +94,8 @@ export class OutcomeKeeper {
 
   private async repairBatch(index: number): Promise<boolean> {
     const { log, outcomes, fromPeers, events } = this.options;
-    const [own] = await log.read(index, 1);
-    if (!own) return false;
+    const [localBatch] = await log.read(index, 1);
+    if (!localBatch) return false;
     let fetched: FetchedBatch | undefined;
     try {
       [fetched] = await fromPeers(index, 1);
@@ -103,16 +103,16 @@ export class OutcomeKeeper {
       events.warn({ index, err: error }, 'no peer has sent the damaged outcomes; the next read tries again');
       return false;
     }
-    const header = readHeader(own);
-    if (!fetched?.batch.equals(own) || !isSound(fetched.outcomes, header)) return false;
+    const header = readHeader(localBatch);
+    if (!fetched?.batch.equals(localBatch) || !areOutcomesValid(fetched.outcomes, header)) return false;
     outcomes.write(header.baseOffset, Buffer.from(fetched.outcomes));
     events.warn({ index, records: header.count }, 'damaged outcomes were replaced with those of a peer');
     return true;
   }
 }
 
-function isSound(rows: Buffer, { baseOffset, count }: BatchHeader): boolean {
-  return rows.length === count * OUTCOME_ROW_BYTES && firstUnsoundOutcome(rows, baseOffset) < 0;
+function areOutcomesValid(rows: Buffer, { baseOffset, count }: BatchHeader): boolean {
+  return rows.length === count * OUTCOME_ROW_BYTES && firstCorruptOutcome(rows, baseOffset) < 0;
 }
 
 /** Returns the position in the batch of the first ledger record that has no outcome; -1 if all have one. */

@@ -10,20 +10,20 @@ import { NodeError, type RunningBackup } from './node-port';
 import { type CallMember, decodeJson, encodeJson, numberField, PEER_CALLS } from './peer-calls';
 
 /** A member aborts a backup if no piece was requested for this long. */
-const IDLE_MILLIS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 const PIECE_BYTES = 1 << 20;
-const PIECE_MILLIS = 30_000;
-const RETRY_AFTER_MILLIS = 5_000;
+const PIECE_TIMEOUT_MS = 30_000;
+const RETRY_AFTER_MS = 5_000;
 const END = Buffer.alloc(0);
 
-interface SentBackup {
+interface OutgoingBackup {
   readonly number: number;
   readonly running: RunningBackup;
   readonly pieces: AsyncIterator<Buffer>;
-  readonly stopWatch: () => void;
+  readonly stopIdleTimer: () => void;
   /** Bytes that were read from the backup but not sent yet. */
   rest: Buffer;
-  isWanted: boolean;
+  wasRequestedRecently: boolean;
 }
 
 /**
@@ -31,7 +31,7 @@ interface SentBackup {
  * that backup; an empty piece marks the end.
  */
 export class BackupSender {
-  private current: SentBackup | undefined;
+  private current: OutgoingBackup | undefined;
   private begun = 0;
 
   constructor(
@@ -56,19 +56,19 @@ export class BackupSender {
   private async begin(deadlineMs: number): Promise<Buffer> {
     const running = await this.backup.begin(deadlineMs);
     const number = ++this.begun;
-    const stopWatch = this.scheduler.every(IDLE_MILLIS, () => {
-      if (this.current?.isWanted === false) void this.end(number);
-      else if (this.current) this.current.isWanted = false;
+    const stopIdleTimer = this.scheduler.every(IDLE_TIMEOUT_MS, () => {
+      if (this.current?.wasRequestedRecently === false) void this.end(number);
+      else if (this.current) this.current.wasRequestedRecently = false;
     });
     const pieces = running.bytes[Symbol.asyncIterator]();
-    this.current = { number, running, pieces, stopWatch, rest: END, isWanted: true };
+    this.current = { number, running, pieces, stopIdleTimer, rest: END, wasRequestedRecently: true };
     return encodeJson({ number, expectedBytes: running.expectedBytes });
   }
 
   private async next(number: number): Promise<Buffer> {
     const { current } = this;
-    if (current?.number !== number) throw lost('this member has ended the backup');
-    current.isWanted = true;
+    if (current?.number !== number) throw backupInterrupted('this member has ended the backup');
+    current.wasRequestedRecently = true;
     while (current.rest.length < PIECE_BYTES) {
       const next = await current.pieces.next();
       if (next.done === true) break;
@@ -84,7 +84,7 @@ export class BackupSender {
     const { current } = this;
     if (current?.number !== number) return;
     this.current = undefined;
-    current.stopWatch();
+    current.stopIdleTimer();
     await current.running.close();
   }
 }
@@ -95,22 +95,22 @@ export async function backupFromMember(
   call: CallMember,
   deadlineMs: number,
 ): Promise<RunningBackup> {
-  let last: unknown = 'none of its members is alive';
+  let lastError: unknown = 'none of its members is alive';
   for (const member of members) {
     try {
       const begun = decodeJson(await call(member, PEER_CALLS.backup, encodeJson({}), deadlineMs));
       const number = numberField(begun, 'number');
-      const ask = (rest: object): Promise<Buffer> =>
-        call(member, PEER_CALLS.backup, encodeJson({ number, ...rest }), PIECE_MILLIS);
+      const callSender = (rest: object): Promise<Buffer> =>
+        call(member, PEER_CALLS.backup, encodeJson({ number, ...rest }), PIECE_TIMEOUT_MS);
       // If this call is lost, the member ends the backup after its idle timeout.
-      const close = (): Promise<void> => ask({ isOver: true }).then(ignore, ignore);
-      return { expectedBytes: numberField(begun, 'expectedBytes'), bytes: piecesFrom(() => ask({})), close };
+      const close = (): Promise<void> => callSender({ isFinished: true }).then(ignore, ignore);
+      return { expectedBytes: numberField(begun, 'expectedBytes'), bytes: piecesFrom(() => callSender({})), close };
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      last = error;
+      lastError = error;
     }
   }
-  throw lost(last instanceof Error ? last.message : String(last), last);
+  throw backupInterrupted(lastError instanceof Error ? lastError.message : String(lastError), lastError);
 }
 
 async function* piecesFrom(next: () => Promise<Buffer>): AsyncGenerator<Buffer, void, undefined> {
@@ -118,13 +118,13 @@ async function* piecesFrom(next: () => Promise<Buffer>): AsyncGenerator<Buffer, 
     for (let piece = await next(); piece.length > 0; piece = await next()) yield piece;
   } catch (error) {
     if (!(error instanceof CallError)) throw error;
-    throw lost(error.message, error);
+    throw backupInterrupted(error.message, error);
   }
 }
 
-function lost(why: string, cause?: unknown): NodeError {
+function backupInterrupted(why: string, cause?: unknown): NodeError {
   const message = `A part of the backup could not be fetched from the nodes that store it: ${why}. Begin the backup again.`;
-  return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MILLIS, cause });
+  return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
 }
 
 function ignore(): void {

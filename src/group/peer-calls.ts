@@ -4,7 +4,7 @@
 import { ChunkFormatError, countRecords } from '../log/chunk';
 import type { NodeId } from '../raft/core';
 import {
-  MOST_TRACES,
+  MAX_TRACES,
   type Committed,
   type GroupPosition,
   type LogRecordView,
@@ -44,14 +44,14 @@ export const PEER_CALLS = {
   attachmentChunk: 16,
   attachmentFinish: 17,
   /** Sends the heartbeat of a consumer member to the leader of group 0, see ConsumerSessions. */
-  consumerBeat: 18,
+  consumerHeartbeat: 18,
   /** Gets a node's state checks, see StateComparison. */
   checks: 20,
   /** Bootstrap members use these two calls to agree on the initial cluster. */
-  foundingPromise: 21,
-  foundingAccept: 22,
+  bootstrapPromise: 21,
+  bootstrapAccept: 22,
   /** Announces the cluster that the bootstrap members agreed on. */
-  founded: 23,
+  bootstrapped: 23,
   /** Gets the log position of a group member; see member-position.ts. */
   position: 24,
   /** Gets a backup of a group from a member, see peer-backup.ts. */
@@ -68,7 +68,7 @@ export const PEER_CALLS = {
 export type CallMember = (to: NodeId, method: number, body: Buffer, deadlineMs: number) => Promise<Buffer>;
 
 /** Like CallMember, with a short fixed timeout, for queries that can be retried later. */
-export type AskMember = (to: NodeId, method: number, body: Buffer) => Promise<Buffer>;
+export type QueryMember = (to: NodeId, method: number, body: Buffer) => Promise<Buffer>;
 
 /** A peer sent a body that this node can't read. */
 export class PeerBodyError extends Error {
@@ -93,7 +93,7 @@ export function encodeSubmit(request: SubmitRequest): Buffer {
 
 /** Also validates the chunk, because a malformed one would stay in the log forever. */
 export function decodeSubmit(body: Buffer): SubmitRequest {
-  need(body, 0, SUBMIT_HEADER);
+  requireBytes(body, 0, SUBMIT_HEADER);
   const type = body.readUInt8(0);
   const kind = body.readUInt8(1);
   const chunkAt = SUBMIT_HEADER + body.readUInt16LE(2);
@@ -105,7 +105,7 @@ export function decodeSubmit(body: Buffer): SubmitRequest {
     throw new PeerBodyError(`A forwarded write has record type ${type}; only 0 and 1 exist.`);
   if (kind !== 0 && kind !== 1) throw new PeerBodyError(`A forwarded write has kind ${kind}; only 0 and 1 exist.`);
   const chunk = body.subarray(chunkAt, end);
-  const actual = recordsIn(chunk);
+  const actual = countChunkRecords(chunk);
   if (actual !== count || count === 0) {
     throw new PeerBodyError(`A forwarded write should have ${count} records, but has ${actual}.`);
   }
@@ -115,20 +115,20 @@ export function decodeSubmit(body: Buffer): SubmitRequest {
 
 /** Format: u16 length, comma-separated `traceparent` values, then the body of `submit`. */
 export function encodeTraced(parents: readonly string[], submit: Buffer): Buffer {
-  const text = Buffer.from(parents.slice(0, MOST_TRACES).join(','), 'latin1');
+  const text = Buffer.from(parents.slice(0, MAX_TRACES).join(','), 'latin1');
   const length = Buffer.allocUnsafe(2);
   length.writeUInt16LE(text.length);
   return Buffer.concat([length, text, submit]);
 }
 
 export function decodeTraced(body: Buffer): { readonly parents: readonly string[]; readonly submit: Buffer } {
-  need(body, 0, 2);
+  requireBytes(body, 0, 2);
   const end = 2 + body.readUInt16LE(0);
-  need(body, 0, end);
+  requireBytes(body, 0, end);
   return { parents: body.toString('latin1', 2, end).split(','), submit: body.subarray(end) };
 }
 
-function recordsIn(chunk: Buffer): number {
+function countChunkRecords(chunk: Buffer): number {
   try {
     return countRecords(chunk);
   } catch (error) {
@@ -175,17 +175,17 @@ function encodeOthers(others: readonly GroupPosition[] = []): Buffer {
 }
 
 export function decodeCommitted(body: Buffer): Committed {
-  need(body, 0, COMMITTED_HEADER);
+  requireBytes(body, 0, COMMITTED_HEADER);
   const othersAt = COMMITTED_HEADER + body.readUInt16LE(32);
   const flags = body.readUInt16LE(34);
-  need(body, COMMITTED_HEADER, othersAt - COMMITTED_HEADER);
+  requireBytes(body, COMMITTED_HEADER, othersAt - COMMITTED_HEADER);
   const others = (flags & HAS_OTHERS) === 0 ? undefined : decodeOthers(body, othersAt);
   const outcomesAt = othersAt + (others ? 4 + others.length * POSITION_BYTES : 0);
   return {
-    index: readCount(body, 0),
-    term: readCount(body, 8),
-    baseOffset: readCount(body, 16),
-    time: readCount(body, 24),
+    index: readSafeInteger(body, 0),
+    term: readSafeInteger(body, 8),
+    baseOffset: readSafeInteger(body, 16),
+    time: readSafeInteger(body, 24),
     leader: body.toString('utf8', COMMITTED_HEADER, othersAt),
     outcomes: body.subarray(outcomesAt),
     ...((flags & REPLAYED) !== 0 && { replayed: true }),
@@ -194,12 +194,12 @@ export function decodeCommitted(body: Buffer): Committed {
 }
 
 function decodeOthers(body: Buffer, start: number): readonly GroupPosition[] {
-  need(body, start, 4);
+  requireBytes(body, start, 4);
   const count = body.readUInt32LE(start);
-  need(body, start + 4, count * POSITION_BYTES);
+  requireBytes(body, start + 4, count * POSITION_BYTES);
   return Array.from({ length: count }, (_, i) => {
     const at = start + 4 + i * POSITION_BYTES;
-    return { group: body.readUInt32LE(at), index: readCount(body, at + 4) };
+    return { group: body.readUInt32LE(at), index: readSafeInteger(body, at + 4) };
   });
 }
 
@@ -235,23 +235,23 @@ export function encodeRecordPage(page: RecordPage): Buffer {
 }
 
 export function decodeRecordPage(body: Buffer): RecordPage {
-  need(body, 0, PAGE_HEADER);
+  requireBytes(body, 0, PAGE_HEADER);
   const count = body.readUInt32LE(16);
   const records: LogRecordView[] = [];
   let at = PAGE_HEADER;
   for (let ordinal = 0; ordinal < count; ordinal += 1) {
-    need(body, at, RECORD_HEADER);
+    requireBytes(body, at, RECORD_HEADER);
     const length = body.readUInt32LE(at + 28);
     const subjectLength = body.readUInt16LE(at + 26);
-    need(body, at + RECORD_HEADER, length + subjectLength);
+    requireBytes(body, at + RECORD_HEADER, length + subjectLength);
     const valueAt = at + RECORD_HEADER;
     const end = valueAt + length + subjectLength;
     const type = body.readUInt16LE(at + 24);
     const key = (type & HAS_KEY) === 0 ? undefined : keyAt(body, end);
     records.push({
-      offset: readCount(body, at),
-      term: readCount(body, at + 8),
-      timestamp: readCount(body, at + 16),
+      offset: readSafeInteger(body, at),
+      term: readSafeInteger(body, at + 8),
+      timestamp: readSafeInteger(body, at + 16),
       type: type & ~HAS_KEY,
       value: body.subarray(valueAt, valueAt + length),
       ...(subjectLength > 0 && { subject: body.toString('utf8', valueAt + length, end) }),
@@ -259,13 +259,13 @@ export function decodeRecordPage(body: Buffer): RecordPage {
     });
     at = end + (key ? 2 + key.length : 0);
   }
-  return { records, firstOffset: readCount(body, 0), nextOffset: readCount(body, 8) };
+  return { records, firstOffset: readSafeInteger(body, 0), nextOffset: readSafeInteger(body, 8) };
 }
 
 function keyAt(body: Buffer, at: number): Buffer {
-  need(body, at, 2);
+  requireBytes(body, at, 2);
   const length = body.readUInt16LE(at);
-  need(body, at + 2, length);
+  requireBytes(body, at + 2, length);
   return body.subarray(at + 2, at + 2 + length);
 }
 
@@ -308,7 +308,7 @@ export function rulesVersionField(object: Readonly<Record<string, unknown>>): nu
 }
 
 /** Reads a u64 that must fit into a number. */
-function readCount(body: Buffer, at: number): number {
+function readSafeInteger(body: Buffer, at: number): number {
   const value = body.readBigUInt64LE(at);
   if (value > BigInt(Number.MAX_SAFE_INTEGER)) {
     throw new PeerBodyError(`A peer sent ${value}, which is larger than any valid index, offset or time.`);
@@ -316,7 +316,7 @@ function readCount(body: Buffer, at: number): number {
   return Number(value);
 }
 
-function need(body: Buffer, at: number, bytes: number): void {
+function requireBytes(body: Buffer, at: number, bytes: number): void {
   if (at + bytes > body.length) {
     throw new PeerBodyError(`A peer sent a body of ${body.length} bytes; expected at least ${at + bytes}.`);
   }

@@ -11,8 +11,8 @@ import type { LogStore } from '../log/log-store';
 import { PeerBodyError, decodeJson, encodeJson, numberField } from './peer-calls';
 
 /** A response ends after the batch that reaches this size, or before a batch that would not fit into a frame. */
-const MAX_ANSWER_BYTES = 4 << 20;
-const ANSWER_HEADER = 24;
+const MAX_RESPONSE_BYTES = 4 << 20;
+const RESPONSE_HEADER_BYTES = 24;
 
 export interface PeerEntries {
   /** First index of the peer's log. */
@@ -32,7 +32,7 @@ export function encodeEntriesRequest(from: number, to: number): Buffer {
 export async function serveEntries(log: LogStore, commit: number, body: Buffer): Promise<Buffer> {
   const request = decodeJson(body);
   const [from, to] = [numberField(request, 'from'), numberField(request, 'to')];
-  const head = Buffer.alloc(ANSWER_HEADER);
+  const head = Buffer.alloc(RESPONSE_HEADER_BYTES);
   head.writeBigUInt64LE(BigInt(log.firstIndex), 0);
   head.writeBigUInt64LE(BigInt(log.lastIndex), 8);
   head.writeBigUInt64LE(BigInt(Math.min(await knownCommit(log, commit), log.lastIndex)), 16);
@@ -51,7 +51,7 @@ async function knownCommit(log: LogStore, commit: number): Promise<number> {
 
 async function readRange(log: LogStore, from: number, to: number): Promise<readonly Buffer[]> {
   try {
-    const batches = await log.read(from, MAX_ANSWER_BYTES);
+    const batches = await log.read(from, MAX_RESPONSE_BYTES);
     return batches.slice(0, Math.max(0, to - from + 1));
   } catch (error) {
     // Retention dropped the entries during the read.
@@ -62,13 +62,13 @@ async function readRange(log: LogStore, from: number, to: number): Promise<reado
 
 /** Throws PeerBodyError if the response is invalid. */
 export function decodeEntries(body: Buffer, from: number): PeerEntries {
-  if (body.length < ANSWER_HEADER) {
+  if (body.length < RESPONSE_HEADER_BYTES) {
     throw new PeerBodyError(
-      `A peer sent log entries in ${body.length} bytes; their header alone has ${ANSWER_HEADER}.`,
+      `A peer sent log entries in ${body.length} bytes; their header alone has ${RESPONSE_HEADER_BYTES}.`,
     );
   }
   const batches: Buffer[] = [];
-  for (let at = ANSWER_HEADER; at < body.length;) {
+  for (let at = RESPONSE_HEADER_BYTES; at < body.length;) {
     const batch = batchAt(body, at);
     if (batch.index !== from + batches.length) {
       throw new PeerBodyError(`A peer was asked for entry ${from + batches.length}, but sent entry ${batch.index}.`);

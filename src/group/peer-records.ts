@@ -26,7 +26,7 @@ interface PeerRecordsOptions {
   readonly now: () => number;
 }
 
-const BATCHES_DEADLINE_MILLIS = 5_000;
+const BATCHES_DEADLINE_MS = 5_000;
 const MAX_PEER_BYTES = 4 << 20;
 
 /**
@@ -39,8 +39,8 @@ export class PeerRecords {
   /** Fetches records from the first peer that has them. Resolves to undefined if no peer does. */
   async records(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage | undefined> {
     const body = encodeJson({ from, maxBytes: Math.min(maxBytes, MAX_PEER_BYTES) });
-    return this.firstAnswer(PEER_CALLS.records, body, deadlineMs, (answer) => {
-      const page = decodeRecordPage(answer);
+    return this.firstResponse(PEER_CALLS.records, body, deadlineMs, (response) => {
+      const page = decodeRecordPage(response);
       if (page.records.some(({ offset }, at) => offset !== from + at)) {
         throw new PeerBodyError(`A peer was asked for the records from offset ${from} on, but sent others.`);
       }
@@ -51,8 +51,8 @@ export class PeerRecords {
   /** Fetches batches and their outcomes from the first peer that has them. Rejects if no peer does. */
   async batches(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {
     const body = encodeJson({ fromIndex, maxBytes: Math.min(maxBytes, MAX_PEER_BYTES) });
-    const found = await this.firstAnswer(PEER_CALLS.batches, body, BATCHES_DEADLINE_MILLIS, (answer) => {
-      const batches = decodeBatches(answer, fromIndex);
+    const found = await this.firstResponse(PEER_CALLS.batches, body, BATCHES_DEADLINE_MS, (response) => {
+      const batches = decodeBatches(response, fromIndex);
       return batches.length > 0 ? batches : undefined;
     });
     if (found) return found;
@@ -62,13 +62,13 @@ export class PeerRecords {
   async serveRecords(reader: RecordReader, body: Buffer): Promise<Buffer> {
     const request = decodeJson(body);
     const maxBytes = Math.min(numberField(request, 'maxBytes'), MAX_PEER_BYTES);
-    return encodeRecordPage(await reader.own(numberField(request, 'from'), maxBytes));
+    return encodeRecordPage(await reader.readLocal(numberField(request, 'from'), maxBytes));
   }
 
   async serveBatches(feed: ProjectionFeed, body: Buffer): Promise<Buffer> {
     const request = decodeJson(body);
     const maxBytes = Math.min(numberField(request, 'maxBytes'), MAX_PEER_BYTES);
-    const batches = await feed.own(numberField(request, 'fromIndex'), maxBytes);
+    const batches = await feed.localBatches(numberField(request, 'fromIndex'), maxBytes);
     const parts: Buffer[] = [];
     let bytes = 0;
     for (const { batch, outcomes } of batches) {
@@ -80,11 +80,11 @@ export class PeerRecords {
     return Buffer.concat(parts);
   }
 
-  private async firstAnswer<T>(
+  private async firstResponse<T>(
     method: number,
     body: Buffer,
     deadlineMs: number,
-    read: (answer: Buffer) => T | undefined,
+    read: (response: Buffer) => T | undefined,
   ): Promise<T | undefined> {
     const { peers, call, events, now } = this.options;
     const until = now() + deadlineMs;

@@ -4,13 +4,13 @@
  * first outcome row is stored, with the flag FOR_CHUNK.
  */
 import {
-  DONE_WORD,
-  firstUnsoundOutcome,
+  PLAIN_OK_WORD,
+  firstCorruptOutcome,
   isOutcomeRowSet,
   OUTCOME_ROW_BYTES,
   OUTCOME_ROW_WORDS,
   OutcomeFlag,
-  sealOutcomes,
+  writeOutcomeChecksums,
 } from '../ledger/commands/outcome-row';
 import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from '../ledger/commands/packed-rows';
 import { highWord, lowWord, word, wordsOf } from '../ledger/commands/words';
@@ -21,7 +21,7 @@ import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../log/
  * Minimum chunk size for compact storage. For smaller chunks, writing all rows along with the next chunk's is faster
  * than a separate write.
  */
-const LEAST_ROWS = 256;
+const MIN_ROWS = 256;
 /** Byte offset of the flags in a packed row. */
 const FLAGS_AT = 60;
 
@@ -67,7 +67,7 @@ export function rowsToStore(batch: Buffer, rows: Buffer): readonly StoredRows[] 
  * @param batches all batches that have records in this range
  * @param read returns stored rows, with zeros for missing ones
  */
-export async function readWholeRows(
+export async function readExpandedRows(
   offset: number,
   count: number,
   batches: readonly Buffer[],
@@ -82,9 +82,9 @@ export async function readWholeRows(
       if (from >= to || (isOutcomeRowSet(rows, at) && !isForChunk(rows, at))) continue;
       const first = from === chunk.offset ? rows.subarray(at, at + OUTCOME_ROW_BYTES) : await read(chunk.offset, 1);
       // Leave a corrupt row as it is, so that the caller reports it.
-      if (!isForChunk(first) || firstUnsoundOutcome(first, chunk.offset) >= 0) continue;
-      const made = plainRows(chunk, first);
-      made.copy(rows, at, (from - chunk.offset) * OUTCOME_ROW_BYTES, (to - chunk.offset) * OUTCOME_ROW_BYTES);
+      if (!isForChunk(first) || firstCorruptOutcome(first, chunk.offset) >= 0) continue;
+      const reconstructed = plainRows(chunk, first);
+      reconstructed.copy(rows, at, (from - chunk.offset) * OUTCOME_ROW_BYTES, (to - chunk.offset) * OUTCOME_ROW_BYTES);
     }
   }
   return rows;
@@ -93,11 +93,11 @@ export async function readWholeRows(
 /** The chunks of packed rows that are large enough to be stored as one row. */
 function packedChunks(batch: Buffer): readonly PackedChunk[] {
   const { kind, baseOffset, count } = readHeader(batch);
-  if (kind !== BatchKind.Records || count < LEAST_ROWS) return [];
+  if (kind !== BatchKind.Records || count < MIN_ROWS) return [];
   const found: PackedChunk[] = [];
   let offset = baseOffset;
   for (const { type, width, count: records, body } of chunksOf(batch)) {
-    const isPacked = type === RecordType.Ledger && width === PACKED_ROW_BYTES && records >= LEAST_ROWS;
+    const isPacked = type === RecordType.Ledger && width === PACKED_ROW_BYTES && records >= MIN_ROWS;
     if (isPacked && offset + records <= baseOffset + count) found.push({ offset, count: records, body });
     offset += records;
   }
@@ -123,7 +123,7 @@ function isPlain({ count, body }: PackedChunk, rows: Buffer): boolean {
   const ledger = word(words, 1);
   for (let i = 0; i < count; i++) {
     const at = i * OUTCOME_ROW_WORDS;
-    if (words[at] !== DONE_WORD || words[at + 1] !== ledger) return false;
+    if (words[at] !== PLAIN_OK_WORD || words[at + 1] !== ledger) return false;
     if (body.readUInt32LE(i * PACKED_ROW_BYTES + FLAGS_AT) !== 0) return false;
   }
   return true;
@@ -137,7 +137,7 @@ function rowForChunk(rows: Buffer, offset: number): Buffer {
   const row = Buffer.alloc(OUTCOME_ROW_BYTES);
   rows.copy(row, 0, 0, OUTCOME_ROW_BYTES);
   row.writeUInt16LE(row.readUInt16LE(2) | OutcomeFlag.FOR_CHUNK, 2);
-  sealOutcomes(row, offset);
+  writeOutcomeChecksums(row, offset);
   return row;
 }
 
@@ -153,7 +153,7 @@ function plainRows({ offset, count, body }: PackedChunk, first: Buffer): Buffer 
   for (let i = 0; i < count; i++) {
     const at = i * OUTCOME_ROW_WORDS;
     const from = i * PACKED_ROW_WORDS;
-    words[at] = DONE_WORD;
+    words[at] = PLAIN_OK_WORD;
     words[at + 1] = word(shared, 1);
     words[at + 2] = word(packed, from + 4);
     words[at + 4] = word(packed, from + 6);
@@ -162,6 +162,6 @@ function plainRows({ offset, count, body }: PackedChunk, first: Buffer): Buffer 
     for (let part = 8; part < 12; part++) words[at + part] = word(packed, from + part);
     for (let part = 12; part < 15; part++) words[at + part] = word(shared, part);
   }
-  sealOutcomes(rows, offset);
+  writeOutcomeChecksums(rows, offset);
   return rows;
 }

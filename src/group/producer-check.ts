@@ -1,15 +1,15 @@
 import type { LedgerReader } from '../ledger/reader';
 import { recordDigest } from '../ledger/tables/key-memory';
-import { KEEPS_STREAMS } from '../ledger/tables/tables';
+import { STREAMS_VERSION } from '../ledger/tables/tables';
 import { iterateChunks, RecordType } from '../log/chunk';
 import { decodeProducedRecord, type ProducerSequence } from '../log/produced-record';
-import type { AppendCheck, Judgement, LogProgress } from '../raft/replica/append-check';
+import type { AppendCheck, AppendDecision, LogProgress } from '../raft/replica/append-check';
 import { WriteRefusedError } from '../raft/replica/errors';
 
 /** Maximum number of producers that may write to a partition within a day. */
-export const MOST_PRODUCERS = 10_000;
+export const MAX_PRODUCERS = 10_000;
 /** Maximum number of idempotency keys that a partition remembers. Each key is kept for a day. */
-export const MOST_KEYS = 250_000;
+export const MAX_IDEMPOTENCY_KEYS = 250_000;
 
 /** Reasons for refusing a producer's records, each with its error code; see docs/errors.md. */
 const REFUSALS = {
@@ -29,7 +29,7 @@ export function producerRefusal(reason: string): WriteRefusedError['code'] | und
 }
 
 /** Changes to the producer state from records that were accepted but are not applied yet. */
-class Unapplied {
+class UnappliedChanges {
   /** Log index of the records; Infinity until they are appended. */
   index = Infinity;
   readonly producers = new Map<bigint, Pick<ProducerSequence, 'epoch' | 'sequence'>>();
@@ -37,7 +37,7 @@ class Unapplied {
   readonly keys = new Map<string, number>();
 }
 
-type RecordJudgement = 'new' | 'wait' | number | WriteRefusedError;
+type RecordDecision = 'new' | 'wait' | number | WriteRefusedError;
 
 /**
  * Detects records that a producer resends, by sequence number or idempotency key. The ledger state on every node covers
@@ -46,7 +46,7 @@ type RecordJudgement = 'new' | 'wait' | number | WriteRefusedError;
 export class ProducerCheck implements AppendCheck {
   private term = 0;
   /** One element per unapplied entry, followed by those for records that are about to be appended. */
-  private unapplied: Unapplied[] = [];
+  private unapplied: UnappliedChanges[] = [];
 
   /** @param machine the state that this node has applied */
   constructor(
@@ -54,26 +54,26 @@ export class ProducerCheck implements AppendCheck {
     private readonly logMicros: () => number,
   ) {}
 
-  concerns(chunk: Buffer): boolean {
+  appliesTo(chunk: Buffer): boolean {
     return chunk[0] === RecordType.Produced;
   }
 
-  judge(payload: Buffer, { term, appliedTerm, appliedIndex }: LogProgress): Judgement {
+  decide(payload: Buffer, { term, appliedTerm, appliedIndex }: LogProgress): AppendDecision {
     if (term !== this.term) this.unapplied = [];
     this.term = term;
     // Entries from earlier terms may contain the same records, so wait until all of them are applied.
     if (appliedTerm !== term) return 'wait';
     // A new group starts with the initial rules version, which does not track producers.
-    if (this.machine.rulesVersion < KEEPS_STREAMS) return 'wait';
+    if (this.machine.rulesVersion < STREAMS_VERSION) return 'wait';
     this.unapplied = this.unapplied.filter(({ index }) => index > appliedIndex);
-    const next = new Unapplied();
-    const found: RecordJudgement[] = [];
+    const next = new UnappliedChanges();
+    const decisions: RecordDecision[] = [];
     for (const chunk of iterateChunks(payload)) {
-      for (let i = 0; i < chunk.count; i++) found.push(this.judgeRecord(chunk.record(i), next));
+      for (let i = 0; i < chunk.count; i++) decisions.push(this.checkRecord(chunk.record(i), next));
     }
-    const judgement = together(found);
-    if (judgement === 'append') this.unapplied.push(next);
-    return judgement;
+    const decision = combineDecisions(decisions);
+    if (decision === 'append') this.unapplied.push(next);
+    return decision;
   }
 
   appended(index: number): void {
@@ -84,52 +84,52 @@ export class ProducerCheck implements AppendCheck {
     this.unapplied = this.unapplied.filter(({ index }) => index !== Infinity);
   }
 
-  private judgeRecord(record: Buffer, next: Unapplied): RecordJudgement {
+  private checkRecord(record: Buffer, next: UnappliedChanges): RecordDecision {
     const { producer, idempotencyKey } = decodeProducedRecord(record);
-    if (producer) return this.judgeSequence(producer, next);
-    return idempotencyKey === '' ? 'new' : this.judgeKey(idempotencyKey, recordDigest(record), next);
+    if (producer) return this.checkSequence(producer, next);
+    return idempotencyKey === '' ? 'new' : this.checkKey(idempotencyKey, recordDigest(record), next);
   }
 
-  private judgeKey(key: string, digest: number, next: Unapplied): RecordJudgement {
+  private checkKey(key: string, digest: number, next: UnappliedChanges): RecordDecision {
     if (next.keys.has(key)) return next.keys.get(key) === digest ? partlyRepeated() : keyReused(key);
     if (this.unapplied.some(({ keys }) => keys.has(key))) return 'wait';
     const { keys } = this.machine.reader.producers;
     const offset = keys.find(key, this.logMicros());
     if (offset !== undefined) return [0, digest].includes(keys.digestOf(key)) ? offset : keyReused(key, offset);
-    if (keys.count >= MOST_KEYS) return tooManyKeys();
+    if (keys.count >= MAX_IDEMPOTENCY_KEYS) return tooManyKeys();
     next.keys.set(key, digest);
     return 'new';
   }
 
-  private judgeSequence({ id, epoch, sequence }: ProducerSequence, next: Unapplied): RecordJudgement {
+  private checkSequence({ id, epoch, sequence }: ProducerSequence, next: UnappliedChanges): RecordDecision {
     const newest = [...this.unapplied, next].findLast(({ producers }) => producers.has(id))?.producers.get(id);
     const applied = this.machine.reader.producers.find(id);
     const known = newest ? { epoch: newest.epoch, next: newest.sequence + 1 } : applied;
-    if (known && epoch < known.epoch) return shutOut(epoch, known.epoch);
-    if (!known && this.machine.reader.producers.count >= MOST_PRODUCERS) return tooManyProducers();
+    if (known && epoch < known.epoch) return producerFenced(epoch, known.epoch);
+    if (!known && this.machine.reader.producers.count >= MAX_PRODUCERS) return tooManyProducers();
     const expected = known?.epoch === epoch ? known.next : 0;
-    if (sequence > expected) return known ? gap(sequence, expected) : unknown(sequence);
+    if (sequence > expected) return known ? sequenceGap(sequence, expected) : unknownProducer(sequence);
     if (sequence === expected) {
       next.producers.set(id, { epoch, sequence });
       return 'new';
     }
     if (applied?.epoch !== epoch || sequence >= applied.next) return next.producers.has(id) ? partlyRepeated() : 'wait';
-    const run = applied.runs.find((one) => sequence >= one.sequence && sequence < one.sequence + one.count);
-    return run ? run.offset + sequence - run.sequence : forgotten(sequence);
+    const run = applied.runs.find((item) => sequence >= item.sequence && sequence < item.sequence + item.count);
+    return run ? run.offset + sequence - run.sequence : sequenceForgotten(sequence);
   }
 }
 
 /** Combines the decisions for the records of one call, which are appended atomically and at consecutive offsets. */
-function together(found: readonly RecordJudgement[]): Judgement {
-  const refusals = found.filter((one) => one instanceof WriteRefusedError);
+function combineDecisions(decisions: readonly RecordDecision[]): AppendDecision {
+  const refusals = decisions.filter((item) => item instanceof WriteRefusedError);
   // Report a reused key first. After PARTLY_REPEATED the records are resent one by one, and those before the conflict
   // would be appended.
   const refused = refusals.find(({ reason }) => reason === 'IDEMPOTENCY_KEY_REUSED') ?? refusals[0];
   if (refused) return { refused };
-  if (found.includes('wait')) return 'wait';
-  if (found.every((one) => one === 'new')) return 'append';
-  const first = found[0];
-  if (typeof first === 'number' && found.every((one, i) => one === first + i)) return { replayed: first };
+  if (decisions.includes('wait')) return 'wait';
+  if (decisions.every((item) => item === 'new')) return 'append';
+  const first = decisions[0];
+  if (typeof first === 'number' && decisions.every((item, i) => item === first + i)) return { replayed: first };
   return { refused: partlyRepeated() };
 }
 
@@ -137,14 +137,14 @@ function refusal(reason: keyof typeof REFUSALS, message: string): WriteRefusedEr
   return new WriteRefusedError(REFUSALS[reason], reason, message);
 }
 
-function shutOut(epoch: number, current: number): WriteRefusedError {
+function producerFenced(epoch: number, current: number): WriteRefusedError {
   return refusal(
     'PRODUCER_SHUT_OUT',
     `Another program has taken over this producer id: it writes with epoch ${current}, and yours is ${epoch}.`,
   );
 }
 
-function unknown(sequence: number): WriteRefusedError {
+function unknownProducer(sequence: number): WriteRefusedError {
   return refusal(
     'PRODUCER_UNKNOWN',
     `The partition does not know this producer id, so the sequence must start at 0, not ${sequence}. ` +
@@ -152,11 +152,11 @@ function unknown(sequence: number): WriteRefusedError {
   );
 }
 
-function gap(sequence: number, expected: number): WriteRefusedError {
+function sequenceGap(sequence: number, expected: number): WriteRefusedError {
   return refusal('SEQUENCE_GAP', `The next record of this producer has sequence ${expected}, not ${sequence}.`);
 }
 
-function forgotten(sequence: number): WriteRefusedError {
+function sequenceForgotten(sequence: number): WriteRefusedError {
   return refusal(
     'SEQUENCE_FORGOTTEN',
     `The record with sequence ${sequence} is in the log, but too far back to know its offset. It was not appended again.`,
@@ -183,13 +183,13 @@ function keyReused(key: string, offset?: number): WriteRefusedError {
 function tooManyProducers(): WriteRefusedError {
   return refusal(
     'TOO_MANY_PRODUCERS',
-    `${MOST_PRODUCERS} producers have written to this partition within a day, which is the limit.`,
+    `${MAX_PRODUCERS} producers have written to this partition within a day, which is the limit.`,
   );
 }
 
 function tooManyKeys(): WriteRefusedError {
   return refusal(
     'TOO_MANY_IDEMPOTENCY_KEYS',
-    `This partition has ${MOST_KEYS} idempotency keys from the last day, which is the limit.`,
+    `This partition has ${MAX_IDEMPOTENCY_KEYS} idempotency keys from the last day, which is the limit.`,
   );
 }

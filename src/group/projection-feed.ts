@@ -2,16 +2,16 @@ import { readHeader } from '../log/batch';
 import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
 import { LogDamageError, LogRangeError } from '../log/log-errors';
 import type { LogStore } from '../log/log-store';
-import type { Fetched, FetchedBatch, ProjectionSource } from '../projection/source';
+import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/source';
 import type { ChangeSignal } from './change-signal';
-import { firstMissingOutcome, OutcomeDamageError, type OutcomeKeeper } from './outcome-keeper';
+import { firstMissingOutcome, OutcomeDamageError, type OutcomeManager } from './outcome-keeper';
 
-const LONG_POLL_MILLIS = 1_000;
+const LONG_POLL_MS = 1_000;
 
 interface ProjectionFeedOptions {
   readonly log: LogStore;
   /** See `RecordReaderOptions.readOutcomes`. */
-  readonly readOutcomes: OutcomeKeeper['read'];
+  readonly readOutcomes: OutcomeManager['read'];
   /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided one. */
   readonly repairOutcomes: (damage: OutcomeDamageError) => Promise<boolean>;
   /** Returns the error for a missing outcome. */
@@ -27,16 +27,16 @@ interface ProjectionFeedOptions {
 export class ProjectionFeed implements ProjectionSource {
   constructor(private readonly options: ProjectionFeedOptions) {}
 
-  async fetch(fromIndex: number, maxBytes: number): Promise<Fetched> {
+  async fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {
     const { appliedIndex, signal } = this.options;
-    const until = performance.now() + LONG_POLL_MILLIS;
+    const until = performance.now() + LONG_POLL_MS;
     while (appliedIndex() < fromIndex && performance.now() < until) await signal.next(until - performance.now());
     const batches = appliedIndex() < fromIndex ? [] : await this.load(fromIndex, maxBytes);
     return { batches, commitIndex: appliedIndex(), nextOffset: this.options.nextOffset() };
   }
 
   /** Reads batches from this node's log. Returns none if the log starts after `fromIndex`. */
-  async own(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {
+  async localBatches(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {
     try {
       return await this.read(fromIndex, maxBytes);
     } catch (error) {
@@ -68,8 +68,8 @@ export class ProjectionFeed implements ProjectionSource {
   }
 
   private async load(fromIndex: number, maxBytes: number): Promise<readonly FetchedBatch[]> {
-    const own = await this.ownUnlessDamaged(fromIndex, maxBytes);
-    return own.length > 0 ? own : this.options.fromPeers(fromIndex, maxBytes);
+    const localBatches = await this.localBatchesWithRepair(fromIndex, maxBytes);
+    return localBatches.length > 0 ? localBatches : this.options.fromPeers(fromIndex, maxBytes);
   }
 
   /**
@@ -77,13 +77,19 @@ export class ProjectionFeed implements ProjectionSource {
    * caller falls back to a peer.
    * @param repaired offset up to which outcomes were repaired
    */
-  private async ownUnlessDamaged(fromIndex: number, maxBytes: number, repaired = -1): Promise<readonly FetchedBatch[]> {
+  private async localBatchesWithRepair(
+    fromIndex: number,
+    maxBytes: number,
+    repaired = -1,
+  ): Promise<readonly FetchedBatch[]> {
     try {
-      return await this.own(fromIndex, maxBytes);
+      return await this.localBatches(fromIndex, maxBytes);
     } catch (error) {
       if (error instanceof LogDamageError) return [];
       if (!(error instanceof OutcomeDamageError) || error.offset <= repaired) throw error;
-      return (await this.options.repairOutcomes(error)) ? this.ownUnlessDamaged(fromIndex, maxBytes, error.offset) : [];
+      return (await this.options.repairOutcomes(error))
+        ? this.localBatchesWithRepair(fromIndex, maxBytes, error.offset)
+        : [];
     }
   }
 }

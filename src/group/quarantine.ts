@@ -3,35 +3,35 @@ import { CallError } from '../raft/transport';
 
 /** Isolates a node whose state differs from that of its peers. The node refuses all calls until it is restarted. */
 export class Quarantine {
-  private because: string | undefined;
+  private currentReason: string | undefined;
   private readonly listeners: (() => void)[] = [];
 
   /** The reason, in one sentence; undefined if the node is not in quarantine. */
-  get why(): string | undefined {
-    return this.because;
+  get reason(): string | undefined {
+    return this.currentReason;
   }
 
   onEnter(listener: () => void): void {
     this.listeners.push(listener);
   }
 
-  enter(why: string): void {
-    if (this.because !== undefined) return;
-    this.because = why;
+  enter(reason: string): void {
+    if (this.currentReason !== undefined) return;
+    this.currentReason = reason;
     for (const listener of this.listeners) listener();
   }
 
   /** Throws a NodeError if the node is in quarantine. */
-  assertClear(): void {
-    if (this.because === undefined) return;
-    throw new NodeError('UNAVAILABLE', 'STATE_DIVERGED', `${this.because} Ask another node.`);
+  assertNotQuarantined(): void {
+    if (this.currentReason === undefined) return;
+    throw new NodeError('UNAVAILABLE', 'STATE_DIVERGED', `${this.currentReason} Ask another node.`);
   }
 
   /** Wraps a peer call handler so that it refuses calls while the node is in quarantine. */
   guarded<C>(handler: (call: C) => Promise<Buffer>): (call: C) => Promise<Buffer> {
     return async (call) => {
-      if (this.because === undefined) return handler(call);
-      throw new CallError('UNAVAILABLE', 'STATE_DIVERGED', this.because, { sent: true });
+      if (this.currentReason === undefined) return handler(call);
+      throw new CallError('UNAVAILABLE', 'STATE_DIVERGED', this.currentReason, { sent: true });
     };
   }
 }

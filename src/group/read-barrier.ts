@@ -5,7 +5,7 @@ import { decodeToken, tokenInvalid } from './token';
 import { nodeErrorOf } from './write-forwarding';
 
 /** Maximum time that a stale read waits for the leader when this node's state is older than the read allows. */
-const REFRESH_MILLIS = 500;
+const REFRESH_TIMEOUT_MS = 500;
 
 /** Waits until this node's applied state is as recent as a read requires. */
 export class ReadBarrier {
@@ -48,14 +48,14 @@ export class ReadBarrier {
     } catch (error) {
       if (!(error instanceof ReplicaError)) throw error;
       if (error.reason !== 'NO_LEADER') throw nodeErrorOf(error);
-      throw new NodeError('UNAVAILABLE', 'STALE_READ', error.message, { retryAfterMs: REFRESH_MILLIS });
+      throw new NodeError('UNAVAILABLE', 'STALE_READ', error.message, { retryAfterMs: REFRESH_TIMEOUT_MS });
     }
   }
 
   private async stale(maxStalenessMs: number, deadlineMs: number): Promise<void> {
     if (maxStalenessMs <= 0 || this.replica.staleness() <= maxStalenessMs) return;
     try {
-      await this.replica.linearizable(Math.min(deadlineMs, REFRESH_MILLIS));
+      await this.replica.linearizable(Math.min(deadlineMs, REFRESH_TIMEOUT_MS));
     } catch (error) {
       if (!(error instanceof ReplicaError)) throw error;
       const age = this.replica.staleness();
@@ -65,7 +65,7 @@ export class ReadBarrier {
         'STALE_READ',
         `This node has not heard ${since} how far the log is committed, and the read allows ${maxStalenessMs} ms. ` +
           'Ask another node, or allow more.',
-        { retryAfterMs: REFRESH_MILLIS },
+        { retryAfterMs: REFRESH_TIMEOUT_MS },
       );
     }
   }

@@ -5,8 +5,13 @@ import { decodeProducedRecord } from '../log/produced-record';
 import { LogDamageError, LogRangeError } from '../log/log-errors';
 import type { LogStore } from '../log/log-store';
 import { OUTCOME_ROW_BYTES, isOutcomeRowSet } from '../ledger/commands/outcome-row';
-import { recordValue, type AccountNames, type Holds, type LedgerCodes } from '../ledger/commands/record-value';
-import { OutcomeDamageError, type OutcomeKeeper } from './outcome-keeper';
+import {
+  recordValue,
+  type AccountNameLookup,
+  type HoldLookup,
+  type LedgerCodeLookup,
+} from '../ledger/commands/record-value';
+import { OutcomeDamageError, type OutcomeManager } from './outcome-keeper';
 
 interface RecordReaderOptions {
   readonly log: LogStore;
@@ -14,14 +19,14 @@ interface RecordReaderOptions {
    * Reads outcome rows. Rejects with OutcomeDamageError if they are corrupt, and with LogRangeError if the log has
    * dropped the records.
    */
-  readonly readOutcomes: OutcomeKeeper['read'];
+  readonly readOutcomes: OutcomeManager['read'];
   /** Replaces corrupt outcomes with a peer's copy. Resolves to false if no peer provided one. */
   readonly repairOutcomes: (damage: OutcomeDamageError) => Promise<boolean>;
   /** Returns the error for a missing outcome. */
   readonly damageAt: (offset: number) => OutcomeDamageError;
-  readonly ledgerCodes: LedgerCodes;
-  readonly holds: Holds;
-  readonly accountNames?: AccountNames;
+  readonly ledgerCodes: LedgerCodeLookup;
+  readonly holds: HoldLookup;
+  readonly accountNames?: AccountNameLookup;
   readonly appliedIndex: () => number;
   /** The offset after the last applied record. */
   readonly nextOffset: () => number;
@@ -31,7 +36,7 @@ interface RecordReaderOptions {
 
 /** Counted for each record in addition to its value, so that pages of empty values are limited too. */
 const RECORD_OVERHEAD_BYTES = 32;
-const RETRY_AFTER_MILLIS = 500;
+const RETRY_AFTER_MS = 500;
 
 /** Reads committed records and their outcomes by offset. */
 export class RecordReader {
@@ -42,7 +47,7 @@ export class RecordReader {
     const nextOffset = this.options.nextOffset();
     if (from >= nextOffset) return { records: [], firstOffset: this.options.log.firstOffset, nextOffset };
     const found =
-      (await this.ownUnlessDamaged(from, maxBytes)) ?? (await this.options.fromPeers(from, maxBytes, deadlineMs));
+      (await this.readLocalWithRepair(from, maxBytes)) ?? (await this.options.fromPeers(from, maxBytes, deadlineMs));
     if (found) return found;
     const { firstOffset } = this.options.log;
     if (from < firstOffset) return { records: [], firstOffset, nextOffset };
@@ -51,7 +56,7 @@ export class RecordReader {
       'UNAVAILABLE',
       'NOT_READY',
       `The records from offset ${from} on exist, but neither this node nor a peer that answers can read them now; try again.`,
-      { retryAfterMs: RETRY_AFTER_MILLIS },
+      { retryAfterMs: RETRY_AFTER_MS },
     );
   }
 
@@ -60,23 +65,23 @@ export class RecordReader {
    * corrupt, so that the caller falls back to a peer.
    * @param repaired offset up to which outcomes were repaired
    */
-  private async ownUnlessDamaged(from: number, maxBytes: number, repaired = -1): Promise<RecordPage | undefined> {
+  private async readLocalWithRepair(from: number, maxBytes: number, repaired = -1): Promise<RecordPage | undefined> {
     if (from < this.options.log.firstOffset) return undefined;
     try {
-      const page = await this.own(from, maxBytes);
+      const page = await this.readLocal(from, maxBytes);
       return page.records.length > 0 ? page : undefined;
     } catch (error) {
       if (error instanceof LogDamageError) return undefined;
       if (!(error instanceof OutcomeDamageError) || error.offset <= repaired) throw error;
       // The next attempt may find more corrupt outcomes after this offset.
       return (await this.options.repairOutcomes(error))
-        ? this.ownUnlessDamaged(from, maxBytes, error.offset)
+        ? this.readLocalWithRepair(from, maxBytes, error.offset)
         : undefined;
     }
   }
 
   /** Reads records from this node's log. The page is empty if the log starts after `from`. */
-  async own(from: number, maxBytes: number): Promise<RecordPage> {
+  async readLocal(from: number, maxBytes: number): Promise<RecordPage> {
     try {
       return await this.read(from, maxBytes);
     } catch (error) {
@@ -117,7 +122,7 @@ export class RecordReader {
     batch: Buffer,
     header: BatchHeader,
     from: number,
-    room: number,
+    remainingBytes: number,
     into: LogRecordView[],
   ): Promise<number> {
     const skip = Math.max(0, from - header.baseOffset);
@@ -126,15 +131,15 @@ export class RecordReader {
     let bytes = 0;
     for (const chunk of chunksOf(batch, header)) {
       for (let at = Math.max(0, skip - ordinal); at < chunk.count; at += 1) {
-        if (bytes >= room && into.length > 0) return bytes;
-        const place = ordinal + at;
-        const row = (place - skip) * OUTCOME_ROW_BYTES;
+        if (bytes >= remainingBytes && into.length > 0) return bytes;
+        const indexInBatch = ordinal + at;
+        const row = (indexInBatch - skip) * OUTCOME_ROW_BYTES;
         if (chunk.type === RecordType.Ledger && !isOutcomeRowSet(outcomes, row)) {
-          throw this.options.damageAt(header.baseOffset + place);
+          throw this.options.damageAt(header.baseOffset + indexInBatch);
         }
         const content = this.contentOf(chunk, at, outcomes, row);
         into.push({
-          offset: header.baseOffset + place,
+          offset: header.baseOffset + indexInBatch,
           term: header.term,
           timestamp: header.time,
           ...content,

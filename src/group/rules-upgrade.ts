@@ -4,18 +4,18 @@ import type { EventLog } from '../platform/environment';
 import { ReplicaError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
-import { type AskMember, PEER_CALLS, decodeJson, encodeJson, rulesVersionField, textField } from './peer-calls';
+import { type QueryMember, PEER_CALLS, decodeJson, encodeJson, rulesVersionField, textField } from './peer-calls';
 
 interface RulesUpgradeOptions {
   readonly replica: Pick<Replica, 'id' | 'isLeader' | 'status' | 'appliedIndex' | 'linearizable' | 'submit'>;
   readonly rules: Rules;
   /** Returns the rules version that is active on this node. */
   readonly activeVersion: () => number;
-  readonly call: AskMember;
+  readonly call: QueryMember;
   readonly events: EventLog;
 }
 
-const DEADLINE_MILLIS = 5_000;
+const DEADLINE_MS = 5_000;
 
 /**
  * Runs on the leader and appends an entry that activates the newest rules version that all members support. It first
@@ -57,7 +57,7 @@ export class RulesUpgrade {
   private async upgrade(): Promise<void> {
     const { replica, events, activeVersion } = this.options;
     // This barrier ensures that the leader has applied every version that an earlier leader committed.
-    await replica.linearizable(DEADLINE_MILLIS);
+    await replica.linearizable(DEADLINE_MS);
     if (replica.appliedIndex < this.unknownUpTo) return;
     const { configuration, configurationIndex } = replica.status();
     const version = await this.supportedByAll(configuration.servers);
@@ -67,7 +67,7 @@ export class RulesUpgrade {
     this.proposed = version;
     this.unknownUpTo = Number.MAX_SAFE_INTEGER;
     try {
-      const { index } = await replica.submit(EntryKind.version, encodeRulesVersion(version), 0, DEADLINE_MILLIS);
+      const { index } = await replica.submit(EntryKind.version, encodeRulesVersion(version), 0, DEADLINE_MS);
       this.unknownUpTo = index;
       events.info({ version, index }, 'new rules of money are in force');
     } catch (error) {
@@ -79,8 +79,8 @@ export class RulesUpgrade {
   /** Returns the highest version that all members support, or 0 if one of them does not respond. */
   private async supportedByAll(servers: readonly Server[]): Promise<number> {
     const versions = await Promise.all(servers.map((server) => this.supportedBy(server)));
-    const lowest = Math.min(...versions.map((answer) => answer.version));
-    this.logWaiting(versions.filter((answer) => answer.version < this.options.rules.newest));
+    const lowest = Math.min(...versions.map((response) => response.version));
+    this.logWaiting(versions.filter((response) => response.version < this.options.rules.newest));
     return lowest;
   }
 
@@ -88,8 +88,8 @@ export class RulesUpgrade {
     const { replica, rules, call } = this.options;
     if (id === replica.id) return { name, version: rules.newest };
     try {
-      const answer = decodeJson(await call(id, PEER_CALLS.identify, encodeJson({})));
-      return { name, version: textField(answer, 'nodeId') === id ? rulesVersionField(answer) : 0 };
+      const response = decodeJson(await call(id, PEER_CALLS.identify, encodeJson({})));
+      return { name, version: textField(response, 'nodeId') === id ? rulesVersionField(response) : 0 };
     } catch (error) {
       if (error instanceof CallError) return { name, version: 0 };
       throw error;
@@ -98,13 +98,13 @@ export class RulesUpgrade {
 
   /** Logs which members are behind, if that has changed. */
   private logWaiting(behind: readonly { readonly name: string; readonly version: number }[]): void {
-    const who = behind.map(({ name, version }) => (version === 0 ? `${name} (no answer)` : `${name} (${version})`));
-    const text = who.join(', ');
+    const labels = behind.map(({ name, version }) => (version === 0 ? `${name} (no answer)` : `${name} (${version})`));
+    const text = labels.join(', ');
     if (text === this.waitingFor) return;
     this.waitingFor = text;
     if (text === '') return;
     this.options.events.info(
-      { newest: this.options.rules.newest, active: this.options.activeVersion(), waitsFor: who },
+      { newest: this.options.rules.newest, active: this.options.activeVersion(), waitsFor: labels },
       'newer rules of money wait until every member runs a program that knows them',
     );
   }

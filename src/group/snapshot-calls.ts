@@ -15,28 +15,28 @@ export const SNAPSHOT_CALLS = {
   attachmentFinish: PEER_CALLS.attachmentFinish,
 } as const;
 
-type Surroundings = Pick<SnapshotTransferOptions, 'id' | 'group' | 'call' | 'pace' | 'events'>;
+type TransferContext = Pick<SnapshotTransferOptions, 'id' | 'group' | 'call' | 'throttle' | 'events'>;
 
 /** Creates the SnapshotTransfer that sends this group's snapshots to peers and receives snapshots from them. */
 export function snapshotTransfer(
   { snapshots, ids, snapshotter, unread }: Pick<GroupStorage, 'snapshots' | 'ids' | 'snapshotter' | 'unread'>,
   replica: () => Pick<Replica, 'receive' | 'status' | 'snapshotArriving'>,
-  surroundings: Surroundings,
+  context: TransferContext,
 ): SnapshotTransfer {
   return new SnapshotTransfer({
-    ...surroundings,
+    ...context,
     store: snapshots,
     attachments: ids.receiver,
     calls: SNAPSHOT_CALLS,
     step: (message) => replica().receive(message),
-    onSending: (to, index) => unread.setReader(`peer ${to}`, () => unreadBy(replica().status(), to, index)),
+    onSending: (to, index) => unread.setReader(`peer ${to}`, () => firstIndexNeededBy(replica().status(), to, index)),
     onReceived: () => replica().snapshotArriving(),
     onDamaged: () => snapshotter.replaceNewest(),
   });
 }
 
 /** First entry that a peer needs after the snapshot at `index`; undefined when it has caught up. */
-function unreadBy({ peers, commit }: CoreStatus, to: NodeId, index: number): number | undefined {
+function firstIndexNeededBy({ peers, commit }: CoreStatus, to: NodeId, index: number): number | undefined {
   const peer = peers.find(({ id }) => id === to);
   if (!peer || peer.match >= commit) return undefined;
   return Math.max(peer.match, index) + 1;
@@ -44,7 +44,7 @@ function unreadBy({ peers, commit }: CoreStatus, to: NodeId, index: number): num
 
 /** Serves the calls of peers that send a snapshot. */
 export function serveSnapshots(
-  handle: (method: number, answer: (call: IncomingCall) => Promise<Buffer>) => unknown,
+  handle: (method: number, handler: (call: IncomingCall) => Promise<Buffer>) => unknown,
   transfer: SnapshotTransfer,
 ): void {
   handle(SNAPSHOT_CALLS.begin, (call) => transfer.begin(call));

@@ -2,14 +2,14 @@ import type { NodeId } from '../raft/core';
 import type { EventLog } from '../platform/environment';
 import type { Replica } from '../raft/replica/replica';
 import type { StateCheck } from './log-tree';
-import type { AskMember } from './peer-calls';
+import type { QueryMember } from './peer-calls';
 import { Quarantine } from './quarantine';
 import { StateComparison } from './state-comparison';
 
-interface StateWatchOptions {
+interface StateMonitorOptions {
   readonly replica: Pick<Replica, 'status' | 'isLeader'>;
   readonly checks: () => readonly StateCheck[];
-  readonly call: AskMember;
+  readonly call: QueryMember;
   readonly nameOf: (id: NodeId) => string;
   /** Starts a leadership transfer. */
   readonly handOver: () => Promise<void>;
@@ -19,11 +19,11 @@ interface StateWatchOptions {
 }
 
 /** Compares this node's state with that of its peers, and quarantines the node if its state has diverged. */
-export class StateWatch {
+export class StateMonitor {
   readonly quarantine = new Quarantine();
   readonly comparison: StateComparison;
 
-  constructor(private readonly options: StateWatchOptions) {
+  constructor(private readonly options: StateMonitorOptions) {
     const { replica, checks, call, nameOf, events, forbidSnapshots } = options;
     const diverged = (why: string): void => {
       events.error(
@@ -39,7 +39,7 @@ export class StateWatch {
   /** Called every second. Never rejects. */
   async step(): Promise<void> {
     await this.comparison.step();
-    if (this.quarantine.why === undefined || !this.options.replica.isLeader) return;
+    if (this.quarantine.reason === undefined || !this.options.replica.isLeader) return;
     try {
       // A quarantined node still votes and stores the log, which the divergence doesn't affect, so it can be elected
       // leader.

@@ -1,17 +1,17 @@
-import type { RoomOnDisk } from '../platform/disk-space';
+import type { FreeSpaceMonitor } from '../platform/disk-space';
 import type { LogScrub } from '../log/log-scrub';
 import type { SegmentedLog } from '../log/segmented-log';
 import { AgeRetention } from '../raft/replica/age-retention';
-import { BALLAST_BYTES } from '../platform/ballast';
+import { RESERVE_FILE_BYTES } from '../platform/ballast';
 import type { EventLog, Scheduler } from '../platform/environment';
 import type { Snapshotter } from '../raft/replica/snapshotter';
 import type { UnreadLog } from '../raft/replica/unread-log';
 import type { SnapshotStore } from '../raft/snapshot';
 
-interface StorageUpkeepOptions {
+interface StorageMaintenanceOptions {
   readonly log: SegmentedLog;
   readonly snapshots: SnapshotStore;
-  readonly snapshotter: Pick<Snapshotter, 'take' | 'upkeep' | 'isLogHeld'>;
+  readonly snapshotter: Pick<Snapshotter, 'take' | 'runMaintenance' | 'isLogHeld'>;
   readonly appliedIndex: () => number;
   /** Maximum age of log entries in milliseconds. Undefined means no age limit. */
   readonly retentionAge: number | undefined;
@@ -22,31 +22,31 @@ interface StorageUpkeepOptions {
   readonly scheduler: Pick<Scheduler, 'every'>;
   readonly events: EventLog;
   /** Creates the reserve file, which is deleted to free space when the node starts on a full disk. */
-  readonly keepBallast?: () => Promise<void>;
-  readonly space?: Pick<RoomOnDisk, 'hasRoomFor'>;
+  readonly ensureReserveFile?: () => Promise<void>;
+  readonly space?: Pick<FreeSpaceMonitor, 'hasSpaceFor'>;
 }
 
 /** Interval between scrub steps. A step reads up to 1 MiB, so the scrub reads at most 2 MiB per second. */
-const SCRUB_MILLIS = 500;
-const RETRY_MILLIS = 1_000;
-const AGE_MILLIS = 5_000;
-const BALLAST_MILLIS = 1_000;
-const PLACE_MILLIS = 1_000;
+const SCRUB_INTERVAL_MS = 500;
+const SNAPSHOT_RETRY_INTERVAL_MS = 1_000;
+const RETENTION_INTERVAL_MS = 5_000;
+const RESERVE_FILE_INTERVAL_MS = 1_000;
+const DIRECTORY_CHECK_INTERVAL_MS = 1_000;
 
 /**
  * Periodic storage maintenance: scrubbing, age-based retention, creating the reserve file, and retrying snapshots that
  * failed on a full disk.
  */
-export class StorageUpkeep {
+export class StorageMaintenance {
   private readonly age: AgeRetention | undefined;
   private readonly scrub: LogScrub;
-  private ageing: Promise<void> | undefined;
-  private ballast: Promise<void> | undefined;
-  private stops: (() => void)[] = [];
+  private retentionRun: Promise<void> | undefined;
+  private reserveFileCreation: Promise<void> | undefined;
+  private timerCancellers: (() => void)[] = [];
   /** The log's batch count at the last call of `isBusy`. */
   private lastBatches = 0;
 
-  constructor(private readonly options: StorageUpkeepOptions) {
+  constructor(private readonly options: StorageMaintenanceOptions) {
     const { log, snapshots: store, snapshotter, appliedIndex, retentionAge, unread, events } = options;
     const takeSnapshot = (): Promise<number> => snapshotter.take();
     const isHeld = (): boolean => snapshotter.isLogHeld;
@@ -75,33 +75,33 @@ export class StorageUpkeep {
 
   start(): void {
     const { scheduler, snapshotter } = this.options;
-    this.stops = [
-      scheduler.every(SCRUB_MILLIS, () => this.scrub.tick()),
-      scheduler.every(RETRY_MILLIS, () => snapshotter.upkeep()),
-      scheduler.every(AGE_MILLIS, () => this.enforceAge()),
-      scheduler.every(BALLAST_MILLIS, () => this.makeBallast()),
-      scheduler.every(PLACE_MILLIS, () => this.options.log.checkPlace()),
+    this.timerCancellers = [
+      scheduler.every(SCRUB_INTERVAL_MS, () => this.scrub.tick()),
+      scheduler.every(SNAPSHOT_RETRY_INTERVAL_MS, () => snapshotter.runMaintenance()),
+      scheduler.every(RETENTION_INTERVAL_MS, () => this.enforceAgeRetention()),
+      scheduler.every(RESERVE_FILE_INTERVAL_MS, () => this.createReserveFile()),
+      scheduler.every(DIRECTORY_CHECK_INTERVAL_MS, () => this.options.log.checkFileStillExists()),
     ];
   }
 
   /** Resolves when the current work has finished. */
   async stop(): Promise<void> {
-    for (const stop of this.stops.splice(0)) stop();
+    for (const stop of this.timerCancellers.splice(0)) stop();
     this.scrub.stop();
-    await this.ageing;
-    await this.ballast;
+    await this.retentionRun;
+    await this.reserveFileCreation;
   }
 
-  private enforceAge(): void {
+  private enforceAgeRetention(): void {
     const { logMicros, events } = this.options;
-    if (!this.age || this.ageing) return;
-    this.ageing = this.age
+    if (!this.age || this.retentionRun) return;
+    this.retentionRun = this.age
       .enforce(logMicros())
       .catch((error: unknown) => {
         events.warn({ err: error }, 'old segments were not dropped; trying again');
       })
       .finally(() => {
-        this.ageing = undefined;
+        this.retentionRun = undefined;
       });
   }
 
@@ -109,11 +109,11 @@ export class StorageUpkeep {
    * Creates the reserve file. Once is enough, because it is deleted only at startup. It is not needed while the log is
    * smaller than the reserve.
    */
-  private makeBallast(): void {
-    const { log, space, keepBallast, events } = this.options;
-    if (this.ballast || !keepBallast || !space?.hasRoomFor(BALLAST_BYTES)) return;
-    if (log.segmentViews().reduce((sum, { bytes }) => sum + bytes, 0) < BALLAST_BYTES) return;
-    this.ballast = keepBallast().catch((error: unknown) => {
+  private createReserveFile(): void {
+    const { log, space, ensureReserveFile, events } = this.options;
+    if (this.reserveFileCreation || !ensureReserveFile || !space?.hasSpaceFor(RESERVE_FILE_BYTES)) return;
+    if (log.segmentViews().reduce((sum, { bytes }) => sum + bytes, 0) < RESERVE_FILE_BYTES) return;
+    this.reserveFileCreation = ensureReserveFile().catch((error: unknown) => {
       events.warn({ err: error }, 'the reserve file (ballast) was not created: starting on a full disk may fail');
     });
   }

@@ -13,13 +13,15 @@ const TOKEN_BYTES = 20;
 const TOKEN_VERSION = 1;
 const CLUSTER_AT = 12;
 
-const SEVERAL_VERSION = 2;
-const SEVERAL_HEAD = 9;
+const MULTI_POSITION_VERSION = 2;
+const MULTI_POSITION_HEADER_BYTES = 9;
 const POSITION_BYTES = 8;
 /** Maximum number of positions in a token. */
-export const MOST_POSITIONS = 64;
+export const MAX_TOKEN_POSITIONS = 64;
 /** Maximum length of a token as text. */
-export const MAX_TOKEN_LENGTH = Math.ceil(((SEVERAL_HEAD + MOST_POSITIONS * POSITION_BYTES) * 4) / 3);
+export const MAX_TOKEN_LENGTH = Math.ceil(
+  ((MULTI_POSITION_HEADER_BYTES + MAX_TOKEN_POSITIONS * POSITION_BYTES) * 4) / 3,
+);
 
 export function encodeToken(clusterId: string, position: GroupPosition): string {
   const bytes = Buffer.alloc(TOKEN_BYTES);
@@ -52,16 +54,16 @@ export function decodeToken(clusterId: string, token: string): GroupPosition | s
 /** @param positions at least one position, and at most one per partition */
 export function encodePositions(clusterId: string, positions: readonly GroupPosition[]): string {
   const [first] = positions;
-  if (first === undefined || positions.length > MOST_POSITIONS) {
-    throw new Error(`A token has 1 to ${MOST_POSITIONS} positions, not ${positions.length}.`);
+  if (first === undefined || positions.length > MAX_TOKEN_POSITIONS) {
+    throw new Error(`A token has 1 to ${MAX_TOKEN_POSITIONS} positions, not ${positions.length}.`);
   }
   if (positions.length === 1) return encodeToken(clusterId, first);
-  const bytes = Buffer.alloc(SEVERAL_HEAD + positions.length * POSITION_BYTES);
-  bytes.writeUInt8(SEVERAL_VERSION, 0);
+  const bytes = Buffer.alloc(MULTI_POSITION_HEADER_BYTES + positions.length * POSITION_BYTES);
+  bytes.writeUInt8(MULTI_POSITION_VERSION, 0);
   bytes.write(clusterId.slice(0, 16), 1, 'hex');
   const sorted = [...positions].sort((a, b) => a.group - b.group);
   for (const [i, { group, index }] of sorted.entries()) {
-    const at = SEVERAL_HEAD + i * POSITION_BYTES;
+    const at = MULTI_POSITION_HEADER_BYTES + i * POSITION_BYTES;
     bytes.writeUInt16BE(group, at);
     bytes.writeUIntBE(index, at + 2, 6);
   }
@@ -70,17 +72,18 @@ export function encodePositions(clusterId: string, positions: readonly GroupPosi
 
 /** Like `decodeToken`, but also accepts a token with several positions. */
 export function decodePositions(clusterId: string, token: string): readonly GroupPosition[] | string {
-  const isText = /^[A-Za-z0-9_-]+$/.test(token) && token.length <= MAX_TOKEN_LENGTH;
-  const bytes = Buffer.from(isText ? token : '', 'base64url');
-  const isSeveral = bytes[0] === SEVERAL_VERSION && (bytes.length - SEVERAL_HEAD) % POSITION_BYTES === 0;
-  if (!isSeveral || bytes.length <= SEVERAL_HEAD) {
+  const isBase64Url = /^[A-Za-z0-9_-]+$/.test(token) && token.length <= MAX_TOKEN_LENGTH;
+  const bytes = Buffer.from(isBase64Url ? token : '', 'base64url');
+  const isMultiPosition =
+    bytes[0] === MULTI_POSITION_VERSION && (bytes.length - MULTI_POSITION_HEADER_BYTES) % POSITION_BYTES === 0;
+  if (!isMultiPosition || bytes.length <= MULTI_POSITION_HEADER_BYTES) {
     const position = decodeToken(clusterId, token);
     return typeof position === 'string' ? position : [position];
   }
-  if (bytes.toString('hex', 1, SEVERAL_HEAD) !== clusterId.slice(0, 16))
+  if (bytes.toString('hex', 1, MULTI_POSITION_HEADER_BYTES) !== clusterId.slice(0, 16))
     return 'the token was given by another cluster';
-  return Array.from({ length: (bytes.length - SEVERAL_HEAD) / POSITION_BYTES }, (_, i) => {
-    const at = SEVERAL_HEAD + i * POSITION_BYTES;
+  return Array.from({ length: (bytes.length - MULTI_POSITION_HEADER_BYTES) / POSITION_BYTES }, (_, i) => {
+    const at = MULTI_POSITION_HEADER_BYTES + i * POSITION_BYTES;
     return { group: bytes.readUInt16BE(at), index: bytes.readUIntBE(at + 2, 6) };
   });
 }

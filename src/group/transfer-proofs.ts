@@ -1,5 +1,5 @@
 import type { KeyObject } from 'node:crypto';
-import { NodeError, onlyOnePartition } from './node-port';
+import { NodeError, singlePartitionOnly } from './node-port';
 import { readHeader } from '../log/batch';
 import type { LogStore } from '../log/log-store';
 import type { FetchedBatch } from '../projection/source';
@@ -29,16 +29,16 @@ interface TransferProofsOptions {
 const MAX_WAITING = 16;
 const READ_BYTES = 4 << 20;
 /** Number of blocks whose leaves are cached, at about 12 KB each. A cache miss reads up to 128 batches. */
-const REMEMBERED_BLOCKS = 64;
+const MAX_CACHED_BLOCKS = 64;
 /** A proof must fit into one message. */
 const MAX_PROOF_BYTES = 12 << 20;
 
 /** Signs log heads, and creates inclusion proofs for transfers and consistency proofs between heads. */
 export class TransferProofs {
-  private turn: Promise<unknown> = Promise.resolve();
+  private queueTail: Promise<unknown> = Promise.resolve();
   private waiting = 0;
   /** LRU cache of the leaves of complete blocks, which never change. The most recently used block comes last. */
-  private readonly remembered = new Map<number, Buffer[]>();
+  private readonly leafCache = new Map<number, Buffer[]>();
 
   constructor(private readonly options: TransferProofsOptions) {}
 
@@ -58,8 +58,8 @@ export class TransferProofs {
 
   /** Proves that the log contains the transfer whose record is at `offset`. Rejects with NodeError. */
   prove(id: string, offset: number, kind: ProofKind = 'batch'): Promise<TransferProof> {
-    return this.inTurn(async () => {
-      const proof = await this.make(id, offset);
+    return this.enqueue(async () => {
+      const proof = await this.buildProof(id, offset);
       return kind === 'batch' ? withinSizeLimit(proof) : this.excerptOf(proof);
     });
   }
@@ -69,22 +69,22 @@ export class TransferProofs {
    * @param to 0 to cover all applied entries and include a new head for them
    */
   continuation(from: number, to: number): Promise<Continuation> {
-    return this.inTurn(() => this.connect(from, to));
+    return this.enqueue(() => this.buildConsistencyProof(from, to));
   }
 
   /** Queues the work, so that only one proof is created at a time. */
-  private inTurn<T>(make: () => Promise<T>): Promise<T> {
+  private enqueue<T>(buildProof: () => Promise<T>): Promise<T> {
     if (this.waiting >= MAX_WAITING) {
       const message = `${MAX_WAITING} calls are already waiting for proofs; try again in a moment.`;
       throw new NodeError('RESOURCE_EXHAUSTED', 'OVERLOADED', message, { retryAfterMs: 500 });
     }
     this.waiting += 1;
-    const proof = this.turn.then(make);
-    this.turn = proof.catch(() => undefined).finally(() => (this.waiting -= 1));
+    const proof = this.queueTail.then(buildProof);
+    this.queueTail = proof.catch(() => undefined).finally(() => (this.waiting -= 1));
     return proof;
   }
 
-  private async make(id: string, offset: number): Promise<TransferProof> {
+  private async buildProof(id: string, offset: number): Promise<TransferProof> {
     const { log, tree } = this.options;
     const index = await log.indexOfOffset(offset);
     if (index === undefined) throw notAvailable(offset);
@@ -92,7 +92,7 @@ export class TransferProofs {
     const record = offset - readHeader(batch).baseOffset;
     // In a transaction over several partitions, even a transfer within one of them is logged as several steps.
     if (!isTransferAt(batch, record, id))
-      throw onlyOnePartition('Proofs of transfers in a cross-partition transaction');
+      throw singlePartitionOnly('Proofs of transfers in a cross-partition transaction');
     const leaves = tree().leavesNeeded(index - 1) && (await this.leavesOf(Math.floor((index - 1) / BLOCK_LEAVES)));
     // There is no await between computing the path and the head, so both describe the same tree.
     const path = tree().path(index - 1, leaves);
@@ -110,13 +110,13 @@ export class TransferProofs {
     return { id, batch, record: 0, outcomes: Buffer.from(logged.outcome), path: [], head };
   }
 
-  private async connect(from: number, to: number): Promise<Continuation> {
+  private async buildConsistencyProof(from: number, to: number): Promise<Continuation> {
     const { tree } = this.options;
-    if (Math.max(from, to) > tree().size) throw beyondTheLog(Math.max(from, to), tree().size);
+    if (Math.max(from, to) > tree().size) throw headBeyondLog(Math.max(from, to), tree().size);
     const blocks = new Map<number, Buffer[]>();
     // Loop, because the last block of the tree may become complete during a read, and its leaves are then needed too.
     for (;;) {
-      const missing = [...tree().blocksCutBy(from, to)].find((block) => !blocks.has(block));
+      const missing = [...tree().blocksSplitBy(from, to)].find((block) => !blocks.has(block));
       if (missing === undefined) break;
       blocks.set(missing, await this.leavesOf(missing));
     }
@@ -125,13 +125,13 @@ export class TransferProofs {
   }
 
   private async leavesOf(block: number): Promise<Buffer[]> {
-    const known = this.remembered.get(block);
-    const leaves = known && this.options.tree().isBlock(block, known) ? known : await this.readLeaves(block);
-    this.remembered.delete(block);
-    this.remembered.set(block, leaves);
-    for (const [oldest] of this.remembered) {
-      if (this.remembered.size <= REMEMBERED_BLOCKS) break;
-      this.remembered.delete(oldest);
+    const cached = this.leafCache.get(block);
+    const leaves = cached && this.options.tree().isBlock(block, cached) ? cached : await this.readLeaves(block);
+    this.leafCache.delete(block);
+    this.leafCache.set(block, leaves);
+    for (const [oldest] of this.leafCache) {
+      if (this.leafCache.size <= MAX_CACHED_BLOCKS) break;
+      this.leafCache.delete(oldest);
     }
     return leaves;
   }
@@ -173,7 +173,7 @@ function withinSizeLimit(proof: TransferProof): TransferProof {
   );
 }
 
-function beyondTheLog(size: number, entries: number): NodeError {
+function headBeyondLog(size: number, entries: number): NodeError {
   return new NodeError(
     'OUT_OF_RANGE',
     'HEAD_BEYOND_LOG',

@@ -2,7 +2,7 @@ import { NodeError, type Committed, type SubmitRequest, type WriteTrace } from '
 import { EntryKind, type NodeId } from '../raft/core';
 import { ReplicaError, type ReplicaErrorReason, WriteRefusedError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
-import { KEEPS_ACCESS } from '../ledger/tables/tables';
+import { ACCESS_CONTROL_VERSION } from '../ledger/tables/tables';
 import { SUBJECT_MAX_BYTES, withSubject } from '../log/chunk';
 import { CallError } from '../raft/transport';
 import { producerRefusal } from './producer-check';
@@ -19,7 +19,7 @@ import {
 } from './peer-calls';
 
 /** Hooks through which the leader of a ledger partition handles cross-partition transfers. */
-export interface CrossingWrites {
+export interface CrossTransferWrites {
   /** Called before a chunk is written. Throws a NodeError if too many transfers are in flight. */
   admit(chunk: Buffer): void;
   /** Waits for the final outcomes of the transfers in a chunk. */
@@ -46,26 +46,26 @@ interface WriteForwardingOptions {
   /** Resolves after `millis`, or as soon as the leader changes. */
   readonly leaderChange: (millis: number) => Promise<void>;
   /** Present only if the ledger has several partitions. */
-  readonly crossings?: CrossingWrites | undefined;
+  readonly crossTransfers?: CrossTransferWrites | undefined;
 }
 
 /** Maximum pause before the next attempt. It ends early when there is a new leader. */
-const RETRY_MILLIS = 25;
+const RETRY_MS = 25;
 
 /** Errors that guarantee that the write was not committed, so it can be retried. */
-const NOT_DONE: ReadonlySet<string> = new Set<ReplicaErrorReason>([
+const NOT_COMMITTED_REASONS: ReadonlySet<string> = new Set<ReplicaErrorReason>([
   'NOT_LEADER',
   'NO_LEADER',
   'NOT_COMMITTED',
   'STOPPING',
 ]);
 /** Transport errors for a request that arrived but was not handled. */
-const NOT_HANDLED: ReadonlySet<string> = new Set(['METHOD_UNKNOWN', 'GROUP_UNKNOWN', 'PEER_OVERLOADED']);
+const NOT_HANDLED_REASONS: ReadonlySet<string> = new Set(['METHOD_UNKNOWN', 'GROUP_UNKNOWN', 'PEER_OVERLOADED']);
 
 /**
  * The leader can't decode the forwarded write, because it runs an incompatible version. The write was not committed.
  */
-const NOT_UNDERSTOOD = 'FORWARDED_WRITE_MALFORMED';
+const MALFORMED_WRITE_REASON = 'FORWARDED_WRITE_MALFORMED';
 
 /**
  * Routes a write to the leader, which is this node's own replica or another node. Retries only if the previous attempt
@@ -75,20 +75,20 @@ export class WriteForwarding {
   constructor(private readonly options: WriteForwardingOptions) {}
 
   /** Rejects with NodeError. */
-  async submit(asked: SubmitRequest, deadlineMs: number): Promise<Committed> {
-    const request = this.signed(asked);
+  async submit(originalRequest: SubmitRequest, deadlineMs: number): Promise<Committed> {
+    const request = this.embedSubject(originalRequest);
     const deadlineAt = this.options.now() + deadlineMs;
-    let last = 'no leader is known';
+    let lastFailure = 'no leader is known';
     for (;;) {
       const remaining = deadlineAt - this.options.now();
-      if (remaining <= 0) throw noLeader(last);
+      if (remaining <= 0) throw noLeader(lastFailure);
       const leader = this.options.replica.leaderId;
       if (leader !== '') {
-        const answer = await this.attempt(leader, request, remaining);
-        if (typeof answer !== 'string') return answer;
-        last = answer;
+        const reply = await this.attempt(leader, request, remaining);
+        if (typeof reply !== 'string') return reply;
+        lastFailure = reply;
       }
-      await this.options.leaderChange(Math.min(RETRY_MILLIS, Math.max(1, deadlineAt - this.options.now())));
+      await this.options.leaderChange(Math.min(RETRY_MS, Math.max(1, deadlineAt - this.options.now())));
     }
   }
 
@@ -97,9 +97,9 @@ export class WriteForwarding {
    * versions don't support subjects. Checking this node's version is enough: once it has applied the newer rules, only
    * a leader that has them in its log can commit the write.
    */
-  private signed(request: SubmitRequest): SubmitRequest {
+  private embedSubject(request: SubmitRequest): SubmitRequest {
     const { subject } = request;
-    if (subject === '' || this.options.rulesVersion() < KEEPS_ACCESS) return request;
+    if (subject === '' || this.options.rulesVersion() < ACCESS_CONTROL_VERSION) return request;
     if (Buffer.byteLength(subject) > SUBJECT_MAX_BYTES || subject.includes('\0')) {
       throw new NodeError(
         'INVALID_ARGUMENT',
@@ -112,7 +112,7 @@ export class WriteForwarding {
 
   /** Serves PEER_CALLS.submit. Never forwards the write again. */
   serve(body: Buffer, deadlineMs: number): Promise<Buffer> {
-    return this.answer(() => decodeSubmit(body), deadlineMs);
+    return this.reply(() => decodeSubmit(body), deadlineMs);
   }
 
   /** Serves PEER_CALLS.submitTraced. */
@@ -121,19 +121,19 @@ export class WriteForwarding {
       const { parents, submit } = decodeTraced(body);
       return { ...decodeSubmit(submit), trace: this.options.tracing?.resume(parents) };
     };
-    return this.answer(decode, deadlineMs);
+    return this.reply(decode, deadlineMs);
   }
 
-  private async answer(decode: () => SubmitRequest, deadlineMs: number): Promise<Buffer> {
+  private async reply(decode: () => SubmitRequest, deadlineMs: number): Promise<Buffer> {
     try {
-      return encodeCommitted(await this.local(decode(), deadlineMs));
+      return encodeCommitted(await this.writeLocally(decode(), deadlineMs));
     } catch (error) {
       if (error instanceof ReplicaError)
         throw new CallError('UNAVAILABLE', error.reason, error.message, { sent: true });
       if (error instanceof WriteRefusedError)
         throw new CallError(error.code, error.reason, error.message, { sent: true });
       if (error instanceof PeerBodyError)
-        throw new CallError('INTERNAL', NOT_UNDERSTOOD, error.message, { sent: true });
+        throw new CallError('INTERNAL', MALFORMED_WRITE_REASON, error.message, { sent: true });
       if (error instanceof NodeError) throw new CallError('UNAVAILABLE', error.reason, error.message, { sent: true });
       throw error;
     }
@@ -143,12 +143,12 @@ export class WriteForwarding {
   private async attempt(leader: NodeId, request: SubmitRequest, remaining: number): Promise<Committed | string> {
     if (leader === this.options.replica.id) {
       try {
-        return await this.local(request, remaining);
+        return await this.writeLocally(request, remaining);
       } catch (error) {
         if (error instanceof WriteRefusedError) throw new NodeError(error.code, error.reason, error.message);
         if (!(error instanceof ReplicaError)) throw error;
         // STOPPING is not retried here: this node is shutting down, so the caller should use another one.
-        if (NOT_DONE.has(error.reason) && error.reason !== 'STOPPING') return error.message;
+        if (NOT_COMMITTED_REASONS.has(error.reason) && error.reason !== 'STOPPING') return error.message;
         throw nodeErrorOf(error);
       }
     }
@@ -158,7 +158,7 @@ export class WriteForwarding {
     } catch (error) {
       if (error instanceof PeerBodyError) throw outcomeUnknown(error.message, this.options.nameOf(leader));
       if (!(error instanceof CallError)) throw error;
-      if (certainlyNotDone(error)) return error.message;
+      if (isSafeToRetry(error)) return error.message;
       throw forwardingFailed(error, this.options.nameOf(leader));
     }
   }
@@ -179,13 +179,13 @@ export class WriteForwarding {
     }
   }
 
-  private async local(request: SubmitRequest, deadlineMs: number): Promise<Committed> {
-    const { crossings, now } = this.options;
-    if (crossings === undefined) return this.write(request, deadlineMs);
+  private async writeLocally(request: SubmitRequest, deadlineMs: number): Promise<Committed> {
+    const { crossTransfers, now } = this.options;
+    if (crossTransfers === undefined) return this.write(request, deadlineMs);
     const until = now() + deadlineMs;
-    crossings.admit(request.chunk);
+    crossTransfers.admit(request.chunk);
     const committed = await this.write(request, deadlineMs);
-    return crossings.complete(committed, request.chunk, until - now(), request.trace);
+    return crossTransfers.complete(committed, request.chunk, until - now(), request.trace);
   }
 
   private async write(request: SubmitRequest, deadlineMs: number): Promise<Committed> {
@@ -196,7 +196,7 @@ export class WriteForwarding {
     const applied = await this.options.replica.submit(kind, request.chunk, request.count, deadlineMs);
     if (trace && tracing) {
       const committed = Math.max(from, tracing.committedAt());
-      trace.wrote(tracing.group, applied.index, { replicated: committed - from, applied: now() - committed });
+      trace.onApplied(tracing.group, applied.index, { replicated: committed - from, applied: now() - committed });
     }
     return {
       index: applied.index,
@@ -210,17 +210,19 @@ export class WriteForwarding {
   }
 }
 
-function noLeader(last: string): NodeError {
+function noLeader(lastFailure: string): NodeError {
   return new NodeError(
     'UNAVAILABLE',
     'NO_LEADER',
-    `The write did not reach a leader before its deadline (${last}). It was not done; try again.`,
+    `The write did not reach a leader before its deadline (${lastFailure}). It was not done; try again.`,
     { retryAfterMs: 500 },
   );
 }
 
-function certainlyNotDone(error: CallError): boolean {
-  return !error.sent || (error.remote && (NOT_DONE.has(error.reason) || NOT_HANDLED.has(error.reason)));
+function isSafeToRetry(error: CallError): boolean {
+  return (
+    !error.sent || (error.remote && (NOT_COMMITTED_REASONS.has(error.reason) || NOT_HANDLED_REASONS.has(error.reason)))
+  );
 }
 
 function forwardingFailed(failure: CallError, leader: string): NodeError {
@@ -233,10 +235,10 @@ function forwardingFailed(failure: CallError, leader: string): NodeError {
   if (failure.remote && failure.reason === 'CLOCK_AHEAD') {
     return new NodeError('UNAVAILABLE', 'CLOCK_AHEAD', failure.message);
   }
-  if (failure.remote && failure.reason === NOT_UNDERSTOOD) {
+  if (failure.remote && failure.reason === MALFORMED_WRITE_REASON) {
     return new NodeError(
       'FAILED_PRECONDITION',
-      NOT_UNDERSTOOD,
+      MALFORMED_WRITE_REASON,
       `The leader "${leader}" refused the write: ${failure.message}`,
     );
   }

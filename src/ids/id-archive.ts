@@ -8,7 +8,7 @@ import type { IdIndex } from './id-index';
 import type { IdRun } from './id-run';
 import { BLOCK_ROWS, IdFileDamageError, rowIn, type RunName } from './run-format';
 
-const WORDS = 4;
+const ID_WORDS = 4;
 const NO_EXTRAS = new Uint8Array(0);
 /** Maximum number of concurrent reads for one batch lookup. */
 const CONCURRENT_READS = 16;
@@ -44,7 +44,7 @@ export class IdArchive implements RowArchive {
   /** The block used by the last synchronous read. It is cached because the next read often needs the same block. */
   private last: { readonly run: IdRun; readonly block: number; readonly bytes: Buffer; extras?: Buffer } | undefined;
   /** Lookups in progress. */
-  private readonly reading = new Set<Promise<unknown>>();
+  private readonly pendingReads = new Set<Promise<unknown>>();
   /** Hash buffers that are reused for each lookup. */
   private readonly hashes: IdHashes;
   /** Replaced indexes that lookups in progress may still read. */
@@ -70,7 +70,7 @@ export class IdArchive implements RowArchive {
   }
 
   get chain(): Buffer {
-    return this.runs.at(-1)?.header.chainBehind ?? chainStart();
+    return this.runs.at(-1)?.header.chainAfter ?? chainStart();
   }
 
   get indexList(): readonly IdIndex[] {
@@ -91,13 +91,13 @@ export class IdArchive implements RowArchive {
   }
 
   /** Replaces adjacent indexes with new ones that cover the same rows. */
-  async replace(some: readonly IdIndex[], others: readonly IdIndex[]): Promise<void> {
-    const from = this.indexes.indexOf(some[0] as IdIndex);
-    const changed = [...this.indexes.slice(0, from), ...others, ...this.indexes.slice(from + some.length)];
+  async replace(oldIndexes: readonly IdIndex[], newIndexes: readonly IdIndex[]): Promise<void> {
+    const from = this.indexes.indexOf(oldIndexes[0] as IdIndex);
+    const changed = [...this.indexes.slice(0, from), ...newIndexes, ...this.indexes.slice(from + oldIndexes.length)];
     assertContiguous(changed);
     invariant(from >= 0 && endOf(changed) === this.rows, 'The indexes of an archive must cover all its rows.');
     this.indexes = changed;
-    this.replaced.push(...some);
+    this.replaced.push(...oldIndexes);
     await this.closeReplaced();
   }
 
@@ -107,7 +107,7 @@ export class IdArchive implements RowArchive {
    */
   lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]> | undefined {
     invariant(!this.isClosed, 'The archive is closed.');
-    const count = ids.length / WORDS;
+    const count = ids.length / ID_WORDS;
     this.counts.lookups += count;
     if (this.runs.length === 0 || count === 0) return undefined;
     const candidates = this.candidatesOf(ids);
@@ -126,7 +126,7 @@ export class IdArchive implements RowArchive {
 
   findRows(words: Uint32Array, at: number): readonly number[] {
     return this.reportingDamage(() => {
-      const id = words.subarray(at, at + WORDS);
+      const id = words.subarray(at, at + ID_WORDS);
       const rows = this.candidatesOf(id).map(({ index, entry }) => index.rowOfSync(entry));
       return rows.filter((row) => hasId(this.readRowSync(row), id, 0));
     });
@@ -138,7 +138,7 @@ export class IdArchive implements RowArchive {
    */
   async close(): Promise<void> {
     this.isClosed = true;
-    await Promise.all(this.reading);
+    await Promise.all(this.pendingReads);
     for (const file of [...this.runs, ...this.indexes, ...this.replaced]) await file.close();
     this.replaced = [];
   }
@@ -157,10 +157,10 @@ export class IdArchive implements RowArchive {
 
   private readExtrasSync(row: number): Uint8Array {
     const last = this.blockSync(row);
-    const place = last.run.extrasIn(row, last.bytes);
-    if (!place) return NO_EXTRAS;
-    last.extras ??= last.run.readExtrasSync(place);
-    return last.run.entryOf(row, last.bytes, last.extras);
+    const location = last.run.extrasIn(row, last.bytes);
+    if (!location) return NO_EXTRAS;
+    last.extras ??= last.run.readExtrasSync(location);
+    return last.run.extrasOfRow(row, last.bytes, last.extras);
   }
 
   private blockSync(row: number): NonNullable<IdArchive['last']> {
@@ -172,10 +172,10 @@ export class IdArchive implements RowArchive {
   }
 
   private candidatesOf(ids: Uint32Array): Candidate[] {
-    const hashes = this.hashes.begin(ids.length / WORDS).addAll(ids);
+    const hashes = this.hashes.reset(ids.length / ID_WORDS).addAll(ids);
     const candidates: Candidate[] = [];
     for (const index of this.indexes) {
-      index.filter.probe(hashes, (id, entry) => candidates.push({ index, entry, at: id * WORDS }));
+      index.filter.probe(hashes, (id, entry) => candidates.push({ index, entry, at: id * ID_WORDS }));
     }
     return candidates;
   }
@@ -184,16 +184,16 @@ export class IdArchive implements RowArchive {
     const found: ArchivedRow[] = [];
     const blocks: Blocks = new Map();
     const counts = candidateCounts(ids, candidates);
-    const share = Math.ceil(candidates.length / CONCURRENT_READS);
-    let begun = 0;
+    const candidatesPerReader = Math.ceil(candidates.length / CONCURRENT_READS);
+    let assigned = 0;
     const reader = async (): Promise<void> => {
-      const mine = candidates.slice(begun, (begun += share));
+      const ownCandidates = candidates.slice(assigned, (assigned += candidatesPerReader));
       let next = this.rows;
       let wasNext = false;
-      for (const candidate of mine) {
+      for (const candidate of ownCandidates) {
         // Trying the next row is free within a block that is already loaded. Load a new block for it only if the
         // previous id was also found in the next row.
-        const tryNext: boolean = counts[candidate.at / WORDS] === 1 && (wasNext || next % BLOCK_ROWS !== 0);
+        const tryNext: boolean = counts[candidate.at / ID_WORDS] === 1 && (wasNext || next % BLOCK_ROWS !== 0);
         let row: ArchivedRow | undefined = tryNext ? await this.nextRow(blocks, next, ids, candidate.at) : undefined;
         wasNext = row !== undefined;
         row ??= await this.indexedRow(blocks, ids, candidate);
@@ -204,12 +204,12 @@ export class IdArchive implements RowArchive {
     };
     const readers = Array.from({ length: Math.min(CONCURRENT_READS, candidates.length) }, reader);
     // Wait for all readers even after an error, so that no file is closed while one of them is still reading it.
-    const reading = Promise.allSettled(readers);
-    this.reading.add(reading);
-    const ended = await reading;
-    this.reading.delete(reading);
+    const pendingReads = Promise.allSettled(readers);
+    this.pendingReads.add(pendingReads);
+    const results = await pendingReads;
+    this.pendingReads.delete(pendingReads);
     await this.closeReplaced();
-    for (const end of ended) if (end.status === 'rejected') throw end.reason;
+    for (const end of results) if (end.status === 'rejected') throw end.reason;
     this.counts.found += found.length;
     return found;
   }
@@ -220,7 +220,7 @@ export class IdArchive implements RowArchive {
     ids: Uint32Array,
     { index, entry, at }: Candidate,
   ): Promise<ArchivedRow | undefined> {
-    return this.withId(blocks, await index.rowOf(entry), ids, at);
+    return this.readRowIfIdMatches(blocks, await index.rowOf(entry), ids, at);
   }
 
   /**
@@ -230,21 +230,26 @@ export class IdArchive implements RowArchive {
    */
   private async nextRow(blocks: Blocks, row: number, ids: Uint32Array, at: number): Promise<ArchivedRow | undefined> {
     if (row >= this.rows) return undefined;
-    const found = await this.withId(blocks, row, ids, at);
+    const found = await this.readRowIfIdMatches(blocks, row, ids, at);
     if (found) this.counts.next += 1;
     return found;
   }
 
-  private async withId(blocks: Blocks, row: number, ids: Uint32Array, at: number): Promise<ArchivedRow | undefined> {
+  private async readRowIfIdMatches(
+    blocks: Blocks,
+    row: number,
+    ids: Uint32Array,
+    at: number,
+  ): Promise<ArchivedRow | undefined> {
     const block = await this.blockOf(blocks, row);
     // Runs begin at a block boundary, so the position in the block follows from the row number.
     const words = rowIn(block.bytes, row % BLOCK_ROWS);
     if (!hasId(words, ids, at)) return undefined;
     const { run, bytes } = block;
-    const place = ((words[Row.EXTRAS] as number) & EXTRAS_LENGTH_MASK) === 0 ? undefined : run.extrasIn(row, bytes);
-    if (!place) return { row, words, extras: undefined };
-    block.extras ??= run.readExtras(place);
-    return { row, words, extras: run.entryOf(row, bytes, await block.extras) };
+    const location = ((words[Row.EXTRAS] as number) & EXTRAS_LENGTH_MASK) === 0 ? undefined : run.extrasIn(row, bytes);
+    if (!location) return { row, words, extras: undefined };
+    block.extras ??= run.readExtras(location);
+    return { row, words, extras: run.extrasOfRow(row, bytes, await block.extras) };
   }
 
   /** Reads each block only once per batch, since ids that were added together are in the same blocks. */
@@ -260,7 +265,7 @@ export class IdArchive implements RowArchive {
   }
 
   private async closeReplaced(): Promise<void> {
-    if (this.reading.size > 0) return;
+    if (this.pendingReads.size > 0) return;
     const { replaced } = this;
     this.replaced = [];
     for (const index of replaced) await index.close();
@@ -287,13 +292,13 @@ function endOf(parts: readonly { readonly name: RunName }[]): number {
 }
 
 function hasId(row: Uint32Array, ids: Uint32Array, at: number): boolean {
-  for (let i = 0; i < WORDS; i++) if (row[i] !== ids[at + i]) return false;
+  for (let i = 0; i < ID_WORDS; i++) if (row[i] !== ids[at + i]) return false;
   return true;
 }
 
 /** Returns the number of candidates for each id, capped at 2. */
 function candidateCounts(ids: Uint32Array, candidates: readonly Candidate[]): Uint8Array {
-  const counts = new Uint8Array(ids.length / WORDS);
-  for (const { at } of candidates) counts[at / WORDS] = Math.min(2, (counts[at / WORDS] as number) + 1);
+  const counts = new Uint8Array(ids.length / ID_WORDS);
+  for (const { at } of candidates) counts[at / ID_WORDS] = Math.min(2, (counts[at / ID_WORDS] as number) + 1);
   return counts;
 }

@@ -7,10 +7,10 @@ const BUCKET_SHIFT = 3;
  * Ids are probed in blocks of this size, so that their memory accesses overlap. The scratch arrays below hold the ids
  * of a block that passed the Bloom filter, and the entry range of each one's bucket.
  */
-const BLOCK = 64;
-const passed = new Uint32Array(BLOCK);
-const begins = new Uint32Array(BLOCK);
-const ends = new Uint32Array(BLOCK);
+const PROBE_BLOCK_IDS = 64;
+const passed = new Uint32Array(PROBE_BLOCK_IDS);
+const bucketStarts = new Uint32Array(PROBE_BLOCK_IDS);
+const bucketEnds = new Uint32Array(PROBE_BLOCK_IDS);
 
 /** The data of a filter. */
 export interface FilterParts {
@@ -21,12 +21,12 @@ export interface FilterParts {
   /** For each entry, the lower 16 bits of the id's second hash. */
   readonly remainders: Uint16Array;
   /** For each entry, the next 8 bits of the second hash. */
-  readonly more: Uint8Array;
+  readonly highRemainders: Uint8Array;
   /** Minimum and maximum of the ids' first six bytes, read as a number. */
-  readonly least: number;
-  readonly greatest: number;
+  readonly minPrefix: number;
+  readonly maxPrefix: number;
   /** See {@link IdFilter.bloomBits}. Computed from the other parts if omitted. */
-  readonly marks?: Uint32Array;
+  readonly bloomBits?: Uint32Array;
 }
 
 /**
@@ -37,27 +37,27 @@ export class IdFilter implements FilterParts {
   readonly bits: number;
   readonly starts: Uint32Array;
   readonly remainders: Uint16Array;
-  readonly more: Uint8Array;
-  readonly least: number;
-  readonly greatest: number;
+  readonly highRemainders: Uint8Array;
+  readonly minPrefix: number;
+  readonly maxPrefix: number;
   /**
    * A small Bloom filter of two words per bucket: one bit of the remainder selects the word, five others the bit in it.
    * It rules out seven of eight missing ids with a single read and without an unpredictable loop.
    */
-  readonly marks: Uint32Array;
+  readonly bloomBits: Uint32Array;
   private readonly shift: number;
   /** Stores the result of the reads in `prefetch`, so that they are not optimised away. */
-  touched = 0;
+  prefetched = 0;
 
   constructor(parts: FilterParts) {
     this.bits = parts.bits;
     this.starts = parts.starts;
     this.remainders = parts.remainders;
-    this.more = parts.more;
-    this.least = parts.least;
-    this.greatest = parts.greatest;
+    this.highRemainders = parts.highRemainders;
+    this.minPrefix = parts.minPrefix;
+    this.maxPrefix = parts.maxPrefix;
     this.shift = 31 - parts.bits;
-    this.marks = parts.marks ?? marksOf(parts);
+    this.bloomBits = parts.bloomBits ?? buildBloomBits(parts);
   }
 
   /** Returns the number of hash bits that select a bucket in a filter for this many rows. */
@@ -66,20 +66,20 @@ export class IdFilter implements FilterParts {
   }
 
   get bytes(): number {
-    const { starts, remainders, more, marks } = this;
-    return starts.byteLength + remainders.byteLength + more.byteLength + marks.byteLength;
+    const { starts, remainders, highRemainders, bloomBits } = this;
+    return starts.byteLength + remainders.byteLength + highRemainders.byteLength + bloomBits.byteLength;
   }
 
   /**
    * Calls `onCandidate` for each possible match, with the position of the id in `hashes` and the entry number in the
    * index.
    */
-  probe(hashes: IdHashes, maybe: (id: number, place: number) => void): void {
-    if (hashes.least > this.greatest || hashes.greatest < this.least) return;
-    for (let from = 0; from < hashes.count; from += BLOCK) {
-      const left = this.pass(hashes, from, Math.min(BLOCK, hashes.count - from));
-      this.touch(hashes, left);
-      for (let i = 0; i < left; i++) this.compare(hashes, i, maybe);
+  probe(hashes: IdHashes, onCandidate: (id: number, place: number) => void): void {
+    if (hashes.minPrefix > this.maxPrefix || hashes.maxPrefix < this.minPrefix) return;
+    for (let from = 0; from < hashes.count; from += PROBE_BLOCK_IDS) {
+      const passedCount = this.applyBloomFilter(hashes, from, Math.min(PROBE_BLOCK_IDS, hashes.count - from));
+      this.prefetch(hashes, passedCount);
+      for (let i = 0; i < passedCount; i++) this.compare(hashes, i, onCandidate);
     }
   }
 
@@ -87,60 +87,61 @@ export class IdFilter implements FilterParts {
    * Stores the ids that pass the Bloom filter in `passed` and returns their count. Branch-free, so that memory reads
    * overlap.
    */
-  private pass(hashes: IdHashes, from: number, count: number): number {
-    const { marks, shift } = this;
+  private applyBloomFilter(hashes: IdHashes, from: number, count: number): number {
+    const { bloomBits, shift } = this;
     const { first, second } = hashes;
-    let left = 0;
+    let passedCount = 0;
     for (let id = from; id < from + count; id++) {
       const bucket = ((first[id] as number) >>> 1) >>> shift;
       const remainder = second[id] as number;
-      passed[left] = id;
-      left += ((marks[2 * bucket + (remainder & 1)] as number) >>> ((remainder >>> 1) & 31)) & 1;
+      passed[passedCount] = id;
+      passedCount += ((bloomBits[2 * bucket + (remainder & 1)] as number) >>> ((remainder >>> 1) & 31)) & 1;
     }
-    return left;
+    return passedCount;
   }
 
   /**
    * Looks up the buckets of the ids in `passed` and loads their first entries into the CPU cache. A filter does not fit
    * in the cache, and short loops let the cache misses overlap.
    */
-  private touch(hashes: IdHashes, left: number): void {
+  private prefetch(hashes: IdHashes, passedCount: number): void {
     const { starts, remainders, shift } = this;
-    let touched = 0;
-    for (let i = 0; i < left; i++) {
+    let prefetched = 0;
+    for (let i = 0; i < passedCount; i++) {
       const bucket = ((hashes.first[passed[i] as number] as number) >>> 1) >>> shift;
-      begins[i] = starts[bucket] as number;
-      ends[i] = starts[bucket + 1] as number;
+      bucketStarts[i] = starts[bucket] as number;
+      bucketEnds[i] = starts[bucket + 1] as number;
     }
-    for (let i = 0; i < left; i++) touched ^= remainders[begins[i] as number] as number;
-    this.touched = touched;
+    for (let i = 0; i < passedCount; i++) prefetched ^= remainders[bucketStarts[i] as number] as number;
+    this.prefetched = prefetched;
   }
 
-  private compare(hashes: IdHashes, i: number, maybe: (id: number, place: number) => void): void {
-    const { remainders, more, least, greatest } = this;
+  private compare(hashes: IdHashes, i: number, onCandidate: (id: number, place: number) => void): void {
+    const { remainders, highRemainders, minPrefix, maxPrefix } = this;
     const id = passed[i] as number;
     const time = hashes.times[id] as number;
-    if (time < least || time > greatest) return;
+    if (time < minPrefix || time > maxPrefix) return;
     const second = hashes.second[id] as number;
-    const end = ends[i] as number;
-    for (let place = begins[i] as number; place < end; place++) {
-      if (remainders[place] === (second & 0xffff) && more[place] === ((second >>> 16) & 0xff)) maybe(id, place);
+    const end = bucketEnds[i] as number;
+    for (let place = bucketStarts[i] as number; place < end; place++) {
+      if (remainders[place] === (second & 0xffff) && highRemainders[place] === ((second >>> 16) & 0xff))
+        onCandidate(id, place);
     }
   }
 }
 
-function marksOf({ bits, starts, remainders }: FilterParts): Uint32Array {
+function buildBloomBits({ bits, starts, remainders }: FilterParts): Uint32Array {
   const buckets = 2 ** bits;
-  const marks = new Uint32Array(2 * buckets);
+  const bloomBits = new Uint32Array(2 * buckets);
   for (let bucket = 0; bucket < buckets; bucket++) {
     const end = starts[bucket + 1] as number;
     for (let place = starts[bucket] as number; place < end; place++) {
       const remainder = remainders[place] as number;
       const at = 2 * bucket + (remainder & 1);
-      marks[at] = (marks[at] as number) | (1 << ((remainder >>> 1) & 31));
+      bloomBits[at] = (bloomBits[at] as number) | (1 << ((remainder >>> 1) & 31));
     }
   }
-  return marks;
+  return bloomBits;
 }
 
 /** Sorts the ids of a run by bucket. */
@@ -151,7 +152,7 @@ export class FilterBuilder {
   private readonly shift: number;
   private readonly starts: Uint32Array;
   private readonly remainders: Uint16Array;
-  private readonly more: Uint8Array;
+  private readonly highRemainders: Uint8Array;
 
   constructor(private readonly hashes: IdHashes) {
     const { count } = hashes;
@@ -160,7 +161,7 @@ export class FilterBuilder {
     const buckets = 2 ** this.bits;
     const starts = (this.starts = new Uint32Array(buckets + 1));
     this.remainders = new Uint16Array(count);
-    this.more = new Uint8Array(count);
+    this.highRemainders = new Uint8Array(count);
     this.entries = new Int32Array(2 * count);
     for (let i = 0; i < count; i++) starts[this.bucketOf(i) + 1]! += 1;
     for (let bucket = 0; bucket < buckets; bucket++) starts[bucket + 1]! += starts[bucket] as number;
@@ -168,7 +169,7 @@ export class FilterBuilder {
   }
 
   private place(): void {
-    const { entries, more, remainders, shift } = this;
+    const { entries, highRemainders, remainders, shift } = this;
     const { count, first, second } = this.hashes;
     const next = this.starts.slice();
     for (let i = 0; i < count; i++) {
@@ -176,17 +177,24 @@ export class FilterBuilder {
       const bucket = (hash >>> 1) >>> shift;
       const place = next[bucket] as number;
       next[bucket] = place + 1;
-      const rest = second[i] as number;
-      remainders[place] = rest;
-      more[place] = rest >>> 16;
+      const secondHash = second[i] as number;
+      remainders[place] = secondHash;
+      highRemainders[place] = secondHash >>> 16;
       entries[2 * place] = hash;
       entries[2 * place + 1] = i;
     }
   }
 
   filter(): IdFilter {
-    const { bits, starts, remainders, more, hashes } = this;
-    return new IdFilter({ bits, starts, remainders, more, least: hashes.least, greatest: hashes.greatest });
+    const { bits, starts, remainders, highRemainders, hashes } = this;
+    return new IdFilter({
+      bits,
+      starts,
+      remainders,
+      highRemainders,
+      minPrefix: hashes.minPrefix,
+      maxPrefix: hashes.maxPrefix,
+    });
   }
 
   private bucketOf(i: number): number {

@@ -1,7 +1,7 @@
 import { hashWords } from '../ledger/tables/hash-index';
 import { word } from '../ledger/commands/words';
 
-const WORDS = 4;
+const ID_WORDS = 4;
 /** Makes the second hash of an id independent of the first. */
 const SECOND_SEED = 0x9e3779b9;
 
@@ -11,22 +11,22 @@ export class IdHashes {
   second = new Int32Array(0);
   /** The first six bytes of each id as a number. In a UUIDv7 this is the time in milliseconds. */
   times = new Float64Array(0);
-  least = Infinity;
-  greatest = -Infinity;
+  minPrefix = Infinity;
+  maxPrefix = -Infinity;
   count = 0;
 
   constructor(
     capacity: number,
     private readonly seed: number,
   ) {
-    this.begin(capacity);
+    this.reset(capacity);
   }
 
   /** Clears all hashes and ensures capacity for `capacity` ids. */
-  begin(capacity: number): this {
+  reset(capacity: number): this {
     this.count = 0;
-    this.least = Infinity;
-    this.greatest = -Infinity;
+    this.minPrefix = Infinity;
+    this.maxPrefix = -Infinity;
     if (capacity <= this.first.length) return this;
     this.first = new Int32Array(capacity);
     this.second = new Int32Array(capacity);
@@ -43,18 +43,18 @@ export class IdHashes {
     const d = word(words, at + 3);
     this.first[i] = hashWords(a, b, c, d, this.seed);
     this.second[i] = hashWords(a, b, c, d, this.seed ^ SECOND_SEED);
-    const time = swapped(a) * 0x1_0000 + (swapped(b) >>> 16);
+    const time = byteSwap32(a) * 0x1_0000 + (byteSwap32(b) >>> 16);
     this.times[i] = time;
-    if (time < this.least) this.least = time;
-    if (time > this.greatest) this.greatest = time;
+    if (time < this.minPrefix) this.minPrefix = time;
+    if (time > this.maxPrefix) this.maxPrefix = time;
   }
 
   addAll(words: Uint32Array): this {
-    for (let at = 0; at < words.length; at += WORDS) this.add(words, at);
+    for (let at = 0; at < words.length; at += ID_WORDS) this.add(words, at);
     return this;
   }
 }
 
-function swapped(value: number): number {
+function byteSwap32(value: number): number {
   return ((value << 24) | ((value & 0xff00) << 8) | ((value >>> 8) & 0xff00) | (value >>> 24)) >>> 0;
 }

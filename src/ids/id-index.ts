@@ -8,12 +8,12 @@ import {
   decodeIndexHeader,
   entriesPosition,
   filterLength,
-  holdsEntries,
+  isValidEntryBlock,
   indexBytes,
   indexFile,
   INDEX_BLOCK_BYTES,
   INDEX_HEADER_BYTES,
-  placeAt,
+  relativeRowAt,
 } from './index-format';
 import { IdFileDamageError, type RunName } from './run-format';
 import type { RunFolder } from './run-writer';
@@ -45,7 +45,7 @@ export function indexInMemory(name: RunName, hashes: IdHashes): IdIndex {
 }
 
 /** An index that is stored in a file. */
-export class FiledIndex implements IdIndex {
+export class FileIndex implements IdIndex {
   private constructor(
     private readonly files: FileSystem,
     private readonly file: RandomAccessFile,
@@ -60,13 +60,13 @@ export class FiledIndex implements IdIndex {
   static async open(
     { files, directory, seed }: RunFolder,
     name: RunName,
-    known?: IdFilter,
-  ): Promise<FiledIndex | undefined> {
+    knownFilter?: IdFilter,
+  ): Promise<FileIndex | undefined> {
     const path = join(directory, indexFile(name));
     if (!(await files.exists(path))) return undefined;
     const file = await files.open(path, 'read');
-    const filter = known ?? (await filterIn(file, name, seed));
-    if (filter) return new FiledIndex(files, file, name, filter);
+    const filter = knownFilter ?? (await readFilter(file, name, seed));
+    if (filter) return new FileIndex(files, file, name, filter);
     await file.close();
     return undefined;
   }
@@ -111,13 +111,13 @@ export class FiledIndex implements IdIndex {
   private rowIn(block: Buffer, entry: number): number {
     const number = Math.floor(entry / BLOCK_ENTRIES);
     this.check(block, number);
-    const place = placeAt(block, entry % BLOCK_ENTRIES);
-    if (place < this.name.count) return this.name.first + place;
+    const relativeRow = relativeRowAt(block, entry % BLOCK_ENTRIES);
+    if (relativeRow < this.name.count) return this.name.first + relativeRow;
     throw this.damagedAt(number);
   }
 
   private check(block: Buffer, number: number): void {
-    if (!holdsEntries(block, number)) throw this.damagedAt(number);
+    if (!isValidEntryBlock(block, number)) throw this.damagedAt(number);
   }
 
   private damagedAt(number: number): IdFileDamageError {
@@ -125,7 +125,7 @@ export class FiledIndex implements IdIndex {
   }
 }
 
-async function filterIn(file: RandomAccessFile, name: RunName, seed: number): Promise<IdFilter | undefined> {
+async function readFilter(file: RandomAccessFile, name: RunName, seed: number): Promise<IdFilter | undefined> {
   const bytes = Buffer.alloc(INDEX_HEADER_BYTES);
   const header = decodeIndexHeader(bytes.subarray(0, await file.read(bytes, 0)));
   if (header?.rows !== name.count || header.seed !== seed >>> 0 || (await file.size()) !== indexBytes(header)) {

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { type FileSystem, FileSystemError, isMissing, type RandomAccessFile } from '../platform/files';
-import { CHAIN_ROWS, chainBehind } from '../ledger/tables/row-chain';
+import { CHAIN_ROWS, extendChain } from '../ledger/tables/row-chain';
 import { extrasBytes, TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 import { IdHashes } from './id-hashes';
 import {
@@ -27,7 +27,7 @@ import type { RunFolder } from './run-writer';
 const NO_BYTES = new Uint8Array(0);
 
 /** Location of the extras (text ids, metadata and references) of a block's rows. */
-interface ExtrasPlace {
+interface ExtrasLocation {
   /** Number of the block's first row. */
   readonly first: number;
   /** Position in the file. */
@@ -66,11 +66,11 @@ export class IdRun {
   readBlockSync(row: number): Buffer {
     const inRun = row - this.name.first;
     const block = Buffer.alloc(BLOCK_BYTES);
-    return this.checked(block.subarray(0, this.filledSync(block, blockPosition(inRun))), inRun);
+    return this.checked(block.subarray(0, this.readIntoSync(block, blockPosition(inRun))), inRun);
   }
 
   /** Location of the extras of a block's rows; undefined if they have none in this run. */
-  extrasIn(row: number, block: Buffer): ExtrasPlace | undefined {
+  extrasIn(row: number, block: Buffer): ExtrasLocation | undefined {
     const first = row - (row % BLOCK_ROWS);
     const bytes = extrasBefore(block, BLOCK_ROWS, first, this.header.lengthsFrom);
     if (bytes === 0) return undefined;
@@ -78,17 +78,17 @@ export class IdRun {
   }
 
   /** Reads and verifies the concatenated extras of a block's rows. */
-  async readExtras(place: ExtrasPlace): Promise<Buffer> {
-    return extrasIn(this.file, place);
+  async readExtras(location: ExtrasLocation): Promise<Buffer> {
+    return extrasIn(this.file, location);
   }
 
-  readExtrasSync(place: ExtrasPlace): Buffer {
-    const read = Buffer.alloc(place.bytes + EXTRAS_CRC_BYTES);
-    return checkedExtras(this.file.path, place, read.subarray(0, this.filledSync(read, place.position)));
+  readExtrasSync(location: ExtrasLocation): Buffer {
+    const read = Buffer.alloc(location.bytes + EXTRAS_CRC_BYTES);
+    return checkedExtras(this.file.path, location, read.subarray(0, this.readIntoSync(read, location.position)));
   }
 
   /** Returns the extras of one row, given its block and the result of `readExtras` for that block. */
-  entryOf(row: number, block: Buffer, extras: Buffer): Uint8Array {
+  extrasOfRow(row: number, block: Buffer, extras: Buffer): Uint8Array {
     const inBlock = row % BLOCK_ROWS;
     const { lengthsFrom } = this.header;
     const from = extrasBefore(block, inBlock, row - inBlock, lengthsFrom);
@@ -98,7 +98,7 @@ export class IdRun {
   /** Reads all rows and returns the hashes of their ids, for building an index. */
   async hashes(seed: number): Promise<IdHashes> {
     const hashes = new IdHashes(this.name.count, seed);
-    for await (const { words } of unitsOf(this.file, this.name)) addAll(hashes, words);
+    for await (const { words } of readUnits(this.file, this.name)) addAll(hashes, words);
     return hashes;
   }
 
@@ -114,7 +114,7 @@ export class IdRun {
   }
 
   /** Reads by path, so it fails if the file has been quarantined as corrupt since it was opened. */
-  private filledSync(block: Buffer, position: number): number {
+  private readIntoSync(block: Buffer, position: number): number {
     const { path } = this.file;
     try {
       return this.files.readSync(path, block, position);
@@ -144,15 +144,15 @@ export async function verifyRun(
   let chain: Buffer = header.chainBefore;
   let row = name.first;
   let extrasUpTo = 0;
-  for await (const { words, at } of unitsOf(file, name)) {
+  for await (const { words, at } of readUnits(file, name)) {
     const bytes = extrasBytes(words, 0, row, CHAIN_ROWS, header.lengthsFrom);
-    const place = { first: row, position: extrasPosition(name) + extrasUpTo, bytes };
+    const location = { first: row, position: extrasPosition(name) + extrasUpTo, bytes };
     if (bytes > 0 && at !== extrasUpTo) {
       const position = blockPosition(row - name.first);
       throw new IdFileDamageError(file.path, position, 'its extras do not follow those of the previous rows');
     }
     if (bytes > 0) extrasUpTo += bytes + EXTRAS_CRC_BYTES;
-    chain = chainBehind(chain, wordBytes(words), bytes === 0 ? NO_BYTES : await extrasIn(file, place));
+    chain = extendChain(chain, wordBytes(words), bytes === 0 ? NO_BYTES : await extrasIn(file, location));
     onUnit(words);
     row += CHAIN_ROWS;
   }
@@ -160,16 +160,16 @@ export async function verifyRun(
   throw new IdFileDamageError(file.path, RUN_HEADER_BYTES, 'the hash of its rows does not match its name');
 }
 
-async function extrasIn(file: RandomAccessFile, place: ExtrasPlace): Promise<Buffer> {
-  const read = Buffer.alloc(place.bytes + EXTRAS_CRC_BYTES);
-  return checkedExtras(file.path, place, read.subarray(0, await file.read(read, place.position)));
+async function extrasIn(file: RandomAccessFile, location: ExtrasLocation): Promise<Buffer> {
+  const read = Buffer.alloc(location.bytes + EXTRAS_CRC_BYTES);
+  return checkedExtras(file.path, location, read.subarray(0, await file.read(read, location.position)));
 }
 
 /** Verifies and removes the checksum. Throws IdFileDamageError. */
-function checkedExtras(file: string, { first, position, bytes }: ExtrasPlace, read: Buffer): Buffer {
+function checkedExtras(file: string, { first, position, bytes }: ExtrasLocation, read: Buffer): Buffer {
   const extras = read.subarray(0, bytes);
-  const isWhole = read.length === bytes + EXTRAS_CRC_BYTES;
-  if (isWhole && read.readUInt32LE(bytes) === extrasChecksum(extras, first)) return extras;
+  const isComplete = read.length === bytes + EXTRAS_CRC_BYTES;
+  if (isComplete && read.readUInt32LE(bytes) === extrasChecksum(extras, first)) return extras;
   throw new IdFileDamageError(file, position, `the checksum of the extras of the rows from ${first} on does not match`);
 }
 
@@ -201,7 +201,7 @@ interface ReadUnit {
 }
 
 /** Reads the rows of a run, CHAIN_ROWS at a time. Throws IdFileDamageError. */
-async function* unitsOf(file: RandomAccessFile, name: RunName): AsyncGenerator<ReadUnit, void, undefined> {
+async function* readUnits(file: RandomAccessFile, name: RunName): AsyncGenerator<ReadUnit, void, undefined> {
   const read = Buffer.alloc(READ_BLOCKS * BLOCK_BYTES);
   const words = new Uint32Array(CHAIN_ROWS * TRANSFER_WORDS);
   const bytes = new Uint8Array(words.buffer);

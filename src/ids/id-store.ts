@@ -9,24 +9,24 @@ import { type Attachment, SnapshotError } from '../raft/snapshot';
 import { IdArchive } from './id-archive';
 import type { IdIndex } from './id-index';
 import { IdRun } from './id-run';
-import { INDEX, indexedBy, indexFile } from './index-format';
-import { IndexKeeper } from './index-keeper';
-import { IdFileDamageError, newerRun, runBytes, runFile, runOf } from './run-format';
-import { type RunMaker, RunsInPlace } from './run-maker';
-import { DAMAGED, RunReceiver } from './run-receiver';
-import { TEMPORARY, type RunFolder, type RunSource, type RunUnit } from './run-writer';
+import { INDEX_SUFFIX, parseIndexFileName, indexFile } from './index-format';
+import { IndexManager } from './index-keeper';
+import { IdFileDamageError, newerRunFormatError, runBytes, runFile, parseRunFileName } from './run-format';
+import { type RunMaker, InThreadRunMaker } from './run-maker';
+import { DAMAGED_SUFFIX, RunReceiver } from './run-receiver';
+import { TEMPORARY_SUFFIX, type RunFolder, type RunSource, type RunUnit } from './run-writer';
 import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 
 /** Name of the folder that holds a group's runs. */
-export const IDS = 'ids';
+export const IDS_DIRECTORY = 'ids';
 /** Rows per run; a multiple of CHAIN_ROWS. */
 export const RUN_ROWS = 1 << 20;
 /** Number of most recent rows that stay in memory. */
 const KEPT_ROWS = 1 << 21;
 /** A run ends early once its extras have this many bytes. */
-const RUN_EXTRAS = 64 << 20;
+const RUN_EXTRAS_BYTES = 64 << 20;
 /** Approximate limit in bytes for extras that stay in memory after they have been written to runs. */
-const KEPT_EXTRAS = 64 << 20;
+const KEPT_EXTRAS_BYTES = 64 << 20;
 /** After a failure, writing is retried once another 1/16 of a run's rows has been added. */
 const RETRY_FRACTION = 16;
 
@@ -53,7 +53,7 @@ export class IdStore {
   private stopped = false;
   private isReadOnly = false;
   private mayMerge = false;
-  private readonly indexes: IndexKeeper;
+  private readonly indexes: IndexManager;
   private readonly maker: RunMaker;
   private readonly plan: RunPlan;
   /** Sends runs to peers and receives theirs. */
@@ -61,9 +61,9 @@ export class IdStore {
 
   private constructor(private readonly options: IdStoreOptions) {
     this.receiver = new RunReceiver(options.files, options.directory);
-    this.maker = options.maker?.(options) ?? new RunsInPlace(options);
-    this.plan = new RunPlan({ rows: options.runRows ?? RUN_ROWS, extras: options.runExtras ?? RUN_EXTRAS });
-    this.indexes = new IndexKeeper(options, options.events, this.maker);
+    this.maker = options.maker?.(options) ?? new InThreadRunMaker(options);
+    this.plan = new RunPlan({ rows: options.runRows ?? RUN_ROWS, extras: options.runExtras ?? RUN_EXTRAS_BYTES });
+    this.indexes = new IndexManager(options, options.events, this.maker);
     this.archived = this.archiveOf([], []);
   }
 
@@ -75,7 +75,7 @@ export class IdStore {
     }
     await files.makeDirectory(directory);
     for (const file of await files.list(directory)) {
-      if (file.endsWith(TEMPORARY)) await files.unlink(join(directory, file));
+      if (file.endsWith(TEMPORARY_SUFFIX)) await files.unlink(join(directory, file));
     }
     return new IdStore(options);
   }
@@ -104,7 +104,7 @@ export class IdStore {
    */
   async restore(attachments: readonly Attachment[]): Promise<IdArchive> {
     await this.idle();
-    const before = this.archived;
+    const previous = this.archived;
     const runs: IdRun[] = [];
     try {
       for (const { name } of attachments) runs.push(await this.openNext(name, runs.at(-1)));
@@ -115,12 +115,12 @@ export class IdStore {
       for (const run of runs) await run.close();
       const isDamage = error instanceof IdFileDamageError;
       if (!isDamage && !(error instanceof FileSystemError && isMissing(error))) throw error;
-      if (isDamage && !this.isReadOnly) await this.setAside(error);
+      if (isDamage && !this.isReadOnly) await this.quarantine(error);
       throw new SnapshotError('DAMAGED', `Rows that the snapshot needs cannot be read: ${error.message}`, {
         cause: error,
       });
     }
-    await before.close();
+    await previous.close();
     if (this.mayMerge) this.mergeInBackground(this.archived);
     return this.archived;
   }
@@ -130,13 +130,13 @@ export class IdStore {
    * and the promise rejects with IdFileDamageError.
    */
   lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]> | undefined {
-    return this.archived.lookUp(ids)?.catch((error: unknown) => this.lookUpAgain(ids, error));
+    return this.archived.lookUp(ids)?.catch((error: unknown) => this.repairAndLookUp(ids, error));
   }
 
   /**
    * Like `lookUp`, but for queries: if the rows are corrupt, the query fails with `queryError` and the process exits.
    */
-  async lookUpToRead(ids: Uint32Array): Promise<readonly ArchivedRow[]> {
+  async lookUpForQuery(ids: Uint32Array): Promise<readonly ArchivedRow[]> {
     try {
       return (await this.lookUp(ids)) ?? [];
     } catch (error) {
@@ -146,7 +146,7 @@ export class IdStore {
     }
   }
 
-  private async lookUpAgain(ids: Uint32Array, error: unknown): Promise<readonly ArchivedRow[]> {
+  private async repairAndLookUp(ids: Uint32Array, error: unknown): Promise<readonly ArchivedRow[]> {
     if (!(error instanceof IdFileDamageError)) throw error;
     await this.repair(error);
     return (await this.archived.lookUp(ids)) ?? [];
@@ -154,8 +154,8 @@ export class IdStore {
 
   /** Rebuilds a corrupt index. Repairs run one at a time. Rejects with the error if the rows themselves are corrupt. */
   private repair(error: IdFileDamageError): Promise<void> {
-    const before = this.repairing ?? Promise.resolve();
-    const repairing = before
+    const previous = this.repairing ?? Promise.resolve();
+    const repairing = previous
       .catch(() => undefined)
       .then(() => this.repairOne(error))
       .finally(() => {
@@ -170,12 +170,12 @@ export class IdStore {
     await this.idle();
     const isRepaired = await this.indexes.repair(this.archived, error).catch(async (failure: unknown) => {
       // The rows are corrupt as well. Quarantine their file, or the process would exit here after every restart.
-      if (failure instanceof IdFileDamageError) await this.setAside(failure);
+      if (failure instanceof IdFileDamageError) await this.quarantine(failure);
       throw failure;
     });
-    const isGone = !isRepaired && error.file.endsWith(INDEX) && !(await this.options.files.exists(error.file));
+    const isGone = !isRepaired && error.file.endsWith(INDEX_SUFFIX) && !(await this.options.files.exists(error.file));
     if (isRepaired || isGone) return;
-    await this.setAside(error);
+    await this.quarantine(error);
     throw error;
   }
 
@@ -197,7 +197,7 @@ export class IdStore {
 
   /** Evicts archived rows from memory and starts writing a run if one is full. Call this after each applied batch. */
   afterBatch(table: TransferTable): void {
-    const { keptRows = KEPT_ROWS, keptExtras = KEPT_EXTRAS } = this.options;
+    const { keptRows = KEPT_ROWS, keptExtras = KEPT_EXTRAS_BYTES } = this.options;
     table.dropArchived(keptRows, keptExtras);
     const isFull = this.plan.next(table, this.archived.rows) > 0;
     if (!isFull || table.count < this.retryAt || this.writing || this.stopped) return;
@@ -230,10 +230,10 @@ export class IdStore {
   }
 
   /** Renames a corrupt file, so that it is not used after the next start. */
-  async setAside({ file }: IdFileDamageError): Promise<void> {
+  async quarantine({ file }: IdFileDamageError): Promise<void> {
     const { files, directory } = this.options;
     if (!(await files.exists(file))) return;
-    await files.rename(file, file + DAMAGED);
+    await files.rename(file, file + DAMAGED_SUFFIX);
     await files.syncDirectory(directory);
   }
 
@@ -246,8 +246,8 @@ export class IdStore {
     const kept = new Set([...needed, ...this.attachments().map(({ name }) => name)]);
     for (const { name } of this.archived.indexList) kept.add(indexFile(name));
     for (const file of await files.list(directory)) {
-      const isOurs = (runOf(file) ?? indexedBy(file)) !== undefined;
-      if (isOurs && !kept.has(file)) await files.unlink(join(directory, file));
+      const isRunOrIndex = (parseRunFileName(file) ?? parseIndexFileName(file)) !== undefined;
+      if (isRunOrIndex && !kept.has(file)) await files.unlink(join(directory, file));
     }
   }
 
@@ -265,13 +265,13 @@ export class IdStore {
       .finally(() => (this.writing = undefined));
   }
 
-  private async openNext(file: string, before: IdRun | undefined): Promise<IdRun> {
+  private async openNext(file: string, previous: IdRun | undefined): Promise<IdRun> {
     const path = join(this.options.directory, file);
-    const name = runOf(file);
-    if (!name) throw newerRun(path);
+    const name = parseRunFileName(file);
+    if (!name) throw newerRunFormatError(path);
     const run = await IdRun.open(this.options, name);
-    const row = before ? before.name.first + before.name.count : 0;
-    if (name.first === row && run.header.chainBefore.equals(before?.header.chainBehind ?? chainStart())) return run;
+    const row = previous ? previous.name.first + previous.name.count : 0;
+    if (name.first === row && run.header.chainBefore.equals(previous?.header.chainAfter ?? chainStart())) return run;
     await run.close();
     throw new IdFileDamageError(path, 0, `it does not continue the rows before row ${row}`);
   }
@@ -283,15 +283,18 @@ export class IdStore {
     let rows = 0;
     try {
       while ((rows = this.plan.next(table, archived.rows)) > 0 && !this.stopped) {
-        const made = await this.maker.write(new TableRows(table, archived.rows, rows, archived.chain));
+        const writtenIndex = await this.maker.write(new TableRows(table, archived.rows, rows, archived.chain));
         if (this.archived !== archived) return;
-        archived.append(await IdRun.open(this.options, made.name), await this.indexes.opened(made));
+        archived.append(
+          await IdRun.open(this.options, writtenIndex.name),
+          await this.indexes.openWritten(writtenIndex),
+        );
         await this.indexes.mergeAll(archived, () => this.stopped);
       }
     } catch (error) {
       this.retryAt = table.count + Math.ceil(rows / RETRY_FRACTION);
-      const what = isDiskFull(error) ? 'the disk has no space for a run of ids' : 'could not write a run of ids';
-      events.error({ err: error, directory }, `${what}; the rows stay in memory, and writing is retried later`);
+      const problem = isDiskFull(error) ? 'the disk has no space for a run of ids' : 'could not write a run of ids';
+      events.error({ err: error, directory }, `${problem}; the rows stay in memory, and writing is retried later`);
     }
   }
 }

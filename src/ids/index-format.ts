@@ -4,7 +4,7 @@
  */
 import { crc32 } from 'node:zlib';
 import { type FilterParts, IdFilter } from './id-filter';
-import { runFile, runOf, type RunName } from './run-format';
+import { runFile, parseRunFileName, type RunName } from './run-format';
 
 export const INDEX_HEADER_BYTES = 64;
 export const INDEX_BLOCK_BYTES = 4_096;
@@ -20,22 +20,24 @@ interface IndexHeader {
   readonly rows: number;
   readonly seed: number;
   readonly bits: number;
-  readonly least: number;
-  readonly greatest: number;
+  readonly minPrefix: number;
+  readonly maxPrefix: number;
   readonly filterChecksum: number;
 }
 
-const ROWS = '.rows';
-export const INDEX = '.index';
+const RUN_SUFFIX = '.rows';
+export const INDEX_SUFFIX = '.index';
 
 /** Returns the file name of an index. An index of several runs is named as if a single run held all their rows. */
 export function indexFile(name: RunName): string {
-  return runFile({ ...name, extras: 0 }).slice(0, -ROWS.length) + INDEX;
+  return runFile({ ...name, extras: 0 }).slice(0, -RUN_SUFFIX.length) + INDEX_SUFFIX;
 }
 
 /** Returns undefined if this is not the name of an index. */
-export function indexedBy(file: string): RunName | undefined {
-  const name = file.endsWith(INDEX) ? runOf(file.slice(0, -INDEX.length) + ROWS) : undefined;
+export function parseIndexFileName(file: string): RunName | undefined {
+  const name = file.endsWith(INDEX_SUFFIX)
+    ? parseRunFileName(file.slice(0, -INDEX_SUFFIX.length) + RUN_SUFFIX)
+    : undefined;
   return name?.extras === 0 ? name : undefined;
 }
 
@@ -46,8 +48,8 @@ export function encodeIndexHeader(filter: IdFilter, seed: number): Buffer {
   header.writeUInt32LE(filter.remainders.length, 12);
   header.writeUInt32LE(seed >>> 0, 16);
   header.writeUInt32LE(filter.bits, 20);
-  header.writeDoubleLE(filter.least, 24);
-  header.writeDoubleLE(filter.greatest, 32);
+  header.writeDoubleLE(filter.minPrefix, 24);
+  header.writeDoubleLE(filter.maxPrefix, 32);
   header.writeUInt32LE(
     filterBytes(filter).reduce((sum, part) => crc32(part, sum), 0),
     40,
@@ -66,15 +68,15 @@ export function decodeIndexHeader(header: Buffer): IndexHeader | undefined {
     rows: header.readUInt32LE(12),
     seed: header.readUInt32LE(16),
     bits,
-    least: header.readDoubleLE(24),
-    greatest: header.readDoubleLE(32),
+    minPrefix: header.readDoubleLE(24),
+    maxPrefix: header.readDoubleLE(32),
     filterChecksum: header.readUInt32LE(40),
   };
 }
 
 /** Returns the filter's arrays as byte views, without copying. */
-export function filterBytes({ starts, remainders, more }: FilterParts): Buffer[] {
-  return [starts, remainders, more].map((part) => Buffer.from(part.buffer, part.byteOffset, part.byteLength));
+export function filterBytes({ starts, remainders, highRemainders }: FilterParts): Buffer[] {
+  return [starts, remainders, highRemainders].map((part) => Buffer.from(part.buffer, part.byteOffset, part.byteLength));
 }
 
 export function filterLength({ rows, bits }: Pick<IndexHeader, 'rows' | 'bits'>): number {
@@ -84,15 +86,15 @@ export function filterLength({ rows, bits }: Pick<IndexHeader, 'rows' | 'bits'>)
 /** Returns undefined if the bytes don't match the header. */
 export function decodeFilter(header: IndexHeader, bytes: Buffer): IdFilter | undefined {
   if (bytes.length !== filterLength(header) || crc32(bytes) !== header.filterChecksum) return undefined;
-  const { bits, rows, least, greatest } = header;
+  const { bits, rows, minPrefix, maxPrefix } = header;
   const starts = new Uint32Array(2 ** bits + 1);
   const remainders = new Uint16Array(rows);
-  const more = new Uint8Array(rows);
-  const parts = { bits, starts, remainders, more, least, greatest };
+  const highRemainders = new Uint8Array(rows);
+  const parts = { bits, starts, remainders, highRemainders, minPrefix, maxPrefix };
   let at = 0;
   for (const part of filterBytes(parts)) at += bytes.copy(part, 0, at, at + part.length);
-  const isWhole = starts[0] === 0 && starts[2 ** bits] === rows;
-  return isWhole ? new IdFilter(parts) : undefined;
+  const isConsistent = starts[0] === 0 && starts[2 ** bits] === rows;
+  return isConsistent ? new IdFilter(parts) : undefined;
 }
 
 /** Position of the first block of entries. */
@@ -104,7 +106,7 @@ export function indexBytes(header: Pick<IndexHeader, 'rows' | 'bits'>): number {
   return entriesPosition(header) + Math.ceil(header.rows / BLOCK_ENTRIES) * INDEX_BLOCK_BYTES;
 }
 
-export function placeAt(block: Buffer, inBlock: number): number {
+export function relativeRowAt(block: Buffer, inBlock: number): number {
   return block.readUInt32LE(ENTRY_BYTES * inBlock + 4);
 }
 
@@ -112,21 +114,21 @@ export function placeAt(block: Buffer, inBlock: number): number {
  * Writes the checksum of a block.
  * @param number zero-based number of the block
  */
-export function sealEntries(block: Buffer, number: number): void {
+export function writeEntriesChecksum(block: Buffer, number: number): void {
   block.writeUInt32LE(entriesChecksum(block, number), ENTRY_BYTES * BLOCK_ENTRIES);
   block.writeUInt32LE(0, ENTRY_BYTES * BLOCK_ENTRIES + 4);
 }
 
 /** Whether the block has a valid checksum for this block number. */
-export function holdsEntries(block: Buffer, number: number): boolean {
+export function isValidEntryBlock(block: Buffer, number: number): boolean {
   if (block.length !== INDEX_BLOCK_BYTES || block.readUInt32LE(ENTRY_BYTES * BLOCK_ENTRIES + 4) !== 0) return false;
   return block.readUInt32LE(ENTRY_BYTES * BLOCK_ENTRIES) === entriesChecksum(block, number);
 }
 
-const place = Buffer.alloc(4);
+const blockNumberBytes = Buffer.alloc(4);
 
 /** The checksum includes the block number, so that a block at the wrong position is detected. */
 function entriesChecksum(block: Buffer, number: number): number {
-  place.writeUInt32LE(number, 0);
-  return crc32(block.subarray(0, ENTRY_BYTES * BLOCK_ENTRIES), crc32(place));
+  blockNumberBytes.writeUInt32LE(number, 0);
+  return crc32(block.subarray(0, ENTRY_BYTES * BLOCK_ENTRIES), crc32(blockNumberBytes));
 }

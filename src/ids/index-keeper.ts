@@ -2,17 +2,17 @@ import { join } from 'node:path';
 import { isMissing } from '../platform/files';
 import type { EventLog } from '../platform/environment';
 import type { IdArchive } from './id-archive';
-import { FiledIndex, indexInMemory, type IdIndex } from './id-index';
+import { FileIndex, indexInMemory, type IdIndex } from './id-index';
 import type { IdRun } from './id-run';
-import { indexedBy, indexFile } from './index-format';
+import { parseIndexFileName, indexFile } from './index-format';
 import { nextMerge } from './index-merge';
 import { writeIndex } from './index-writer';
 import { IdFileDamageError, type RunName } from './run-format';
-import type { MadeIndex, RunMaker } from './run-maker';
+import type { WrittenIndex, RunMaker } from './run-maker';
 import type { RunFolder } from './run-writer';
 
 /** Opens, merges and repairs indexes. They are derived data, so a damaged one is rebuilt from the rows. */
-export class IndexKeeper {
+export class IndexManager {
   constructor(
     private readonly folder: RunFolder,
     private readonly events: EventLog,
@@ -26,10 +26,10 @@ export class IndexKeeper {
   async open(runs: readonly IdRun[]): Promise<IdIndex[]> {
     const indexes: IdIndex[] = [];
     const { files, directory } = this.folder;
-    const known = (await files.list(directory)).map(indexedBy).filter((name) => name !== undefined);
+    const known = (await files.list(directory)).map(parseIndexFileName).filter((name) => name !== undefined);
     try {
       for (let next = 0; next < runs.length;) {
-        const index = (await this.widest(known, runs, next)) ?? (await this.rebuild(runs[next] as IdRun));
+        const index = (await this.openLargest(known, runs, next)) ?? (await this.rebuild(runs[next] as IdRun));
         indexes.push(index);
         next = runs.findIndex(({ name }) => name.first + name.count === endOf(index.name)) + 1;
       }
@@ -47,27 +47,31 @@ export class IndexKeeper {
     return indexes;
   }
 
-  private async rebuild(run: IdRun): Promise<FiledIndex> {
+  private async rebuild(run: IdRun): Promise<FileIndex> {
     const { name } = run;
-    return this.opened({ name, filter: await writeIndex(this.folder, name, await run.hashes(this.folder.seed)) });
+    return this.openWritten({ name, filter: await writeIndex(this.folder, name, await run.hashes(this.folder.seed)) });
   }
 
-  async opened({ name, filter }: MadeIndex): Promise<FiledIndex> {
-    const index = await FiledIndex.open(this.folder, name, filter);
+  async openWritten({ name, filter }: WrittenIndex): Promise<FileIndex> {
+    const index = await FileIndex.open(this.folder, name, filter);
     if (!index) throw new Error(`The index ${indexFile(name)} was just written but cannot be read.`);
     return index;
   }
 
   /** Merges adjacent indexes of similar size until none are left to merge, and repairs any that are corrupt. */
   async mergeAll(archive: IdArchive, stopped: () => boolean): Promise<void> {
-    for (let some = nextMerge(filed(archive)); some && !stopped(); some = nextMerge(filed(archive))) {
+    for (
+      let toMerge = nextMerge(fileIndexesOf(archive));
+      toMerge && !stopped();
+      toMerge = nextMerge(fileIndexesOf(archive))
+    ) {
       try {
-        await archive.replace(some, [await this.opened(await this.maker.merge(some))]);
+        await archive.replace(toMerge, [await this.openWritten(await this.maker.merge(toMerge))]);
       } catch (error) {
         if (!(error instanceof IdFileDamageError) || !(await this.repair(archive, error))) throw error;
         continue;
       }
-      for (const { name } of some) await this.remove(name);
+      for (const { name } of toMerge) await this.remove(name);
     }
   }
 
@@ -85,15 +89,15 @@ export class IndexKeeper {
     return true;
   }
 
-  private async widest(
+  private async openLargest(
     known: readonly RunName[],
     runs: readonly IdRun[],
     next: number,
-  ): Promise<FiledIndex | undefined> {
+  ): Promise<FileIndex | undefined> {
     const { first } = (runs[next] as IdRun).name;
-    const fits = known.filter((name) => name.first === first && runs.some((run) => endsWith(name, run.name)));
-    for (const name of fits.sort((a, b) => b.count - a.count)) {
-      const index = await FiledIndex.open(this.folder, name);
+    const candidates = known.filter((name) => name.first === first && runs.some((run) => endsWith(name, run.name)));
+    for (const name of candidates.sort((a, b) => b.count - a.count)) {
+      const index = await FileIndex.open(this.folder, name);
       if (index) return index;
     }
     return undefined;
@@ -108,8 +112,8 @@ export class IndexKeeper {
   }
 }
 
-function filed(archive: IdArchive): readonly FiledIndex[] {
-  return archive.indexList.filter((index) => index instanceof FiledIndex);
+function fileIndexesOf(archive: IdArchive): readonly FileIndex[] {
+  return archive.indexList.filter((index) => index instanceof FileIndex);
 }
 
 function endOf({ first, count }: RunName): number {

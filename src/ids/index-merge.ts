@@ -1,17 +1,17 @@
 import { invariant } from '../ledger/invariant';
 import { IdFilter } from './id-filter';
-import type { FiledIndex } from './id-index';
+import type { FileIndex } from './id-index';
 import { IndexWriter } from './index-writer';
 import type { RunName } from './run-format';
 import type { RunFolder } from './run-writer';
 import { BLOCK_ENTRIES, INDEX_BLOCK_BYTES } from './index-format';
 
 /** How many neighbouring indexes of similar size are merged. */
-const MERGED_AT_ONCE = 4;
+const MERGE_FAN_IN = 4;
 /**
  * Maximum number of rows in a merged index, so that its filter fits into one array and a merge does not take too long.
  */
-export const MOST_INDEXED_ROWS = 1 << 26;
+export const MAX_INDEXED_ROWS = 1 << 26;
 
 interface Named {
   readonly name: RunName;
@@ -25,21 +25,21 @@ interface Named {
 export function nextMerge<T extends Named>(indexes: readonly T[]): readonly T[] | undefined {
   const levels = [...new Set(indexes.map(levelOf))].sort((a, b) => a - b);
   for (const level of levels) {
-    const some = mergeOf(indexes, level);
-    if (some) return some;
+    const toMerge = findMergeAtLevel(indexes, level);
+    if (toMerge) return toMerge;
   }
   return undefined;
 }
 
-function mergeOf<T extends Named>(indexes: readonly T[], level: number): readonly T[] | undefined {
-  let ofLevel: number[] = [];
+function findMergeAtLevel<T extends Named>(indexes: readonly T[], level: number): readonly T[] | undefined {
+  let positionsAtLevel: number[] = [];
   for (const [at, index] of indexes.entries()) {
-    if (levelOf(index) > level) ofLevel = [];
+    if (levelOf(index) > level) positionsAtLevel = [];
     if (levelOf(index) !== level) continue;
-    ofLevel.push(at);
-    if (ofLevel.length < MERGED_AT_ONCE) continue;
-    const some = indexes.slice(ofLevel.shift(), at + 1);
-    if (some.reduce((sum, { name }) => sum + name.count, 0) <= MOST_INDEXED_ROWS) return some;
+    positionsAtLevel.push(at);
+    if (positionsAtLevel.length < MERGE_FAN_IN) continue;
+    const toMerge = indexes.slice(positionsAtLevel.shift(), at + 1);
+    if (toMerge.reduce((sum, { name }) => sum + name.count, 0) <= MAX_INDEXED_ROWS) return toMerge;
   }
   return undefined;
 }
@@ -55,12 +55,12 @@ function levelOf({ name }: Named): number {
  */
 export async function mergeIndexes(
   folder: RunFolder,
-  indexes: readonly FiledIndex[],
+  indexes: readonly FileIndex[],
 ): Promise<{ readonly name: RunName; readonly filter: IdFilter }> {
   const merge = new IndexMerge(indexes);
   const writer = await IndexWriter.create(folder, merge.name);
   try {
-    await merge.into(writer);
+    await merge.writeTo(writer);
     const filter = merge.filter();
     await writer.finish(filter);
     return { name: merge.name, filter };
@@ -70,7 +70,7 @@ export async function mergeIndexes(
 }
 
 /** Number of entries per write. */
-const PIECE_ENTRIES = 1 << 15;
+const ENTRIES_PER_WRITE = 1 << 15;
 
 class IndexMerge {
   readonly name: RunName;
@@ -83,15 +83,15 @@ class IndexMerge {
   private readonly streams: readonly EntryStream[];
   private readonly starts: Uint32Array;
   private readonly remainders: Uint16Array;
-  private readonly more: Uint8Array;
+  private readonly highRemainders: Uint8Array;
   /** For each output bucket within the current wide bucket, the position of its next entry. */
   private readonly next: Uint32Array;
   private merged = 0;
   /** Merged entries that are not written yet, two words each. */
-  private piece = new Int32Array(2 * PIECE_ENTRIES);
+  private writeBuffer = new Int32Array(2 * ENTRIES_PER_WRITE);
   private written = 0;
 
-  constructor(private readonly indexes: readonly FiledIndex[]) {
+  constructor(private readonly indexes: readonly FileIndex[]) {
     const first = indexes[0]!.name.first;
     const { chain } = indexes.at(-1)!.name;
     const count = indexes.reduce((sum, { name }) => sum + name.count, 0);
@@ -101,11 +101,11 @@ class IndexMerge {
     this.streams = indexes.map((index) => new EntryStream(index));
     this.starts = new Uint32Array(2 ** this.bits + 1);
     this.remainders = new Uint16Array(count);
-    this.more = new Uint8Array(count);
+    this.highRemainders = new Uint8Array(count);
     this.next = new Uint32Array(2 ** (this.bits - this.wideBits));
   }
 
-  async into(writer: IndexWriter): Promise<void> {
+  async writeTo(writer: IndexWriter): Promise<void> {
     const buckets = 2 ** this.wideBits;
     for (let wide = 0; wide < buckets; wide++) {
       let found = 0;
@@ -114,29 +114,29 @@ class IndexMerge {
         if (loading) await loading;
         found += stream.to - stream.from;
       }
-      if (this.merged + found > this.written + this.piece.length / 2) await this.writePiece(writer, found);
+      if (this.merged + found > this.written + this.writeBuffer.length / 2) await this.flushBuffer(writer, found);
       this.begin(wide);
-      for (const stream of this.streams) this.take(stream);
+      for (const stream of this.streams) this.copyEntries(stream);
       this.merged += found;
     }
-    await this.writePiece(writer, 0);
+    await this.flushBuffer(writer, 0);
     this.starts[2 ** this.bits] = this.merged;
     invariant(this.merged === this.name.count, 'A merged index must have all entries of its sources.');
   }
 
   filter(): IdFilter {
     const filters = this.indexes.map(({ filter }) => filter);
-    const least = Math.min(...filters.map((one) => one.least));
-    const greatest = Math.max(...filters.map((one) => one.greatest));
-    const { bits, starts, remainders, more } = this;
-    return new IdFilter({ bits, starts, remainders, more, least, greatest });
+    const minPrefix = Math.min(...filters.map((source) => source.minPrefix));
+    const maxPrefix = Math.max(...filters.map((source) => source.maxPrefix));
+    const { bits, starts, remainders, highRemainders } = this;
+    return new IdFilter({ bits, starts, remainders, highRemainders, minPrefix, maxPrefix });
   }
 
   /** Writes the merged entries and ensures that the buffer has capacity for `capacity` more. */
-  private async writePiece(writer: IndexWriter, room: number): Promise<void> {
-    await writer.add(this.piece.subarray(0, 2 * (this.merged - this.written)));
+  private async flushBuffer(writer: IndexWriter, capacity: number): Promise<void> {
+    await writer.add(this.writeBuffer.subarray(0, 2 * (this.merged - this.written)));
     this.written = this.merged;
-    if (2 * room > this.piece.length) this.piece = new Int32Array(2 * room);
+    if (2 * capacity > this.writeBuffer.length) this.writeBuffer = new Int32Array(2 * capacity);
   }
 
   /**
@@ -152,17 +152,17 @@ class IndexMerge {
         next[(((words[at] as number) >>> 1) >>> shift) & mask]! += 1;
       }
     }
-    let place = this.merged;
+    let position = this.merged;
     for (let part = 0; part < next.length; part++) {
       const count = next[part] as number;
-      starts[wide * next.length + part] = next[part] = place;
-      place += count;
+      starts[wide * next.length + part] = next[part] = position;
+      position += count;
     }
   }
 
   /** Sorts the entries of one index into their buckets. */
-  private take({ index, from, to, words, firstRead }: EntryStream): void {
-    const { next, piece, written, remainders, more } = this;
+  private copyEntries({ index, from, to, words, firstRead }: EntryStream): void {
+    const { next, writeBuffer, written, remainders, highRemainders } = this;
     const [shift, mask] = [31 - this.bits, next.length - 1];
     const offset = index.name.first - this.name.first;
     const { filter } = index;
@@ -170,12 +170,12 @@ class IndexMerge {
       const at = 2 * (entry - firstRead);
       const hash = words[at] as number;
       const part = ((hash >>> 1) >>> shift) & mask;
-      const place = next[part] as number;
-      next[part] = place + 1;
-      remainders[place] = filter.remainders[entry] as number;
-      more[place] = filter.more[entry] as number;
-      piece[2 * (place - written)] = hash;
-      piece[2 * (place - written) + 1] = (words[at + 1] as number) + offset;
+      const position = next[part] as number;
+      next[part] = position + 1;
+      remainders[position] = filter.remainders[entry] as number;
+      highRemainders[position] = filter.highRemainders[entry] as number;
+      writeBuffer[2 * (position - written)] = hash;
+      writeBuffer[2 * (position - written) + 1] = (words[at + 1] as number) + offset;
     }
   }
 }
@@ -199,7 +199,7 @@ class EntryStream {
   private read = 0;
   private readonly buffer = Buffer.from(this.words.buffer);
 
-  constructor(readonly index: FiledIndex) {}
+  constructor(readonly index: FileIndex) {}
 
   /**
    * Moves to a bucket whose width is given by `bits`. Buckets must be visited in ascending order. Returns a promise if

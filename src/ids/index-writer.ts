@@ -10,19 +10,19 @@ import {
   indexFile,
   INDEX_BLOCK_BYTES,
   INDEX_HEADER_BYTES,
-  sealEntries,
+  writeEntriesChecksum,
 } from './index-format';
 import type { RunName } from './run-format';
-import { createReplacing, TEMPORARY, type RunFolder } from './run-writer';
+import { createOrReplace, TEMPORARY_SUFFIX, type RunFolder } from './run-writer';
 
 /** Number of blocks per write. Other work can run between writes. */
-const PIECE_BLOCKS = 64;
+const BLOCKS_PER_WRITE = 64;
 const BLOCK_WORDS = INDEX_BLOCK_BYTES / 4;
 const SYNC_EVERY_BYTES = 8 * 1024 * 1024;
 
 /** Writes the entries of an index, sorted by bucket. The file is complete and durable when `finish` resolves. */
 export class IndexWriter {
-  private readonly piece = new Int32Array(PIECE_BLOCKS * BLOCK_WORDS);
+  private readonly writeBuffer = new Int32Array(BLOCKS_PER_WRITE * BLOCK_WORDS);
   private entries = 0;
   private isOpen = true;
   private unsynced = 0;
@@ -35,33 +35,33 @@ export class IndexWriter {
   ) {}
 
   static async create(folder: RunFolder, name: RunName): Promise<IndexWriter> {
-    const file = await createReplacing(folder.files, join(folder.directory, indexFile(name) + TEMPORARY));
+    const file = await createOrReplace(folder.files, join(folder.directory, indexFile(name) + TEMPORARY_SUFFIX));
     return new IndexWriter(folder, name, IdFilter.bitsFor(name.count), file);
   }
 
   /** @param entries two words each: the first hash of an id, and its row number relative to the start of the index */
   async add(entries: Int32Array): Promise<void> {
     for (let at = 0; at < entries.length;) {
-      const inPiece = Math.floor(this.entries / BLOCK_ENTRIES) % PIECE_BLOCKS;
+      const blockInBuffer = Math.floor(this.entries / BLOCK_ENTRIES) % BLOCKS_PER_WRITE;
       const inBlock = this.entries % BLOCK_ENTRIES;
       const taken = Math.min(BLOCK_ENTRIES - inBlock, (entries.length - at) / 2);
       // The machine is little-endian, like the file; see words.ts.
-      this.piece.set(entries.subarray(at, at + 2 * taken), inPiece * BLOCK_WORDS + 2 * inBlock);
+      this.writeBuffer.set(entries.subarray(at, at + 2 * taken), blockInBuffer * BLOCK_WORDS + 2 * inBlock);
       at += 2 * taken;
       this.entries += taken;
-      if (inPiece === PIECE_BLOCKS - 1 && inBlock + taken === BLOCK_ENTRIES) await this.writePiece();
+      if (blockInBuffer === BLOCKS_PER_WRITE - 1 && inBlock + taken === BLOCK_ENTRIES) await this.flushBuffer();
     }
   }
 
   async finish(filter: IdFilter): Promise<void> {
     const { files, directory, seed } = this.folder;
-    if (this.entries % (PIECE_BLOCKS * BLOCK_ENTRIES) !== 0) await this.writePiece();
+    if (this.entries % (BLOCKS_PER_WRITE * BLOCK_ENTRIES) !== 0) await this.flushBuffer();
     await this.file.write(filterBytes(filter), INDEX_HEADER_BYTES);
     await this.file.write([encodeIndexHeader(filter, seed)], 0);
     await this.file.sync();
     await this.close();
     const path = join(directory, indexFile(this.name));
-    await files.rename(path + TEMPORARY, path);
+    await files.rename(path + TEMPORARY_SUFFIX, path);
     await files.syncDirectory(directory);
   }
 
@@ -72,17 +72,17 @@ export class IndexWriter {
     await this.file.close();
   }
 
-  private async writePiece(): Promise<void> {
-    const piece = Buffer.from(this.piece.buffer);
+  private async flushBuffer(): Promise<void> {
+    const writeBuffer = Buffer.from(this.writeBuffer.buffer);
     const blocks = Math.ceil(this.entries / BLOCK_ENTRIES);
-    const first = Math.floor((blocks - 1) / PIECE_BLOCKS) * PIECE_BLOCKS;
+    const first = Math.floor((blocks - 1) / BLOCKS_PER_WRITE) * BLOCKS_PER_WRITE;
     for (let number = first; number < blocks; number++) {
       const at = (number - first) * INDEX_BLOCK_BYTES;
-      sealEntries(piece.subarray(at, at + INDEX_BLOCK_BYTES), number);
+      writeEntriesChecksum(writeBuffer.subarray(at, at + INDEX_BLOCK_BYTES), number);
     }
     const bytes = (blocks - first) * INDEX_BLOCK_BYTES;
     const position = entriesPosition({ rows: this.name.count, bits: this.bits }) + first * INDEX_BLOCK_BYTES;
-    await this.file.write([piece.subarray(0, bytes)], position);
+    await this.file.write([writeBuffer.subarray(0, bytes)], position);
     this.unsynced += bytes;
     if (this.unsynced < SYNC_EVERY_BYTES) return;
     await this.file.datasync();

@@ -17,7 +17,7 @@ export const BLOCK_BYTES = ROWS_IN_BLOCK_BYTES + 8;
 const MAGIC = 0x52494e4c;
 const VERSION = 2;
 /** Format version of runs without extras. */
-const WITHOUT_EXTRAS = 1;
+const VERSION_WITHOUT_EXTRAS = 1;
 const CRC_AT = 8;
 /** Position within a block of the field that locates its extras. The field follows the block's checksum. */
 const EXTRAS_AT = ROWS_IN_BLOCK_BYTES + 4;
@@ -39,7 +39,7 @@ export interface RunHeader {
   readonly first: number;
   readonly count: number;
   readonly chainBefore: Buffer;
-  readonly chainBehind: Buffer;
+  readonly chainAfter: Buffer;
   /** Same as {@link RunName.extras}. */
   readonly extras: number;
   /** The first row that contains the length of its extras. Earlier rows have no extras in the run. */
@@ -64,23 +64,23 @@ export class IdFileDamageError extends Error {
  * Creates the error for a run in a newer format. It is not an IdFileDamageError, because the file must not be
  * quarantined: the program that wrote it can still read it.
  */
-export function newerRun(file: string): Error {
+export function newerRunFormatError(file: string): Error {
   return new Error(`${file} was written by a newer program. Use that program with this data directory.`);
 }
 
-const NAME = /^([0-9]+)-([0-9]+)-([0-9a-f]{64})(?:-([0-9]+))?\.rows$/;
+const FILE_NAME_PATTERN = /^([0-9]+)-([0-9]+)-([0-9a-f]{64})(?:-([0-9]+))?\.rows$/;
 
 export function runFile({ first, count, chain, extras }: RunName): string {
   return `${first}-${count}-${chain}${extras === 0 ? '' : `-${extras}`}.rows`;
 }
 
 /** Returns undefined if this is not the name of a run. */
-export function runOf(file: string): RunName | undefined {
-  const [, first, count, chain, extras = '0'] = NAME.exec(file) ?? [];
+export function parseRunFileName(file: string): RunName | undefined {
+  const [, first, count, chain, extras = '0'] = FILE_NAME_PATTERN.exec(file) ?? [];
   if (first === undefined || count === undefined || chain === undefined) return undefined;
   const name = { first: Number(first), count: Number(count), chain, extras: Number(extras) };
-  const isWhole = name.count > 0 && name.first % CHAIN_ROWS === 0 && name.count % CHAIN_ROWS === 0;
-  return isWhole && runFile(name) === file ? name : undefined;
+  const hasValidSize = name.count > 0 && name.first % CHAIN_ROWS === 0 && name.count % CHAIN_ROWS === 0;
+  return hasValidSize && runFile(name) === file ? name : undefined;
 }
 
 export function runBytes(name: Pick<RunName, 'count' | 'extras'>): number {
@@ -95,12 +95,12 @@ export function extrasPosition({ count }: Pick<RunName, 'count'>): number {
 export function encodeRunHeader(header: RunHeader): Buffer {
   const bytes = Buffer.alloc(RUN_HEADER_BYTES);
   bytes.writeUInt32LE(MAGIC, 0);
-  bytes.writeUInt16LE(header.extras === 0 ? WITHOUT_EXTRAS : VERSION, 4);
+  bytes.writeUInt16LE(header.extras === 0 ? VERSION_WITHOUT_EXTRAS : VERSION, 4);
   bytes.writeUInt32LE(TRANSFER_WORDS, 12);
   writeU64(bytes, header.first, 16);
   writeU64(bytes, header.count, 24);
   header.chainBefore.copy(bytes, 32);
-  header.chainBehind.copy(bytes, 32 + CHAIN_BYTES);
+  header.chainAfter.copy(bytes, 32 + CHAIN_BYTES);
   if (header.extras > 0) {
     writeU64(bytes, header.lengthsFrom, 96);
     writeU64(bytes, header.extras, 104);
@@ -118,18 +118,18 @@ export function decodeRunHeader(file: string, bytes: Buffer, name: RunName): Run
     throw damaged('the checksum of its header does not match');
   }
   const version = bytes.readUInt16LE(4);
-  const isKnown = version === WITHOUT_EXTRAS || version === VERSION;
-  if (!isKnown || bytes.readUInt32LE(12) !== TRANSFER_WORDS) throw newerRun(file);
+  const isKnown = version === VERSION_WITHOUT_EXTRAS || version === VERSION;
+  if (!isKnown || bytes.readUInt32LE(12) !== TRANSFER_WORDS) throw newerRunFormatError(file);
   const header = {
     first: readU64(bytes, 16),
     count: readU64(bytes, 24),
     chainBefore: Buffer.from(bytes.subarray(32, 32 + CHAIN_BYTES)),
-    chainBehind: Buffer.from(bytes.subarray(32 + CHAIN_BYTES, 32 + 2 * CHAIN_BYTES)),
+    chainAfter: Buffer.from(bytes.subarray(32 + CHAIN_BYTES, 32 + 2 * CHAIN_BYTES)),
     lengthsFrom: version === VERSION ? readU64(bytes, 96) : Infinity,
     extras: version === VERSION ? readU64(bytes, 104) : 0,
   };
-  const isNamed = header.first === name.first && header.count === name.count && header.extras === name.extras;
-  if (!isNamed || header.chainBehind.toString('hex') !== name.chain)
+  const matchesName = header.first === name.first && header.count === name.count && header.extras === name.extras;
+  if (!matchesName || header.chainAfter.toString('hex') !== name.chain)
     throw damaged('its header does not match its name');
   return header;
 }
@@ -171,8 +171,8 @@ export function extrasBefore(block: Buffer, rows: number, first: number, lengths
 
 /** @param first number of the block's first row */
 export function extrasChecksum(extras: Uint8Array, first: number): number {
-  writeU64(number, first, 0);
-  return crc32(extras, crc32(number));
+  writeU64(rowNumberBytes, first, 0);
+  return crc32(extras, crc32(rowNumberBytes));
 }
 
 /**
@@ -180,8 +180,8 @@ export function extrasChecksum(extras: Uint8Array, first: number): number {
  * @param first number of its first row
  */
 export function checkBlock(file: string, position: number, block: Buffer, first: number): void {
-  const isWhole = block.length === BLOCK_BYTES;
-  if (isWhole && block.readUInt32LE(ROWS_IN_BLOCK_BYTES) === blockChecksum(block, first)) return;
+  const hasValidSize = block.length === BLOCK_BYTES;
+  if (hasValidSize && block.readUInt32LE(ROWS_IN_BLOCK_BYTES) === blockChecksum(block, first)) return;
   throw new IdFileDamageError(file, position, `the checksum of the rows from ${first} on does not match`);
 }
 
@@ -193,11 +193,11 @@ export function rowIn(block: Buffer, inBlock: number): Uint32Array {
   return row;
 }
 
-const number = Buffer.alloc(8);
+const rowNumberBytes = Buffer.alloc(8);
 
 function blockChecksum(block: Buffer, first: number): number {
-  writeU64(number, first, 0);
-  const rows = crc32(block.subarray(0, ROWS_IN_BLOCK_BYTES), crc32(number));
+  writeU64(rowNumberBytes, first, 0);
+  const rows = crc32(block.subarray(0, ROWS_IN_BLOCK_BYTES), crc32(rowNumberBytes));
   // Without extras the checksum is the same as in version 1.
   return extrasAt(block) === 0 ? rows : crc32(block.subarray(EXTRAS_AT, BLOCK_BYTES), rows);
 }

@@ -1,4 +1,4 @@
-import type { FiledIndex } from './id-index';
+import type { FileIndex } from './id-index';
 import type { IdFilter } from './id-filter';
 import { mergeIndexes } from './index-merge';
 import { writeIndex } from './index-writer';
@@ -6,7 +6,7 @@ import type { RunName } from './run-format';
 import { type RunFolder, type RunSource, writeRun } from './run-writer';
 
 /** A newly written index. It includes the filter, so that the filter does not have to be read back from disk. */
-export interface MadeIndex {
+export interface WrittenIndex {
   readonly name: RunName;
   readonly filter: IdFilter;
 }
@@ -14,25 +14,25 @@ export interface MadeIndex {
 /** Writes runs and indexes, one at a time. The files are complete and durable when a promise resolves. */
 export interface RunMaker {
   /** Writes a run and its index. */
-  write(source: RunSource): Promise<MadeIndex>;
+  write(source: RunSource): Promise<WrittenIndex>;
   /**
    * Writes one index that covers all rows of the given adjacent indexes, without deleting them. Rejects with
    * IdFileDamageError.
    */
-  merge(indexes: readonly FiledIndex[]): Promise<MadeIndex>;
+  merge(indexes: readonly FileIndex[]): Promise<WrittenIndex>;
   close(): Promise<void>;
 }
 
 /** Writes runs and indexes in the calling thread. */
-export class RunsInPlace implements RunMaker {
+export class InThreadRunMaker implements RunMaker {
   constructor(private readonly folder: RunFolder) {}
 
-  async write(source: RunSource): Promise<MadeIndex> {
+  async write(source: RunSource): Promise<WrittenIndex> {
     const { name, hashes } = await writeRun(this.folder, source);
     return { name, filter: await writeIndex(this.folder, name, hashes) };
   }
 
-  merge(indexes: readonly FiledIndex[]): Promise<MadeIndex> {
+  merge(indexes: readonly FileIndex[]): Promise<WrittenIndex> {
     return mergeIndexes(this.folder, indexes);
   }
 

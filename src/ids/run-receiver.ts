@@ -4,11 +4,11 @@ import { IncomingSnapshot } from '../raft/snapshot/incoming-snapshot';
 import { asSnapshotError } from '../raft/snapshot/snapshot-error';
 import { type Attachment, type AttachmentStore, SnapshotError } from '../raft/snapshot';
 import { verifyRun } from './id-run';
-import { IdFileDamageError, runBytes, runOf, type RunName } from './run-format';
+import { IdFileDamageError, runBytes, parseRunFileName, type RunName } from './run-format';
 
-const PARTIAL = '.part';
+const PARTIAL_SUFFIX = '.part';
 /** Suffix that is added to the name of a corrupt file to quarantine it. */
-export const DAMAGED = '.damaged';
+export const DAMAGED_SUFFIX = '.damaged';
 
 /**
  * Sends and receives runs as attachments of snapshots. An incoming run has a temporary name until it is complete. Calls
@@ -18,10 +18,10 @@ export class RunReceiver implements AttachmentStore {
   /** The run that is being received. Undefined if this node already has that run. */
   private incoming: IncomingSnapshot<void> | undefined;
   /** Length of the current run if this node already has it; otherwise 0. */
-  private whole = 0;
+  private existingBytes = 0;
   /** Name of the run whose transfer was started most recently. */
-  private begun = '';
-  private turn: Promise<unknown> = Promise.resolve();
+  private currentName = '';
+  private queue: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly files: FileSystem,
@@ -29,27 +29,27 @@ export class RunReceiver implements AttachmentStore {
   ) {}
 
   beginReceive(attachment: Attachment): Promise<number> {
-    return this.inTurn(() => this.begin(attachment));
+    return this.enqueue(() => this.begin(attachment));
   }
 
   write(offset: number, bytes: Buffer): Promise<number> {
-    return this.inTurn(() => this.take(offset, bytes));
+    return this.enqueue(() => this.writeBytes(offset, bytes));
   }
 
   finishReceive(name: string | undefined): Promise<void> {
-    return this.inTurn(() => this.finish(name));
+    return this.enqueue(() => this.finish(name));
   }
 
   async has(name: string): Promise<boolean> {
     try {
-      return runOf(name) !== undefined && (await this.files.exists(this.pathOf(name)));
+      return parseRunFileName(name) !== undefined && (await this.files.exists(this.pathOf(name)));
     } catch (error) {
       throw asSnapshotError(error);
     }
   }
 
   async read(name: string, position: number, length: number): Promise<Buffer> {
-    if (!runOf(name)) throw new SnapshotError('MISSING', `There is no attachment ${name}.`);
+    if (!parseRunFileName(name)) throw new SnapshotError('MISSING', `There is no attachment ${name}.`);
     try {
       const file = await this.files.open(this.pathOf(name), 'read');
       try {
@@ -64,7 +64,7 @@ export class RunReceiver implements AttachmentStore {
   }
 
   async check(name: string): Promise<void> {
-    const run = runOf(name);
+    const run = parseRunFileName(name);
     if (!run) throw new SnapshotError('MISSING', `There is no attachment ${name}.`);
     try {
       await this.verify(this.pathOf(name), run);
@@ -80,31 +80,31 @@ export class RunReceiver implements AttachmentStore {
     } catch (error) {
       const damage = error instanceof SnapshotError ? error.cause : undefined;
       if (!(damage instanceof IdFileDamageError)) throw error;
-      await this.files.rename(path, path + DAMAGED);
+      await this.files.rename(path, path + DAMAGED_SUFFIX);
       await this.files.syncDirectory(this.directory);
       throw damage;
     }
   }
 
   private async begin({ name, bytes }: Attachment): Promise<number> {
-    const run = runOf(name);
+    const run = parseRunFileName(name);
     if (!run || runBytes(run) !== bytes) {
       throw new SnapshotError('FOREIGN', `The attachment ${name} of ${bytes} bytes is not a run.`);
     }
-    const before = this.incoming;
+    const previous = this.incoming;
     this.incoming = undefined;
-    this.begun = name;
-    await before?.suspend();
+    this.currentName = name;
+    await previous?.suspend();
     try {
-      this.whole = (await this.files.exists(this.pathOf(name))) ? bytes : 0;
-      if (this.whole > 0) return this.whole;
-      await this.removeOtherParts(name + PARTIAL);
-      const path = this.pathOf(name + PARTIAL);
+      this.existingBytes = (await this.files.exists(this.pathOf(name))) ? bytes : 0;
+      if (this.existingBytes > 0) return this.existingBytes;
+      await this.removeOtherPartialFiles(name + PARTIAL_SUFFIX);
+      const path = this.pathOf(name + PARTIAL_SUFFIX);
       const file = await this.files.open(path, (await this.files.exists(path)) ? 'update' : 'create');
       const received = Math.min(await file.size(), bytes);
       this.incoming = new IncomingSnapshot<void>(file, received, bytes, {
         finish: () => this.publish(name, run),
-        abort: () => this.removeIfThere(path),
+        abort: () => this.removeIfExists(path),
       });
       return received;
     } catch (error) {
@@ -112,23 +112,23 @@ export class RunReceiver implements AttachmentStore {
     }
   }
 
-  private async take(offset: number, bytes: Buffer): Promise<number> {
+  private async writeBytes(offset: number, bytes: Buffer): Promise<number> {
     const { incoming } = this;
     if (!incoming) {
-      if (this.whole > 0) return this.whole;
+      if (this.existingBytes > 0) return this.existingBytes;
       throw new SnapshotError('GAP', 'Bytes were sent for an attachment that was not begun.');
     }
     await incoming.write(offset, bytes);
     return incoming.received;
   }
 
-  private async finish(name = this.begun): Promise<void> {
-    const { incoming, begun } = this;
-    if (name !== begun)
-      throw new SnapshotError('GAP', `Cannot finish the attachment ${name}: ${begun} was begun since.`);
+  private async finish(name = this.currentName): Promise<void> {
+    const { incoming, currentName } = this;
+    if (name !== currentName)
+      throw new SnapshotError('GAP', `Cannot finish the attachment ${name}: ${currentName} was begun since.`);
     this.incoming = undefined;
     if (incoming) return incoming.finish();
-    if (this.whole === 0) throw new SnapshotError('GAP', 'Cannot finish an attachment that was not begun.');
+    if (this.existingBytes === 0) throw new SnapshotError('GAP', 'Cannot finish an attachment that was not begun.');
   }
 
   private async verify(path: string, run: RunName): Promise<void> {
@@ -144,31 +144,31 @@ export class RunReceiver implements AttachmentStore {
   }
 
   private async publish(name: string, run: RunName): Promise<void> {
-    const path = this.pathOf(name + PARTIAL);
+    const path = this.pathOf(name + PARTIAL_SUFFIX);
     try {
       await this.verify(path, run);
     } catch (error) {
-      await this.removeIfThere(path);
+      await this.removeIfExists(path);
       throw error;
     }
     await this.files.rename(path, this.pathOf(name));
     await this.files.syncDirectory(this.directory);
   }
 
-  private inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.turn.then(work);
+  private enqueue<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.queue.then(work);
     // The caller handles the error. The next call must run regardless.
-    this.turn = done.catch(() => undefined);
+    this.queue = done.catch(() => undefined);
     return done;
   }
 
-  private async removeOtherParts(kept: string): Promise<void> {
+  private async removeOtherPartialFiles(kept: string): Promise<void> {
     for (const file of await this.files.list(this.directory)) {
-      if (file.endsWith(PARTIAL) && file !== kept) await this.files.unlink(this.pathOf(file));
+      if (file.endsWith(PARTIAL_SUFFIX) && file !== kept) await this.files.unlink(this.pathOf(file));
     }
   }
 
-  private async removeIfThere(path: string): Promise<void> {
+  private async removeIfExists(path: string): Promise<void> {
     try {
       await this.files.unlink(path);
     } catch (error) {

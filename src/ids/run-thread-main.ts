@@ -4,64 +4,64 @@ import { join } from 'node:path';
 import { NodeFiles } from '../platform/node-files';
 import { CHAIN_ROWS } from '../ledger/tables/row-chain';
 import { extrasBytes, TRANSFER_WORDS } from '../ledger/tables/transfer-row';
-import { FiledIndex } from './id-index';
+import { FileIndex } from './id-index';
 import { indexFile } from './index-format';
 import { mergeIndexes } from './index-merge';
 import { IdFileDamageError, type RunName } from './run-format';
-import { type MadeIndex, RunsInPlace } from './run-maker';
+import { type WrittenIndex, InThreadRunMaker } from './run-maker';
 import type { RunSource, RunUnit } from './run-writer';
-import { failureOf, type FromThread, type RunThreadData, type ToThread } from './run-thread-protocol';
+import { serializeError, type FromThread, type RunThreadData, type ToThread } from './run-thread-protocol';
 
 /** Number of chunks of rows that are requested in advance. */
 const REQUESTED_AHEAD = 2;
 const UNIT_WORDS = CHAIN_ROWS * TRANSFER_WORDS;
 
 /** Requests more rows from the main thread. `used` is a buffer that is no longer needed and can be reused for them. */
-interface RowsDesk {
+interface RowRequester {
   request(used?: Uint32Array): void;
 }
 
 /** Receives the rows of one run. */
-class ArrivingRows implements RunSource {
+class IncomingRows implements RunSource {
   readonly first: number;
   readonly count: number;
   readonly chainBefore: Buffer;
   readonly lengthsFrom: number;
-  private readonly pieces: RunUnit[] = [];
+  private readonly chunks: RunUnit[] = [];
   private at = 0;
   private extrasAt = 0;
   /** The buffer of a chunk whose last unit has been returned. It can be reused once the next unit is requested. */
   private used: Uint32Array | undefined;
-  private wanted: ((unit: RunUnit) => void) | undefined;
+  private resolvePending: ((unit: RunUnit) => void) | undefined;
   private row: number;
 
   constructor(
     { first, count, chainBefore, lengthsFrom }: ToThread & { readonly type: 'write' },
-    private readonly desk: RowsDesk,
+    private readonly requester: RowRequester,
   ) {
     this.first = this.row = first;
     this.count = count;
     this.chainBefore = Buffer.from(chainBefore);
     this.lengthsFrom = lengthsFrom;
-    for (let i = 0; i < REQUESTED_AHEAD; i++) desk.request();
+    for (let i = 0; i < REQUESTED_AHEAD; i++) requester.request();
   }
 
-  arrived(piece: RunUnit): void {
-    this.pieces.push(piece);
-    const { wanted } = this;
-    this.wanted = undefined;
-    wanted?.(this.next());
+  addChunk(chunk: RunUnit): void {
+    this.chunks.push(chunk);
+    const { resolvePending } = this;
+    this.resolvePending = undefined;
+    resolvePending?.(this.next());
   }
 
   /** Returns the next unit. Must not be called again until the previous result has resolved. */
   unit(): RunUnit | Promise<RunUnit> {
-    if (this.used) this.desk.request(this.used);
+    if (this.used) this.requester.request(this.used);
     this.used = undefined;
-    return this.pieces.length > 0 ? this.next() : new Promise((resolve) => (this.wanted = resolve));
+    return this.chunks.length > 0 ? this.next() : new Promise((resolve) => (this.resolvePending = resolve));
   }
 
   private next(): RunUnit {
-    const { words, extras } = this.pieces[0]!;
+    const { words, extras } = this.chunks[0]!;
     const bytes = extrasBytes(words, this.at, this.row, CHAIN_ROWS, this.lengthsFrom);
     const unit = {
       words: words.subarray(this.at, this.at + UNIT_WORDS),
@@ -71,37 +71,37 @@ class ArrivingRows implements RunSource {
     this.at += UNIT_WORDS;
     this.extrasAt += bytes;
     if (this.at === words.length) {
-      this.used = this.pieces.shift()?.words;
+      this.used = this.chunks.shift()?.words;
       this.at = this.extrasAt = 0;
     }
     return unit;
   }
 }
 
-class RunThreadMain implements RowsDesk {
+class RunThreadMain implements RowRequester {
   private readonly folder: RunThreadData & { readonly files: NodeFiles };
-  private readonly maker: RunsInPlace;
-  private arriving: ArrivingRows | undefined;
+  private readonly maker: InThreadRunMaker;
+  private incoming: IncomingRows | undefined;
 
   constructor(
     private readonly port: MessagePort,
     data: RunThreadData,
   ) {
     this.folder = { ...data, files: new NodeFiles() };
-    this.maker = new RunsInPlace(this.folder);
+    this.maker = new InThreadRunMaker(this.folder);
   }
 
-  take(message: ToThread): void {
+  handleMessage(message: ToThread): void {
     switch (message.type) {
       case 'write':
-        this.arriving = new ArrivingRows(message, this);
-        this.answer(this.maker.write(this.arriving));
+        this.incoming = new IncomingRows(message, this);
+        this.sendResult(this.maker.write(this.incoming));
         break;
       case 'rows':
-        this.arriving?.arrived(message);
+        this.incoming?.addChunk(message);
         break;
       case 'merge':
-        this.answer(this.merge(message.names));
+        this.sendResult(this.merge(message.names));
         break;
     }
   }
@@ -111,11 +111,11 @@ class RunThreadMain implements RowsDesk {
     else this.send({ type: 'more' });
   }
 
-  private async merge(names: readonly RunName[]): Promise<MadeIndex> {
-    const indexes: FiledIndex[] = [];
+  private async merge(names: readonly RunName[]): Promise<WrittenIndex> {
+    const indexes: FileIndex[] = [];
     try {
       for (const name of names) {
-        const index = await FiledIndex.open(this.folder, name);
+        const index = await FileIndex.open(this.folder, name);
         if (!index) throw new IdFileDamageError(join(this.folder.directory, indexFile(name)), 0, 'it cannot be used');
         indexes.push(index);
       }
@@ -125,13 +125,13 @@ class RunThreadMain implements RowsDesk {
     }
   }
 
-  private answer(work: Promise<MadeIndex>): void {
+  private sendResult(work: Promise<WrittenIndex>): void {
     work.then(
-      ({ name, filter: { bits, starts, remainders, more, marks, least, greatest } }) => {
-        const filter = { bits, starts, remainders, more, marks, least, greatest };
-        this.send({ type: 'done', name, filter }, [starts, remainders, more, marks]);
+      ({ name, filter: { bits, starts, remainders, highRemainders, bloomBits, minPrefix, maxPrefix } }) => {
+        const filter = { bits, starts, remainders, highRemainders, bloomBits, minPrefix, maxPrefix };
+        this.send({ type: 'done', name, filter }, [starts, remainders, highRemainders, bloomBits]);
       },
-      (error: unknown) => this.send({ type: 'failed', failure: failureOf(error) }),
+      (error: unknown) => this.send({ type: 'failed', failure: serializeError(error) }),
     );
   }
 
@@ -146,5 +146,5 @@ class RunThreadMain implements RowsDesk {
 
 if (parentPort) {
   const main = new RunThreadMain(parentPort, workerData as RunThreadData);
-  parentPort.on('message', (message: ToThread) => main.take(message));
+  parentPort.on('message', (message: ToThread) => main.handleMessage(message));
 }

@@ -32,7 +32,7 @@ type Failure =
   | { readonly kind: 'files'; readonly operation: string; readonly path: string; readonly code: string }
   | { readonly kind: 'other'; readonly message: string };
 
-export function failureOf(error: unknown): Failure {
+export function serializeError(error: unknown): Failure {
   if (error instanceof IdFileDamageError) {
     return { kind: 'damage', file: error.file, position: error.position, what: error.what };
   }
@@ -42,7 +42,7 @@ export function failureOf(error: unknown): Failure {
   return { kind: 'other', message: error instanceof Error ? (error.stack ?? error.message) : String(error) };
 }
 
-export function errorOf(failure: Failure): Error {
+export function deserializeError(failure: Failure): Error {
   switch (failure.kind) {
     case 'damage':
       return new IdFileDamageError(failure.file, failure.position, failure.what);

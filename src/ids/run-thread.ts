@@ -3,20 +3,20 @@ import { Worker } from 'node:worker_threads';
 import { CHAIN_ROWS } from '../ledger/tables/row-chain';
 import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 import { IdFilter } from './id-filter';
-import type { FiledIndex } from './id-index';
-import type { MadeIndex, RunMaker } from './run-maker';
-import { errorOf, type FromThread, type RunThreadData, type ToThread } from './run-thread-protocol';
+import type { FileIndex } from './id-index';
+import type { WrittenIndex, RunMaker } from './run-maker';
+import { deserializeError, type FromThread, type RunThreadData, type ToThread } from './run-thread-protocol';
 import type { RunSource } from './run-writer';
 
 /** Number of rows per chunk that is sent to the thread. Copying them takes a quarter of a millisecond. */
-const PIECE_ROWS = 128 * CHAIN_ROWS;
+const CHUNK_ROWS = 128 * CHAIN_ROWS;
 /** A chunk ends early after about this many bytes of extras. */
-const PIECE_EXTRAS = 512 << 10;
+const CHUNK_EXTRAS_BYTES = 512 << 10;
 /**
  * Limit of the thread's JavaScript heap in MiB. Rows, hashes and filters are stored off-heap and take about 60 bytes
  * per row of a run.
  */
-const HEAP_LIMIT = 128;
+const HEAP_LIMIT_MIB = 128;
 
 interface Job {
   /** The rows to write; undefined for a merge. */
@@ -25,7 +25,7 @@ interface Job {
   next: number;
   /** Promise chain that ensures that chunks are sent one at a time. */
   sending: Promise<void>;
-  readonly resolve: (made: MadeIndex) => void;
+  readonly resolve: (index: WrittenIndex) => void;
   readonly reject: (error: Error) => void;
 }
 
@@ -44,14 +44,14 @@ export class RunThread implements RunMaker {
   ) {}
 
   /** The options with which a node opens its IdStore. */
-  static readonly usual = { maker: (data: RunThreadData): RunMaker => new RunThread(data) };
+  static readonly defaultStoreOptions = { maker: (data: RunThreadData): RunMaker => new RunThread(data) };
 
-  write(source: RunSource): Promise<MadeIndex> {
+  write(source: RunSource): Promise<WrittenIndex> {
     const { first, count, chainBefore, lengthsFrom } = source;
     return this.run(source, { type: 'write', first, count, chainBefore, lengthsFrom });
   }
 
-  merge(indexes: readonly FiledIndex[]): Promise<MadeIndex> {
+  merge(indexes: readonly FileIndex[]): Promise<WrittenIndex> {
     return this.run(undefined, { type: 'merge', names: indexes.map(({ name }) => name) });
   }
 
@@ -62,7 +62,7 @@ export class RunThread implements RunMaker {
     await worker.terminate();
   }
 
-  private run(source: RunSource | undefined, message: ToThread): Promise<MadeIndex> {
+  private run(source: RunSource | undefined, message: ToThread): Promise<WrittenIndex> {
     if (this.job) return Promise.reject(new Error('The thread that writes runs of ids is busy.'));
     return new Promise((resolve, reject) => {
       this.job = { source, next: source?.first ?? 0, sending: Promise.resolve(), resolve, reject };
@@ -77,16 +77,16 @@ export class RunThread implements RunMaker {
     const { directory, seed } = this.data;
     const worker = new Worker(this.entry, {
       workerData: { directory, seed } satisfies RunThreadData,
-      resourceLimits: { maxOldGenerationSizeMb: HEAP_LIMIT },
+      resourceLimits: { maxOldGenerationSizeMb: HEAP_LIMIT_MIB },
       name: 'runs of ids',
     });
-    worker.on('message', (message: FromThread) => this.take(worker, message));
+    worker.on('message', (message: FromThread) => this.handleMessage(worker, message));
     worker.on('error', (error) => this.handleEnd(worker, error));
     worker.on('exit', (status) => this.handleEnd(worker, new Error(`it ended with status ${status}`)));
     return worker;
   }
 
-  private take(worker: Worker, message: FromThread): void {
+  private handleMessage(worker: Worker, message: FromThread): void {
     const { job } = this;
     if (!job || worker !== this.worker) return;
     switch (message.type) {
@@ -104,7 +104,7 @@ export class RunThread implements RunMaker {
         break;
       case 'failed':
         this.finish(worker);
-        job.reject(errorOf(message.failure));
+        job.reject(deserializeError(message.failure));
         break;
     }
   }
@@ -113,13 +113,13 @@ export class RunThread implements RunMaker {
     const { source } = job;
     if (!source || job !== this.job) return;
     const from = job.next;
-    const most = Math.min(PIECE_ROWS, source.first + source.count - from);
-    if (most === 0) return;
-    const size = most * TRANSFER_WORDS;
+    const maxRows = Math.min(CHUNK_ROWS, source.first + source.count - from);
+    if (maxRows === 0) return;
+    const size = maxRows * TRANSFER_WORDS;
     const memory = used?.buffer.byteLength === size * 4 ? new Uint32Array(used.buffer) : new Uint32Array(size);
     const unitExtras: Uint8Array[] = [];
     let [rows, bytes] = [0, 0];
-    for (; rows < most && bytes < PIECE_EXTRAS; rows += CHAIN_ROWS) {
+    for (; rows < maxRows && bytes < CHUNK_EXTRAS_BYTES; rows += CHAIN_ROWS) {
       const result = source.unit(from + rows);
       const unit = result instanceof Promise ? await result : result;
       memory.set(unit.words, rows * TRANSFER_WORDS);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { isMissing, type FileSystem, type RandomAccessFile } from '../platform/files';
-import { CHAIN_ROWS, chainBehind } from '../ledger/tables/row-chain';
+import { CHAIN_ROWS, extendChain } from '../ledger/tables/row-chain';
 import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 import { IdHashes } from './id-hashes';
 import {
@@ -17,14 +17,14 @@ import {
 } from './run-format';
 
 /** Number of units (of CHAIN_ROWS rows each) that are hashed and written before yielding to the event loop. */
-const PIECE_UNITS = 128;
+const UNITS_PER_WRITE = 128;
 /** A write ends early after about this many bytes of extras. */
-const PIECE_EXTRAS = 512 * 1024;
+const EXTRAS_BYTES_PER_WRITE = 512 * 1024;
 /**
  * A growing file is synced after this many bytes. Syncing a large file only at the end would delay the log's own syncs.
  */
 const SYNC_EVERY_BYTES = 8 * 1024 * 1024;
-export const TEMPORARY = '.tmp';
+export const TEMPORARY_SUFFIX = '.tmp';
 
 export interface RunSource {
   /** Number of the first row; a multiple of CHAIN_ROWS. */
@@ -59,15 +59,15 @@ export interface RunFolder {
 
 /** Writes a run. The file is complete and durable when the promise resolves. */
 export async function writeRun({ files, directory, seed }: RunFolder, source: RunSource): Promise<WrittenRun> {
-  const temporary = join(directory, `${source.first}-${source.count}.rows${TEMPORARY}`);
+  const temporary = join(directory, `${source.first}-${source.count}.rows${TEMPORARY_SUFFIX}`);
   const hashes = new IdHashes(source.count, seed);
-  const file = await createReplacing(files, temporary);
+  const file = await createOrReplace(files, temporary);
   let written: { readonly chain: Buffer; readonly extras: number };
   try {
     written = await writeBlocks(file, source, hashes);
     const { chain, extras } = written;
     const { first, count, chainBefore, lengthsFrom } = source;
-    await file.write([encodeRunHeader({ first, count, chainBefore, chainBehind: chain, extras, lengthsFrom })], 0);
+    await file.write([encodeRunHeader({ first, count, chainBefore, chainAfter: chain, extras, lengthsFrom })], 0);
     await file.sync();
   } finally {
     await file.close();
@@ -84,7 +84,7 @@ async function writeBlocks(
   source: RunSource,
   hashes: IdHashes,
 ): Promise<{ readonly chain: Buffer; readonly extras: number }> {
-  const piece = Buffer.alloc(PIECE_UNITS * BLOCK_BYTES);
+  const writeBuffer = Buffer.alloc(UNITS_PER_WRITE * BLOCK_BYTES);
   const end = source.first + source.count;
   const extrasStart = extrasPosition(source);
   let chain = source.chainBefore;
@@ -95,20 +95,20 @@ async function writeBlocks(
     let filled = 0;
     const blockExtras: Buffer[] = [];
     const before = extrasAt;
-    for (; filled < piece.length && extrasAt - before < PIECE_EXTRAS && row < end; row += CHAIN_ROWS) {
+    for (; filled < writeBuffer.length && extrasAt - before < EXTRAS_BYTES_PER_WRITE && row < end; row += CHAIN_ROWS) {
       const unit = source.unit(row);
       const { words, extras } = unit instanceof Promise ? await unit : unit;
       const bytes = new Uint8Array(words.buffer, words.byteOffset, CHAIN_ROWS * ROW_BYTES);
-      chain = chainBehind(chain, bytes, extras);
+      chain = extendChain(chain, bytes, extras);
       for (let i = 0; i < CHAIN_ROWS; i++) hashes.add(words, i * TRANSFER_WORDS);
-      piece.set(bytes, filled);
-      sealBlock(piece.subarray(filled, filled + BLOCK_BYTES), row, extras.length === 0 ? 0 : extrasAt);
+      writeBuffer.set(bytes, filled);
+      sealBlock(writeBuffer.subarray(filled, filled + BLOCK_BYTES), row, extras.length === 0 ? 0 : extrasAt);
       filled += BLOCK_BYTES;
       if (extras.length === 0) continue;
-      blockExtras.push(sealedExtras(extras, row));
+      blockExtras.push(extrasWithChecksum(extras, row));
       extrasAt += extras.length + EXTRAS_CRC_BYTES;
     }
-    await file.write([piece.subarray(0, filled)], at);
+    await file.write([writeBuffer.subarray(0, filled)], at);
     if (blockExtras.length > 0) await file.write(blockExtras, extrasStart + before);
     at += filled;
     unsynced += filled + extrasAt - before;
@@ -119,7 +119,7 @@ async function writeBlocks(
   return { chain, extras: extrasAt };
 }
 
-function sealedExtras(extras: Uint8Array, first: number): Buffer {
+function extrasWithChecksum(extras: Uint8Array, first: number): Buffer {
   const sealed = Buffer.alloc(extras.length + EXTRAS_CRC_BYTES);
   sealed.set(extras);
   sealed.writeUInt32LE(extrasChecksum(extras, first), extras.length);
@@ -127,7 +127,7 @@ function sealedExtras(extras: Uint8Array, first: number): Buffer {
 }
 
 /** Creates a file, first deleting any file that an earlier attempt left at that path. */
-export async function createReplacing(files: FileSystem, path: string): Promise<RandomAccessFile> {
+export async function createOrReplace(files: FileSystem, path: string): Promise<RandomAccessFile> {
   try {
     await files.unlink(path);
   } catch (error) {

@@ -1,14 +1,14 @@
 import { decodeTransferCommand } from './commands/command-codec';
-import { type CrossingTransfer } from './commands/commands';
+import { type CrossTransferRequest } from './commands/commands';
 import { invariant } from './invariant';
 import {
-  type ArrivingCrossing,
-  type ArrivingStatus,
-  type CrossingDecision,
-  type CrossingGroup,
-  type CrossingKind,
-  type OpenCrossing,
-  type SpreadCrossing,
+  type IncomingCrossTransfer,
+  type IncomingStatus,
+  type CrossTransferDecision,
+  type TransactionRange,
+  type CrossTransferKind,
+  type OpenCrossTransfer,
+  type MultiPayerInfo,
 } from './tables/crossing-table';
 import { type Tables } from './tables/tables';
 
@@ -16,7 +16,7 @@ import { type Tables } from './tables/tables';
  * A cross-partition transfer as seen by the payer's partition. It is either undecided or waiting for the payee's side
  * to settle.
  */
-export interface CrossingView {
+export interface CrossTransferView {
   /**
    * Offset of the record that started the transfer. Together with the payer's partition, it identifies the transfer.
    */
@@ -25,9 +25,9 @@ export interface CrossingView {
   readonly time: number;
   /** The payee's partition. */
   readonly to: number;
-  readonly kind: CrossingKind;
+  readonly kind: CrossTransferKind;
   /** Undefined for an expiry. */
-  readonly transfer: CrossingTransfer | undefined;
+  readonly transfer: CrossTransferRequest | undefined;
   /** Code and scale of the transfer's ledger. */
   readonly ledger: string;
   readonly scale: number;
@@ -36,34 +36,35 @@ export interface CrossingView {
   /** The caller that requested the transfer, or empty if the caller was not authenticated. */
   readonly subject: string;
   /** The transaction that the transfer belongs to. All of its transfers are posted or cancelled together. */
-  readonly group: CrossingGroup | undefined;
+  readonly group: TransactionRange | undefined;
   /** For a post, void or expiry: the offset at which the pending transfer started. */
-  readonly heldSince: number;
+  readonly holdStart: number;
   /** Undefined until the transfer is decided. */
-  readonly decision: CrossingDecision | undefined;
+  readonly decision: CrossTransferDecision | undefined;
   /** Set if the transfer belongs to a multi-payer transaction. */
-  readonly spread: SpreadCrossing | undefined;
+  readonly multiPayer: MultiPayerInfo | undefined;
 }
 
 /** A cross-partition transfer as seen by the payee's partition. */
-export interface ArrivalView {
+export interface IncomingTransferView {
   /** The payer's partition, and the offset in it of the record that started the transfer. */
   readonly from: number;
   readonly start: number;
-  readonly status: ArrivingStatus;
+  readonly status: IncomingStatus;
   /** True if the cancellation arrived before the transfer did. */
   readonly isOutOfOrder: boolean;
   readonly result: number;
   /** The command, with its id converted to text. Undefined unless the amount is on hold. */
-  readonly transfer: CrossingTransfer | undefined;
+  readonly transfer: CrossTransferRequest | undefined;
   readonly ledger: string;
   readonly scale: number;
   /** Minor units. */
   readonly amount: bigint;
 }
 
-export function crossingView(tables: Tables, crossing: OpenCrossing): CrossingView {
-  const { start, time, to, kind, transfer, moved, subject, group, heldSince, decision, debit, spread } = crossing;
+export function crossTransferView(tables: Tables, crossTransfer: OpenCrossTransfer): CrossTransferView {
+  const { start, time, to, kind, transfer, moved, subject, group, holdStart, decision, debit, multiPayer } =
+    crossTransfer;
   // A proposal has no accounts in this partition.
   const ledger = debit === 0 ? undefined : tables.ledgers.byNumber(tables.accounts.ledgerOf(debit));
   return {
@@ -77,14 +78,14 @@ export function crossingView(tables: Tables, crossing: OpenCrossing): CrossingVi
     amount: moved,
     subject: tables.subjects.name(subject),
     group,
-    heldSince,
+    holdStart,
     decision,
-    spread,
+    multiPayer,
   };
 }
 
-export function arrivalView(tables: Tables, crossing: ArrivingCrossing): ArrivalView {
-  const { from, start, status, result, debit, amount, transfer } = crossing;
+export function incomingTransferView(tables: Tables, crossTransfer: IncomingCrossTransfer): IncomingTransferView {
+  const { from, start, status, result, debit, amount, transfer } = crossTransfer;
   const ledger = debit === 0 ? undefined : tables.ledgers.byNumber(tables.accounts.ledgerOf(debit));
   return {
     from,
@@ -99,9 +100,9 @@ export function arrivalView(tables: Tables, crossing: ArrivingCrossing): Arrival
   };
 }
 
-function commandOf(transfer: Buffer): CrossingTransfer {
+function commandOf(transfer: Buffer): CrossTransferRequest {
   const command = decodeTransferCommand(transfer, 0, transfer.length);
-  const isWhole = command?.debit !== undefined && command.credit !== undefined;
-  invariant(isWhole, 'A stored cross-partition transfer must decode to a command with both accounts.');
-  return command as CrossingTransfer;
+  const hasBothAccounts = command?.debit !== undefined && command.credit !== undefined;
+  invariant(hasBothAccounts, 'A stored cross-partition transfer must decode to a command with both accounts.');
+  return command as CrossTransferRequest;
 }

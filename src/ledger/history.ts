@@ -13,13 +13,13 @@ import { type TransferView } from './reader';
 export type TimeBasis = 'posting' | 'effective';
 
 /** A point in history: right after the record at `offset`, or after all records up to and including `time`. */
-export type Moment = { readonly offset: number } | { readonly time: number; readonly by: TimeBasis };
+export type HistoryPoint = { readonly offset: number } | { readonly time: number; readonly by: TimeBasis };
 
-export interface BalanceQuestion {
+export interface PastBalanceQuery {
   readonly kind: 'balance';
   /** Handle of the account. */
   readonly account: number;
-  readonly at: Moment;
+  readonly at: HistoryPoint;
 }
 
 /** The last log entry and record that a result reflects. */
@@ -34,12 +34,12 @@ export interface AsOf {
  * Position of the last transfer on a page, after which the next page continues. `time` is 0 if the list is in posting
  * order.
  */
-export interface ListPlace {
+export interface ListCursor {
   readonly time: number;
   readonly offset: number;
 }
 
-export interface TransfersQuestion {
+export interface PastTransfersQuery {
   readonly kind: 'transfers';
   /** If set, only transfers of the account with this handle are listed, each with the resulting balance. */
   readonly account?: number;
@@ -67,10 +67,10 @@ export interface TransfersQuestion {
   readonly toTime?: number;
   readonly limit: number;
   /** Set for every page after the first: the `asOf` of the first page, and where the previous page ended. */
-  readonly after?: { readonly asOf: AsOf; readonly place: ListPlace };
+  readonly after?: { readonly asOf: AsOf; readonly place: ListCursor };
 }
 
-export type HistoryQuestion = BalanceQuestion | TransfersQuestion;
+export type HistoryQuery = PastBalanceQuery | PastTransfersQuery;
 
 export interface PastBalance {
   readonly debitsPosted: string;
@@ -83,7 +83,7 @@ export interface PastBalance {
   readonly available: string | null;
 }
 
-export interface BalanceAnswer {
+export interface PastBalanceResult {
   readonly asOf: AsOf;
   /** Offset of the last record that the balance includes. */
   readonly offset: number;
@@ -142,19 +142,19 @@ export interface PastTransfer {
   readonly entry?: StatementEntry;
 }
 
-export interface TransfersAnswer {
+export interface PastTransfersResult {
   readonly asOf: AsOf;
   readonly transfers: readonly PastTransfer[];
   /** Where the next page begins; undefined for the last page. Any page can be shorter than `limit`, or even empty. */
-  readonly next?: ListPlace;
+  readonly next?: ListCursor;
   /** Balances before and after the whole range. Set only for a statement, which lists all transfers of one account. */
   readonly opening?: PastBalance;
   readonly closing?: PastBalance;
 }
 
-export interface HistoryAnswers {
-  readonly balance: BalanceAnswer;
-  readonly transfers: TransfersAnswer;
+export interface HistoryResults {
+  readonly balance: PastBalanceResult;
+  readonly transfers: PastTransfersResult;
 }
 
-export type AnswerTo<Q extends HistoryQuestion> = HistoryAnswers[Q['kind']];
+export type HistoryResultOf<Q extends HistoryQuery> = HistoryResults[Q['kind']];

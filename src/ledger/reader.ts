@@ -5,11 +5,16 @@
 import { formatMinor, type Rounding } from './commands/amounts';
 import { formatUuid, type TransferId } from './commands/identifiers';
 import { ResultCode } from './commands/result-codes';
-import { type ArrivalView, arrivalView, type CrossingView, crossingView } from './crossing-views';
+import {
+  type IncomingTransferView,
+  incomingTransferView,
+  type CrossTransferView,
+  crossTransferView,
+} from './crossing-views';
 import { IdKind, textIdWords, TransferFields, TransferFlag } from './commands/transfer-fields';
 import { toBigInt64, word } from './commands/words';
 import { invariant } from './invariant';
-import { findArrived } from './tables/arrived-transfer';
+import { findIncomingTransfer } from './tables/arrived-transfer';
 import { type AccessKey } from './tables/access-table';
 import { type CatalogPartition, type CatalogStream } from './tables/catalog-table';
 import { HoldStatus } from './tables/hold-table';
@@ -18,7 +23,7 @@ import { type ConsumerPositions } from './tables/position-table';
 import { type ProducerState } from './tables/producer-table';
 import { type Tables } from './tables/tables';
 import { type Webhook } from './tables/webhook-table';
-import { RefKind, REMOTE_PLACE_BYTES, TransferExtras } from './tables/transfer-extras';
+import { RefKind, REMOTE_LOCATION_BYTES, TransferExtras } from './tables/transfer-extras';
 import { Row, RowFlag } from './tables/transfer-row';
 
 export interface LedgerView {
@@ -114,11 +119,11 @@ export interface TransferView {
   /** The caller that requested the transfer, or empty if the caller was not authenticated. */
   readonly subject: string;
   /** Set only if one of the accounts is in another partition. */
-  readonly crossing?: TransferPlace;
+  readonly crossTransfer?: CrossTransferLocation;
 }
 
 /** The other partition of a cross-partition transfer, and the offset at which the transfer started. */
-export interface TransferPlace {
+export interface CrossTransferLocation {
   /** The other partition. */
   readonly partition: number;
   /** Offset of the `start_crossing` record in the payer's partition. */
@@ -209,12 +214,12 @@ export interface LedgerReader {
   /** Finds a transfer that succeeded, or that was refused with a result that uses up its id. */
   transferById(id: TransferId): TransferView | undefined;
   /** Finds an incoming transfer that was posted in this partition and started at offset `start` of partition `from`. */
-  arrivedTransfer(from: number, start: number, id: string): TransferView | undefined;
+  incomingTransfer(from: number, start: number, id: string): TransferView | undefined;
   hold(number: number): HoldView | undefined;
   /** When the next hold expires, in microseconds since the Unix epoch; undefined if none will. */
   nextExpiry(): number | undefined;
   /** Number of holds that have expired at `time` (µs) but have not been released yet; at most `limit`. */
-  holdsDue(time: number, limit: number): number;
+  countExpiredHolds(time: number, limit: number): number;
   /** How long ids are remembered, in milliseconds; 0 means forever. */
   dedupAgeMs(): number;
   counts(): LedgerCounts;
@@ -230,18 +235,18 @@ export interface LedgerReader {
    * Returns the unfinished cross-partition transfers that this partition started, oldest first. Proposals are excluded,
    * because their payers may be in other partitions.
    */
-  crossings(): readonly CrossingView[];
+  crossTransfers(): readonly CrossTransferView[];
   /**
    * Returns the start offset of the oldest unfinished cross-partition transfer or proposal, or undefined if there is
    * none.
    */
-  oldestCrossing(): number | undefined;
+  oldestCrossTransfer(): number | undefined;
   /** Returns the start offsets of all unfinished cross-partition transfers and proposals, oldest first. */
-  crossingStarts(): readonly number[];
+  crossTransferStarts(): readonly number[];
   /** @param start offset of the record that started the transfer */
-  crossing(start: number): CrossingView | undefined;
+  crossTransfer(start: number): CrossTransferView | undefined;
   /** Returns the incoming cross-partition transfers that are in progress or finished recently. */
-  arrivals(): readonly ArrivalView[];
+  incomingTransfers(): readonly IncomingTransferView[];
 }
 
 const STATUS_NAMES = {
@@ -352,8 +357,8 @@ export class StateReader implements LedgerReader {
     return row < 0 ? undefined : this.transferView(row);
   }
 
-  arrivedTransfer(from: number, start: number, id: string): TransferView | undefined {
-    const row = findArrived(this.tables.transfers, from, start, Buffer.from(id, 'utf8'));
+  incomingTransfer(from: number, start: number, id: string): TransferView | undefined {
+    const row = findIncomingTransfer(this.tables.transfers, from, start, Buffer.from(id, 'utf8'));
     return row < 0 ? undefined : this.transferView(row);
   }
 
@@ -366,8 +371,8 @@ export class StateReader implements LedgerReader {
     return hold === 0 ? undefined : this.tables.holds.expiresAt(hold);
   }
 
-  holdsDue(time: number, limit: number): number {
-    return this.tables.expiries.due(time, limit);
+  countExpiredHolds(time: number, limit: number): number {
+    return this.tables.expiries.countExpired(time, limit);
   }
 
   dedupAgeMs(): number {
@@ -390,37 +395,39 @@ export class StateReader implements LedgerReader {
   }
 
   accessKey(hash: Buffer): AccessKey | undefined {
-    return this.tables.access.withHash(hash);
+    return this.tables.access.findByHash(hash);
   }
 
   accessPolicy(): string {
     return this.tables.access.policy;
   }
 
-  crossings(): readonly CrossingView[] {
-    const own = [...this.tables.crossings.open()].filter(({ kind }) => kind !== 'proposal');
-    return own.map((crossing) => crossingView(this.tables, crossing));
+  crossTransfers(): readonly CrossTransferView[] {
+    const outgoing = [...this.tables.crossTransfers.open()].filter(({ kind }) => kind !== 'proposal');
+    return outgoing.map((crossTransfer) => crossTransferView(this.tables, crossTransfer));
   }
 
   get nextOffset(): number {
     return this.tables.nextOffset;
   }
 
-  oldestCrossing(): number | undefined {
-    return this.tables.crossings.oldest;
+  oldestCrossTransfer(): number | undefined {
+    return this.tables.crossTransfers.oldest;
   }
 
-  crossingStarts(): readonly number[] {
-    return this.tables.crossings.starts();
+  crossTransferStarts(): readonly number[] {
+    return this.tables.crossTransfers.starts();
   }
 
-  crossing(start: number): CrossingView | undefined {
-    const crossing = this.tables.crossings.openAt(start);
-    return crossing && crossingView(this.tables, crossing);
+  crossTransfer(start: number): CrossTransferView | undefined {
+    const crossTransfer = this.tables.crossTransfers.openAt(start);
+    return crossTransfer && crossTransferView(this.tables, crossTransfer);
   }
 
-  arrivals(): readonly ArrivalView[] {
-    return Array.from(this.tables.crossings.arriving(), (crossing) => arrivalView(this.tables, crossing));
+  incomingTransfers(): readonly IncomingTransferView[] {
+    return Array.from(this.tables.crossTransfers.incoming(), (crossTransfer) =>
+      incomingTransferView(this.tables, crossTransfer),
+    );
   }
 
   private isHandle(handle: number): boolean {
@@ -479,13 +486,13 @@ export class StateReader implements LedgerReader {
       offset: transfers.offset(row),
       timestamp: transfers.timestamp(row),
       result,
-      ...this.restOf(row, extras),
-      ...(extras.place && { crossing: extras.place }),
+      ...this.detailsOf(row, extras),
+      ...(extras.remoteLocation && { crossTransfer: extras.remoteLocation }),
     };
   }
 
   private accountText(handle: number, extras: TransferExtras, kind: number, start: number, length: number): string {
-    if (kind === RefKind.REMOTE) return extras.text(start + REMOTE_PLACE_BYTES, length - REMOTE_PLACE_BYTES);
+    if (kind === RefKind.REMOTE) return extras.text(start + REMOTE_LOCATION_BYTES, length - REMOTE_LOCATION_BYTES);
     if (handle !== 0) return this.tables.accounts.name(handle);
     if (kind === RefKind.NONE) return '';
     if (kind === RefKind.NAME) return extras.text(start, length);
@@ -507,7 +514,7 @@ export class StateReader implements LedgerReader {
     };
   }
 
-  private restOf(
+  private detailsOf(
     row: number,
     extras: TransferExtras,
   ): Pick<
@@ -535,7 +542,7 @@ export class StateReader implements LedgerReader {
       timeoutMs: extras.timeout,
       effectiveTime: extras.effectiveTime === 0 ? undefined : extras.effectiveTime,
       importedTime: extras.importedTime === 0 ? undefined : extras.importedTime,
-      group: extras.group === 0 ? undefined : this.groupId(extras.group - 1),
+      group: extras.group === 0 ? undefined : this.transactionId(extras.group - 1),
       subject: this.tables.subjects.name(transfers.subject(row)),
     };
   }
@@ -552,8 +559,8 @@ export class StateReader implements LedgerReader {
     return ids.reverse();
   }
 
-  private groupId(group: number): string {
-    const { arena, groups } = this.tables;
+  private transactionId(group: number): string {
+    const { arena, transactions: groups } = this.tables;
     const text = groups.textRef(group);
     return text === 0 ? formatUuid(groups.uuid(group)) : arena.copyOf(text).toString('utf8');
   }

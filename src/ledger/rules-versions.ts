@@ -6,7 +6,7 @@ export interface RulesVersion {
   /** Versions are numbered from 1 without gaps. */
   readonly version: number;
   /** A short description, for operators, of what is new in this version. */
-  readonly brings: string;
+  readonly description: string;
   /** Applies one batch; see LedgerState.apply. */
   readonly apply: (state: LedgerState, batch: LedgerBatch, payload: Buffer) => Buffer;
 }
@@ -16,20 +16,20 @@ export interface RulesVersion {
  * the rule must check `tables.rulesVersion`, because replaying an old log must give the same results as before.
  */
 export const RULES_VERSIONS: readonly RulesVersion[] = [
-  { version: 1, brings: 'initial rules', apply: (state, batch, payload) => state.apply(batch, payload) },
+  { version: 1, description: 'initial rules', apply: (state, batch, payload) => state.apply(batch, payload) },
   {
     version: 2,
-    brings: 'text ids and metadata of transfers are archived on disk with their rows',
+    description: 'text ids and metadata of transfers are archived on disk with their rows',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
   {
     version: 3,
-    brings: 'authors of records, access keys and the policy, streams, webhooks, cross-partition transfers',
+    description: 'authors of records, access keys and the policy, streams, webhooks, cross-partition transfers',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
   {
     version: 4,
-    brings: 'rotation of webhook secrets, deletion of consumers, digests of records with idempotency keys',
+    description: 'rotation of webhook secrets, deletion of consumers, digests of records with idempotency keys',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
 ];
@@ -54,10 +54,10 @@ export class Rules {
   /**
    * Throws RulesVersionError if this program does not support the version. `messagePrefix` starts the error message.
    */
-  check(version: number, where: string): void {
+  check(version: number, messagePrefix: string): void {
     if (version <= this.newest) return;
     throw new RulesVersionError(
-      `${where} version ${version} of the ledger's rules, but this program supports only versions up to ${this.newest}. ` +
+      `${messagePrefix} version ${version} of the ledger's rules, but this program supports only versions up to ${this.newest}. ` +
         'Start a newer version of the program with this data directory. Nothing was skipped or lost.',
     );
   }

@@ -5,10 +5,10 @@ import {
   type CatalogCommand,
   type Command,
   CommandRange,
-  decodeOther,
+  decodeNonTransfer,
   LogRecordField,
 } from './commands/command-codec';
-import { NamedIds } from './commands/named-ids';
+import { IdCollector } from './commands/named-ids';
 import { OUTCOME_ROW_BYTES } from './commands/outcome-row';
 import { PACKED_ROW_BYTES } from './commands/packed-rows';
 import { ResultCode } from './commands/result-codes';
@@ -31,12 +31,12 @@ import { assertInvariants } from './snapshot/state-invariants';
 import { recordDigest } from './tables/key-memory';
 import { type ArchivedRow, type RowArchive } from './tables/row-archive';
 import {
-  CHANGES_CONSUMERS,
-  CROSSES_PARTITIONS,
-  KEEPS_ACCESS,
-  KEEPS_STREAMS,
-  KEEPS_WEBHOOKS,
-  ROTATES_SECRETS,
+  CONSUMER_ADMIN_VERSION,
+  CROSS_TRANSFERS_VERSION,
+  ACCESS_CONTROL_VERSION,
+  STREAMS_VERSION,
+  WEBHOOKS_VERSION,
+  SECRET_ROTATION_VERSION,
   Tables,
 } from './tables/tables';
 import { SUBJECT_SHIFT } from './tables/transfer-row';
@@ -46,7 +46,7 @@ import { type TransferTable } from './tables/transfer-table';
 const LENGTH_BYTES = 4;
 /** Hashing one slice of the state takes about a third of a millisecond. */
 const SLICE_BYTES = 256 << 10;
-const MICROS_PER_MILLI = 1000;
+const MICROS_PER_MS = 1000;
 
 /** A committed batch: the fields of its header that the ledger needs. */
 export interface LedgerBatch {
@@ -61,7 +61,7 @@ export interface LedgerBatch {
 }
 
 /** The commands, besides transfers, that can be undone and are therefore allowed in a dry run. */
-const CAN_BE_UNDONE: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
+const UNDOABLE_COMMANDS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
   'open_account',
   'start_crossing',
   'reserve_crossing',
@@ -86,12 +86,12 @@ export class LedgerState {
   private readonly webhookRules: WebhookRules;
   private readonly positionRules: PositionRules;
   /** These are created lazily, because a node may host a thousand stream partitions, which never need them. */
-  private money: MoneyRules | undefined;
-  private namedIds: NamedIds | undefined;
+  private moneyRules: MoneyRules | undefined;
+  private idCollector: IdCollector | undefined;
   private hasher: StateHasher | undefined;
   private slices: StateSlices | undefined;
   /** Whether the archived rows that the next batch needs have been passed to `preload`. */
-  private hasRecalled = false;
+  private hasPreloaded = false;
 
   constructor(private readonly tables: Tables = new Tables(0)) {
     this.accessRules = new AccessRules(tables.access);
@@ -109,7 +109,7 @@ export class LedgerState {
   }
 
   private get rules(): MoneyRules {
-    return (this.money ??= new MoneyRules(this.tables));
+    return (this.moneyRules ??= new MoneyRules(this.tables));
   }
 
   /** The offset after the last applied record. */
@@ -158,15 +158,15 @@ export class LedgerState {
    * Supports only transfers and commands that open accounts. Packed rows are not supported, because `PackedRules` does
    * not write undo information. Ids that are not in memory are read from the archive.
    */
-  dryRun<T>(time: number, payload: Buffer, look: (outcomes: Buffer) => T): T {
-    return this.tryOut(time, (apply) => look(apply(payload)));
+  dryRun<T>(time: number, payload: Buffer, inspect: (outcomes: Buffer) => T): T {
+    return this.dryRunSteps(time, (apply) => inspect(apply(payload)));
   }
 
   /**
    * Like `dryRun`, but `work` can apply several payloads, each of which may depend on earlier outcomes in other
    * partitions. `apply` returns the outcomes of a payload.
    */
-  tryOut<T>(time: number, work: (apply: (payload: Buffer) => Buffer) => T): T {
+  dryRunSteps<T>(time: number, work: (apply: (payload: Buffer) => Buffer) => T): T {
     const { tables } = this;
     const at = Math.max(time, tables.lastTime + 1);
     let baseOffset = tables.nextOffset;
@@ -185,16 +185,16 @@ export class LedgerState {
    * Returns the ids that a batch uses or refers to, as four words each in one array. The archived rows with these ids
    * must be passed to `preload` before the batch is applied.
    */
-  idsIn(payload: Buffer): Uint32Array {
-    return (this.namedIds ??= new NamedIds()).collect(this.chunksOf(payload));
+  collectIds(payload: Buffer): Uint32Array {
+    return (this.idCollector ??= new IdCollector()).collect(this.chunksOf(payload));
   }
 
   /** Preloads the archived rows that the next batch needs, because `apply` must not wait for the disk. */
-  recall(rows: Iterable<ArchivedRow>): void {
+  preload(rows: Iterable<ArchivedRow>): void {
     const { transfers } = this.tables;
-    transfers.recalled.clear();
-    for (const row of rows) transfers.recalled.add(transfers.hashOf(row.words, 0), row);
-    this.hasRecalled = true;
+    transfers.archiveCache.clear();
+    for (const row of rows) transfers.archiveCache.add(transfers.hashOf(row.words, 0), row);
+    this.hasPreloaded = true;
   }
 
   /**
@@ -226,9 +226,9 @@ export class LedgerState {
    */
   private stopReadingArchive(): void {
     const { transfers } = this.tables;
-    const isReady = transfers.rows.first === 0 || this.hasRecalled;
+    const isReady = transfers.rows.first === 0 || this.hasPreloaded;
     invariant(isReady, 'The ids of a batch must be looked up in the archive before it is applied.');
-    this.hasRecalled = false;
+    this.hasPreloaded = false;
     transfers.isApplying = true;
   }
 
@@ -240,8 +240,9 @@ export class LedgerState {
     try {
       const chunks = iterateChunks(payload);
       // Older rules versions do not support subjects, so they treat a payload with subjects as malformed.
-      const isKnown = this.tables.rulesVersion >= KEEPS_ACCESS || chunks.every(({ subject }) => subject === '');
-      return isKnown ? chunks : [];
+      const isSupported =
+        this.tables.rulesVersion >= ACCESS_CONTROL_VERSION || chunks.every(({ subject }) => subject === '');
+      return isSupported ? chunks : [];
     } catch (error) {
       if (error instanceof ChunkFormatError) return [];
       throw error;
@@ -252,8 +253,8 @@ export class LedgerState {
   private applyChunks(batch: LedgerBatch, chunks: readonly Chunk[]): Buffer {
     const { context } = this;
     const takesOffsets = batch.kind === 'records';
-    const held = chunks.reduce((sum, chunk) => sum + chunk.count, 0);
-    const records = takesOffsets ? (batch.count ?? held) : held;
+    const recordsInPayload = chunks.reduce((sum, chunk) => sum + chunk.count, 0);
+    const records = takesOffsets ? (batch.count ?? recordsInPayload) : recordsInPayload;
     context.begin(batch.time, batch.baseOffset, takesOffsets, records);
     for (const chunk of chunks) this.applyChunk(chunk);
     // The header declares more records than the payload contains.
@@ -265,12 +266,12 @@ export class LedgerState {
     const { context } = this;
     const count = Math.min(chunk.count, context.recordsLeft);
     if (chunk.type === RecordType.Value) return context.skip(count);
-    if (chunk.type === RecordType.Produced && this.tables.rulesVersion >= KEEPS_STREAMS) {
+    if (chunk.type === RecordType.Produced && this.tables.rulesVersion >= STREAMS_VERSION) {
       return this.applyProduced(chunk, count);
     }
     context.subject = this.tables.subjects.numberOf(chunk.subject) << SUBJECT_SHIFT;
-    if (chunk.type === RecordType.Ledger && chunk.width === PACKED_ROW_BYTES) this.applyRows(chunk.body, count);
-    else if (chunk.type === RecordType.Ledger && chunk.width === 0) this.applyValues(chunk.body, count);
+    if (chunk.type === RecordType.Ledger && chunk.width === PACKED_ROW_BYTES) this.applyPackedRows(chunk.body, count);
+    else if (chunk.type === RecordType.Ledger && chunk.width === 0) this.applyMessages(chunk.body, count);
     else for (let i = 0; i < count; i++) this.refuseMalformed();
   }
 
@@ -287,17 +288,17 @@ export class LedgerState {
     context.skip(count);
   }
 
-  private applyRows(body: Buffer, count: number): void {
+  private applyPackedRows(body: Buffer, count: number): void {
     const words = wordsOf(body, count * PACKED_ROW_BYTES);
     this.rules.packed.apply(words, count, this.context);
   }
 
   /** Decodes the records in place, to avoid allocating a Buffer for each record. */
-  private applyValues(body: Buffer, count: number): void {
+  private applyMessages(body: Buffer, count: number): void {
     let at = 0;
     for (let i = 0; i < count;) {
       const applied = this.applyCommand(body, at, count - i);
-      for (let passed = 0; passed < applied; passed++) at += LENGTH_BYTES + body.readUInt32LE(at);
+      for (let skipped = 0; skipped < applied; skipped++) at += LENGTH_BYTES + body.readUInt32LE(at);
       i += applied;
     }
   }
@@ -308,13 +309,13 @@ export class LedgerState {
    * @param remaining number of records left in the chunk, including this one
    * @returns how many records were applied
    */
-  private applyCommand(bytes: Buffer, at: number, left: number): number {
+  private applyCommand(bytes: Buffer, at: number, remaining: number): number {
     const { range, fields, context } = this;
     const start = at + LENGTH_BYTES;
     range.find(bytes, start, start + bytes.readUInt32LE(at));
-    if (range.field !== LogRecordField.TRANSFER) this.applyOther(bytes);
+    if (range.field !== LogRecordField.TRANSFER) this.applyNonTransfer(bytes);
     else if (!decodeTransfer(this.wire, fields, bytes, range.start, range.end)) this.refuseMalformed();
-    else if (fields.groupSize > 0) return this.applyGroup(bytes, at, left);
+    else if (fields.groupSize > 0) return this.applyTransaction(bytes, at, remaining);
     else {
       this.rules.transfers.apply(fields, context);
       context.nextRecord();
@@ -326,18 +327,21 @@ export class LedgerState {
    * If the records do not form a valid transaction, only the first is refused here, and the caller continues with the
    * next.
    */
-  private applyGroup(bytes: Buffer, at: number, left: number): number {
-    const applied = this.rules.groups.apply(bytes, at, left, this.context);
+  private applyTransaction(bytes: Buffer, at: number, remaining: number): number {
+    const applied = this.rules.transactions.apply(bytes, at, remaining, this.context);
     if (applied > 0) return applied;
     this.refuseMalformed();
     return 1;
   }
 
-  private applyOther(bytes: Buffer): void {
+  private applyNonTransfer(bytes: Buffer): void {
     const { range, context } = this;
-    const command = range.field === 0 ? undefined : decodeOther(range.field, bytes, range.start, range.end);
-    const canBeUndone = command === undefined || CAN_BE_UNDONE.has(command.kind);
-    invariant(canBeUndone || !this.tables.isDryRun, 'A dry run supports only transfers and commands that open accounts.');
+    const command = range.field === 0 ? undefined : decodeNonTransfer(range.field, bytes, range.start, range.end);
+    const canBeUndone = command === undefined || UNDOABLE_COMMANDS.has(command.kind);
+    invariant(
+      canBeUndone || !this.tables.isDryRun,
+      'A dry run supports only transfers and commands that open accounts.',
+    );
     if (command === undefined) return this.refuseMalformed();
     switch (command.kind) {
       case 'open_account':
@@ -350,48 +354,48 @@ export class LedgerState {
         this.rules.accounts.updateAccount(command, context);
         break;
       case 'expire_hold':
-        this.rules.crossings.expired(this.rules.transfers.holds.expire(context), context);
+        this.rules.crossTransfers.onHoldExpired(this.rules.transfers.holds.expire(context), context);
         break;
       case 'set_dedup_age':
         // Only a system record, which has no offset, may set this.
         if (context.offset >= 0) return this.refuseMalformed();
         // Once there is a ledger, ids may have been used, and how long they are remembered must not change any more.
-        if (this.tables.ledgers.count === 0) this.tables.dedupAge = command.ageMs * MICROS_PER_MILLI;
+        if (this.tables.ledgers.count === 0) this.tables.dedupAge = command.ageMs * MICROS_PER_MS;
         context.write(ResultCode.OK, 0, 0, 0, undefined);
         break;
       case 'create_access_key':
       case 'revoke_access_key':
       case 'set_access_policy':
         // These must be system records, so that log consumers cannot see access keys or the policy.
-        if (this.tables.rulesVersion < KEEPS_ACCESS || context.offset >= 0) return this.refuseMalformed();
+        if (this.tables.rulesVersion < ACCESS_CONTROL_VERSION || context.offset >= 0) return this.refuseMalformed();
         this.applyAccess(command);
         break;
       case 'create_stream':
       case 'delete_stream':
       case 'place_group':
       case 'commit_positions':
-        if (this.tables.rulesVersion < KEEPS_STREAMS || context.offset >= 0) return this.refuseMalformed();
+        if (this.tables.rulesVersion < STREAMS_VERSION || context.offset >= 0) return this.refuseMalformed();
         this.applyCatalog(command);
         break;
       case 'delete_consumer':
-        if (this.tables.rulesVersion < CHANGES_CONSUMERS || context.offset >= 0) return this.refuseMalformed();
+        if (this.tables.rulesVersion < CONSUMER_ADMIN_VERSION || context.offset >= 0) return this.refuseMalformed();
         this.applyCatalog(command);
         break;
       case 'rotate_webhook_secret':
-        if (this.tables.rulesVersion < ROTATES_SECRETS || context.offset >= 0) return this.refuseMalformed();
+        if (this.tables.rulesVersion < SECRET_ROTATION_VERSION || context.offset >= 0) return this.refuseMalformed();
         this.webhookRules.apply(command, context);
         break;
       case 'create_webhook':
       case 'delete_webhook':
       case 'report_webhook':
-        if (this.tables.rulesVersion < KEEPS_WEBHOOKS || context.offset >= 0) return this.refuseMalformed();
+        if (this.tables.rulesVersion < WEBHOOKS_VERSION || context.offset >= 0) return this.refuseMalformed();
         this.webhookRules.apply(command, context);
         break;
       default:
         // These must be regular records: `start_crossing` is identified by its offset, and log consumers need the other
         // steps to compute balances.
-        if (this.tables.rulesVersion < CROSSES_PARTITIONS || context.offset < 0) return this.refuseMalformed();
-        if (!this.rules.crossings.apply(command, context)) return this.refuseMalformed();
+        if (this.tables.rulesVersion < CROSS_TRANSFERS_VERSION || context.offset < 0) return this.refuseMalformed();
+        if (!this.rules.crossTransfers.apply(command, context)) return this.refuseMalformed();
     }
     context.nextRecord();
   }

@@ -219,15 +219,15 @@ export function payloadOf(batch: Buffer): Buffer {
  * Scratch buffer in which the hashed parts of a small batch are concatenated. Hashing them in one call takes half as
  * long as using a hash object.
  */
-const joined = Buffer.alloc(4_096);
+const hashScratch = Buffer.alloc(4_096);
 
 function hashOf(batch: Buffer): Buffer {
   const { length } = batch;
-  if (length <= joined.length) {
+  if (length <= hashScratch.length) {
     const header = HASH_AT - (LENGTH_AT - CRC_AT);
-    joined.set(batch);
-    joined.copyWithin(CRC_AT, LENGTH_AT, HASH_AT).copyWithin(header, BATCH_HEADER_BYTES, length);
-    return hash('sha256', joined.subarray(0, header + length - BATCH_HEADER_BYTES), 'buffer');
+    hashScratch.set(batch);
+    hashScratch.copyWithin(CRC_AT, LENGTH_AT, HASH_AT).copyWithin(header, BATCH_HEADER_BYTES, length);
+    return hash('sha256', hashScratch.subarray(0, header + length - BATCH_HEADER_BYTES), 'buffer');
   }
   return createHash('sha256')
     .update(batch.subarray(0, CRC_AT))
@@ -249,8 +249,8 @@ function checkHeader(header: BatchHeader): void {
         ` The length must be that of header, payload and padding, and the payload at most ${MAX_PAYLOAD_BYTES} bytes.`,
     );
   }
-  const fault = faultOf(header, payloadLength);
-  if (fault) throw new BatchFormatError('field', fault);
+  const validationError = fieldValidationError(header, payloadLength);
+  if (validationError) throw new BatchFormatError('field', validationError);
 }
 
 function assertSealable(fields: BatchFields, payloadLength: number): void {
@@ -274,15 +274,15 @@ function assertSealable(fields: BatchFields, payloadLength: number): void {
       throw new RangeError(`The ${name} of a batch is an integer from 0 to ${max}, but ${value} was given.`);
     }
   }
-  const fault = faultOf(fields, payloadLength);
-  if (fault) throw new RangeError(fault);
+  const validationError = fieldValidationError(fields, payloadLength);
+  if (validationError) throw new RangeError(validationError);
 }
 
 /**
  * Validates the fields for both encoding and decoding, and returns an error message if one is invalid. A decoded number
  * that is not a safe integer arrives here as -1.
  */
-function faultOf(fields: BatchFields, payloadLength: number): string | undefined {
+function fieldValidationError(fields: BatchFields, payloadLength: number): string | undefined {
   const { kind, index, term, baseOffset, count, time, commitIndex } = fields;
   if (index < 1) return `The index of a batch must be at least 1, not ${index}.`;
   if (term < 1) return `Batch ${index} has term ${term}, but terms begin at 1.`;
@@ -299,7 +299,7 @@ function faultOf(fields: BatchFields, payloadLength: number): string | undefined
 }
 
 /** Why a batch could not be read. */
-export type BatchFault =
+export type BatchFormatReason =
   /** There are fewer bytes than the header or the batch needs. */
   | 'short'
   | 'magic'
@@ -315,7 +315,7 @@ export class BatchFormatError extends Error {
   override readonly name = 'BatchFormatError';
 
   constructor(
-    readonly reason: BatchFault,
+    readonly reason: BatchFormatReason,
     message: string,
   ) {
     super(message);

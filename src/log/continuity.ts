@@ -3,12 +3,12 @@ import { LogContinuityError } from './log-errors';
 import type { LogBoundary } from './log-store';
 
 /** The boundary before the very first entry of a log. */
-export const NOTHING_BEFORE: LogBoundary = { index: 0, term: 0, nextOffset: 0, hash: NO_HASH, time: 0 };
+export const INITIAL_BOUNDARY: LogBoundary = { index: 0, term: 0, nextOffset: 0, hash: NO_HASH, time: 0 };
 
 /**
  * Returns the log boundary after this batch. The hash is copied, because a view would keep the whole batch in memory.
  */
-export function endAfter(header: BatchHeader): LogBoundary {
+export function boundaryAfter(header: BatchHeader): LogBoundary {
   return {
     index: header.index,
     term: header.term,
@@ -21,7 +21,7 @@ export function endAfter(header: BatchHeader): LogBoundary {
 /**
  * @returns the reason why the batch cannot follow `end`, as a clause for an error message; undefined if it can follow
  */
-export function breakOfContinuity(end: LogBoundary, header: BatchHeader, group: number): string | undefined {
+export function continuityViolation(end: LogBoundary, header: BatchHeader, group: number): string | undefined {
   if (header.group !== group) return `it belongs to group ${header.group}, the log to group ${group}`;
   if (header.index !== end.index + 1) return `its index should be ${end.index + 1}`;
   if (header.term < end.term) return `its term ${header.term} is below the term ${end.term} before it`;
@@ -33,8 +33,8 @@ export function breakOfContinuity(end: LogBoundary, header: BatchHeader, group: 
 
 /** @throws LogContinuityError if the batch cannot follow `end` */
 export function assertContinues(end: LogBoundary, header: BatchHeader, group: number): void {
-  const fault = breakOfContinuity(end, header, group);
-  if (fault) throw new LogContinuityError(`Batch ${header.index} does not continue the log: ${fault}.`);
+  const violation = continuityViolation(end, header, group);
+  if (violation) throw new LogContinuityError(`Batch ${header.index} does not continue the log: ${violation}.`);
 }
 
 /** @throws LogContinuityError if `at` is not a valid boundary for the start of a log */

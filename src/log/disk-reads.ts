@@ -12,7 +12,7 @@ const MAX_OPEN_FILES = 16;
 const MAX_READ_BYTES = 16 * 1024 * 1024;
 
 /** Tracks which entries are dropped from the log while a read is in progress. */
-interface Ticket {
+interface ActiveRead {
   /** Entries after this index were truncated. */
   lastIndex: number;
   /** Entries before this index were dropped because a snapshot covers them. */
@@ -25,7 +25,7 @@ interface Ticket {
  */
 export class DiskReads {
   private readonly opened: OpenFiles;
-  private readonly tickets = new Set<Ticket>();
+  private readonly activeReads = new Set<ActiveRead>();
 
   /** @param onDamage called whenever corruption is found, in addition to the error being thrown */
   constructor(
@@ -37,18 +37,18 @@ export class DiskReads {
 
   /** @throws LogRangeError, LogDamageError */
   read(segment: Segment, from: number, upTo: number, maxBytes: number): Promise<Buffer[]> {
-    const wanted = Math.min(maxBytes, MAX_READ_BYTES);
-    return this.guarded(segment, from, async (ticket) => {
+    const byteLimit = Math.min(maxBytes, MAX_READ_BYTES);
+    return this.trackRead(segment, from, async (activeRead) => {
       for (;;) {
-        const last = Math.min(upTo, ticket.lastIndex);
+        const last = Math.min(upTo, activeRead.lastIndex);
         try {
           const batches = await this.opened.use(segment, (file) =>
-            new SegmentReader(segment, file, wanted).read(from, last, wanted),
+            new SegmentReader(segment, file, byteLimit).read(from, last, byteLimit),
           );
-          return batches.slice(0, Math.max(0, ticket.lastIndex - from + 1));
+          return batches.slice(0, Math.max(0, activeRead.lastIndex - from + 1));
         } catch (error) {
           // Try again if only the end of the range was truncated in the meantime.
-          if (ticket.lastIndex < from || ticket.lastIndex >= last) throw error;
+          if (activeRead.lastIndex < from || activeRead.lastIndex >= last) throw error;
         }
       }
     });
@@ -57,11 +57,11 @@ export class DiskReads {
   /** @throws LogRangeError, LogDamageError */
   async find<T extends Pick<BatchHeader, 'index'>>(
     segment: Segment,
-    look: (reader: SegmentReader) => Promise<T>,
+    search: (reader: SegmentReader) => Promise<T>,
   ): Promise<T> {
-    return this.guarded(segment, segment.firstIndex, async (ticket) => {
-      const found = await this.opened.use(segment, (file) => look(new SegmentReader(segment, file, 0)));
-      if (found.index > ticket.lastIndex) throw truncated(found.index);
+    return this.trackRead(segment, segment.firstIndex, async (activeRead) => {
+      const found = await this.opened.use(segment, (file) => search(new SegmentReader(segment, file, 0)));
+      if (found.index > activeRead.lastIndex) throw truncatedError(found.index);
       return found;
     });
   }
@@ -72,16 +72,16 @@ export class DiskReads {
    * @param throttle awaited before each step; a step reads 1 MiB, or one batch if that is larger
    * @throws LogDamageError
    */
-  async verify(segment: Segment, turn: () => Promise<void>): Promise<void> {
+  async verify(segment: Segment, throttle: () => Promise<void>): Promise<void> {
     const { lastIndex, firstIndex } = segment;
     try {
-      await this.guarded(segment, firstIndex, async (ticket) => {
-        const scan = await this.opened.use(segment, (file) => scanInTurns(segment, file, turn));
+      await this.trackRead(segment, firstIndex, async (activeRead) => {
+        const scan = await this.opened.use(segment, (file) => scanThrottled(segment, file, throttle));
         const { index } = scan.end;
-        if (index >= Math.min(lastIndex, ticket.lastIndex)) return;
+        if (index >= Math.min(lastIndex, activeRead.lastIndex)) return;
         throw new LogDamageError(
           { file: segment.path, position: scan.endPosition, fromIndex: index + 1, toIndex: lastIndex },
-          scan.fault ?? `The segment ends with entry ${index} instead of ${lastIndex}.`,
+          scan.problem ?? `The segment ends with entry ${index} instead of ${lastIndex}.`,
         );
       });
     } catch (error) {
@@ -96,12 +96,12 @@ export class DiskReads {
 
   /** Tells reads in progress that the entries after `lastIndex` were truncated. New entries may have replaced them. */
   truncatedTo(lastIndex: number): void {
-    for (const ticket of this.tickets) ticket.lastIndex = Math.min(ticket.lastIndex, lastIndex);
+    for (const activeRead of this.activeReads) activeRead.lastIndex = Math.min(activeRead.lastIndex, lastIndex);
   }
 
   /** Tells reads in progress that the log now begins with `firstIndex`. */
   compactedTo(firstIndex: number): void {
-    for (const ticket of this.tickets) ticket.firstIndex = Math.max(ticket.firstIndex, firstIndex);
+    for (const activeRead of this.activeReads) activeRead.firstIndex = Math.max(activeRead.firstIndex, firstIndex);
   }
 
   async drop(segments: readonly Segment[]): Promise<void> {
@@ -112,22 +112,22 @@ export class DiskReads {
     return this.opened.dropAll();
   }
 
-  private async guarded<T>(segment: Segment, from: number, use: (ticket: Ticket) => Promise<T>): Promise<T> {
-    const ticket: Ticket = { lastIndex: Number.MAX_SAFE_INTEGER, firstIndex: 0 };
-    this.tickets.add(ticket);
+  private async trackRead<T>(segment: Segment, from: number, use: (activeRead: ActiveRead) => Promise<T>): Promise<T> {
+    const activeRead: ActiveRead = { lastIndex: Number.MAX_SAFE_INTEGER, firstIndex: 0 };
+    this.activeReads.add(activeRead);
     try {
-      const result = await use(ticket);
-      if (ticket.lastIndex < from) throw truncated(from);
+      const result = await use(activeRead);
+      if (activeRead.lastIndex < from) throw truncatedError(from);
       return result;
     } catch (error) {
-      if (ticket.lastIndex < from) throw truncated(from, error);
-      if (ticket.firstIndex > from) throw compacted(from, ticket.firstIndex, error);
-      if (isMissing(error) && ticket.lastIndex < Number.MAX_SAFE_INTEGER) throw truncated(from, error);
+      if (activeRead.lastIndex < from) throw truncatedError(from, error);
+      if (activeRead.firstIndex > from) throw compactedError(from, activeRead.firstIndex, error);
+      if (isMissing(error) && activeRead.lastIndex < Number.MAX_SAFE_INTEGER) throw truncatedError(from, error);
       const damage = asDamage(error, segment, from);
       if (damage instanceof LogDamageError) this.onDamage(damage);
       throw damage;
     } finally {
-      this.tickets.delete(ticket);
+      this.activeReads.delete(activeRead);
     }
   }
 }
@@ -141,9 +141,9 @@ function asDamage(error: unknown, segment: Segment, from: number): unknown {
   return new LogDamageError({ file: segment.path, position, fromIndex: from, toIndex: from }, error.message);
 }
 
-async function scanInTurns(segment: Segment, file: RandomAccessFile, turn: () => Promise<void>): Promise<Scan> {
+async function scanThrottled(segment: Segment, file: RandomAccessFile, throttle: () => Promise<void>): Promise<Scan> {
   const read = async (into: Buffer, position: number): Promise<number> => {
-    await turn();
+    await throttle();
     return file.read(into, position);
   };
   return scanSegment({
@@ -155,15 +155,15 @@ async function scanInTurns(segment: Segment, file: RandomAccessFile, turn: () =>
   });
 }
 
-export function compacted(from: number, firstIndex: number, cause?: unknown): LogRangeError {
+export function compactedError(from: number, firstIndex: number, cause?: unknown): LogRangeError {
   return new LogRangeError('compacted', `Entry ${from} was dropped: the log begins with ${firstIndex}.`, { cause });
 }
 
-function truncated(from: number, cause?: unknown): LogRangeError {
+function truncatedError(from: number, cause?: unknown): LogRangeError {
   return new LogRangeError('truncated', `Entry ${from} was truncated while it was read.`, { cause });
 }
 
-interface Opened {
+interface OpenFileEntry {
   readonly file: Promise<RandomAccessFile>;
   users: number;
   dropped: boolean;
@@ -175,7 +175,7 @@ interface Opened {
  */
 export class OpenFiles {
   /** The open files, least recently used first. */
-  private readonly opened = new Map<Segment, Opened>();
+  private readonly opened = new Map<Segment, OpenFileEntry>();
 
   constructor(
     private readonly files: FileSystem,
@@ -223,12 +223,12 @@ export class OpenFiles {
     for (const [segment] of idle) await this.drop(segment);
   }
 
-  private forget(segment: Segment, entry: Opened): void {
+  private forget(segment: Segment, entry: OpenFileEntry): void {
     entry.dropped = true;
     if (this.opened.get(segment) === entry) this.opened.delete(segment);
   }
 
-  private async closeIfUnused(entry: Opened): Promise<void> {
+  private async closeIfUnused(entry: OpenFileEntry): Promise<void> {
     if (!entry.dropped || entry.users > 0) return;
     // If opening the file failed, there is nothing to close, and the caller has already received the error.
     const file = await entry.file.catch(() => undefined);
@@ -240,19 +240,19 @@ export class OpenFiles {
  * Maximum number of corrupt locations that are remembered so that each is reported only once. Beyond it, some are
  * reported again.
  */
-const MAX_KNOWN = 1024;
+const MAX_KNOWN_LOCATIONS = 1024;
 
 export type DamageListener = (damage: LogDamage, error: LogDamageError) => void;
 
 /** Collects the corruption that readers, replication or the scrub find in an open log. */
-export class DamageWatch {
-  private places = 0;
+export class DamageMonitor {
+  private locationCount = 0;
   private readonly known = new Set<string>();
   private readonly listeners = new Set<DamageListener>();
 
   /** Number of corrupt locations found since the log was opened. */
   get count(): number {
-    return this.places;
+    return this.locationCount;
   }
 
   /**
@@ -266,11 +266,11 @@ export class DamageWatch {
 
   report(error: LogDamageError): void {
     const { damage } = error;
-    const place = `${damage.file}:${damage.position}:${damage.fromIndex}`;
-    if (this.known.has(place)) return;
-    if (this.known.size >= MAX_KNOWN) this.known.clear();
-    this.known.add(place);
-    this.places += 1;
+    const location = `${damage.file}:${damage.position}:${damage.fromIndex}`;
+    if (this.known.has(location)) return;
+    if (this.known.size >= MAX_KNOWN_LOCATIONS) this.known.clear();
+    this.known.add(location);
+    this.locationCount += 1;
     for (const listener of this.listeners) listener(damage, error);
   }
 }

@@ -27,8 +27,8 @@ export class LogRangeError extends Error {
 export class LogClosedError extends Error {
   override readonly name = 'LogClosedError';
 
-  constructor(what: string) {
-    super(`The log is closed, so it is not possible ${what}. Open it again.`);
+  constructor(description: string) {
+    super(`The log is closed, so it is not possible ${description}. Open it again.`);
   }
 }
 
@@ -72,11 +72,11 @@ export class LogDamageError extends Error {
 
   constructor(
     readonly damage: LogDamage,
-    what: string,
+    description: string,
   ) {
     const { file, position, fromIndex, toIndex } = damage;
     super(
-      `${what} Damaged: ${file} from byte ${position} on, entries ${fromIndex} to ${toIndex}.` +
+      `${description} Damaged: ${file} from byte ${position} on, entries ${fromIndex} to ${toIndex}.` +
         ' Nothing was removed. Get these entries from another node, or restore the file.',
     );
   }

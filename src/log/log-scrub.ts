@@ -4,7 +4,7 @@ import type { Segment } from './segment';
 
 export interface LogScrubOptions {
   /** Returns the segments that are currently complete, oldest first. */
-  readonly atRest: () => readonly Segment[];
+  readonly completeSegments: () => readonly Segment[];
   readonly reads: Pick<DiskReads, 'verify'>;
   /** Whether the disk is needed for reads and writes at the moment. */
   readonly busy: () => boolean;
@@ -30,7 +30,7 @@ export class LogScrub {
   /** Number of completed passes, and number of read steps so far. */
   passes = 0;
   steps = 0;
-  private step: (() => void) | undefined;
+  private resume: (() => void) | undefined;
   private skipped = 0;
   private ticksLeft = 0;
   private running = false;
@@ -46,16 +46,16 @@ export class LogScrub {
       return;
     }
     this.skipped = 0;
-    const { step } = this;
-    this.step = undefined;
-    if (step) step();
+    const { resume } = this;
+    this.resume = undefined;
+    if (resume) resume();
     else if (!this.running && this.ticksLeft <= 0) this.begin();
   }
 
   /** Ends the current pass. */
   stop(): void {
     this.stopped = true;
-    this.step?.();
+    this.resume?.();
   }
 
   private begin(): void {
@@ -67,12 +67,12 @@ export class LogScrub {
   }
 
   private async pass(): Promise<void> {
-    for (const segment of [...this.options.atRest()]) {
+    for (const segment of [...this.options.completeSegments()]) {
       if (this.stopped) return;
       // The segment may have been dropped since the pass began.
-      if (!this.options.atRest().includes(segment)) continue;
+      if (!this.options.completeSegments().includes(segment)) continue;
       try {
-        await this.options.reads.verify(segment, () => this.turn());
+        await this.options.reads.verify(segment, () => this.waitForTick());
       } catch (error) {
         if (error instanceof ScrubStopped) return;
         // Damage has already been reported by `verify`.
@@ -83,8 +83,8 @@ export class LogScrub {
   }
 
   /** Resolves at the next tick at which the disk is not busy. */
-  private async turn(): Promise<void> {
-    await new Promise<void>((resolve) => (this.step = resolve));
+  private async waitForTick(): Promise<void> {
+    await new Promise<void>((resolve) => (this.resume = resolve));
     if (this.stopped) throw new ScrubStopped();
     this.steps += 1;
   }

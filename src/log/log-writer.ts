@@ -23,7 +23,7 @@ const MAX_FLUSH_BATCHES = 1000;
  * Removing the file loses earlier batches anyway, and checking after every flush would noticeably slow down small
  * flushes.
  */
-const PLACE_MILLIS = 20;
+const FILE_CHECK_INTERVAL_MS = 20;
 
 /** The value of {@link ChangeStep.lastKeptIndex} for a change that drops no entries. */
 export const KEEPS_ALL = Number.MAX_SAFE_INTEGER;
@@ -43,7 +43,7 @@ interface ChangeStep {
    * The change drops all entries after this index, so earlier appends must not report them as durable. Negative if it
    * drops everything.
    */
-  readonly keeps: number;
+  readonly lastKeptIndex: number;
 }
 
 /** A queued removal of the oldest files of the log. */
@@ -82,10 +82,10 @@ export class LogWriter {
   private running: Promise<void> | undefined;
   private changes: ChangeStep[] = [];
   /** The value that `done` will have when the most recent truncation or reset has completed. */
-  private lastCut = 0;
+  private lastTruncationStep = 0;
   private removals: Removal[] = [];
   private removing: Promise<void> | undefined;
-  private waitsForRoom = false;
+  private isWaitingForSpace = false;
   private readonly mark = Buffer.alloc(FLUSH_MARK_BYTES);
   private active: { readonly segment: Segment; readonly file: RandomAccessFile } | undefined;
 
@@ -101,11 +101,11 @@ export class LogWriter {
   }
 
   /** @param lastKeptIndex see {@link ChangeStep.lastKeptIndex} */
-  change(run: () => Promise<void>, keeps: number): Promise<void> {
-    const step: ChangeStep = { kind: 'change', run, keeps };
+  change(run: () => Promise<void>, lastKeptIndex: number): Promise<void> {
+    const step: ChangeStep = { kind: 'change', run, lastKeptIndex };
     this.changes.push(step);
     this.add(step);
-    if (keeps < KEEPS_ALL) this.lastCut = this.added;
+    if (lastKeptIndex < KEEPS_ALL) this.lastTruncationStep = this.added;
     return this.settled();
   }
 
@@ -120,20 +120,20 @@ export class LogWriter {
    * until they are done.
    */
   removeEarly(run: () => Promise<void>): Promise<void> {
-    return this.removeAfter(this.lastCut, run);
+    return this.removeAfter(this.lastTruncationStep, run);
   }
 
   /**
    * Called when the current step has to wait for disk space and has not changed anything yet. Runs queued removals
    * meanwhile.
    */
-  async whileWaiting(room: Promise<void>): Promise<void> {
-    this.waitsForRoom = true;
+  async runRemovalsWhileWaiting(space: Promise<void>): Promise<void> {
+    this.isWaitingForSpace = true;
     try {
       void this.runRemovals();
-      await room;
+      await space;
     } finally {
-      this.waitsForRoom = false;
+      this.isWaitingForSpace = false;
       await this.removing;
     }
     if (this.failure) throw this.failure;
@@ -150,7 +150,7 @@ export class LogWriter {
   }
 
   /** Opens an existing segment and continues writing to it. */
-  async use(segment: Segment): Promise<void> {
+  async resumeSegment(segment: Segment): Promise<void> {
     this.active = { segment, file: await this.files.files.open(segment.path, 'update') };
   }
 
@@ -158,9 +158,9 @@ export class LogWriter {
    * Fails the writer if the active file was deleted or replaced. A flush checks this too, but an idle log does not
    * flush.
    */
-  checkPlace(): void {
+  checkFileStillExists(): void {
     const { active } = this;
-    if (active && !active.file.isInPlace()) this.fail(new LogRemovedError(active.file.path));
+    if (active && !active.file.isStillAtPath()) this.fail(new LogRemovedError(active.file.path));
   }
 
   /**
@@ -190,7 +190,7 @@ export class LogWriter {
   /** Writes a final flush mark, which proves to recovery that all batches were durable, and closes the file. */
   async close(): Promise<void> {
     const { active } = this;
-    if (!this.failure && active?.segment.wantsMark) {
+    if (!this.failure && active?.segment.needsClosingMark) {
       const { position, lastIndex, header } = active.segment;
       writeFlushMark(this.mark, header.id, {
         position,
@@ -209,7 +209,7 @@ export class LogWriter {
     if (this.failure) return Promise.reject(this.failure);
     return new Promise<void>((resolve, reject) => {
       this.removals.push({ after, run, resolve, reject });
-      if (this.waitsForRoom) void this.runRemovals();
+      if (this.isWaitingForSpace) void this.runRemovals();
       else this.wake();
     });
   }
@@ -221,7 +221,7 @@ export class LogWriter {
   }
 
   private wake(): void {
-    this.running ??= afterTicks().then(() => this.run());
+    this.running ??= afterQueuedTicks().then(() => this.run());
   }
 
   private async run(): Promise<void> {
@@ -229,7 +229,7 @@ export class LogWriter {
       while (this.head < this.steps.length || this.removals.length > 0) {
         if (this.removals.length > 0) await this.runRemovals();
         if (this.head < this.steps.length) await this.next(this.steps[this.head]!);
-        if (this.head < this.steps.length) await afterTicks();
+        if (this.head < this.steps.length) await afterQueuedTicks();
       }
     } catch (error) {
       this.fail(error);
@@ -272,7 +272,7 @@ export class LogWriter {
   private async flush(segment: Segment): Promise<void> {
     if (this.active?.segment !== segment) await this.begin(segment);
     const { file } = this.active!;
-    const flush = this.gather(segment);
+    const flush = this.collectBatches(segment);
     const { parts, bytes, count } = flush;
     const { position, header } = segment;
     const start = position + FLUSH_MARK_BYTES;
@@ -282,22 +282,28 @@ export class LogWriter {
     parts.unshift(this.mark);
     await file.write(parts, position);
     await file.datasync();
-    if (!file.isInPlace(PLACE_MILLIS)) throw new LogRemovedError(file.path);
+    if (!file.isStillAtPath(FILE_CHECK_INTERVAL_MS)) throw new LogRemovedError(file.path);
     this.fsyncs += 1;
     this.batches += count;
     this.bytes += bytes;
     this.indexFlush(segment, start, count);
-    segment.written(start + bytes, flush.room, count);
+    segment.recordFlush(start + bytes, flush.space, count);
     this.prepareNext(segment);
-    const keeps = this.changes.reduce((least, change) => Math.min(least, change.keeps), flush.lastIndex);
-    if (keeps >= 0) this.events.onDurable(keeps);
+    const lastKeptIndex = this.changes.reduce((min, change) => Math.min(min, change.lastKeptIndex), flush.lastIndex);
+    if (lastKeptIndex >= 0) this.events.onDurable(lastKeptIndex);
     this.finish(count);
   }
 
-  private gather(segment: Segment): { parts: Buffer[]; bytes: number; count: number; room: number; lastIndex: number } {
+  private collectBatches(segment: Segment): {
+    parts: Buffer[];
+    bytes: number;
+    count: number;
+    space: number;
+    lastIndex: number;
+  } {
     const parts: Buffer[] = [];
     let bytes = 0;
-    let room = 0;
+    let space = 0;
     let lastIndex = 0;
     for (let i = this.head; i < this.steps.length; i++) {
       const step = this.steps[i]!;
@@ -306,10 +312,10 @@ export class LogWriter {
         break;
       parts.push(step.batch);
       bytes += step.batch.length;
-      room += Segment.roomFor(step.batch.length);
+      space += Segment.spaceFor(step.batch.length);
       lastIndex = step.header.index;
     }
-    return { parts, bytes, count: parts.length, room, lastIndex };
+    return { parts, bytes, count: parts.length, space, lastIndex };
   }
 
   private indexFlush(segment: Segment, start: number, count: number): void {
@@ -346,16 +352,16 @@ export class LogWriter {
     // The process is shutting down while a segment waits for disk space. The segment's batches are definitely not
     // durable.
     if (cause instanceof DiskFullError) {
-      this.refuse(cause);
+      this.stopWithError(cause);
       return;
     }
     const failure = cause instanceof LogFailedError ? cause : writeFailed(cause);
-    this.refuse(failure);
+    this.stopWithError(failure);
     this.events.onFatal(failure);
   }
 
   /** Stops writing permanently and rejects all waiting callers. */
-  private refuse(failure: LogFailedError | DiskFullError): void {
+  private stopWithError(failure: LogFailedError | DiskFullError): void {
     this.failure = failure;
     this.steps = [];
     this.head = 0;
@@ -367,14 +373,14 @@ export class LogWriter {
  * Waits for the `process.nextTick` callbacks that are already queued. Batches that are appended together are then
  * written together, and they are sent to followers before this node starts its own disk write.
  */
-function afterTicks(): Promise<void> {
+function afterQueuedTicks(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve));
 }
 
 function writeFailed(cause: unknown): LogFailedError {
-  const what = cause instanceof Error ? cause.message : String(cause);
+  const causeMessage = cause instanceof Error ? cause.message : String(cause);
   return new LogFailedError(
-    `The log could not be written: ${what} It is unknown what is on the disk now.` +
+    `The log could not be written: ${causeMessage} It is unknown what is on the disk now.` +
       ' Stop the process, check the disk and start it again. Opening the log recovers everything that is durable.',
     { cause },
   );

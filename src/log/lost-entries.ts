@@ -8,18 +8,20 @@ import { join } from 'node:path';
 import type { SegmentFiles } from './segment-files';
 
 const SUFFIX = '.lost';
-const NAME = /^(\d{20})\.lost$/;
+const FILE_NAME_PATTERN = /^(\d{20})\.lost$/;
 
 /**
  * @param names the names of the files in the log's folder
  * @returns the highest index that may be lost; undefined if no loss is recorded
  */
-export function rememberedLoss(names: readonly string[]): number | undefined {
-  const indexes = names.map((name) => Number(NAME.exec(name)?.[1])).filter((index) => Number.isSafeInteger(index));
+export function recordedLoss(names: readonly string[]): number | undefined {
+  const indexes = names
+    .map((name) => Number(FILE_NAME_PATTERN.exec(name)?.[1]))
+    .filter((index) => Number.isSafeInteger(index));
   return indexes.length === 0 ? undefined : Math.max(...indexes);
 }
 
-export async function rememberLoss(files: SegmentFiles, index: number): Promise<void> {
+export async function recordLoss(files: SegmentFiles, index: number): Promise<void> {
   const path = join(files.directory, String(index).padStart(20, '0') + SUFFIX);
   if (await files.files.exists(path)) return;
   const file = await files.files.open(path, 'create');
@@ -28,8 +30,8 @@ export async function rememberLoss(files: SegmentFiles, index: number): Promise<
   await files.syncDirectory();
 }
 
-export async function forgetLoss(files: SegmentFiles): Promise<void> {
+export async function clearRecordedLoss(files: SegmentFiles): Promise<void> {
   for (const name of await files.files.list(files.directory)) {
-    if (NAME.test(name)) await files.removeFile(join(files.directory, name));
+    if (FILE_NAME_PATTERN.test(name)) await files.removeFile(join(files.directory, name));
   }
 }

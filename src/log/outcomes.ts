@@ -4,7 +4,7 @@
  * also repairs torn writes. Rows that were never written read as zeros.
  */
 import { dirname } from 'node:path';
-import { DiskFullError, type RoomOnDisk } from '../platform/disk-space';
+import { DiskFullError, type FreeSpaceMonitor } from '../platform/disk-space';
 import type { Scheduler } from '../platform/environment';
 import { type FileSystem, isDiskFull, isMissing, type RandomAccessFile } from '../platform/files';
 import { LogClosedError } from './log-errors';
@@ -25,8 +25,8 @@ const MAX_PENDING_BYTES = 64 * 1024 * 1024;
 /**
  * Pending rows below this size are briefly held back and coalesced, so that single transfers don't need a write each.
  */
-const GATHERED_BYTES = 32 * 1024;
-const GATHER_MILLIS = 20;
+const COALESCE_BYTES = 32 * 1024;
+const COALESCE_MS = 20;
 
 /** Tells which segment a record is in. This is decided when the record is appended, even before it is written. */
 export interface OutcomeSegments {
@@ -34,20 +34,20 @@ export interface OutcomeSegments {
   readonly firstOffset: number;
   /** @returns undefined if the log does not contain the offset */
   segmentOfOffset(offset: number): Segment | undefined;
-  holdsSegment(segment: Segment): boolean;
+  hasSegment(segment: Segment): boolean;
 }
 
 export interface OutcomeStoreOptions {
   readonly log: OutcomeSegments;
   readonly files: FileSystem;
   /** If given, rows wait in memory while the disk is full. Otherwise a full disk is a failure like any other. */
-  readonly space?: RoomOnDisk | undefined;
+  readonly space?: FreeSpaceMonitor | undefined;
   readonly maxPendingBytes?: number;
   /** If given, small writes are coalesced for a few milliseconds. */
   readonly scheduler?: Pick<Scheduler, 'every'> | undefined;
 }
 
-interface Pending {
+interface PendingRows {
   readonly segment: Segment;
   readonly offset: number;
   readonly rows: Buffer;
@@ -60,15 +60,15 @@ interface OpenedOutcomes {
 
 export class OutcomeStore {
   /** Rows that are not written yet, in order. Reads use them instead of what is in the files. */
-  private pending: Pending[] = [];
+  private pending: PendingRows[] = [];
   private pendingBytes = 0;
   private backlogWaiters: (() => void)[] = [];
   private readonly opened = new Map<Segment, OpenedOutcomes>();
-  private readonly newNamesIn = new Set<string>();
+  private readonly unsyncedDirectories = new Set<string>();
   /** Tail of the promise chain that serializes operations on the files. */
-  private last: Promise<void> = Promise.resolve();
+  private queue: Promise<void> = Promise.resolve();
   private writing = false;
-  private stopGathering: (() => void) | undefined;
+  private stopCoalescing: (() => void) | undefined;
   private failure: Error | undefined;
   private closed = false;
 
@@ -99,14 +99,14 @@ export class OutcomeStore {
     this.pending.push({ segment, offset, rows });
     this.pendingBytes += rows.length;
     if (this.writing) return;
-    if (this.options.scheduler && this.pendingBytes < GATHERED_BYTES) {
-      this.stopGathering ??= this.options.scheduler.every(GATHER_MILLIS, () => this.writeGathered());
-    } else this.writeGathered();
+    if (this.options.scheduler && this.pendingBytes < COALESCE_BYTES) {
+      this.stopCoalescing ??= this.options.scheduler.every(COALESCE_MS, () => this.writeCoalesced());
+    } else this.writeCoalesced();
   }
 
-  private writeGathered(): void {
-    this.stopGathering?.();
-    this.stopGathering = undefined;
+  private writeCoalesced(): void {
+    this.stopCoalescing?.();
+    this.stopCoalescing = undefined;
     if (this.writing || this.pending.length === 0) return;
     this.writing = true;
     // A failure is remembered and reported by `sync`.
@@ -162,8 +162,8 @@ export class OutcomeStore {
     await this.enqueue(async () => {
       await this.writePending();
       for (const entry of this.opened.values()) await this.syncFile(entry);
-      for (const directory of this.newNamesIn) await this.options.files.syncDirectory(directory);
-      this.newNamesIn.clear();
+      for (const directory of this.unsyncedDirectories) await this.options.files.syncDirectory(directory);
+      this.unsyncedDirectories.clear();
     });
   }
 
@@ -171,7 +171,7 @@ export class OutcomeStore {
     if (this.closed) return;
     const synced = this.sync();
     this.closed = true;
-    this.stopGathering?.();
+    this.stopCoalescing?.();
     this.wake();
     try {
       await synced;
@@ -184,11 +184,11 @@ export class OutcomeStore {
   }
 
   private enqueue(task: () => Promise<void>): Promise<void> {
-    const run = this.last.then(async () => {
+    const run = this.queue.then(async () => {
       if (this.failure) throw this.failure;
       await task();
     });
-    this.last = run.catch((error: unknown) => {
+    this.queue = run.catch((error: unknown) => {
       if (error instanceof DiskFullError) return;
       this.failure ??= error instanceof Error ? error : new Error(String(error));
       this.wake();
@@ -210,7 +210,7 @@ export class OutcomeStore {
       } catch (error) {
         if (!(error instanceof DiskFullError) || !space) throw error;
       }
-      await space.untilRoom(this.pendingBytes);
+      await space.waitForSpace(this.pendingBytes);
     }
   }
 
@@ -218,7 +218,7 @@ export class OutcomeStore {
     while (this.pending.length > 0) {
       const run = this.firstRun();
       // The log may have dropped the segment in the meantime.
-      if (this.options.log.holdsSegment(run[0]!.segment)) await this.writeRun(run);
+      if (this.options.log.hasSegment(run[0]!.segment)) await this.writeRun(run);
       this.pending = this.pending.slice(run.length);
       for (const { rows } of run) this.pendingBytes -= rows.length;
       if (this.pendingBytes <= this.maxPending) this.wake();
@@ -226,20 +226,20 @@ export class OutcomeStore {
     this.writing = false;
   }
 
-  private async writeRun(run: readonly Pending[]): Promise<void> {
+  private async writeRun(run: readonly PendingRows[]): Promise<void> {
     const { segment, offset } = run[0]!;
     const entry = await this.fileToWrite(segment);
     entry.dirty = true;
     const parts = run.map(({ rows }) => rows);
     // If the disk fills up, this write may be partial. It is then simply repeated.
-    await this.needingRoom(segment, entry.file.write(parts, (offset - segment.before.nextOffset) * ROW_BYTES));
+    await this.translateDiskFull(segment, entry.file.write(parts, (offset - segment.before.nextOffset) * ROW_BYTES));
   }
 
   /**
    * Converts a full disk to a retryable DiskFullError. That is safe here, because only a failed sync leaves the
    * contents of a file in doubt.
    */
-  private async needingRoom<T>({ path }: Segment, work: Promise<T>): Promise<T> {
+  private async translateDiskFull<T>({ path }: Segment, work: Promise<T>): Promise<T> {
     try {
       return await work;
     } catch (error) {
@@ -253,8 +253,8 @@ export class OutcomeStore {
   }
 
   /** The oldest pending rows that are contiguous in one file, so that they can be written together. */
-  private firstRun(): Pending[] {
-    const run: Pending[] = [];
+  private firstRun(): PendingRows[] {
+    const run: PendingRows[] = [];
     for (const next of this.pending) {
       const before = run.at(-1);
       if (before && (next.segment !== before.segment || next.offset !== before.offset + before.rows.length / ROW_BYTES))
@@ -272,16 +272,19 @@ export class OutcomeStore {
   private async fileToWrite(segment: Segment): Promise<OpenedOutcomes> {
     const existing = await this.fileToRead(segment);
     if (existing) return existing;
-    const file = await this.needingRoom(segment, this.options.files.open(segment.path + OUTCOMES_SUFFIX, 'create'));
-    this.newNamesIn.add(dirname(segment.path));
-    return this.remember(segment, file);
+    const file = await this.translateDiskFull(
+      segment,
+      this.options.files.open(segment.path + OUTCOMES_SUFFIX, 'create'),
+    );
+    this.unsyncedDirectories.add(dirname(segment.path));
+    return this.registerFile(segment, file);
   }
 
   private async fileToRead(segment: Segment): Promise<OpenedOutcomes | undefined> {
     const known = this.opened.get(segment);
     if (known) return known;
     try {
-      return await this.remember(segment, await this.options.files.open(segment.path + OUTCOMES_SUFFIX, 'update'));
+      return await this.registerFile(segment, await this.options.files.open(segment.path + OUTCOMES_SUFFIX, 'update'));
     } catch (error) {
       if (isMissing(error)) return undefined;
       throw error;
@@ -292,10 +295,10 @@ export class OutcomeStore {
    * Registers an open file. Closes the files of dropped segments, which frees their disk space, and closes the oldest
    * file if too many are open.
    */
-  private async remember(segment: Segment, file: RandomAccessFile): Promise<OpenedOutcomes> {
+  private async registerFile(segment: Segment, file: RandomAccessFile): Promise<OpenedOutcomes> {
     for (const other of [...this.opened.keys()]) {
       const excess = this.opened.size >= MAX_OPEN_FILES;
-      if (excess || !this.options.log.holdsSegment(other)) await this.closeFile(other);
+      if (excess || !this.options.log.hasSegment(other)) await this.closeFile(other);
     }
     const entry = { file, dirty: false };
     this.opened.set(segment, entry);
@@ -315,8 +318,8 @@ export class OutcomeStore {
     entry.dirty = false;
   }
 
-  private assertOpen(what: string): void {
-    if (this.closed) throw new LogClosedError(what);
+  private assertOpen(action: string): void {
+    if (this.closed) throw new LogClosedError(action);
     if (this.failure) throw this.failure;
   }
 }

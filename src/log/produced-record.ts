@@ -36,13 +36,13 @@ const HEADER_BYTES = 4;
 const PRODUCER_BYTES = 24;
 
 /** Whether the record needs a chunk of type 2. Otherwise its value is enough. */
-export function isMoreThanValue({ key, producer, idempotencyKey }: ProducedRecord): boolean {
+export function hasKeyOrProducer({ key, producer, idempotencyKey }: ProducedRecord): boolean {
   return key.length > 0 || producer !== undefined || idempotencyKey !== '';
 }
 
 /** Encodes the records as one chunk. If all of them are plain values, the chunk has type 0, otherwise type 2. */
 export function encodeProducedChunk(records: readonly ProducedRecord[]): Buffer {
-  return records.some(isMoreThanValue)
+  return records.some(hasKeyOrProducer)
     ? encodeValues(RecordType.Produced, records.map(encodeProducedRecord))
     : encodeValues(
         RecordType.Value,
@@ -52,20 +52,22 @@ export function encodeProducedChunk(records: readonly ProducedRecord[]): Buffer 
 
 /** Throws RangeError if the key or the idempotency key is too long. */
 export function encodeProducedRecord({ value, key, producer, idempotencyKey }: ProducedRecord): Buffer {
-  const name = Buffer.from(idempotencyKey, 'utf8');
-  if (key.length > RECORD_KEY_MAX_BYTES || name.length > IDEMPOTENCY_KEY_MAX_BYTES) {
-    throw new RangeError(`A record has a key of ${key.length} bytes and an idempotency key of ${name.length}.`);
+  const idempotencyKeyBytes = Buffer.from(idempotencyKey, 'utf8');
+  if (key.length > RECORD_KEY_MAX_BYTES || idempotencyKeyBytes.length > IDEMPOTENCY_KEY_MAX_BYTES) {
+    throw new RangeError(
+      `A record has a key of ${key.length} bytes and an idempotency key of ${idempotencyKeyBytes.length}.`,
+    );
   }
   const head = Buffer.alloc(HEADER_BYTES + (producer ? PRODUCER_BYTES : 0));
   head.writeUInt8(producer ? 1 : 0, 0);
-  head.writeUInt8(name.length, 1);
+  head.writeUInt8(idempotencyKeyBytes.length, 1);
   head.writeUInt16LE(key.length, 2);
   if (producer) {
     head.writeBigUInt64LE(producer.id, 4);
     head.writeUInt32LE(producer.epoch, 12);
     head.writeBigUInt64LE(BigInt(producer.sequence), 20);
   }
-  return Buffer.concat([head, key, name, value]);
+  return Buffer.concat([head, key, idempotencyKeyBytes, value]);
 }
 
 /**
@@ -77,13 +79,13 @@ export function decodeProducedRecord(bytes: Buffer): ProducedRecord {
   if (bytes.length < HEADER_BYTES || bytes.readUInt8(0) > 1) return plain;
   const hasProducer = bytes.readUInt8(0) === 1;
   const keyAt = HEADER_BYTES + (hasProducer ? PRODUCER_BYTES : 0);
-  const nameAt = keyAt + bytes.readUInt16LE(2);
-  const valueAt = nameAt + bytes.readUInt8(1);
+  const idempotencyKeyAt = keyAt + bytes.readUInt16LE(2);
+  const valueAt = idempotencyKeyAt + bytes.readUInt8(1);
   if (valueAt > bytes.length) return plain;
   return {
     value: bytes.subarray(valueAt),
-    key: bytes.subarray(keyAt, nameAt),
-    idempotencyKey: bytes.toString('utf8', nameAt, valueAt),
+    key: bytes.subarray(keyAt, idempotencyKeyAt),
+    idempotencyKey: bytes.toString('utf8', idempotencyKeyAt, valueAt),
     ...(hasProducer && {
       producer: {
         id: bytes.readBigUInt64LE(4),

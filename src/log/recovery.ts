@@ -5,11 +5,11 @@
 
 import { join } from 'node:path';
 import { type RandomAccessFile, rewrite } from '../platform/files';
-import { NOTHING_BEFORE } from './continuity';
+import { INITIAL_BOUNDARY } from './continuity';
 import { FLUSH_MARK_BYTES, type FlushMark } from './flush-mark';
 import { LogDamageError, LogVersionError } from './log-errors';
 import type { LogBoundary } from './log-store';
-import { rememberedLoss, rememberLoss } from './lost-entries';
+import { recordedLoss, recordLoss } from './lost-entries';
 import { Segment } from './segment';
 import { isOrphan, RESET_NAME, type SegmentFiles, SPARE_SUFFIX } from './segment-files';
 import {
@@ -20,9 +20,9 @@ import {
   segmentName,
 } from './segment-header';
 import { type Scan, scanSegment } from './segment-scan';
-import { judgeTail, shortened } from './tail-judgement';
+import { analyzeTail, adjustForShortFile } from './tail-judgement';
 import { TermRuns } from './term-runs';
-import { keepCopy, keepCopyIfRoom } from './torn-files';
+import { keepCopy, keepCopyIfSpace } from './torn-files';
 
 /** What was found and done when the log was opened. */
 export interface LogRecovery {
@@ -76,12 +76,12 @@ class Recovery {
     await this.finishReset();
     const names = await this.removeLeftovers();
     const firstIndexes = names.map(firstIndexOf).filter((index) => index !== undefined);
-    if (firstIndexes.length === 0) firstIndexes.push(await this.makeFirst());
+    if (firstIndexes.length === 0) firstIndexes.push(await this.createFirstSegment());
     for (let i = 0; i < firstIndexes.length; i++) {
       await this.openSegment(firstIndexes[i]!, firstIndexes.length - 1 - i, firstIndexes[i + 1]);
     }
     const last = this.segments.at(-1)!;
-    const lostAcknowledged = rememberedLoss(await this.files.files.list(this.files.directory));
+    const lostAcknowledged = recordedLoss(await this.files.files.list(this.files.directory));
     return {
       segments: this.segments,
       terms: this.terms!,
@@ -111,8 +111,8 @@ class Recovery {
     return names.filter((name) => !leftovers.includes(name));
   }
 
-  private async makeFirst(): Promise<number> {
-    const file = await this.files.create(this.files.plan(NOTHING_BEFORE, this.options.firstSegmentBytes));
+  private async createFirstSegment(): Promise<number> {
+    const file = await this.files.create(this.files.plan(INITIAL_BOUNDARY, this.options.firstSegmentBytes));
     await file.close();
     return 1;
   }
@@ -127,17 +127,17 @@ class Recovery {
     await this.withFile(path, async (file) => {
       const header = await this.readSegmentHeader(file, firstIndex);
       this.checkChain(path, header);
-      const size = await this.finishCut(file, header);
+      const size = await this.finishTruncation(file, header);
       this.terms ??= new TermRuns(header.before.index, header.before.term);
       const segment = new Segment({ path, header, capacity: size });
       segment.isOnDisk = true;
       const scan = await this.scan(segment, file, newer < this.options.hashedSegments);
       if (newer <= 1) await this.writeLastAgain(path, scan.lastMark);
       this.end = scan.end;
-      segment.written(scan.endPosition, 0, 0);
-      segment.marked = (scan.lastMark?.bytes ?? 0) === 0;
+      segment.recordFlush(scan.endPosition, 0, 0);
+      segment.endsWithMark = (scan.lastMark?.bytes ?? 0) === 0;
       if (nextFirst !== undefined) await this.checkComplete(segment, file, scan, nextFirst);
-      else await this.settleTail(segment, file, scan);
+      else await this.recoverTail(segment, file, scan);
       this.segments.push(segment);
     });
   }
@@ -147,7 +147,7 @@ class Recovery {
    * length after a later power loss, even when newer segments exist.
    * @returns the size of the file
    */
-  private async finishCut(file: RandomAccessFile, { fileBytes }: SegmentHeader): Promise<number> {
+  private async finishTruncation(file: RandomAccessFile, { fileBytes }: SegmentHeader): Promise<number> {
     const size = await file.size();
     if (size <= fileBytes) return size;
     await this.files.truncate(file.path, fileBytes);
@@ -163,7 +163,7 @@ class Recovery {
       hashes,
       onBatch: (header, position) => {
         segment.index.add(header, position);
-        segment.hold(header);
+        segment.recordBatch(header);
         terms.append(header.index, header.term);
       },
     });
@@ -176,12 +176,12 @@ class Recovery {
       throw new LogVersionError(`A newer version of this program has written ${file.path}. Start that version again.`);
     }
     const { group } = this.options;
-    const fits =
+    const isValid =
       header !== 'damaged' &&
       header.group === group &&
       header.before.index === (firstIndex ?? header.before.index + 1) - 1 &&
       header.before.index >= 0;
-    if (fits) return header;
+    if (isValid) return header;
     const missing = firstIndex ?? (this.end?.index ?? 0) + 1;
     throw new LogDamageError(
       { file: file.path, position: 0, fromIndex: missing, toIndex: missing },
@@ -207,38 +207,38 @@ class Recovery {
     if (scan.end.index === nextFirst - 1) return;
     const { path, header } = segment;
     const { index } = scan.end;
-    const judgement = await judgeTail(file, segment.file.capacity, header.id, scan);
-    const toIndex = Math.min(nextFirst - 1, judgement.verdict === 'damaged' ? judgement.toIndex : nextFirst - 1);
+    const analysis = await analyzeTail(file, segment.file.capacity, header.id, scan);
+    const toIndex = Math.min(nextFirst - 1, analysis.verdict === 'damaged' ? analysis.toIndex : nextFirst - 1);
     throw new LogDamageError(
       { file: path, position: scan.endPosition, fromIndex: Math.min(index + 1, nextFirst), toIndex },
-      scan.fault ?? `The segment ends with entry ${index}, but the next one begins with ${nextFirst}.`,
+      scan.problem ?? `The segment ends with entry ${index}, but the next one begins with ${nextFirst}.`,
     );
   }
 
-  private async settleTail(segment: Segment, file: RandomAccessFile, scan: Scan): Promise<void> {
+  private async recoverTail(segment: Segment, file: RandomAccessFile, scan: Scan): Promise<void> {
     const {
       path,
       header,
       file: { capacity },
     } = segment;
-    const judgement = shortened(await judgeTail(file, capacity, header.id, scan), scan, capacity, header);
-    if (judgement.verdict === 'damaged') {
-      const { from, toIndex } = judgement;
+    const analysis = adjustForShortFile(await analyzeTail(file, capacity, header.id, scan), scan, capacity, header);
+    if (analysis.verdict === 'damaged') {
+      const { from, toIndex } = analysis;
       throw new LogDamageError(
         { file: path, position: from, fromIndex: scan.end.index + 1, toIndex },
-        scan.fault ?? 'A flush mark cannot be read.',
+        scan.problem ?? 'A flush mark cannot be read.',
       );
     }
-    if (judgement.verdict === 'cut') {
-      const { from, to, lostAcknowledged } = judgement;
-      if (lostAcknowledged !== undefined) await rememberLoss(this.files, lostAcknowledged);
-      const keep = lostAcknowledged === undefined ? keepCopyIfRoom : keepCopy;
+    if (analysis.verdict === 'cut') {
+      const { from, to, lostAcknowledged } = analysis;
+      if (lostAcknowledged !== undefined) await recordLoss(this.files, lostAcknowledged);
+      const keep = lostAcknowledged === undefined ? keepCopyIfSpace : keepCopy;
       const keptAs = await keep(this.files, file, from, to);
       await this.files.truncate(path, from);
       this.torn = { file: path, position: from, bytes: to - from, ...(keptAs !== undefined && { keptAs }) };
     }
     // If the last flush was incomplete, the segment ends with its last good batch and the log continues in a new one.
-    if (judgement.verdict === 'cut' || scan.fault !== undefined) segment.close();
+    if (analysis.verdict === 'cut' || scan.problem !== undefined) segment.close();
   }
 
   /**

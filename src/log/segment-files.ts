@@ -10,7 +10,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { basename, join } from 'node:path';
-import type { RoomOnDisk } from '../platform/disk-space';
+import type { FreeSpaceMonitor } from '../platform/disk-space';
 import {
   allocate,
   type FileSystem,
@@ -49,10 +49,10 @@ export class SegmentFiles {
   /** Number of fsyncs, except those that make appended batches durable. */
   syncs = 0;
   private spare: Promise<Spare | undefined> | undefined;
-  private spares = 0;
+  private spareCount = 0;
   private stopped = false;
-  private space: RoomOnDisk | undefined;
-  private whileWaiting = (room: Promise<void>): Promise<void> => room;
+  private space: FreeSpaceMonitor | undefined;
+  private whileWaiting = (spaceAvailable: Promise<void>): Promise<void> => spaceAvailable;
 
   constructor(
     readonly files: FileSystem,
@@ -65,7 +65,10 @@ export class SegmentFiles {
    * full disk is an error.
    * @param whileWaiting called with the promise of each wait; must resolve when the wait is over
    */
-  waitForRoom(space: RoomOnDisk | undefined, whileWaiting: (room: Promise<void>) => Promise<void>): void {
+  enableWaitingForSpace(
+    space: FreeSpaceMonitor | undefined,
+    whileWaiting: (spaceAvailable: Promise<void>) => Promise<void>,
+  ): void {
     this.space = space;
     this.whileWaiting = whileWaiting;
   }
@@ -88,19 +91,19 @@ export class SegmentFiles {
    */
   prepareSpare(bytes: number, forLargeBatches = false): void {
     if (this.spare || this.stopped) return;
-    this.spare = this.makeSpareOnRoom(bytes, forLargeBatches);
+    this.spare = this.createSpareIfSpace(bytes, forLargeBatches);
     this.spare.catch(() => undefined);
   }
 
   /** Creates the file of a segment and opens it for writing. Replaces an empty segment of the same name. */
   async create(segment: SegmentFile): Promise<RandomAccessFile> {
-    await this.place(segment, segment.path);
+    await this.install(segment, segment.path);
     return this.files.open(segment.path, 'update');
   }
 
   /** Atomically replaces a segment's file. After a power loss, the file has either its old or its new contents. */
   async replace(segment: SegmentFile, fill: (file: RandomAccessFile) => Promise<void>): Promise<void> {
-    await this.place(segment, segment.path, fill);
+    await this.install(segment, segment.path, fill);
   }
 
   /** Removes segments one by one in the given order, so that there is never a gap between the remaining ones. */
@@ -123,10 +126,10 @@ export class SegmentFiles {
   /**
    * Frees space for a reset on a full disk by removing the segments that the snapshot covers. The last segment is kept.
    */
-  private async removeReplaced(upTo: number): Promise<void> {
+  private async removeCoveredSegments(upTo: number): Promise<void> {
     const names = (await this.files.list(this.directory)).filter((name) => firstIndexOf(name) !== undefined);
-    const isUnder = (_: string, at: number): boolean => (firstIndexOf(names[at + 1] ?? '') ?? Infinity) <= upTo + 1;
-    await this.removeOldest(names.filter(isUnder).map((name) => ({ path: join(this.directory, name) })));
+    const isCovered = (_: string, at: number): boolean => (firstIndexOf(names[at + 1] ?? '') ?? Infinity) <= upTo + 1;
+    await this.removeOldest(names.filter(isCovered).map((name) => ({ path: join(this.directory, name) })));
   }
 
   /**
@@ -139,7 +142,7 @@ export class SegmentFiles {
       const head = Buffer.alloc(SEGMENT_HEADER_BYTES);
       await file.read(head, 0);
       const header = decodeSegmentHeader(head);
-      if (typeof header === 'string') throw headerDamage(path);
+      if (typeof header === 'string') throw headerDamageError(path);
       if (header.fileBytes !== bytes) {
         await file.write([encodeSegmentHeader({ ...header, fileBytes: bytes })], 0);
         await file.datasync();
@@ -159,7 +162,7 @@ export class SegmentFiles {
    */
   async restart(segment: SegmentFile): Promise<RandomAccessFile> {
     const path = join(this.directory, RESET_NAME);
-    await this.place(segment, path, undefined, () => this.removeReplaced(segment.header.before.index));
+    await this.install(segment, path, undefined, () => this.removeCoveredSegments(segment.header.before.index));
     await this.finishReset(segment.path);
     return this.files.open(segment.path, 'update');
   }
@@ -206,22 +209,22 @@ export class SegmentFiles {
   }
 
   /** Creates a complete segment under its final name. If the disk is full, waits until there is room. */
-  private async place(
+  private async install(
     segment: SegmentFile,
     path: string,
     fill?: (file: RandomAccessFile) => Promise<void>,
-    makeRoom?: () => Promise<void>,
+    freeSpace?: () => Promise<void>,
   ): Promise<void> {
-    while (!(await this.tryToPlace(segment, path, fill))) {
-      await makeRoom?.();
+    while (!(await this.tryInstall(segment, path, fill))) {
+      await freeSpace?.();
       const space = this.space!;
-      await this.whileWaiting(space.untilRoom(segment.capacity + space.roomToFree));
+      await this.whileWaiting(space.waitForSpace(segment.capacity + space.cleanupHeadroomBytes));
     }
     await this.syncDirectory();
   }
 
   /** @returns false if the disk is full, in which case nothing was changed */
-  private async tryToPlace(
+  private async tryInstall(
     segment: SegmentFile,
     path: string,
     fill?: (file: RandomAccessFile) => Promise<void>,
@@ -244,7 +247,7 @@ export class SegmentFiles {
    */
   private async prepared(segment: SegmentFile, fill?: (file: RandomAccessFile) => Promise<void>): Promise<string> {
     const { file } = await this.takeSpare(segment.capacity);
-    return this.orRemoved(file, async () => {
+    return this.removeOnDiskFull(file, async () => {
       try {
         await file.write([encodeSegmentHeader(segment.header)], 0);
         await fill?.(file);
@@ -258,7 +261,7 @@ export class SegmentFiles {
   }
 
   /** Runs `make`. If that fails because the disk is full, deletes the file to give its space back. */
-  private async orRemoved<T>(file: RandomAccessFile, make: () => Promise<T>): Promise<T> {
+  private async removeOnDiskFull<T>(file: RandomAccessFile, make: () => Promise<T>): Promise<T> {
     try {
       return await make();
     } catch (error) {
@@ -278,38 +281,38 @@ export class SegmentFiles {
       await spare.file.close();
       await this.removeFile(spare.file.path);
     }
-    await this.leaveRoomToFree(bytes);
-    return this.makeSpare(bytes);
+    await this.checkCleanupHeadroom(bytes);
+    return this.createSpare(bytes);
   }
 
   /**
    * @throws FileSystemError with code ENOSPC if a new segment would use the headroom that is needed to remove old
    * segments
    */
-  private async leaveRoomToFree(bytes: number): Promise<void> {
+  private async checkCleanupHeadroom(bytes: number): Promise<void> {
     const { space, directory } = this;
-    if (!space || space.hasRoomFor(bytes)) return;
+    if (!space || space.hasSpaceFor(bytes)) return;
     const free = await this.files.freeBytes(directory);
-    if (free - bytes < space.roomToFree) throw new FileSystemError('make a segment in', directory, 'ENOSPC');
+    if (free - bytes < space.cleanupHeadroomBytes) throw new FileSystemError('make a segment in', directory, 'ENOSPC');
   }
 
   /**
    * Creates a spare file if there is enough space. The log grows segment by segment, so this is a good time to measure
    * it.
    */
-  private async makeSpareOnRoom(bytes: number, forLargeBatches: boolean): Promise<Spare | undefined> {
-    await this.space?.look();
-    return this.space?.hasRoomFor(bytes) === false ? undefined : this.makeSpare(bytes, forLargeBatches);
+  private async createSpareIfSpace(bytes: number, forLargeBatches: boolean): Promise<Spare | undefined> {
+    await this.space?.refresh();
+    return this.space?.hasSpaceFor(bytes) === false ? undefined : this.createSpare(bytes, forLargeBatches);
   }
 
-  private async makeSpare(bytes: number, forLargeBatches = false): Promise<Spare> {
-    this.spares += 1;
-    const path = join(this.directory, `${this.spares}${SPARE_SUFFIX}`);
+  private async createSpare(bytes: number, forLargeBatches = false): Promise<Spare> {
+    this.spareCount += 1;
+    const path = join(this.directory, `${this.spareCount}${SPARE_SUFFIX}`);
     await this.files.unlink(path).catch((error: unknown) => {
       if (!isMissing(error)) throw error;
     });
     const file = await this.files.open(path, 'create');
-    return this.orRemoved(file, async () => {
+    return this.removeOnDiskFull(file, async () => {
       try {
         if (forLargeBatches && (await this.files.reserve?.(path, bytes))) {
           await file.sync();
@@ -330,7 +333,7 @@ export function isOrphan(name: string, names: ReadonlySet<string>): boolean {
   return !names.has(name.slice(0, -OUTCOMES_SUFFIX.length));
 }
 
-function headerDamage(file: string): LogDamageError {
+function headerDamageError(file: string): LogDamageError {
   const first = firstIndexOf(basename(file)) ?? 0;
   const what = 'A segment cannot be truncated, because its header cannot be read.';
   return new LogDamageError({ file, position: 0, fromIndex: first, toIndex: first }, what);

@@ -28,7 +28,7 @@ const VERSION = 1;
 const CRC_AT = 8;
 const FILE_BYTES_AT = 96;
 const NAME_DIGITS = 20;
-const NAME = new RegExp(`^(\\d{${NAME_DIGITS}})\\${SEGMENT_SUFFIX}$`);
+const FILE_NAME_PATTERN = new RegExp(`^(\\d{${NAME_DIGITS}})\\${SEGMENT_SUFFIX}$`);
 
 export interface SegmentHeader {
   readonly group: number;
@@ -39,7 +39,7 @@ export interface SegmentHeader {
   readonly fileBytes: number;
 }
 
-export type SegmentHeaderFault = 'damaged' | 'unsupported';
+export type SegmentHeaderProblem = 'damaged' | 'unsupported';
 
 export function segmentName(firstIndex: number): string {
   return String(firstIndex).padStart(NAME_DIGITS, '0') + SEGMENT_SUFFIX;
@@ -47,7 +47,7 @@ export function segmentName(firstIndex: number): string {
 
 /** @returns the first index in the name of a segment; undefined if it is not a segment */
 export function firstIndexOf(name: string): number | undefined {
-  const digits = NAME.exec(name)?.[1];
+  const digits = FILE_NAME_PATTERN.exec(name)?.[1];
   const index = Number(digits);
   return Number.isSafeInteger(index) && index >= 1 ? index : undefined;
 }
@@ -69,7 +69,7 @@ export function encodeSegmentHeader({ group, id, before, fileBytes }: SegmentHea
 }
 
 /** @param buf the first bytes of a file, which may be too short */
-export function decodeSegmentHeader(buf: Buffer): SegmentHeader | SegmentHeaderFault {
+export function decodeSegmentHeader(buf: Buffer): SegmentHeader | SegmentHeaderProblem {
   if (buf.length < SEGMENT_HEADER_BYTES || buf.readUInt32LE(0) !== MAGIC) return 'damaged';
   // The CRC is computed the same way in all versions. Check it first, so that a corrupt version number is not mistaken
   // for a newer version.

@@ -1,4 +1,4 @@
-import type { RoomOnDisk } from '../platform/disk-space';
+import type { FreeSpaceMonitor } from '../platform/disk-space';
 import type { BatchHeader } from './batch';
 import { lastIndexWhere } from './binary-search';
 import type { LogBoundary } from './log-store';
@@ -87,11 +87,11 @@ export interface SegmentSizes {
   readonly firstSegmentBytes: number;
   readonly segmentBytes: number;
   readonly usedBeforeNext: number;
-  readonly space?: RoomOnDisk | undefined;
+  readonly space?: FreeSpaceMonitor | undefined;
 }
 
 /** Decides how large a new segment is. */
-export class NextSegment {
+export class SegmentPlanner {
   /** Whether recently written batches were large. */
   private largeBatches = false;
 
@@ -116,15 +116,16 @@ export class NextSegment {
 
   /** Plans the next segment for a batch that cannot be added to the last one. */
   forBatch(end: LogBoundary, last: Segment, batch: BatchHeader): Segment {
-    const usual = last.isClosed ? this.capacityAfter(last) : this.fitting(last);
+    const preferredCapacity = last.isClosed ? this.capacityAfter(last) : this.adaptedCapacity(last);
     // A nearly full disk may still have space for a small segment.
-    const capacity = this.sizes.space?.hasRoomFor(usual) === false ? this.sizes.firstSegmentBytes : usual;
-    return new Segment(this.files.plan(end, Math.max(capacity, Segment.smallestFor(batch.length))));
+    const capacity =
+      this.sizes.space?.hasSpaceFor(preferredCapacity) === false ? this.sizes.firstSegmentBytes : preferredCapacity;
+    return new Segment(this.files.plan(end, Math.max(capacity, Segment.minCapacityFor(batch.length))));
   }
 
   /** Plans the next segment when the last one has reached its maximum age. */
   forAge(end: LogBoundary, last: Segment): Segment {
-    return new Segment(this.files.plan(end, this.fitting(last)));
+    return new Segment(this.files.plan(end, this.adaptedCapacity(last)));
   }
 
   /** Plans the first segment after a reset. */
@@ -135,7 +136,7 @@ export class NextSegment {
   /**
    * Returns the size of the next segment. If the last one was less than half full, the size is twice the used space.
    */
-  private fitting(last: Segment): number {
+  private adaptedCapacity(last: Segment): number {
     const { firstSegmentBytes } = this.sizes;
     const used = last.usedBytes;
     if (2 * used >= last.file.capacity) return this.capacityAfter(last);

@@ -9,7 +9,7 @@ import {
   MAX_PAYLOAD_BYTES,
   readHeader,
 } from './batch';
-import { endAfter } from './continuity';
+import { boundaryAfter } from './continuity';
 import { FLUSH_MARK_BYTES, nextMarkPosition, readFlushMark } from './flush-mark';
 import { LogDamageError } from './log-errors';
 import type { LogBoundary } from './log-store';
@@ -21,7 +21,7 @@ import { SegmentWindow } from './segment-window';
  * Maximum distance to scan from an entry of the sparse index to reach the wanted batch, including headers and a flush
  * mark.
  */
-const APPROACH_BYTES = 65 * 1024;
+const MAX_SEEK_BYTES = 65 * 1024;
 
 export class SegmentReader {
   private readonly window: SegmentWindow;
@@ -32,7 +32,7 @@ export class SegmentReader {
     file: RandomAccessFile,
     expectedBytes: number,
   ) {
-    const step = Math.min(MAX_PAYLOAD_BYTES, expectedBytes) + APPROACH_BYTES;
+    const step = Math.min(MAX_PAYLOAD_BYTES, expectedBytes) + MAX_SEEK_BYTES;
     this.window = new SegmentWindow(file, segment.position, true, step);
   }
 
@@ -49,7 +49,7 @@ export class SegmentReader {
       const { header, position } = await this.find(at, (h) => h.index >= index, index);
       bytes += header.length;
       if (batches.length > 0 && bytes > maxBytes) break;
-      batches.push(await this.verified(position, header, index));
+      batches.push(await this.readVerified(position, header, index));
       at = position + header.length;
     }
     return batches;
@@ -77,26 +77,27 @@ export class SegmentReader {
   }
 
   /** Finds the first batch from `at` on for which `test` is true. It must exist. */
-  private async find(at: number, test: (header: BatchHeader) => boolean, wanted: number): Promise<FoundBatch> {
+  private async find(at: number, test: (header: BatchHeader) => boolean, wantedIndex: number): Promise<FoundBatch> {
     for (let position = at; ;) {
-      const bytes = await this.window.upTo(position, APPROACH_BYTES);
-      const found = named(this.segment, position, wanted, () =>
+      const bytes = await this.window.upTo(position, MAX_SEEK_BYTES);
+      const found = withDamageContext(this.segment, position, wantedIndex, () =>
         walkToBatch(bytes, position, this.segment.header.id, test),
       );
       if ('header' in found) return found;
-      if (found.position === position) throw damaged(this.segment, position, wanted, 'The segment is too short.');
+      if (found.position === position)
+        throw damageError(this.segment, position, wantedIndex, 'The segment is too short.');
       position = found.position;
     }
   }
 
-  private async verified(position: number, header: BatchHeader, wanted: number): Promise<Buffer> {
-    if (header.index !== wanted) {
-      const what = `Entry ${header.index} was found instead of entry ${wanted}.`;
-      throw damaged(this.segment, position, wanted, what);
+  private async readVerified(position: number, header: BatchHeader, wantedIndex: number): Promise<Buffer> {
+    if (header.index !== wantedIndex) {
+      const description = `Entry ${header.index} was found instead of entry ${wantedIndex}.`;
+      throw damageError(this.segment, position, wantedIndex, description);
     }
     const batch = await this.window.view(position, header.length);
-    if (!batch) throw damaged(this.segment, position, wanted, 'The file ends within a batch.');
-    named(this.segment, position, wanted, () => checkBatch(batch));
+    if (!batch) throw damageError(this.segment, position, wantedIndex, 'The file ends within a batch.');
+    withDamageContext(this.segment, position, wantedIndex, () => checkBatch(batch));
     return batch;
   }
 }
@@ -107,28 +108,31 @@ export class SegmentReader {
  */
 export function readBoundarySync(files: FileSystem, segment: Segment, index: number): LogBoundary {
   const start = segment.index.positionOfIndex(index) ?? SEGMENT_HEADER_BYTES;
-  const buffer = Buffer.alloc(APPROACH_BYTES);
+  const buffer = Buffer.alloc(MAX_SEEK_BYTES);
   const bytes = buffer.subarray(0, files.readSync(segment.path, buffer, start));
-  const found = named(segment, start, index, () =>
+  const found = withDamageContext(segment, start, index, () =>
     walkToBatch(bytes, start, segment.header.id, (h) => h.index >= index),
   );
-  if ('header' in found && found.header.index === index) return endAfter(found.header);
-  throw damaged(segment, start, index, 'The header of the entry was not found.');
+  if ('header' in found && found.header.index === index) return boundaryAfter(found.header);
+  throw damageError(segment, start, index, 'The header of the entry was not found.');
 }
 
 /** Converts format errors to a LogDamageError with the file and the entry. */
-function named<T>(segment: Segment, position: number, wanted: number, look: () => T): T {
+function withDamageContext<T>(segment: Segment, position: number, wantedIndex: number, operation: () => T): T {
   try {
-    return look();
+    return operation();
   } catch (error) {
-    if (error instanceof BrokenWalkError) throw damaged(segment, error.position, wanted, error.message);
-    if (error instanceof BatchFormatError) throw damaged(segment, position, wanted, error.message);
+    if (error instanceof BrokenWalkError) throw damageError(segment, error.position, wantedIndex, error.message);
+    if (error instanceof BatchFormatError) throw damageError(segment, position, wantedIndex, error.message);
     throw error;
   }
 }
 
-function damaged(segment: Segment, position: number, wanted: number, what: string): LogDamageError {
-  return new LogDamageError({ file: segment.path, position, fromIndex: wanted, toIndex: wanted }, what);
+function damageError(segment: Segment, position: number, wantedIndex: number, description: string): LogDamageError {
+  return new LogDamageError(
+    { file: segment.path, position, fromIndex: wantedIndex, toIndex: wantedIndex },
+    description,
+  );
 }
 
 export interface FoundBatch {

@@ -7,7 +7,7 @@
 import { join } from 'node:path';
 import type { FileSystem, RandomAccessFile } from '../platform/files';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC, readHeader, verifyBatch } from './batch';
-import { breakOfContinuity, endAfter, NOTHING_BEFORE } from './continuity';
+import { continuityViolation, boundaryAfter, INITIAL_BOUNDARY } from './continuity';
 import {
   FLUSH_MARK_BYTES,
   FLUSH_MARK_MAGIC,
@@ -18,11 +18,11 @@ import {
 } from './flush-mark';
 import { type LogDamage, LogDamageError } from './log-errors';
 import type { LogBoundary } from './log-store';
-import { rememberLoss } from './lost-entries';
+import { recordLoss } from './lost-entries';
 import { Segment } from './segment';
 import { SegmentFiles } from './segment-files';
 import { decodeSegmentHeader, firstIndexOf, SEGMENT_HEADER_BYTES, segmentName } from './segment-header';
-import { goodBatchAt, SegmentWindow } from './segment-window';
+import { intactBatchAt, SegmentWindow } from './segment-window';
 import { keepCopy } from './torn-files';
 
 export interface RepairOptions {
@@ -91,13 +91,13 @@ const STEP_BYTES = 64 * 1024;
 const ALIGNMENT = 8;
 
 class SegmentRepair {
-  private readonly searched: SegmentWindow;
-  private readonly read: SegmentWindow;
+  private readonly scanWindow: SegmentWindow;
+  private readonly readWindow: SegmentWindow;
   /** Positions of the good batches in the damaged file, by index. */
-  private readonly good = new Map<number, number>();
+  private readonly intactPositions = new Map<number, number>();
   private readonly given = new Map<number, Buffer>();
   /** According to the flush marks: the last entry that was certainly durable, and the last one that may have been. */
-  private marked = { durable: 0, possible: 0 };
+  private flushMarkBounds = { durable: 0, possible: 0 };
 
   constructor(
     private readonly files: SegmentFiles,
@@ -105,23 +105,26 @@ class SegmentRepair {
     private readonly source: RandomAccessFile,
     private readonly size: number,
   ) {
-    this.searched = new SegmentWindow(source, size, false);
-    this.read = new SegmentWindow(source, size, true);
+    this.scanWindow = new SegmentWindow(source, size, false);
+    this.readWindow = new SegmentWindow(source, size, true);
     for (const batch of options.batches) this.given.set(verifyBatch(batch).index, batch);
   }
 
   async run(): Promise<void> {
     const before = await this.before();
-    await this.findGood();
+    await this.findIntactBatches();
     await this.findMarks();
     const last = await this.lastIndex(before);
-    const room = await this.check(before, last);
+    const requiredBytes = await this.check(before, last);
     const { damage } = this.options;
-    const planned = this.files.plan(before, Math.max(this.size, SEGMENT_HEADER_BYTES + room + FLUSH_MARK_BYTES));
+    const planned = this.files.plan(
+      before,
+      Math.max(this.size, SEGMENT_HEADER_BYTES + requiredBytes + FLUSH_MARK_BYTES),
+    );
     await keepCopy(this.files, this.source, damage.position, this.size);
     // These entries are lost, but the last mark shows that they may have been acknowledged. Votes must take that into
     // account.
-    if (this.marked.possible > last) await rememberLoss(this.files, this.marked.possible);
+    if (this.flushMarkBounds.possible > last) await recordLoss(this.files, this.flushMarkBounds.possible);
     await this.files.replace({ ...planned, path: damage.file }, async (file) => {
       const mark = Buffer.alloc(FLUSH_MARK_BYTES);
       let position = SEGMENT_HEADER_BYTES;
@@ -140,10 +143,10 @@ class SegmentRepair {
   }
 
   private async before(): Promise<LogBoundary> {
-    const header = decodeSegmentHeader(await this.read.upTo(0, SEGMENT_HEADER_BYTES));
+    const header = decodeSegmentHeader(await this.readWindow.upTo(0, SEGMENT_HEADER_BYTES));
     if (typeof header !== 'string') return header.before;
     if (this.options.before) return this.options.before;
-    if (this.firstIndex === 1) return NOTHING_BEFORE;
+    if (this.firstIndex === 1) return INITIAL_BOUNDARY;
     throw new RepairRefusedError(
       'boundary_unknown',
       `The header of ${this.options.damage.file} is damaged. To repair it, the end of the log before entry ${this.firstIndex} is needed.`,
@@ -157,16 +160,16 @@ class SegmentRepair {
   }
 
   /** Finds all intact batches. Bytes inside a batch are skipped as payload, even if they look like another batch. */
-  private async findGood(): Promise<void> {
+  private async findIntactBatches(): Promise<void> {
     let batchEnd = 0;
     for (let start = SEGMENT_HEADER_BYTES; start < this.size; start += STEP_BYTES) {
-      const bytes = await this.searched.upTo(start, STEP_BYTES);
+      const bytes = await this.scanWindow.upTo(start, STEP_BYTES);
       for (let at = 0; at + 4 <= bytes.length; at += ALIGNMENT) {
         if (start + at < batchEnd || bytes.readUInt32LE(at) !== BATCH_MAGIC) continue;
-        const header = await goodBatchAt(this.read, start + at);
+        const header = await intactBatchAt(this.readWindow, start + at);
         if (!header) continue;
         batchEnd = start + at + header.length;
-        this.good.set(header.index, start + at);
+        this.intactPositions.set(header.index, start + at);
       }
     }
   }
@@ -176,22 +179,22 @@ class SegmentRepair {
    * is accepted: the file was filled with zeros before use, so it cannot contain marks of other segments.
    */
   private async findMarks(): Promise<void> {
-    const batches = [...this.good.values()].sort((a, b) => a - b);
+    const batches = [...this.intactPositions.values()].sort((a, b) => a - b);
     let next = 0;
     let batchEnd = 0;
     for (let at = SEGMENT_HEADER_BYTES; at + FLUSH_MARK_BYTES <= this.size; at += FLUSH_MARK_BYTES) {
       for (; next < batches.length && batches[next]! <= at; next++) batchEnd = await this.endOfBatch(batches[next]!);
-      const bytes = await this.searched.view(at, FLUSH_MARK_BYTES);
+      const bytes = await this.scanWindow.view(at, FLUSH_MARK_BYTES);
       if (at < batchEnd || bytes?.readUInt32LE(0) !== FLUSH_MARK_MAGIC) continue;
       const mark = readFlushMark(bytes, 0, bytes.subarray(8, 8 + SEGMENT_ID_BYTES), at);
       if (!mark) continue;
-      this.marked.durable = Math.max(this.marked.durable, mark.firstIndex - 1);
-      this.marked.possible = Math.max(this.marked.possible, mark.firstIndex + mark.batches - 1);
+      this.flushMarkBounds.durable = Math.max(this.flushMarkBounds.durable, mark.firstIndex - 1);
+      this.flushMarkBounds.possible = Math.max(this.flushMarkBounds.possible, mark.firstIndex + mark.batches - 1);
     }
   }
 
   private async endOfBatch(at: number): Promise<number> {
-    const head = await this.read.view(at, BATCH_HEADER_BYTES);
+    const head = await this.readWindow.view(at, BATCH_HEADER_BYTES);
     return at + (head ? readHeader(head).length : 0);
   }
 
@@ -202,7 +205,7 @@ class SegmentRepair {
   private async lastIndex(before: LogBoundary): Promise<number> {
     const next = await this.nextSegment(before);
     if (next !== undefined) return next - 1;
-    return Math.max(this.options.damage.toIndex, this.marked.durable, ...this.good.keys());
+    return Math.max(this.options.damage.toIndex, this.flushMarkBounds.durable, ...this.intactPositions.keys());
   }
 
   /** @returns first index of the next segment */
@@ -218,18 +221,18 @@ class SegmentRepair {
    */
   private async check(before: LogBoundary, last: number): Promise<number> {
     let end = before;
-    let room = 0;
+    let requiredBytes = 0;
     for (let index = before.index + 1; index <= last; index++) {
       const batch = await this.batch(index);
-      if (!batch) throw this.stillDamaged(index, last, `Entry ${index} is missing.`);
+      if (!batch) throw this.stillDamagedError(index, last, `Entry ${index} is missing.`);
       const header = readHeader(batch);
-      const fault = breakOfContinuity(end, header, this.options.group);
-      if (fault) throw new RepairRefusedError('differs', `Entry ${index} cannot be repaired: ${fault}.`);
-      room += Segment.roomFor(header.length);
-      end = endAfter(header);
+      const violation = continuityViolation(end, header, this.options.group);
+      if (violation) throw new RepairRefusedError('differs', `Entry ${index} cannot be repaired: ${violation}.`);
+      requiredBytes += Segment.spaceFor(header.length);
+      end = boundaryAfter(header);
     }
     await this.checkEnd(before, end);
-    return room;
+    return requiredBytes;
   }
 
   /**
@@ -237,8 +240,8 @@ class SegmentRepair {
    * committed.
    */
   private async checkEnd(before: LogBoundary, end: LogBoundary): Promise<void> {
-    const own = Math.max(0, ...[...this.good.keys()].filter((index) => !this.given.has(index)));
-    if (own >= end.index || end.index === before.index) return;
+    const lastOwnIndex = Math.max(0, ...[...this.intactPositions.keys()].filter((index) => !this.given.has(index)));
+    if (lastOwnIndex >= end.index || end.index === before.index) return;
     const next = await this.boundaryOfNext(before);
     if (next?.index === end.index && next.hash.equals(end.hash)) return;
     // If the given entry is committed, the entries in later segments were not, and must be removed as well.
@@ -265,19 +268,19 @@ class SegmentRepair {
     }
   }
 
-  private stillDamaged(index: number, last: number, what: string): LogDamageError {
+  private stillDamagedError(index: number, last: number, description: string): LogDamageError {
     let toIndex = index;
-    while (toIndex < last && !this.good.has(toIndex + 1)) toIndex += 1;
+    while (toIndex < last && !this.intactPositions.has(toIndex + 1)) toIndex += 1;
     const { file, position } = this.options.damage;
-    return new LogDamageError({ file, position, fromIndex: index, toIndex }, what);
+    return new LogDamageError({ file, position, fromIndex: index, toIndex }, description);
   }
 
   private async batch(index: number): Promise<Buffer | undefined> {
     const given = this.given.get(index);
     if (given) return given;
-    const at = this.good.get(index);
+    const at = this.intactPositions.get(index);
     if (at === undefined) return undefined;
-    const head = await this.read.view(at, BATCH_HEADER_BYTES);
-    return head && this.read.view(at, readHeader(head).length);
+    const head = await this.readWindow.view(at, BATCH_HEADER_BYTES);
+    return head && this.readWindow.view(at, readHeader(head).length);
   }
 }

@@ -12,7 +12,7 @@ import {
   statedLength,
   verifyBatch,
 } from './batch';
-import { breakOfContinuity, endAfter } from './continuity';
+import { continuityViolation, boundaryAfter } from './continuity';
 import { FLUSH_MARK_BYTES, type FlushMark, nextMarkPosition, readFlushMark } from './flush-mark';
 import { LogVersionError } from './log-errors';
 import type { LogBoundary } from './log-store';
@@ -36,7 +36,7 @@ export interface Scan {
   /** The last valid flush mark, even if its batches are damaged. */
   readonly lastMark: FlushMark | undefined;
   /** Why the scan ended before the last batch of `lastMark`; undefined if it ended after a complete flush. */
-  readonly fault: string | undefined;
+  readonly problem: string | undefined;
 }
 
 export async function scanSegment(options: ScanOptions): Promise<Scan> {
@@ -55,15 +55,15 @@ class Scanner {
 
   async run(): Promise<Scan> {
     let lastMark: FlushMark | undefined;
-    let fault: string | undefined;
+    let problem: string | undefined;
     for (;;) {
       const mark = await this.markAt(nextMarkPosition(this.position));
       if (!mark) break;
       lastMark = mark;
-      fault = await this.flush(mark);
-      if (fault !== undefined) break;
+      problem = await this.scanFlush(mark);
+      if (problem !== undefined) break;
     }
-    return { end: this.end, endPosition: this.position, lastMark, fault };
+    return { end: this.end, endPosition: this.position, lastMark, problem };
   }
 
   private async markAt(position: number): Promise<FlushMark | undefined> {
@@ -75,20 +75,20 @@ class Scanner {
    * Verifies the batches of one flush.
    * @returns a description of the first error; undefined if there is none
    */
-  private async flush(mark: FlushMark): Promise<string | undefined> {
+  private async scanFlush(mark: FlushMark): Promise<string | undefined> {
     this.position = mark.position + FLUSH_MARK_BYTES;
     if (mark.firstIndex !== this.end.index + 1) {
       return `A flush begins with entry ${mark.firstIndex} instead of ${this.end.index + 1}.`;
     }
     const end = this.position + mark.bytes;
     while (this.position < end) {
-      const fault = await this.batch(end);
-      if (fault !== undefined) return fault;
+      const problem = await this.scanBatch(end);
+      if (problem !== undefined) return problem;
     }
     return undefined;
   }
 
-  private async batch(flushEnd: number): Promise<string | undefined> {
+  private async scanBatch(flushEnd: number): Promise<string | undefined> {
     const head = await this.window.view(this.position, BATCH_HEADER_BYTES);
     if (!head) return 'The file ends within the header of a batch.';
     try {
@@ -97,15 +97,15 @@ class Scanner {
       const bytes = await this.window.view(this.position, length);
       if (!bytes) return 'The file ends within a batch.';
       const header = this.options.hashes ? verifyBatch(bytes) : checkBatch(bytes);
-      const fault = breakOfContinuity(this.end, header, this.options.header.group);
-      if (fault) return `Batch ${header.index} does not continue the log: ${fault}.`;
+      const problem = continuityViolation(this.end, header, this.options.header.group);
+      if (problem) return `Batch ${header.index} does not continue the log: ${problem}.`;
       this.options.onBatch(header, this.position);
-      this.end = endAfter(header);
+      this.end = boundaryAfter(header);
       this.position += length;
       return undefined;
     } catch (error) {
       if (!(error instanceof BatchFormatError)) throw error;
-      if (error.reason === 'unsupported') await this.refuseNewer(error);
+      if (error.reason === 'unsupported') await this.throwIfNewerFormat(error);
       return error.message;
     }
   }
@@ -114,7 +114,7 @@ class Scanner {
    * Throws LogVersionError for an intact batch with an unknown format. A newer version of the program wrote such a
    * batch, so it must not be removed or skipped.
    */
-  private async refuseNewer(cause: BatchFormatError): Promise<void> {
+  private async throwIfNewerFormat(cause: BatchFormatError): Promise<void> {
     const head = await this.window.view(this.position, BATCH_HEADER_BYTES);
     const length = head ? statedLength(head, 0) : 0;
     if (length < BATCH_HEADER_BYTES || length > MAX_BATCH_BYTES) return;

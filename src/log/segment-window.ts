@@ -23,7 +23,7 @@ export class SegmentWindow {
     private readonly file: Pick<RandomAccessFile, 'read'>,
     /** Size of the file in bytes. */
     readonly size: number,
-    private readonly fresh: boolean,
+    private readonly keepViews: boolean,
     private readonly stepBytes = WINDOW_BYTES,
   ) {}
 
@@ -41,18 +41,18 @@ export class SegmentWindow {
     if (length > MAX_BATCH_BYTES + WINDOW_BYTES)
       throw new RangeError(`A view of ${length} bytes is too large for a window.`);
     const bytes = Math.max(0, Math.min(length, this.size - position));
-    if (bytes > 0 && !this.holds(position, bytes)) await this.move(position, bytes);
+    if (bytes > 0 && !this.contains(position, bytes)) await this.move(position, bytes);
     const at = position - this.start;
     return this.buffer.subarray(at, Math.min(at + bytes, Math.max(at, this.filled)));
   }
 
-  private holds(position: number, length: number): boolean {
+  private contains(position: number, length: number): boolean {
     return position >= this.start && position + length <= this.start + this.filled;
   }
 
   private async move(position: number, length: number): Promise<void> {
     const bytes = Math.min(Math.max(length, this.stepBytes), this.size - position);
-    if (this.fresh || this.buffer.length < bytes) this.buffer = Buffer.allocUnsafeSlow(bytes);
+    if (this.keepViews || this.buffer.length < bytes) this.buffer = Buffer.allocUnsafeSlow(bytes);
     this.start = position;
     this.filled = 0;
     this.filled = await this.file.read(this.buffer.subarray(0, bytes), position);
@@ -62,7 +62,7 @@ export class SegmentWindow {
 /**
  * Returns the header of the batch at `position`, or undefined if there is no intact batch. Invalidates earlier views.
  */
-export async function goodBatchAt(window: SegmentWindow, position: number): Promise<BatchHeader | undefined> {
+export async function intactBatchAt(window: SegmentWindow, position: number): Promise<BatchHeader | undefined> {
   try {
     const head = await window.view(position, BATCH_HEADER_BYTES);
     const batch = head && (await window.view(position, readHeader(head).length));

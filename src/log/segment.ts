@@ -36,7 +36,7 @@ export class Segment {
   private batches = 0;
   private batchBytes = 0;
   /** Whether the file ends with a mark or the header, which proves that everything before it is durable. */
-  marked = true;
+  endsWithMark = true;
   /** Whether its file exists. A segment is planned before its file is created. */
   isOnDisk = false;
 
@@ -62,7 +62,7 @@ export class Segment {
   }
 
   /** Whether the segment contains an entry from before `time`, in microseconds. */
-  holdsBefore(time: number): boolean {
+  hasEntryBefore(time: number): boolean {
     return this.firstTime !== undefined && this.firstTime < time;
   }
 
@@ -81,39 +81,39 @@ export class Segment {
   }
 
   /** Returns the space that a batch needs if it is flushed on its own. */
-  static roomFor(batchBytes: number): number {
+  static spaceFor(batchBytes: number): number {
     return FLUSH_MARK_BYTES + nextMarkPosition(batchBytes);
   }
 
   /**
    * Returns the minimum file size for a batch of this size plus the flush mark that is written when the log is closed.
    */
-  static smallestFor(batchBytes: number): number {
-    return SEGMENT_HEADER_BYTES + Segment.roomFor(batchBytes) + FLUSH_MARK_BYTES;
+  static minCapacityFor(batchBytes: number): number {
+    return SEGMENT_HEADER_BYTES + Segment.spaceFor(batchBytes) + FLUSH_MARK_BYTES;
   }
 
   /**
    * Whether the batch can be added to this segment.
    * @param maxAge maximum time between the first batch of a segment and any other, in microseconds
    */
-  takes(batch: BatchHeader, maxAge: number): boolean {
+  accepts(batch: BatchHeader, maxAge: number): boolean {
     if (this.closed) return false;
     if (this.firstTime !== undefined && batch.time - this.firstTime >= maxAge) return false;
-    return this.usedBytes + Segment.roomFor(batch.length) + FLUSH_MARK_BYTES <= this.file.capacity;
+    return this.usedBytes + Segment.spaceFor(batch.length) + FLUSH_MARK_BYTES <= this.file.capacity;
   }
 
-  get wantsMark(): boolean {
-    return !this.marked && !this.closed && this.position + FLUSH_MARK_BYTES <= this.file.capacity;
+  get needsClosingMark(): boolean {
+    return !this.endsWithMark && !this.closed && this.position + FLUSH_MARK_BYTES <= this.file.capacity;
   }
 
   /** Reserves space for an appended batch. */
   reserve(batch: BatchHeader): void {
-    this.reserved += Segment.roomFor(batch.length);
-    this.hold(batch);
+    this.reserved += Segment.spaceFor(batch.length);
+    this.recordBatch(batch);
   }
 
   /** Updates the fields for a batch that was added. */
-  hold(batch: BatchHeader): void {
+  recordBatch(batch: BatchHeader): void {
     this.lastIndex = batch.index;
     this.nextOffset = batch.baseOffset + batch.count;
     this.lastTime = batch.time;
@@ -125,12 +125,12 @@ export class Segment {
    * @param end position after its last byte
    * @param reservedBytes space that was reserved for its batches
    */
-  written(end: number, room: number, batches: number): void {
+  recordFlush(end: number, reservedBytes: number, batches: number): void {
     this.batches += batches;
     if (batches > 0) this.batchBytes += end - this.position;
     this.position = nextMarkPosition(end);
-    this.reserved -= room;
-    this.marked = false;
+    this.reserved -= reservedBytes;
+    this.endsWithMark = false;
   }
 
   /** Stops the segment from accepting more batches. */
@@ -147,7 +147,7 @@ export class Segment {
   }
 
   /** Records that the file was truncated to `end` bytes, just after entry `lastIndex`. */
-  cutFile(lastIndex: number, end: number): void {
+  recordFileTruncation(lastIndex: number, end: number): void {
     this.index.truncateSuffix(lastIndex + 1);
     this.position = nextMarkPosition(end);
   }
@@ -184,16 +184,16 @@ export class SparseIndex {
 
   /** @returns where to start searching for the entry; undefined if no batch at or before it is in the index */
   positionOfIndex(index: number): number | undefined {
-    return this.positions[lastIndexWhere(this.indexes, (one) => one <= index)];
+    return this.positions[lastIndexWhere(this.indexes, (value) => value <= index)];
   }
 
   /** @returns where to start searching for the entry that contains the record */
   positionOfOffset(offset: number): number | undefined {
-    return this.positions[lastIndexWhere(this.offsets, (one) => one <= offset)];
+    return this.positions[lastIndexWhere(this.offsets, (value) => value <= offset)];
   }
 
   /** @returns where to start searching for the last entry at or before `time`, in microseconds */
   positionOfTime(time: number): number | undefined {
-    return this.positions[lastIndexWhere(this.times, (one) => one <= time)];
+    return this.positions[lastIndexWhere(this.times, (value) => value <= time)];
   }
 }

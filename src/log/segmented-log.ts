@@ -1,18 +1,18 @@
-import type { RoomOnDisk } from '../platform/disk-space';
+import type { FreeSpaceMonitor } from '../platform/disk-space';
 import type { FileSystem } from '../platform/files';
 import { type BatchHeader, readHeader } from './batch';
-import { assertBoundary, assertContinues, endAfter } from './continuity';
-import { compacted, DamageWatch, DiskReads } from './disk-reads';
+import { assertBoundary, assertContinues, boundaryAfter } from './continuity';
+import { compactedError, DamageMonitor, DiskReads } from './disk-reads';
 import { LogClosedError, LogContinuityError, type LogFailedError } from './log-errors';
 import { LogScrub } from './log-scrub';
 import type { EntryAtTime, LogBoundary, LogStats, LogStore } from './log-store';
 import { KEEPS_ALL, LogWriter } from './log-writer';
-import { forgetLoss } from './lost-entries';
+import { clearRecordedLoss } from './lost-entries';
 import { type LogRecovery, type OpenedLog, recover } from './recovery';
 import type { Segment } from './segment';
 import { SegmentFiles } from './segment-files';
 import { SEGMENT_HEADER_BYTES } from './segment-header';
-import { NextSegment, SegmentList } from './segment-list';
+import { SegmentPlanner, SegmentList } from './segment-list';
 import { readBoundarySync } from './segment-reader';
 import { TailCache } from './tail-cache';
 import type { TermRuns } from './term-runs';
@@ -40,7 +40,7 @@ export interface SegmentedLogOptions {
    */
   readonly hashedSegments?: number;
   /** If given, new segments wait while the disk is full. Otherwise a full disk is fatal, like any failed write. */
-  readonly space?: RoomOnDisk | undefined;
+  readonly space?: FreeSpaceMonitor | undefined;
   /** Called when a write or fsync has failed. The process must exit. */
   readonly onFatal: (error: LogFailedError) => void;
 }
@@ -64,7 +64,7 @@ export function viewOf({ path, firstIndex, lastIndex, before, lastTime, file }: 
 const MIB = 1024 * 1024;
 
 /** Minimum segment size: enough for a header and a small batch. Only tests use segments this small. */
-const SMALLEST_BYTES = 1024;
+const MIN_SEGMENT_BYTES = 1024;
 
 const DEFAULTS = {
   segmentBytes: 64 * MIB,
@@ -77,14 +77,14 @@ const DEFAULTS = {
 export type CompleteLogOptions = Required<SegmentedLogOptions>;
 
 /** @throws RangeError if an option is invalid */
-export function withDefaults(given: SegmentedLogOptions): CompleteLogOptions {
-  const segmentBytes = given.segmentBytes ?? DEFAULTS.segmentBytes;
-  const options = { ...DEFAULTS, firstSegmentBytes: Math.min(MIB, segmentBytes), space: undefined, ...given };
+export function withDefaults(userOptions: SegmentedLogOptions): CompleteLogOptions {
+  const segmentBytes = userOptions.segmentBytes ?? DEFAULTS.segmentBytes;
+  const options = { ...DEFAULTS, firstSegmentBytes: Math.min(MIB, segmentBytes), space: undefined, ...userOptions };
   const { firstSegmentBytes, cacheBytes, segmentAge } = options;
-  if (!(firstSegmentBytes >= SMALLEST_BYTES && segmentBytes >= firstSegmentBytes)) {
+  if (!(firstSegmentBytes >= MIN_SEGMENT_BYTES && segmentBytes >= firstSegmentBytes)) {
     throw new RangeError(
       `The first segment would have ${firstSegmentBytes} bytes and the others up to ${segmentBytes}.` +
-        ` Segments need at least ${SMALLEST_BYTES} bytes, and the first must not be larger than the others.`,
+        ` Segments need at least ${MIN_SEGMENT_BYTES} bytes, and the first must not be larger than the others.`,
     );
   }
   if (!(cacheBytes >= 0 && segmentAge > 0)) {
@@ -98,13 +98,13 @@ export class SegmentedLog implements LogStore {
   /** What was found and done when the log was opened. */
   readonly recovery: LogRecovery;
   /** Reports damage that is found while the log is open. */
-  readonly damage = new DamageWatch();
+  readonly damage = new DamageMonitor();
   private readonly segments: SegmentList;
   private readonly terms: TermRuns;
   private readonly cache: TailCache;
   private readonly writer: LogWriter;
   private readonly reads: DiskReads;
-  private readonly next: NextSegment;
+  private readonly planner: SegmentPlanner;
   private end: LogBoundary;
   private durable: number;
   private closing: Promise<void> | undefined;
@@ -121,8 +121,8 @@ export class SegmentedLog implements LogStore {
     this.durable = opened.end.index;
     this.cache = new TailCache(options.cacheBytes, opened.end.index + 1);
     this.reads = new DiskReads(options.files, (error) => this.damage.report(error));
-    this.next = new NextSegment(files, options);
-    this.writer = new LogWriter(files, (segment) => this.next.prepareAfter(segment), {
+    this.planner = new SegmentPlanner(files, options);
+    this.writer = new LogWriter(files, (segment) => this.planner.prepareAfter(segment), {
       onDurable: (index) => this.becameDurable(index),
       onFatal: options.onFatal,
     });
@@ -133,15 +133,15 @@ export class SegmentedLog implements LogStore {
    * @throws LogDamageError if durable entries cannot be read, in which case nothing was changed
    * @throws LogVersionError if a newer version of the program wrote the log
    */
-  static async open(given: SegmentedLogOptions): Promise<SegmentedLog> {
-    const options = withDefaults(given);
+  static async open(userOptions: SegmentedLogOptions): Promise<SegmentedLog> {
+    const options = withDefaults(userOptions);
     await options.files.makeDirectory(options.dir);
     const files = new SegmentFiles(options.files, options.dir, options.group);
     const log = new SegmentedLog(options, files, await recover(files, options));
     const { last } = log.segments;
-    files.waitForRoom(options.space, (room) => log.writer.whileWaiting(room));
-    if (!last.isClosed) await log.writer.use(last);
-    log.next.prepareAfter(last);
+    files.enableWaitingForSpace(options.space, (spaceAvailable) => log.writer.runRemovalsWhileWaiting(spaceAvailable));
+    if (!last.isClosed) await log.writer.resumeSegment(last);
+    log.planner.prepareAfter(last);
     return log;
   }
 
@@ -196,7 +196,7 @@ export class SegmentedLog implements LogStore {
     assertContinues(this.end, header, this.options.group);
     const segment = this.segmentFor(header);
     segment.reserve(header);
-    this.end = endAfter(header);
+    this.end = boundaryAfter(header);
     this.terms.append(header.index, header.term);
     this.cache.append(batch, this.durable);
     this.writer.append(segment, batch, header);
@@ -219,9 +219,9 @@ export class SegmentedLog implements LogStore {
     const last = from - 1;
     const end = this.boundaryAt(last);
     const dropped = this.segments.takeSuffix(from);
-    const cut = this.segments.last;
-    const cutsFile = cut.lastIndex > last;
-    cut.truncateSuffix(end);
+    const lastKept = this.segments.last;
+    const truncatesFile = lastKept.lastIndex > last;
+    lastKept.truncateSuffix(end);
     this.end = end;
     this.durable = Math.min(this.durable, last);
     this.terms.truncateSuffix(from);
@@ -231,7 +231,7 @@ export class SegmentedLog implements LogStore {
       await this.writer.release();
       await this.reads.drop(dropped);
       await this.files.remove(dropped);
-      if (cutsFile) await this.cutFile(cut, last);
+      if (truncatesFile) await this.truncateFile(lastKept, last);
     }, last);
   }
 
@@ -244,8 +244,8 @@ export class SegmentedLog implements LogStore {
     this.cache.truncatePrefix(firstIndex);
     this.reads.compactedTo(firstIndex);
     // Remove a segment only once a later one exists on disk. Otherwise the log could be empty at the next start.
-    const isFollowed = (_: Segment, at: number): boolean => (dropped[at + 1] ?? this.segments.first).isOnDisk;
-    const early = dropped.filter(isFollowed);
+    const hasSuccessorOnDisk = (_: Segment, at: number): boolean => (dropped[at + 1] ?? this.segments.first).isOnDisk;
+    const early = dropped.filter(hasSuccessorOnDisk);
     const late = dropped.slice(early.length);
     const removals = [this.writer.removeEarly(() => this.removeOldest(early))];
     if (late.length > 0) removals.push(this.writer.remove(() => this.removeOldest(late)));
@@ -256,7 +256,7 @@ export class SegmentedLog implements LogStore {
     this.assertOpen('to reset it');
     assertBoundary(at);
     const before = { ...at, hash: Buffer.from(at.hash) };
-    const segment = this.next.first(before);
+    const segment = this.planner.first(before);
     const dropped = this.segments.replaceAll(segment);
     this.end = before;
     this.durable = before.index;
@@ -276,9 +276,9 @@ export class SegmentedLog implements LogStore {
 
   async read(from: number, maxBytes: number): Promise<Buffer[]> {
     this.assertOpen('to read');
-    if (from < this.firstIndex) throw compacted(from, this.firstIndex);
-    const held = this.cached(from, maxBytes);
-    if (held) return held;
+    if (from < this.firstIndex) throw compactedError(from, this.firstIndex);
+    const inMemory = this.cached(from, maxBytes);
+    if (inMemory) return inMemory;
     // The entry must be on the disk, because batches are removed from memory only after they are durable.
     const segment = this.segments.ofIndex(from)!;
     return this.reads.read(segment, from, Math.min(segment.lastIndex, this.durable), maxBytes);
@@ -321,9 +321,9 @@ export class SegmentedLog implements LogStore {
    */
   async rollBefore(time: number): Promise<void> {
     this.assertOpen('to begin a segment');
-    const { end, next, segments, writer } = this;
-    if (!segments.last.holdsBefore(time)) return;
-    const segment = next.forAge(end, segments.last);
+    const { end, planner, segments, writer } = this;
+    if (!segments.last.hasEntryBefore(time)) return;
+    const segment = planner.forAge(end, segments.last);
     segments.push(segment);
     await writer.change(
       () => writer.begin(segment),
@@ -338,17 +338,17 @@ export class SegmentedLog implements LogStore {
    * @param onFailed called when a read fails for a reason other than corruption
    */
   scrub(busy: () => boolean, onFailed: (error: unknown) => void): LogScrub {
-    const atRest = (): Segment[] =>
+    const completeSegments = (): Segment[] =>
       this.segments
         .all()
         .slice(0, -1)
         .filter(({ lastIndex }) => lastIndex <= this.durable);
-    return new LogScrub({ atRest, reads: this.reads, busy, onFailed });
+    return new LogScrub({ completeSegments, reads: this.reads, busy, onFailed });
   }
 
   /** Call this every second or so. If the files of the log were deleted or replaced, `onFatal` is called. */
-  checkPlace(): void {
-    if (!this.closing) this.writer.checkPlace();
+  checkFileStillExists(): void {
+    if (!this.closing) this.writer.checkFileStillExists();
   }
 
   /** The segments that exist on the disk, oldest first. Retention is based on them. */
@@ -364,7 +364,7 @@ export class SegmentedLog implements LogStore {
     return offset < this.nextOffset ? this.segments.ofOffset(offset) : undefined;
   }
 
-  holdsSegment(segment: Segment): boolean {
+  hasSegment(segment: Segment): boolean {
     return this.segments.has(segment);
   }
 
@@ -374,7 +374,7 @@ export class SegmentedLog implements LogStore {
    */
   async settleLoss(): Promise<void> {
     this.assertOpen('to settle a loss');
-    await this.writer.change(() => forgetLoss(this.files), KEEPS_ALL);
+    await this.writer.change(() => clearRecordedLoss(this.files), KEEPS_ALL);
   }
 
   close(): Promise<void> {
@@ -404,17 +404,17 @@ export class SegmentedLog implements LogStore {
 
   private segmentFor(batch: BatchHeader): Segment {
     const { last } = this.segments;
-    if (last.takes(batch, this.options.segmentAge)) return last;
-    const segment = this.next.forBatch(this.end, last, batch);
+    if (last.accepts(batch, this.options.segmentAge)) return last;
+    const segment = this.planner.forBatch(this.end, last, batch);
     this.segments.push(segment);
     return segment;
   }
 
-  private async cutFile(segment: Segment, lastIndex: number): Promise<void> {
+  private async truncateFile(segment: Segment, lastIndex: number): Promise<void> {
     const empty = lastIndex < segment.firstIndex;
     const end = empty ? SEGMENT_HEADER_BYTES : await this.reads.endOf(segment, lastIndex);
     await this.files.truncate(segment.path, end);
-    segment.cutFile(lastIndex, end);
+    segment.recordFileTruncation(lastIndex, end);
   }
 
   private becameDurable(index: number): void {
@@ -426,9 +426,9 @@ export class SegmentedLog implements LogStore {
   private boundaryAt(index: number): LogBoundary {
     const { before } = this.segments.first;
     if (index === before.index) return before;
-    const held = this.cache.get(index);
-    return held
-      ? endAfter(readHeader(held))
+    const inMemory = this.cache.get(index);
+    return inMemory
+      ? boundaryAfter(readHeader(inMemory))
       : readBoundarySync(this.options.files, this.segments.ofIndex(index)!, index);
   }
 
@@ -436,7 +436,7 @@ export class SegmentedLog implements LogStore {
     return { index, offset: readHeader(this.cache.get(index)!).baseOffset };
   }
 
-  private assertOpen(what: string): void {
-    if (this.closing) throw new LogClosedError(what);
+  private assertOpen(action: string): void {
+    if (this.closing) throw new LogClosedError(action);
   }
 }

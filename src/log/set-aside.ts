@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import type { FileSystem, RandomAccessFile } from '../platform/files';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC } from './batch';
 import { FLUSH_MARK_BYTES, FLUSH_MARK_MAGIC, isAllZero, readFlushMark, SEGMENT_ID_BYTES } from './flush-mark';
-import { rememberedLoss, rememberLoss } from './lost-entries';
+import { recordedLoss, recordLoss } from './lost-entries';
 import { OUTCOMES_SUFFIX, RESET_NAME, SegmentFiles } from './segment-files';
 import { firstIndexOf, SEGMENT_HEADER_BYTES } from './segment-header';
-import { goodBatchAt, SegmentWindow } from './segment-window';
+import { intactBatchAt, SegmentWindow } from './segment-window';
 
-const NAME = /\.damaged-(\d+)$/;
+const QUARANTINED_NAME_PATTERN = /\.damaged-(\d+)$/;
 
-export interface SetAsideOptions {
+export interface QuarantineOptions {
   /** Folder of the log, which must not be open. */
   readonly dir: string;
   readonly files: FileSystem;
@@ -29,20 +29,20 @@ export interface SetAsideOptions {
  * crash interrupts this, some of the segments are still in place and the call can be repeated.
  * @returns the new names, newest segment first
  */
-export async function setSegmentsAside(options: SetAsideOptions): Promise<string[]> {
+export async function quarantineSegments(options: QuarantineOptions): Promise<string[]> {
   const { dir, files, group, fromIndex, lostIndex } = options;
   const segments = new SegmentFiles(files, dir, group);
-  await rememberLoss(segments, lostIndex);
+  await recordLoss(segments, lostIndex);
   const names = await files.list(dir);
-  const number = Math.max(0, ...names.map((name) => Number(NAME.exec(name)?.[1] ?? 0))) + 1;
+  const number = Math.max(0, ...names.map((name) => Number(QUARANTINED_NAME_PATTERN.exec(name)?.[1] ?? 0))) + 1;
   const moved: string[] = [];
-  const going = names.filter((name) => name === RESET_NAME || (firstIndexOf(name) ?? 0) >= fromIndex);
-  for (const name of going.sort(byFirstIndex).reverse()) {
+  const toQuarantine = names.filter((name) => name === RESET_NAME || (firstIndexOf(name) ?? 0) >= fromIndex);
+  for (const name of toQuarantine.sort(byFirstIndex).reverse()) {
     // Remove the segment's outcomes, or they could be mistaken for those of a later segment with the same name.
     if (names.includes(name + OUTCOMES_SUFFIX)) await segments.removeFile(join(dir, name + OUTCOMES_SUFFIX));
-    const aside = `${name}.damaged-${number}`;
-    await segments.rename(join(dir, name), join(dir, aside));
-    moved.push(aside);
+    const quarantinedName = `${name}.damaged-${number}`;
+    await segments.rename(join(dir, name), join(dir, quarantinedName));
+    moved.push(quarantinedName);
   }
   await segments.close();
   return moved;
@@ -71,58 +71,58 @@ export async function highestIndexIn(files: FileSystem, directory: string): Prom
     return firstIndex === undefined ? [] : [{ path: join(directory, name), firstIndex }];
   });
   const last = segments.sort((a, b) => a.firstIndex - b.firstIndex).at(-1);
-  const remembered = rememberedLoss(names) ?? 0;
-  if (!last) return remembered;
+  const recorded = recordedLoss(names) ?? 0;
+  if (!last) return recorded;
   const file = await files.open(last.path, 'read');
   try {
     // All earlier segments were complete before the last one was created.
-    return Math.max(remembered, await new Remains(file, await file.size(), last.firstIndex - 1).highest());
+    return Math.max(recorded, await new HighestIndexScanner(file, await file.size(), last.firstIndex - 1).highest());
   } finally {
     await file.close();
   }
 }
 
-class Remains {
-  private readonly searched: SegmentWindow;
+class HighestIndexScanner {
+  private readonly scanWindow: SegmentWindow;
   private readonly candidates: SegmentWindow;
   /** Position after the last good batch or mark. */
   private goodEnd = SEGMENT_HEADER_BYTES;
-  private dirtyEnd = 0;
+  private nonZeroEnd = 0;
 
   constructor(
     file: RandomAccessFile,
     private readonly size: number,
     private index: number,
   ) {
-    this.searched = new SegmentWindow(file, size, false);
+    this.scanWindow = new SegmentWindow(file, size, false);
     this.candidates = new SegmentWindow(file, size, false, STEP_BYTES);
   }
 
   async highest(): Promise<number> {
     for (let start = 0; start < this.size; start += STEP_BYTES) {
-      const bytes = await this.searched.upTo(start, STEP_BYTES);
+      const bytes = await this.scanWindow.upTo(start, STEP_BYTES);
       if (isAllZero(bytes, 0, bytes.length)) continue;
-      this.dirtyEnd = start + lastNonZero(bytes);
+      this.nonZeroEnd = start + lastNonZero(bytes);
       for (let at = 0; at + 4 <= bytes.length; at += ALIGNMENT) {
         if (start + at < this.goodEnd) continue;
         const magic = bytes.readUInt32LE(at);
-        if (magic === BATCH_MAGIC) await this.takeBatch(start + at);
-        else if (magic === FLUSH_MARK_MAGIC) this.takeMark(bytes, at, start + at);
+        if (magic === BATCH_MAGIC) await this.visitBatch(start + at);
+        else if (magic === FLUSH_MARK_MAGIC) this.visitMark(bytes, at, start + at);
       }
     }
-    const unreadable = Math.max(0, this.dirtyEnd - this.goodEnd);
+    const unreadable = Math.max(0, this.nonZeroEnd - this.goodEnd);
     return this.index + Math.ceil(unreadable / BATCH_HEADER_BYTES);
   }
 
-  private async takeBatch(at: number): Promise<void> {
-    const header = await goodBatchAt(this.candidates, at);
+  private async visitBatch(at: number): Promise<void> {
+    const header = await intactBatchAt(this.candidates, at);
     if (!header) return;
     this.index = Math.max(this.index, header.index);
     this.goodEnd = at + header.length;
   }
 
   /** A flush mark records how many entries follow it, even if they are unreadable. Any segment id is accepted. */
-  private takeMark(bytes: Buffer, at: number, position: number): void {
+  private visitMark(bytes: Buffer, at: number, position: number): void {
     const id = bytes.subarray(at + MARK_ID_AT, at + MARK_ID_AT + SEGMENT_ID_BYTES);
     const mark = bytes.length - at < FLUSH_MARK_BYTES ? undefined : readFlushMark(bytes, at, id, position);
     if (!mark) return;

@@ -19,7 +19,7 @@ export class TailCache {
     return this.firstIndex;
   }
 
-  get heldBytes(): number {
+  get cachedBytes(): number {
     return this.bytes;
   }
 

@@ -17,9 +17,9 @@ import {
 } from './flush-mark';
 import type { SegmentHeader } from './segment-header';
 import type { Scan } from './segment-scan';
-import { goodBatchAt, SegmentWindow } from './segment-window';
+import { intactBatchAt, SegmentWindow } from './segment-window';
 
-export type TailJudgement =
+export type TailAnalysis =
   /** Nothing follows the last batch. */
   | { readonly verdict: 'clean' }
   /**
@@ -33,13 +33,13 @@ export type TailJudgement =
 const STEP_BYTES = 64 * 1024;
 const BATCH_ALIGNMENT = 8;
 
-export async function judgeTail(
+export async function analyzeTail(
   file: RandomAccessFile,
   size: number,
   segmentId: Buffer,
   scan: Scan,
-): Promise<TailJudgement> {
-  return new TailJudge(file, size, segmentId, scan).judge();
+): Promise<TailAnalysis> {
+  return new TailAnalyzer(file, size, segmentId, scan).analyze();
 }
 
 /**
@@ -47,15 +47,20 @@ export async function judgeTail(
  * have contained acknowledged batches.
  * @param size actual size of the file
  */
-export function shortened(judgement: TailJudgement, scan: Scan, size: number, header: SegmentHeader): TailJudgement {
-  if (size >= header.fileBytes || judgement.verdict === 'damaged') return judgement;
+export function adjustForShortFile(
+  analysis: TailAnalysis,
+  scan: Scan,
+  size: number,
+  header: SegmentHeader,
+): TailAnalysis {
+  if (size >= header.fileBytes || analysis.verdict === 'damaged') return analysis;
   const from = scan.endPosition;
   const possible = scan.end.index + Math.ceil((header.fileBytes - from) / BATCH_HEADER_BYTES);
-  const known = judgement.verdict === 'cut' ? (judgement.lostAcknowledged ?? 0) : 0;
+  const known = analysis.verdict === 'cut' ? (analysis.lostAcknowledged ?? 0) : 0;
   return { verdict: 'cut', from, to: Math.max(from, size), lostAcknowledged: Math.max(possible, known) };
 }
 
-class TailJudge {
+class TailAnalyzer {
   private readonly window: SegmentWindow;
   private readonly candidates: SegmentWindow;
   /** Index of the first entry that is missing or damaged. */
@@ -72,8 +77,8 @@ class TailJudge {
     this.expected = scan.end.index + 1;
   }
 
-  async judge(): Promise<TailJudgement> {
-    const { endPosition, lastMark, fault } = this.scan;
+  async analyze(): Promise<TailAnalysis> {
+    const { endPosition, lastMark, problem: fault } = this.scan;
     const dirtyEnd = await this.lastNonZero(endPosition);
     if (dirtyEnd === endPosition && (fault === undefined || endPosition === this.size)) return { verdict: 'clean' };
     const laterMark = await this.findMark(nextMarkPosition(endPosition), dirtyEnd);
@@ -81,12 +86,12 @@ class TailJudge {
       const good = await this.findBatch(endPosition, laterMark.position);
       return this.damaged(good?.index ?? laterMark.firstIndex);
     }
-    if (fault !== undefined && lastMark) return this.judgeFlush(lastMark, dirtyEnd);
-    return this.judgeWithoutMark(nextMarkPosition(endPosition), dirtyEnd);
+    if (fault !== undefined && lastMark) return this.analyzeFlush(lastMark, dirtyEnd);
+    return this.analyzeWithoutMark(nextMarkPosition(endPosition), dirtyEnd);
   }
 
   /** Analyzes a final flush whose mark is valid but whose batches are not all intact. */
-  private async judgeFlush(mark: FlushMark, dirtyEnd: number): Promise<TailJudgement> {
+  private async analyzeFlush(mark: FlushMark, dirtyEnd: number): Promise<TailAnalysis> {
     const start = mark.position + FLUSH_MARK_BYTES;
     const end = start + mark.bytes;
     const { endPosition } = this.scan;
@@ -98,7 +103,7 @@ class TailJudge {
   }
 
   /** Analyzes non-zero bytes at or after the position where the next flush mark should be. */
-  private async judgeWithoutMark(markAt: number, dirtyEnd: number): Promise<TailJudgement> {
+  private async analyzeWithoutMark(markAt: number, dirtyEnd: number): Promise<TailAnalysis> {
     // A mark lies within one sector, so it is written atomically. If it is missing, the flush never completed.
     if (await this.isZero(markAt, markAt + FLUSH_MARK_BYTES)) return this.cut(dirtyEnd);
     const good = await this.findBatch(markAt + FLUSH_MARK_BYTES, dirtyEnd);
@@ -109,13 +114,13 @@ class TailJudge {
     return this.cut(dirtyEnd, wasFlush ? this.expected : undefined);
   }
 
-  private cut(to: number, lostAcknowledged?: number): TailJudgement {
+  private cut(to: number, lostAcknowledged?: number): TailAnalysis {
     const cut = { verdict: 'cut', from: this.scan.endPosition, to: Math.max(to, this.scan.endPosition) } as const;
     return lostAcknowledged === undefined ? cut : { ...cut, lostAcknowledged };
   }
 
   /** @param goodIndex index of the first good entry after the damage */
-  private damaged(goodIndex: number): TailJudgement {
+  private damaged(goodIndex: number): TailAnalysis {
     return { verdict: 'damaged', from: this.scan.endPosition, toIndex: Math.max(this.expected, goodIndex - 1) };
   }
 
@@ -156,7 +161,7 @@ class TailJudge {
       if (!bytes) return undefined;
       for (let at = 0; at + 4 <= bytes.length; at += BATCH_ALIGNMENT) {
         if (bytes.readUInt32LE(at) !== BATCH_MAGIC) continue;
-        const header = await goodBatchAt(this.candidates, start + at);
+        const header = await intactBatchAt(this.candidates, start + at);
         if (header && header.index >= this.expected) return header;
       }
     }

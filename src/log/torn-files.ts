@@ -3,16 +3,16 @@ import { isDiskFull, type RandomAccessFile } from '../platform/files';
 import type { SegmentFiles } from './segment-files';
 
 /** Maximum number of copies. The oldest ones are deleted. */
-const MAX_KEPT = 8;
+const MAX_COPIES = 8;
 
 const COPY_BYTES = 1024 * 1024;
-const NAME = /\.torn-(\d+)$/;
+const COPY_NAME_PATTERN = /\.torn-(\d+)$/;
 
 /**
  * Like {@link keepCopy}, but skips the copy if the disk is full. Use it only for bytes that were never acknowledged.
  * @returns path of the copy, or undefined
  */
-export async function keepCopyIfRoom(
+export async function keepCopyIfSpace(
   files: SegmentFiles,
   source: RandomAccessFile,
   from: number,
@@ -38,8 +38,8 @@ export async function keepCopy(
   to: number,
 ): Promise<string | undefined> {
   if (from === to) return undefined;
-  const kept = (await files.files.list(files.directory)).filter((name) => NAME.test(name)).sort(byNumber);
-  while (kept.length >= MAX_KEPT) await files.removeFile(join(files.directory, kept.shift()!));
+  const kept = (await files.files.list(files.directory)).filter((name) => COPY_NAME_PATTERN.test(name)).sort(byNumber);
+  while (kept.length >= MAX_COPIES) await files.removeFile(join(files.directory, kept.shift()!));
   const path = join(
     files.directory,
     `${basename(source.path)}.torn-${kept.length === 0 ? 1 : numberOf(kept.at(-1)!) + 1}`,
@@ -67,5 +67,5 @@ function byNumber(a: string, b: string): number {
 }
 
 function numberOf(name: string): number {
-  return Number(NAME.exec(name)?.[1]);
+  return Number(COPY_NAME_PATTERN.exec(name)?.[1]);
 }

@@ -1,5 +1,5 @@
 import { systemClock, type EventLog } from '../platform/environment';
-import { upkeepTimers } from '../platform/upkeep-timers';
+import { maintenanceTimers } from '../platform/upkeep-timers';
 import { StartupError } from '../platform/startup-error';
 import type { NodePort } from '../group/node-port';
 import { type AccessKeys } from '../security/access-keys';
@@ -17,7 +17,7 @@ import type { NodeConfig } from './config/node-config';
 import { FIRST_GROUP } from './data/data-directory';
 
 /** Interval at which the policy files are reread. */
-const LOOK_MILLIS = 2_000;
+const RELOAD_INTERVAL_MS = 2_000;
 
 export interface NodeAdmission {
   readonly admission: Admission;
@@ -40,7 +40,7 @@ export async function openNodeAdmission(
   const tokens = config.issuer && (await openTokens(config.issuer, events));
   const knowsCallers = server?.material.ca !== undefined || tokens !== undefined;
   const isRequired = (): boolean => knowsCallers || files !== undefined || port.ledger.accessPolicy() !== '';
-  const freshness = new PolicyFreshness(accessState(port, isRequired), () => systemClock.monotonicMillis());
+  const freshness = new PolicyFreshness(accessState(port, isRequired), () => systemClock.monotonicMs());
   const authentication = new Authentication({
     tls: server !== undefined,
     tokens,
@@ -50,12 +50,12 @@ export async function openNodeAdmission(
   const admission = new Admission({
     authentication,
     policy: {
-      rights: () => policy.rights(),
-      settle: () => freshness.settle(),
+      permissions: () => policy.permissions(),
+      ensureCaughtUp: () => freshness.ensureCaughtUp(),
       confirm: (timeoutMs) => freshness.confirm(timeoutMs),
     },
     policyFile: config.policyFiles?.policy,
-    knowsCallers,
+    hasExternalAuth: knowsCallers,
     clock: systemClock,
     log: events,
   });
@@ -84,12 +84,12 @@ async function openKeys({ rescueKeyFile: file }: NodeConfig, port: NodePort, eve
 }
 
 function watch(policy: PolicyFiles): () => void {
-  let looking = false;
-  return upkeepTimers.every(LOOK_MILLIS, () => {
-    if (looking) return;
-    looking = true;
+  let isReloading = false;
+  return maintenanceTimers.every(RELOAD_INTERVAL_MS, () => {
+    if (isReloading) return;
+    isReloading = true;
     void policy.refresh().finally(() => {
-      looking = false;
+      isReloading = false;
     });
   });
 }

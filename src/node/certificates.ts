@@ -1,16 +1,16 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type EventLog } from '../platform/environment';
-import { upkeepTimers } from '../platform/upkeep-timers';
-import { openKeyMode } from '../security/key-rights';
-import { LiveCertificates, type CertificateEnd } from '../security/live-certificates';
+import { maintenanceTimers } from '../platform/upkeep-timers';
+import { insecureKeyMode } from '../security/key-rights';
+import { LiveCertificates, type CertificateExpiry } from '../security/live-certificates';
 import type { TlsFiles, TlsUse } from '../security/tls-material';
 import type { NodeConfig } from './config/node-config';
 
 /** Interval at which the certificate files are reread. */
-const LOOK_MILLIS = 2_000;
+const RELOAD_INTERVAL_MS = 2_000;
 
-function isNamed(certificate: X509Certificate, host: string): boolean {
+function coversHost(certificate: X509Certificate, host: string): boolean {
   return (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
 }
 
@@ -29,41 +29,41 @@ export class NodeCertificates {
       await open('server', config.serverTls),
       await open('peer', config.peerTls),
     );
-    certificates.warnOfMistakes(config, events);
+    certificates.warnAboutProblems(config, events);
     return certificates;
   }
 
   /** Starts reloading the files when they change. Returns a function that stops watching. */
   watch(): () => void {
-    let looking = false;
-    return upkeepTimers.every(LOOK_MILLIS, () => {
-      if (looking) return;
-      looking = true;
-      void Promise.all(this.all().map((one) => one.refresh())).finally(() => {
-        looking = false;
+    let isReloading = false;
+    return maintenanceTimers.every(RELOAD_INTERVAL_MS, () => {
+      if (isReloading) return;
+      isReloading = true;
+      void Promise.all(this.all().map((live) => live.refresh())).finally(() => {
+        isReloading = false;
       });
     });
   }
 
   /** Warns about problems that don't prevent startup but that the operator should fix. */
-  private warnOfMistakes(config: NodeConfig, events: EventLog): void {
+  private warnAboutProblems(config: NodeConfig, events: EventLog): void {
     for (const file of [config.serverTls?.key, config.peerTls?.key]) {
-      const mode = file && openKeyMode(file);
+      const mode = file && insecureKeyMode(file);
       if (mode) events.warn({ file, mode }, `others can read this private key; run: chmod 600 ${file}`);
     }
     const { host } = config.advertiseRpcAddr ?? config.rpcAddr;
-    if (!this.server || isNamed(new X509Certificate(this.server.material.cert), host)) return;
+    if (!this.server || coversHost(new X509Certificate(this.server.material.cert), host)) return;
     events.warn(
       { host, file: config.serverTls?.cert },
       `clients are told to connect to ${host}, but the certificate does not name it, so they will refuse it`,
     );
   }
 
-  ends(): CertificateEnd[] {
-    return this.all().flatMap((one) => one.ends());
+  ends(): CertificateExpiry[] {
+    return this.all().flatMap((live) => live.ends());
   }
 
   private all(): LiveCertificates[] {
-    return [this.server, this.peer].filter((one) => one !== undefined);
+    return [this.server, this.peer].filter((live) => live !== undefined);
   }
 }

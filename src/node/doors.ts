@@ -11,7 +11,7 @@ import type { NodeCertificates } from './certificates';
 import type { NodeConfig } from './config/node-config';
 
 /** Creates the gRPC and HTTP servers of a node. The two servers share each caller's quotas. */
-export class Doors {
+export class ApiServers {
   private readonly quota: RefusalQuota;
   private readonly limiter: Limiter;
   private admission: Admission | undefined;
@@ -47,7 +47,7 @@ export class Doors {
       refusalQuota: this.quota,
       limiter: this.limiter,
       tracer: this.tracer,
-      onUnforeseen: this.unforeseen,
+      onUnexpectedError: this.logUnexpectedError,
     });
   }
 
@@ -61,7 +61,7 @@ export class Doors {
       limiter: this.limiter,
       tracer: this.tracer,
       ...(server && { tls: server }),
-      onUnforeseen: this.unforeseen,
+      onUnexpectedError: this.logUnexpectedError,
     });
   }
 
@@ -70,7 +70,7 @@ export class Doors {
     return this.admission;
   }
 
-  private readonly unforeseen = (error: unknown, where: string): void => {
+  private readonly logUnexpectedError = (error: unknown, where: string): void => {
     this.events.error({ err: error, where }, 'unexpected error; the caller got INTERNAL');
   };
 }

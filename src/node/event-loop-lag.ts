@@ -1,14 +1,14 @@
 import { createHistogram } from 'node:perf_hooks';
 import { Gauge, type Registry } from 'prom-client';
-import { upkeepTimers } from '../platform/upkeep-timers';
+import { maintenanceTimers } from '../platform/upkeep-timers';
 
-const SAMPLE_MILLIS = 250;
+const SAMPLE_INTERVAL_MS = 250;
 const NANOS_PER_MILLI = 1e6;
 const NANOS_PER_SECOND = 1e9;
 
 type Histogram = ReturnType<typeof createHistogram>;
 
-const FIGURES: readonly [name: string, help: string, figure: (lags: Histogram) => number][] = [
+const LAG_METRICS: readonly [name: string, help: string, figure: (lags: Histogram) => number][] = [
   ['nodejs_eventloop_lag_min_seconds', 'The shortest delay of the event loop.', ({ min }) => min],
   ['nodejs_eventloop_lag_max_seconds', 'The longest delay of the event loop.', ({ max }) => max],
   ['nodejs_eventloop_lag_mean_seconds', 'The mean delay of the event loop.', ({ mean }) => mean],
@@ -22,7 +22,7 @@ const FIGURES: readonly [name: string, help: string, figure: (lags: Histogram) =
  * A sampling interval that effectively disables the event loop monitor of `collectDefaultMetrics`, which would wake an
  * idle node 100 times a second.
  */
-export const NEVER_MILLIS = 2 ** 30;
+export const NEVER_MS = 2 ** 30;
 
 /**
  * Replaces the default event loop lag metrics, which show an operator that a node is overloaded. They cover the time
@@ -33,15 +33,15 @@ export function addEventLoopLag(registry: Registry): () => void {
   let last = performance.now();
   const sample = (): void => {
     const now = performance.now();
-    lags.record(Math.max(1, Math.round((now - last - SAMPLE_MILLIS) * NANOS_PER_MILLI)));
+    lags.record(Math.max(1, Math.round((now - last - SAMPLE_INTERVAL_MS) * NANOS_PER_MILLI)));
     last = now;
   };
-  const stop = upkeepTimers.every(SAMPLE_MILLIS, sample);
-  for (const [at, [name, help, figure]] of FIGURES.entries()) {
+  const stop = maintenanceTimers.every(SAMPLE_INTERVAL_MS, sample);
+  for (const [at, [name, help, statistic]] of LAG_METRICS.entries()) {
     registry.removeSingleMetric(name);
     const collect = function (this: Gauge): void {
-      this.set(lags.count === 0 ? 0 : figure(lags) / NANOS_PER_SECOND);
-      if (at === FIGURES.length - 1) lags.reset();
+      this.set(lags.count === 0 ? 0 : statistic(lags) / NANOS_PER_SECOND);
+      if (at === LAG_METRICS.length - 1) lags.reset();
     };
     registry.registerMetric(new Gauge({ name, help, registers: [], collect }));
   }

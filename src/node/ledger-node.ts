@@ -12,14 +12,14 @@ import { NEEDS_SERVER, type NodeConfig } from './config/node-config';
 import { formatAddress, type HostPort, isLoopback } from './config/units';
 import { DataDirectory, FIRST_GROUP } from './data/data-directory';
 import { NodeCertificates } from './certificates';
-import { openConsumerDesk } from './consumers';
-import { Doors } from './doors';
+import { openConsumerCoordinator } from './consumers';
+import { ApiServers } from './doors';
 import { gossipTags, loadKeyring } from './membership/gossip-setup';
 import type { DryRunOptions } from '../group/dry-run/dry-run-desk';
 import { GroupRuntime, type GroupOptions } from '../group/group-runtime';
 import { ClusterEntry } from './membership/cluster-entry';
 import { memberDetails } from './membership/introduction';
-import { JoinDesk } from './membership/join-desk';
+import { JoinService } from './membership/join-desk';
 import { LedgerGroups } from './groups/ledger-groups';
 import { NodeGroups } from './groups/node-groups';
 import { Lifecycle } from './lifecycle';
@@ -34,11 +34,11 @@ import { expectProjection, type NodeProjection, startProjection } from './projec
 import { repairPeers } from './peers/repair-peers';
 import { openRpcPort, type RpcPort } from './rpc-port';
 import { StartupError } from '../platform/startup-error';
-import { upkeepTimers } from '../platform/upkeep-timers';
+import { maintenanceTimers } from '../platform/upkeep-timers';
 import { NodeTracer } from './tracing/node-tracer';
 import { SpanExporter } from './tracing/span-exporter';
 import { programVersion } from './version';
-import { WebhookDesk } from '../webhooks/webhook-desk';
+import { WebhookDispatcher } from '../webhooks/webhook-desk';
 
 /**
  * Overrides for parts of the node. Tests use them to simulate older versions and to set smaller files and other limits.
@@ -58,19 +58,19 @@ export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids'> {
 
 /** Maximum number of clusters that are remembered in `callers`. */
 const MAX_CALLERS = 64;
-const FOLLOW_MILLIS = 200;
-const PAGE_URL_MILLIS = 500;
-const DOOR_GRACE_MILLIS = 3_000;
-const LEAVE_MILLIS = 30_000;
-const HAND_OVER_MILLIS = 2_000;
+const ADDRESS_REFRESH_INTERVAL_MS = 200;
+const PAGE_URL_INTERVAL_MS = 500;
+const SERVER_CLOSE_GRACE_MS = 3_000;
+const LEAVE_TIMEOUT_MS = 30_000;
+const HANDOVER_TIMEOUT_MS = 2_000;
 
 /** Returns milliseconds since the Unix epoch, with a fractional part. */
-const wallMillis = (): number => systemClock.wallMicros() / 1_000;
+const wallMs = (): number => systemClock.wallMicros() / 1_000;
 
 /** Starts the parts of a node in order, and stops them in reverse order. */
 export class LedgerNode {
   private readonly lifecycle: Lifecycle;
-  private readonly doors: Doors;
+  private readonly apiServers: ApiServers;
   private readonly service: NodeService;
   private readonly rules: Rules;
   private readonly metrics: NodeMetrics;
@@ -84,7 +84,7 @@ export class LedgerNode {
   private group: GroupRuntime | undefined;
   private groups: NodeGroups | undefined;
   private projection: NodeProjection | undefined;
-  private webhooks: WebhookDesk | undefined;
+  private webhooks: WebhookDispatcher | undefined;
   private readonly spans: SpanExporter | undefined;
   private readonly tracer: NodeTracer | undefined;
   private readonly version = programVersion();
@@ -108,19 +108,19 @@ export class LedgerNode {
     this.rules = parts.rules ?? new Rules();
     this.lifecycle = new Lifecycle(events);
     const group = (): GroupRuntime | undefined => this.group;
-    const measured = metricsSource({
+    const source = metricsSource({
       group,
       others: () => this.groups,
       ledgerPartitions: () => this.data?.partitions ?? 1,
       projection: () => this.projection,
       gossip: () => this.gossip,
       certificateEnds: () => this.certificates?.ends() ?? [],
-      callsRefused: () => this.doors.refused(),
+      callsRefused: () => this.apiServers.refused(),
       writeTimes: () => this.service.writeTimes,
       webhookPosts: () => this.webhooks?.posts ?? new Map(),
       cluster: () => (this.data?.clusterId ? { id: this.data.clusterId, name: config.clusterName } : undefined),
     });
-    this.metrics = new NodeMetrics(measured);
+    this.metrics = new NodeMetrics(source);
     this.service = new NodeService({
       info: () => ({
         clusterId: this.data?.clusterId ?? '',
@@ -138,8 +138,8 @@ export class LedgerNode {
         this.projection?.view() ?? { state: config.database.kind === 'off' ? 'off' : 'starting', lagRecords: 0 },
     });
     this.spans = this.openExporter(parts.environment ?? {});
-    this.tracer = this.spans && new NodeTracer((span) => this.spans?.add(span), wallMillis);
-    this.doors = new Doors(this.service, config, events, this.tracer);
+    this.tracer = this.spans && new NodeTracer((span) => this.spans?.add(span), wallMs);
+    this.apiServers = new ApiServers(this.service, config, events, this.tracer);
   }
 
   /** The addresses at which the node can be reached once it is serving. */
@@ -167,13 +167,13 @@ export class LedgerNode {
     const { config, events, spans } = this;
     if (spans) this.lifecycle.started('traces', () => spans.stop());
     const certificates = await this.unlessStopping(this.openCertificates());
-    const stopAdmission = await this.unlessStopping(this.doors.openAdmission(certificates));
+    const stopAdmission = await this.unlessStopping(this.apiServers.openAdmission(certificates));
     this.lifecycle.started('admission', stopAdmission);
     const data = await this.unlessStopping(this.openData());
     const grpc = this.openGrpc();
     const rpc = await this.unlessStopping(this.openRpc(data, grpc, certificates));
     const http = await this.unlessStopping(this.openHttp(certificates));
-    const desk = this.openDesk(data, rpc);
+    const desk = this.openJoinService(data, rpc);
     const gossip = await this.unlessStopping(this.startGossip(data));
     await this.unlessStopping(this.enterCluster(data, desk, rpc, gossip));
     checkPartitions(config, data.partitions, events);
@@ -181,14 +181,14 @@ export class LedgerNode {
     const addresses = new PeerAddresses(data.nodeId, rpc.transport);
     const group = await this.unlessStopping(this.openGroup(data, rpc, gossip, addresses));
     await this.unlessStopping(this.makeFirstLedger(data, group, gossip, addresses));
-    this.service.openDoors();
+    this.service.startServing();
     grpc.setServing(true);
     group.quarantine.onEnter(() => grpc.setServing(false));
     this.startMembership(data, group, gossip, rpc, addresses);
     this.startProjection(data);
     this.startWebhooks(group);
     // Registered last so that the servers close first, while pending calls can still be forwarded to the next leader.
-    const close = (door?: GrpcServer | HttpServer): Promise<void> | undefined => door?.close(DOOR_GRACE_MILLIS);
+    const close = (server?: GrpcServer | HttpServer): Promise<void> | undefined => server?.close(SERVER_CLOSE_GRACE_MS);
     this.lifecycle.started('doors', () => Promise.all([close(grpc), close(http)]).then(() => undefined));
     events.info(
       {
@@ -208,7 +208,7 @@ export class LedgerNode {
    * Call this before `stop` if the node was removed, because some of its groups cannot commit the removal without it.
    */
   async leaveGroups(): Promise<void> {
-    await this.groups?.leave(LEAVE_MILLIS);
+    await this.groups?.leave(LEAVE_TIMEOUT_MS);
   }
 
   /** Hands over leadership, finishes pending calls, and closes everything. Never rejects. */
@@ -217,9 +217,9 @@ export class LedgerNode {
     this.stopAsked.abort();
     // Wait for a start in progress. It ends after its current step, which still needs the parts that are already open.
     await this.starting?.catch(() => undefined);
-    const others = this.groups?.handOverBeforeStop(HAND_OVER_MILLIS);
+    const others = this.groups?.handOverBeforeStop(HANDOVER_TIMEOUT_MS);
     try {
-      await this.group?.handOverBeforeStop(HAND_OVER_MILLIS);
+      await this.group?.handOverBeforeStop(HANDOVER_TIMEOUT_MS);
     } catch (error) {
       this.events.warn({ err: error }, 'leadership was not handed over; the others will elect a leader');
     }
@@ -252,8 +252,8 @@ export class LedgerNode {
   }
 
   private openGrpc(): GrpcServer {
-    const grpc = this.doors.grpc();
-    this.lifecycle.started('gRPC', () => grpc.close(DOOR_GRACE_MILLIS));
+    const grpc = this.apiServers.grpc();
+    this.lifecycle.started('gRPC', () => grpc.close(SERVER_CLOSE_GRACE_MS));
     return grpc;
   }
 
@@ -289,7 +289,7 @@ export class LedgerNode {
       onClient: (socket) => grpc.injectConnection(socket),
       certificates,
     });
-    const bound = await listening('--rpc-addr', this.config.rpcAddr, () =>
+    const bound = await listenOrFail('--rpc-addr', this.config.rpcAddr, () =>
       rpc.listen(formatAddress(this.config.rpcAddr)),
     );
     this.rpcAddr = this.config.advertiseRpcAddr ? formatAddress(this.config.advertiseRpcAddr) : bound;
@@ -300,17 +300,17 @@ export class LedgerNode {
   private async openHttp(certificates: NodeCertificates): Promise<HttpServer | undefined> {
     const address = this.config.httpAddr;
     if (!address) return undefined;
-    const http = this.doors.http(address.host, address.port, certificates);
-    const { port } = await listening('--http-addr', address, () => http.listen());
+    const http = this.apiServers.http(address.host, address.port, certificates);
+    const { port } = await listenOrFail('--http-addr', address, () => http.listen());
     this.httpAddr = formatAddress({ ...address, port });
     this.pageUrl = ownPageUrl(this.config, port);
-    this.lifecycle.started('HTTP', () => http.close(DOOR_GRACE_MILLIS));
+    this.lifecycle.started('HTTP', () => http.close(SERVER_CLOSE_GRACE_MS));
     return http;
   }
 
-  private openDesk(data: DataDirectory, rpc: RpcPort): JoinDesk {
+  private openJoinService(data: DataDirectory, rpc: RpcPort): JoinService {
     const configuration = (): Configuration | undefined => this.group?.replica.status().configuration;
-    return new JoinDesk({
+    return new JoinService({
       identity: () => ({
         clusterId: data.clusterId,
         nodeId: data.nodeId,
@@ -321,7 +321,7 @@ export class LedgerNode {
       }),
       save: (adoption) => data.joinCluster(adoption),
       onRemoved: () => this.removed(),
-      tell: (asker) =>
+      introductionDetails: (asker) =>
         data.clusterId === '' ? { begins: this.entry?.begins } : memberDetails(asker, configuration(), data.founding),
     }).serve(rpc.transport);
   }
@@ -330,11 +330,11 @@ export class LedgerNode {
     const { config } = this;
     const keyring = await loadKeyring(config);
     if (!keyring && !isLoopback(config.bindAddr.host)) {
-      const why =
+      const message =
         'gossip is not encrypted: anyone who can reach it can read and forge membership data. Make a key: ledger-node keygen';
-      this.events.warn({ address: formatAddress(config.bindAddr) }, why);
+      this.events.warn({ address: formatAddress(config.bindAddr) }, message);
     }
-    const gossip = await listening('--bind-addr', config.bindAddr, () =>
+    const gossip = await listenOrFail('--bind-addr', config.bindAddr, () =>
       Gossip.start({
         bindAddr: formatAddress(config.bindAddr),
         ...(config.advertiseAddr && { advertiseAddr: formatAddress(config.advertiseAddr) }),
@@ -354,13 +354,13 @@ export class LedgerNode {
   }
 
   /** Bootstraps or joins a cluster. Resolves immediately if the node already belongs to one. */
-  private async enterCluster(data: DataDirectory, desk: JoinDesk, rpc: RpcPort, gossip: Gossip): Promise<void> {
+  private async enterCluster(data: DataDirectory, desk: JoinService, rpc: RpcPort, gossip: Gossip): Promise<void> {
     if (data.clusterId !== '') return;
     this.entry = new ClusterEntry({
       config: this.config,
       alone: this.config.dev || this.parts.alone === true,
       data,
-      desk,
+      joinService: desk,
       gossip,
       transport: rpc.transport,
       callers: () => [...this.callers.values()],
@@ -369,7 +369,7 @@ export class LedgerNode {
       stopAsked: this.stopAsked.signal,
       events: this.events,
       random: systemRandom,
-      now: () => systemClock.monotonicMillis(),
+      now: () => systemClock.monotonicMs(),
     });
     await Promise.race([this.entry.enter(), this.untilStopped()]);
   }
@@ -390,7 +390,7 @@ export class LedgerNode {
     const ledgerGroups = data.partitions > 1 ? this.ledgerGroups(data.partitions) : undefined;
     const optionsOf = (number: number): GroupOptions => ({
       group: number,
-      crossings: ledgerGroups?.writes(number),
+      crossTransfers: ledgerGroups?.writes(number),
       config: this.config,
       data,
       transport: rpc.transport,
@@ -441,7 +441,7 @@ export class LedgerNode {
       ledgerGroups.start();
       this.lifecycle.started('partitions of the ledger', () => ledgerGroups.stop());
     }
-    this.service.serveConsumers(openConsumerDesk(group, rpc.transport, data.partitions));
+    this.service.serveConsumers(openConsumerCoordinator(group, rpc.transport, data.partitions));
     return group;
   }
 
@@ -453,12 +453,12 @@ export class LedgerNode {
       clusterId: data.clusterId,
       members: () => gossip.members(),
       callAddress: async (address, method, body) =>
-        (await rpc.transport.callAddress(address, method, body, { deadlineMs: PAGE_URL_MILLIS })).body,
+        (await rpc.transport.callAddress(address, method, body, { deadlineMs: PAGE_URL_INTERVAL_MS })).body,
       events: this.events,
     });
     this.lifecycle.started(
       'addresses of pages',
-      upkeepTimers.every(PAGE_URL_MILLIS, () => pages.step()),
+      maintenanceTimers.every(PAGE_URL_INTERVAL_MS, () => pages.step()),
     );
     return pages;
   }
@@ -486,12 +486,12 @@ export class LedgerNode {
     const follow = (): void =>
       addresses.follow(group.replica.status().configuration.servers, gossip.members(), data.clusterId);
     // This needs the other bootstrap members, whose addresses may have changed.
-    const stopFollowing = systemScheduler.every(FOLLOW_MILLIS, follow);
-    const made = createFirstLedger(group, this.config, this.events).finally(stopFollowing);
+    const stopFollowing = systemScheduler.every(ADDRESS_REFRESH_INTERVAL_MS, follow);
+    const created = createFirstLedger(group, this.config, this.events).finally(stopFollowing);
     const { configuration, lastIndex } = group.replica.status();
-    if (configuration.voters.length === 1 || lastIndex === 0) return made;
+    if (configuration.voters.length === 1 || lastIndex === 0) return created;
     // On later starts, don't wait: the node can serve stale reads while the others are down.
-    made.catch((error: unknown) => {
+    created.catch((error: unknown) => {
       if (!this.stopping) this.fatal(error);
     });
   }
@@ -526,7 +526,7 @@ export class LedgerNode {
   }
 
   private startWebhooks(group: GroupRuntime): void {
-    const desk = new WebhookDesk({
+    const desk = new WebhookDispatcher({
       port: this.service,
       isLeader: () => group.replica.isLeader,
       now: () => group.replica.logMicros(),
@@ -568,11 +568,11 @@ function checkPartitions({ database, partitions }: NodeConfig, actual: number, e
 }
 
 /** Runs `open`, and turns a failure into a StartupError that names the option and the address. */
-async function listening<T>(option: string, address: HostPort, open: () => Promise<T>): Promise<T> {
+async function listenOrFail<T>(option: string, address: HostPort, open: () => Promise<T>): Promise<T> {
   try {
     return await open();
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw new StartupError(`${option} ${formatAddress(address)} cannot be listened on: ${why}`, 1);
+    const message = error instanceof Error ? error.message : String(error);
+    throw new StartupError(`${option} ${formatAddress(address)} cannot be listened on: ${message}`, 1);
   }
 }

@@ -6,7 +6,7 @@ import type { NodeGroups } from './groups/node-groups';
 import type { GroupMetrics, MetricsSource } from './metrics';
 import type { NodeProjection } from './projection';
 
-interface Measured {
+interface MeasuredParts {
   readonly group: () => GroupRuntime | undefined;
   /** The groups other than group 0. */
   readonly others: () => Pick<NodeGroups, 'all' | 'get'> | undefined;
@@ -32,7 +32,7 @@ export function metricsSource({
   callsRefused,
   writeTimes,
   webhookPosts,
-}: Measured): MetricsSource {
+}: MeasuredParts): MetricsSource {
   return {
     cluster,
     certificateEnds,
@@ -42,7 +42,7 @@ export function metricsSource({
     gossipDropped: () => gossip()?.dropped() ?? new Map(),
     groups: () => {
       const first = group();
-      return first ? [first, ...(others()?.all() ?? [])].map(figuresOf) : [];
+      return first ? [first, ...(others()?.all() ?? [])].map(groupMetricsOf) : [];
     },
     transferResults: () => {
       const counts = group()?.machine.reader.counts().transfersByResult ?? [];
@@ -71,7 +71,7 @@ export function metricsSource({
   };
 }
 
-function figuresOf(runtime: GroupRuntime): GroupMetrics {
+function groupMetricsOf(runtime: GroupRuntime): GroupMetrics {
   const { id, replica, log, machine } = runtime;
   const core = replica.status();
   return {
@@ -85,8 +85,8 @@ function figuresOf(runtime: GroupRuntime): GroupMetrics {
     nextOffset: machine.nextOffset,
     snapshotIndex: runtime.snapshotIndex,
     queuedBytes: replica.queuedBytes,
-    diverged: runtime.quarantine.why === undefined ? 0 : 1,
-    comparedIndex: runtime.stateWatch.comparison.comparedIndex,
+    diverged: runtime.quarantine.reason === undefined ? 0 : 1,
+    comparedIndex: runtime.stateMonitor.comparison.comparedIndex,
     damage: log.damage.count,
     idsInMemory: machine.rowsInMemory,
     extrasInMemory: machine.extrasInMemory,

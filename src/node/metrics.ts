@@ -1,9 +1,9 @@
 import { Counter, Gauge, Registry, collectDefaultMetrics } from 'prom-client';
-import { addEventLoopLag, NEVER_MILLIS } from './event-loop-lag';
+import { addEventLoopLag, NEVER_MS } from './event-loop-lag';
 import type { ConsumerLag } from './consumer-lag';
 import type { WriteTimes } from '../group/write-times';
 import type { PostCounts } from '../webhooks/webhook-desk';
-import type { CertificateEnd } from '../security/live-certificates';
+import type { CertificateExpiry } from '../security/live-certificates';
 
 /** The source of the metrics. It is read only during a scrape, so that counting stays cheap. */
 export interface MetricsSource {
@@ -21,7 +21,7 @@ export interface MetricsSource {
   /** Number of webhook requests since the node started, by webhook name. */
   webhookPosts(): ReadonlyMap<string, PostCounts>;
   /** The expiry time of the certificates in each file. */
-  certificateEnds(): readonly CertificateEnd[];
+  certificateEnds(): readonly CertificateExpiry[];
   /** Number of calls refused because of the caller's identity, permissions or quotas, by reason. */
   callsRefused(): ReadonlyMap<string, number>;
   /** Number of dropped datagrams and messages by reason. */
@@ -49,16 +49,16 @@ export interface GroupMetrics {
   readonly extrasInMemory: number;
 }
 
-type Figure = Exclude<keyof GroupMetrics, 'group'>;
+type GroupMetricName = Exclude<keyof GroupMetrics, 'group'>;
 
-const COUNTERS: readonly [Figure, string, string][] = [
+const COUNTERS: readonly [GroupMetricName, string, string][] = [
   ['fsyncs', 'ledger_log_fsyncs_total', 'Times the log made appended batches durable (fdatasync).'],
   ['batches', 'ledger_log_batches_total', 'Batches appended to the log.'],
   ['bytes', 'ledger_log_bytes_total', 'Bytes of batches appended to the log.'],
   ['damage', 'ledger_log_damage_total', 'Corrupt ranges found in the log since the node started.'],
 ];
 
-const GAUGES: readonly [Figure, string, string][] = [
+const GAUGES: readonly [GroupMetricName, string, string][] = [
   ['segments', 'ledger_log_segments', 'Segment files of the log.'],
   ['term', 'ledger_raft_term', 'Current Raft term.'],
   ['isLeader', 'ledger_raft_is_leader', '1 on the leader.'],
@@ -67,7 +67,11 @@ const GAUGES: readonly [Figure, string, string][] = [
   ['lastIndex', 'ledger_raft_last_index', 'Last Raft index in the log.'],
   ['nextOffset', 'ledger_log_next_offset', 'Offset that the next record will take.'],
   ['snapshotIndex', 'ledger_raft_snapshot_index', 'Raft index of the newest snapshot.'],
-  ['diverged', 'ledger_state_diverged', '1 if the state has diverged from the majority, in which case this node serves nothing.'],
+  [
+    'diverged',
+    'ledger_state_diverged',
+    '1 if the state has diverged from the majority, in which case this node serves nothing.',
+  ],
   [
     'comparedIndex',
     'ledger_state_compared_index',
@@ -86,14 +90,14 @@ export class NodeMetrics {
   private groups: readonly GroupMetrics[] = [];
 
   constructor(private readonly source: MetricsSource) {
-    collectDefaultMetrics({ register: this.registry, eventLoopMonitoringPrecision: NEVER_MILLIS });
+    collectDefaultMetrics({ register: this.registry, eventLoopMonitoringPrecision: NEVER_MS });
     this.close = addEventLoopLag(this.registry);
     this.addDisk(source);
     this.addCluster(source);
     this.addConsumers(source);
     this.addWebhooks(source);
-    for (const [figure, name, help] of COUNTERS) this.addCounter(figure, name, help);
-    for (const [figure, name, help] of GAUGES) this.addGauge(figure, name, help);
+    for (const [field, name, help] of COUNTERS) this.addCounter(field, name, help);
+    for (const [field, name, help] of GAUGES) this.addGauge(field, name, help);
     this.registry.registerMetric(
       new Counter({
         name: 'ledger_transfers_total',
@@ -166,7 +170,7 @@ export class NodeMetrics {
       ['ledger_disk_full', '1 while the disk is full and writes are rejected.', ({ full }) => Number(full)],
       ['ledger_disk_free_bytes', 'Bytes that are free on the disk of the data directory.', (disk) => disk.freeBytes],
     ];
-    for (const [name, help, figure] of figures) {
+    for (const [name, help, field] of figures) {
       const gauge = new Gauge({
         name,
         help,
@@ -175,7 +179,7 @@ export class NodeMetrics {
           const disk = source.disk();
           // Omit the metric until the storage is open, because a zero would look like a full disk.
           this.remove();
-          if (disk) this.set(figure(disk));
+          if (disk) this.set(field(disk));
         },
       });
       this.registry.registerMetric(gauge);
@@ -204,7 +208,7 @@ export class NodeMetrics {
         registers: [],
         collect() {
           this.reset();
-          for (const { endsAt, file } of source.certificateEnds()) this.set({ file }, endsAt / 1_000);
+          for (const { expiresAt: endsAt, file } of source.certificateEnds()) this.set({ file }, endsAt / 1_000);
         },
       }),
     );
@@ -239,7 +243,7 @@ export class NodeMetrics {
     return (await this.registry.metrics()) + histogramText(this.source.writeTimes());
   }
 
-  private addCounter(figure: Figure, name: string, help: string): void {
+  private addCounter(field: GroupMetricName, name: string, help: string): void {
     const groups = (): readonly GroupMetrics[] => this.groups;
     const counter = new Counter({
       name,
@@ -248,13 +252,13 @@ export class NodeMetrics {
       registers: [],
       collect() {
         this.reset();
-        for (const group of groups()) this.inc({ group: String(group.group) }, Number(group[figure]));
+        for (const group of groups()) this.inc({ group: String(group.group) }, Number(group[field]));
       },
     });
     this.registry.registerMetric(counter);
   }
 
-  private addGauge(figure: Figure, name: string, help: string): void {
+  private addGauge(field: GroupMetricName, name: string, help: string): void {
     const groups = (): readonly GroupMetrics[] => this.groups;
     const gauge = new Gauge({
       name,
@@ -264,14 +268,14 @@ export class NodeMetrics {
       collect() {
         // Reset first, so that deleted groups disappear from the output.
         this.reset();
-        for (const group of groups()) this.set({ group: String(group.group) }, Number(group[figure]));
+        for (const group of groups()) this.set({ group: String(group.group) }, Number(group[field]));
       },
     });
     this.registry.registerMetric(gauge);
   }
 }
 
-const WRITES = 'ledger_write_duration_seconds';
+const WRITE_DURATION_METRIC = 'ledger_write_duration_seconds';
 
 /**
  * Formats the histogram by hand, because prom-client's histograms can only be filled through `observe`, which is
@@ -279,9 +283,11 @@ const WRITES = 'ledger_write_duration_seconds';
  */
 function histogramText({ bounds, counts, sum }: ReturnType<MetricsSource['writeTimes']>): string {
   let total = 0;
-  const buckets = [...counts].map((count, i) => `${WRITES}_bucket{le="${bounds[i] ?? '+Inf'}"} ${(total += count)}\n`);
+  const buckets = [...counts].map(
+    (count, i) => `${WRITE_DURATION_METRIC}_bucket{le="${bounds[i] ?? '+Inf'}"} ${(total += count)}\n`,
+  );
   return (
-    `\n# HELP ${WRITES} How long this node took to answer requests with transfers.\n# TYPE ${WRITES} histogram\n` +
-    `${buckets.join('')}${WRITES}_sum ${sum}\n${WRITES}_count ${total}\n`
+    `\n# HELP ${WRITE_DURATION_METRIC} How long this node took to answer requests with transfers.\n# TYPE ${WRITE_DURATION_METRIC} histogram\n` +
+    `${buckets.join('')}${WRITE_DURATION_METRIC}_sum ${sum}\n${WRITE_DURATION_METRIC}_count ${total}\n`
   );
 }

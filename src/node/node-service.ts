@@ -18,17 +18,17 @@ import {
   type RunningBackup,
   type RecordPage,
   type ServerView,
-  type RowsAnswer,
+  type RowsResult,
   type RowsRequest,
   type GroupStatusView,
   type StatusOptions,
   type StatusView,
   type SubmitRequest,
 } from '../group/node-port';
-import type { AnswerTo, AsOf, HistoryQuestion } from '../ledger/history';
+import type { HistoryResultOf, AsOf, HistoryQuery } from '../ledger/history';
 import type { LedgerReader } from '../ledger/reader';
-import type { ConsumerDesk } from '../partitions/consumer-desk';
-import type { CrossingTime } from '../partitions/crossing-time';
+import type { ConsumerCoordinator } from '../partitions/consumer-desk';
+import type { CrossTransferClock } from '../partitions/crossing-time';
 import { PartitionedLedger } from '../partitions/ledger-partitions';
 import type { ClusterView } from './membership/cluster-view';
 import type { ChangeSignal } from '../group/change-signal';
@@ -36,10 +36,10 @@ import type { GroupRuntime } from '../group/group-runtime';
 import type { Continuation } from '../proof/consistency-proof';
 import type { SignedHead } from '../proof/signed-head';
 import type { ProofKind, TransferProof } from '../proof/transfer-proof';
-import { LocalGroup, type AnsweringGroup } from '../group/local-group';
+import { LocalGroup, type ServingGroup } from '../group/local-group';
 import { backupOfNode } from './groups/node-backup';
 import { readProjection, type NodeProjection } from './projection';
-import { DryRunDesk, type DryRunOptions } from '../group/dry-run/dry-run-desk';
+import { DryRunManager, type DryRunOptions } from '../group/dry-run/dry-run-desk';
 import { decodePositions, tokenInvalid } from '../group/token';
 import { WriteTimes } from '../group/write-times';
 import { type TargetRules } from '../security/allowed-targets';
@@ -48,18 +48,19 @@ import { FIRST_GROUP } from './data/data-directory';
 /** The parts of group 0 that the service uses. */
 export interface ServedGroup
   extends
-    AnsweringGroup,
+    ServingGroup,
     Pick<GroupRuntime, 'leadership' | 'snapshotIndex' | 'takeSnapshot' | 'space' | 'backup' | 'memberChanges'> {
   readonly leaderSignal: Pick<ChangeSignal, 'next'>;
 }
 
-type ShownGroup = Pick<GroupRuntime, 'replica' | 'machine' | 'snapshotIndex'> & Partial<Pick<GroupRuntime, 'snapshot'>>;
+type StatusGroup = Pick<GroupRuntime, 'replica' | 'machine' | 'snapshotIndex'> &
+  Partial<Pick<GroupRuntime, 'snapshot'>>;
 
 /** The groups other than group 0. */
 interface OtherGroups {
-  all(): Iterable<ShownGroup & Pick<GroupRuntime, 'id'>>;
+  all(): Iterable<StatusGroup & Pick<GroupRuntime, 'id'>>;
   /** Undefined if the group is not open on this node. */
-  get(group: number): (AnsweringGroup & Pick<GroupRuntime, 'backup' | 'takeSnapshot'>) | undefined;
+  get(group: number): (ServingGroup & Pick<GroupRuntime, 'backup' | 'takeSnapshot'>) | undefined;
   /** Returns the port for a group that is not open on this node. */
   elsewhere(group: number): GroupPort;
   /** Gets the backup of a group that is not open on this node. Rejects with a NodeError. */
@@ -79,8 +80,8 @@ interface NodeServiceOptions {
   readonly webhookTargets?: TargetRules;
 }
 
-const LEADER_POLL_MILLIS = 20;
-const LEARN_COMMIT_MILLIS = 2_000;
+const LEADER_POLL_INTERVAL_MS = 20;
+const LEARN_COMMIT_TIMEOUT_MS = 2_000;
 
 /**
  * The service that the gRPC and HTTP servers call. Until the node belongs to a cluster, it rejects all calls with an
@@ -92,7 +93,7 @@ export class NodeService implements NodePort {
   private readonly firstGroup: LocalGroup;
   private cluster: ClusterView | undefined;
   private others: OtherGroups | undefined;
-  private consumers: Pick<ConsumerDesk, 'join' | 'change'> | undefined;
+  private consumers: Pick<ConsumerCoordinator, 'join' | 'change'> | undefined;
   /** Undefined if there is only partition 0. */
   private partitioned: PartitionedLedger | undefined;
   private open = false;
@@ -102,10 +103,10 @@ export class NodeService implements NodePort {
    * The state in which `commitAtStart` was reached. The reference is weak, because a snapshot may replace the state.
    */
   private caughtUpState: WeakRef<LedgerReader> | undefined;
-  private readonly dryRuns: DryRunDesk;
+  private readonly dryRuns: DryRunManager;
 
   constructor(private readonly options: NodeServiceOptions) {
-    this.dryRuns = new DryRunDesk({ program: DRY_RUN_PROGRAM, ...options.dryRuns });
+    this.dryRuns = new DryRunManager({ program: DRY_RUN_PROGRAM, ...options.dryRuns });
     this.firstGroup = new LocalGroup({
       group: FIRST_GROUP,
       clusterId: () => this.info.clusterId,
@@ -123,7 +124,7 @@ export class NodeService implements NodePort {
   }
 
   /** Called before `startServing`, if the ledger has several partitions. */
-  servePartitions(count: number, time?: CrossingTime): void {
+  servePartitions(count: number, time?: CrossTransferClock): void {
     this.partitioned = new PartitionedLedger({
       count,
       time,
@@ -149,17 +150,17 @@ export class NodeService implements NodePort {
   partition(number: number): GroupPort {
     if (number === FIRST_GROUP) return this.firstGroup;
     this.running();
-    if (!this.others?.get(number)) throw partitionNotOpen(number);
+    if (!this.others?.get(number)) throw partitionNotOpenError(number);
     return this.group(number);
   }
 
   /** Called before `startServing`. */
-  serveConsumers(consumers: Pick<ConsumerDesk, 'join' | 'change'>): void {
+  serveConsumers(consumers: Pick<ConsumerCoordinator, 'join' | 'change'>): void {
     this.consumers = consumers;
   }
 
   /** Starts accepting reads and writes. */
-  openDoors(): void {
+  startServing(): void {
     this.open = true;
     void this.learnCommit();
   }
@@ -186,7 +187,7 @@ export class NodeService implements NodePort {
     if (!this.running().machine.reader.catalog.group(number)) throw groupNotFound(number);
     const { others } = this;
     if (!others) throw groupNotFound(number);
-    const open = (): AnsweringGroup | undefined => others.get(number);
+    const open = (): ServingGroup | undefined => others.get(number);
     if (!open()) return others.elsewhere(number);
     return new LocalGroup({
       group: number,
@@ -194,8 +195,8 @@ export class NodeService implements NodePort {
       running: () => {
         this.running();
         const group = open();
-        if (!group) throw groupClosed(number);
-        group.quarantine?.assertClear();
+        if (!group) throw groupClosedError(number);
+        group.quarantine?.assertNotQuarantined();
         return group;
       },
       open,
@@ -243,16 +244,16 @@ export class NodeService implements NodePort {
     return (this.partitioned ?? this.firstGroup).barrier(consistency, deadlineMs);
   }
 
-  history<Q extends HistoryQuestion>(question: Q, needs: AsOf, deadlineMs: number): Promise<AnswerTo<Q>> {
+  history<Q extends HistoryQuery>(question: Q, needs: AsOf, deadlineMs: number): Promise<HistoryResultOf<Q>> {
     return this.historyOf(FIRST_GROUP, question, needs, deadlineMs);
   }
 
-  private async historyOf<Q extends HistoryQuestion>(
+  private async historyOf<Q extends HistoryQuery>(
     partition: number,
     question: Q,
     needs: AsOf,
     deadlineMs: number,
-  ): Promise<AnswerTo<Q>> {
+  ): Promise<HistoryResultOf<Q>> {
     this.running();
     const rows = this.options.rows?.();
     if (rows) return rows.ask(question, needs, deadlineMs, partition);
@@ -321,7 +322,7 @@ export class NodeService implements NodePort {
     };
   }
 
-  private statusOf(number: number, group: ShownGroup, { stateHash }: StatusOptions): GroupStatusView {
+  private statusOf(number: number, group: StatusGroup, { stateHash }: StatusOptions): GroupStatusView {
     const { replica, machine, snapshot, snapshotIndex } = group;
     const core = replica.status();
     return {
@@ -345,21 +346,21 @@ export class NodeService implements NodePort {
   /** Resolves to the name of the new leader. A follower forwards the call to the leader. */
   async transferLeadership(name: string, deadlineMs: number): Promise<string> {
     const group = this.running();
-    const until = performance.now() + deadlineMs;
+    const deadline = performance.now() + deadlineMs;
     const before = group.replica.leaderId;
     await group.leadership.handOver(name, deadlineMs);
     for (;;) {
       const { leaderId } = group.replica;
-      const isThere = leaderId === name || this.leaderName() === name;
-      if (leaderId !== '' && (leaderId !== before || isThere)) return this.leaderName() ?? leaderId;
-      if (performance.now() >= until) {
+      const isTargetLeader = leaderId === name || this.leaderName() === name;
+      if (leaderId !== '' && (leaderId !== before || isTargetLeader)) return this.leaderName() ?? leaderId;
+      if (performance.now() >= deadline) {
         throw new NodeError(
           'UNAVAILABLE',
           'TRANSFER_NOT_DONE',
           'No other node took leadership over in time; try again.',
         );
       }
-      await group.leaderSignal.next(LEADER_POLL_MILLIS);
+      await group.leaderSignal.next(LEADER_POLL_INTERVAL_MS);
     }
   }
 
@@ -380,7 +381,7 @@ export class NodeService implements NodePort {
     // Take the snapshots one at a time, so that the disk can still keep up with the log.
     for (let partition = 1; partition < (this.partitioned?.count ?? 1); partition++) {
       const group = this.others?.get(partition);
-      if (!group) throw partitionNotOpen(partition);
+      if (!group) throw partitionNotOpenError(partition);
       await group.takeSnapshot();
     }
     return index;
@@ -389,27 +390,27 @@ export class NodeService implements NodePort {
   async backup(deadlineMs: number): Promise<RunningBackup> {
     const others = Array.from({ length: (this.partitioned?.count ?? 1) - 1 }, (_, i) => {
       const group = this.others?.get(i + 1);
-      if (!group) throw partitionNotOpen(i + 1);
+      if (!group) throw partitionNotOpenError(i + 1);
       return group;
     });
     return backupOfNode(
       {
         ledger: [this.running(), ...others],
         get: (group) => this.others?.get(group),
-        elsewhere: (group, millis) =>
-          this.others?.backupElsewhere(group, millis) ?? Promise.reject(groupNotFound(group)),
+        elsewhere: (group, timeoutMs) =>
+          this.others?.backupElsewhere(group, timeoutMs) ?? Promise.reject(groupNotFound(group)),
       },
       deadlineMs,
     );
   }
 
-  async readRows(request: RowsRequest, token: string, deadlineMs: number): Promise<RowsAnswer> {
+  async readRows(request: RowsRequest, token: string, deadlineMs: number): Promise<RowsResult> {
     this.running();
     const positions = token === '' ? [] : decodePositions(this.info.clusterId, token);
     if (typeof positions === 'string') throw tokenInvalid('token', positions);
-    const stranger = positions.find(({ group }) => group >= (this.partitioned?.count ?? 1));
-    if (stranger) {
-      const message = `The token belongs to group ${stranger.group}, which is no partition of the ledger: it has no rows.`;
+    const foreign = positions.find(({ group }) => group >= (this.partitioned?.count ?? 1));
+    if (foreign) {
+      const message = `The token belongs to group ${foreign.group}, which is no partition of the ledger: it has no rows.`;
       throw tokenInvalid('token', message);
     }
     return readProjection(this.options.rows?.(), request, positions, deadlineMs);
@@ -461,12 +462,12 @@ export class NodeService implements NodePort {
   private async learnCommit(): Promise<void> {
     while (!this.stopping && this.commitAtStart === undefined) {
       try {
-        await this.running().replica.linearizable(LEARN_COMMIT_MILLIS);
+        await this.running().replica.linearizable(LEARN_COMMIT_TIMEOUT_MS);
         this.commitAtStart = this.running().replica.appliedIndex;
         this.caughtUpState = new WeakRef(this.firstGroup.ledger);
       } catch {
         // There is no leader yet, which /readyz reports. Wait briefly to avoid a busy loop.
-        await this.served?.leaderSignal.next(LEADER_POLL_MILLIS);
+        await this.served?.leaderSignal.next(LEADER_POLL_INTERVAL_MS);
       }
     }
   }
@@ -479,7 +480,7 @@ export class NodeService implements NodePort {
         retryAfterMs: 1_000,
       });
     }
-    this.served.quarantine?.assertClear();
+    this.served.quarantine?.assertNotQuarantined();
     return this.served;
   }
 }
@@ -488,12 +489,12 @@ function stoppingError(): NodeError {
   return new NodeError('UNAVAILABLE', 'STOPPING', 'This node is stopping; ask another one.', { retryAfterMs: 1_000 });
 }
 
-function partitionNotOpen(partition: number): NodeError {
+function partitionNotOpenError(partition: number): NodeError {
   const message = `Partition ${partition} of the ledger is not open on this node yet; try again, or ask another one.`;
   return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: 1_000 });
 }
 
-function groupClosed(group: number): NodeError {
+function groupClosedError(group: number): NodeError {
   const message = `Group ${group} is no longer open on this node; try again.`;
   return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: 1_000 });
 }
@@ -511,7 +512,7 @@ function readinessOf(group: ServedGroup | undefined, { isStopping, isOpen, commi
   if (!group) return notReady('the node does not belong to a cluster yet');
   if (!isOpen) return notReady('the node is starting');
   const { quarantine, replica, space } = group;
-  if (quarantine?.why !== undefined) return notReady(quarantine.why);
+  if (quarantine?.reason !== undefined) return notReady(quarantine.reason);
   if (replica.leaderId === '') return notReady('no leader is known');
   if (commitAtStart === undefined) return notReady('it is not known yet what is committed');
   const { appliedIndex } = replica;

@@ -3,15 +3,15 @@ import {
   type GroupPosition,
   NodeError,
   type NodeErrorCode,
-  type RowsAnswer,
+  type RowsResult,
   type RowsRequest,
 } from '../group/node-port';
-import type { AnswerTo, AsOf, HistoryQuestion } from '../ledger/history';
+import type { HistoryResultOf, AsOf, HistoryQuery } from '../ledger/history';
 import { HistoryRefusal, type HistoryRefusalReason } from '../projection/history/history-desk';
 import type { ProjectionTarget } from '../projection/database';
 import { ProjectionProcess } from '../projection/process';
 import type { ProjectionStatus } from '../projection/source';
-import { ReadRefusedError, type ReadAnswer, type ReadFailure, type ReadRequest } from '../projection/read-rows';
+import { ReadRefusedError, type ReadResult, type ReadFailure, type ReadRequest } from '../projection/read-rows';
 import type { EventLog } from '../platform/environment';
 import type { NodeConfig } from './config/node-config';
 import type { DataDirectory } from './data/data-directory';
@@ -22,17 +22,17 @@ export interface NodeProjection {
   /** Resolves when the rows reflect the batches at these positions. Rejects with ReadRefusedError. */
   reached(positions: readonly GroupPosition[], timeoutMs: number): Promise<void>;
   /** Rejects with ReadRefusedError. */
-  read(request: ReadRequest, signal?: AbortSignal): Promise<ReadAnswer>;
+  read(request: ReadRequest, signal?: AbortSignal): Promise<ReadResult>;
   /**
    * Runs a history query. Rejects with a NodeError.
    * @param partition the ledger partition to query
    */
-  ask<Q extends HistoryQuestion>(
+  ask<Q extends HistoryQuery>(
     question: Q,
     needs: AsOf,
     deadlineMs: number,
     partition?: number,
-  ): Promise<AnswerTo<Q>>;
+  ): Promise<HistoryResultOf<Q>>;
   stop(): Promise<void>;
 }
 
@@ -42,16 +42,16 @@ const REFUSALS: Record<HistoryRefusalReason, readonly [NodeErrorCode, string]> =
   FAILED: ['UNAVAILABLE', 'PROJECTION_FAILED'],
   BUSY: ['RESOURCE_EXHAUSTED', 'HISTORY_BUSY'],
 };
-const RETRY_MILLIS = 250;
+const RETRY_AFTER_MS = 250;
 
-function refused(error: unknown): unknown {
+function toNodeError(error: unknown): unknown {
   if (!(error instanceof HistoryRefusal)) return error;
   const [code, reason] = REFUSALS[error.reason];
-  return new NodeError(code, reason, error.message, { retryAfterMs: RETRY_MILLIS, cause: error });
+  return new NodeError(code, reason, error.message, { retryAfterMs: RETRY_AFTER_MS, cause: error });
 }
 
 /** Returns a warning if the log may not reach back far enough to rebuild the projection. */
-export function doubtOf({
+export function retentionWarning({
   database,
   retentionBytes,
   retentionAge,
@@ -84,8 +84,8 @@ interface ProjectionParts {
 export function startProjection(parts: ProjectionParts): NodeProjection | undefined {
   const { config, data, events } = parts;
   if (config.database.kind === 'off') return undefined;
-  const doubt = doubtOf(config);
-  if (doubt) events.warn({}, doubt);
+  const warning = retentionWarning(config);
+  if (warning) events.warn({}, warning);
   const partitions = Array.from(
     { length: data.partitions },
     (_, partition) => new PartitionProjection(parts, partition),
@@ -97,7 +97,7 @@ export function startProjection(parts: ProjectionParts): NodeProjection | undefi
 /** Feeds the projection process of one partition, and logs its status. */
 class PartitionProjection {
   readonly process: ProjectionProcess;
-  private told = '';
+  private lastLogged = '';
   /** The group whose log is being retained for this projection. */
   private followed: ProjectedGroup | undefined;
 
@@ -111,8 +111,8 @@ class PartitionProjection {
     this.process = new ProjectionProcess({
       config: { clusterId, group: partition, partitions, projector: config.nodeName, target },
       source: { fetch: (fromIndex, maxBytes) => this.openGroup().projectionFeed.fetch(fromIndex, maxBytes) },
-      onCrash: (stderr) => events.error({ ...this.named, stderr }, 'the process of the projection ended'),
-      onStatus: (status) => this.tell(status),
+      onCrash: (stderr) => events.error({ ...this.logFields, stderr }, 'the process of the projection ended'),
+      onStatus: (status) => this.logStatus(status),
     });
     if (parts.group(partition)) this.openGroup();
   }
@@ -123,7 +123,7 @@ class PartitionProjection {
     return Math.max(0, nextOffset - 1 - this.process.status().checkpointOffset);
   }
 
-  private get named(): { readonly partition?: number } {
+  private get logFields(): { readonly partition?: number } {
     return this.parts.data.partitions > 1 ? { partition: this.partition } : {};
   }
 
@@ -135,12 +135,12 @@ class PartitionProjection {
     return group;
   }
 
-  private tell(status: ProjectionStatus): void {
+  private logStatus(status: ProjectionStatus): void {
     const line = `${status.state} ${status.why}`;
-    if (line === this.told) return;
-    this.told = line;
+    if (line === this.lastLogged) return;
+    this.lastLogged = line;
     const { events } = this.parts;
-    const fields = { ...this.named, state: status.state, checkpointOffset: status.checkpointOffset };
+    const fields = { ...this.logFields, state: status.state, checkpointOffset: status.checkpointOffset };
     if (status.state === 'paused') events.warn({ ...fields, why: status.why }, 'the projection is paused');
     else events.info(fields, 'the projection');
   }
@@ -160,35 +160,35 @@ class LedgerProjection implements NodeProjection {
 
   view(): ReturnType<NodeProjection['view']> {
     const lagRecords = this.partitions.reduce((sum, partition) => sum + partition.lagRecords, 0);
-    const standing = this.partitions.map(({ partition, process }) => ({ partition, ...process.status() }));
-    const paused = standing.find(({ state }) => state === 'paused');
+    const statuses = this.partitions.map(({ partition, process }) => ({ partition, ...process.status() }));
+    const paused = statuses.find(({ state }) => state === 'paused');
     if (paused) {
       const where = this.partitions.length > 1 ? `partition ${paused.partition}: ` : '';
       return { state: `paused: ${where}${paused.why}`, lagRecords };
     }
-    return { state: standing.every(({ state }) => state === 'running') ? 'running' : 'starting', lagRecords };
+    return { state: statuses.every(({ state }) => state === 'running') ? 'running' : 'starting', lagRecords };
   }
 
   async reached(positions: readonly GroupPosition[], timeoutMs: number): Promise<void> {
-    await Promise.all(positions.map(({ group, index }) => this.of(group).reached(index, timeoutMs)));
+    await Promise.all(positions.map(({ group, index }) => this.processOf(group).waitForIndex(index, timeoutMs)));
   }
 
   /** Every process can read the rows of all partitions. */
-  read(request: ReadRequest, signal?: AbortSignal): Promise<ReadAnswer> {
+  read(request: ReadRequest, signal?: AbortSignal): Promise<ReadResult> {
     const running = this.partitions.find(({ process }) => process.status().state === 'running');
-    return (running?.process ?? this.of(0)).read(request, signal);
+    return (running?.process ?? this.processOf(0)).read(request, signal);
   }
 
-  async ask<Q extends HistoryQuestion>(
+  async ask<Q extends HistoryQuery>(
     question: Q,
     needs: AsOf,
     deadlineMs: number,
     partition = 0,
-  ): Promise<AnswerTo<Q>> {
+  ): Promise<HistoryResultOf<Q>> {
     try {
-      return await this.of(partition).ask(question, needs, deadlineMs);
+      return await this.processOf(partition).queryHistory(question, needs, deadlineMs);
     } catch (error) {
-      throw refused(error);
+      throw toNodeError(error);
     }
   }
 
@@ -196,7 +196,7 @@ class LedgerProjection implements NodeProjection {
     await Promise.all(this.partitions.map(({ process }) => process.stop()));
   }
 
-  private of(partition: number): ProjectionProcess {
+  private processOf(partition: number): ProjectionProcess {
     const found = this.partitions[partition];
     if (!found) throw new Error(`The ledger has ${this.partitions.length} partitions, and no partition ${partition}.`);
     return found.process;
@@ -204,7 +204,7 @@ class LedgerProjection implements NodeProjection {
 }
 
 /** Maps each read failure to the error code and reason that the caller gets. */
-const FAULTS: Readonly<Record<ReadFailure, readonly [NodeErrorCode, string]>> = {
+const READ_ERRORS: Readonly<Record<ReadFailure, readonly [NodeErrorCode, string]>> = {
   refused: ['INVALID_ARGUMENT', 'SQL_REFUSED'],
   late: ['DEADLINE_EXCEEDED', 'SQL_TIMEOUT'],
   busy: ['RESOURCE_EXHAUSTED', 'OVERLOADED'],
@@ -220,18 +220,18 @@ export async function readProjection(
   { sql, parameters = [], maxRows, signal }: RowsRequest,
   positions: readonly GroupPosition[],
   deadlineMs: number,
-): Promise<RowsAnswer> {
+): Promise<RowsResult> {
   if (!projection) {
     throw new NodeError('UNAVAILABLE', 'PROJECTION_UNAVAILABLE', 'This node keeps no rows, or has just started.');
   }
-  const until = performance.now() + deadlineMs;
+  const deadline = performance.now() + deadlineMs;
   try {
     await projection.reached(positions, deadlineMs);
-    const timeoutMs = Math.max(1, until - performance.now());
+    const timeoutMs = Math.max(1, deadline - performance.now());
     return await projection.read({ sql, parameters, maxRows, timeoutMs }, signal);
   } catch (error) {
     if (!(error instanceof ReadRefusedError)) throw error;
-    const [code, reason] = FAULTS[error.reason];
+    const [code, reason] = READ_ERRORS[error.reason];
     throw new NodeError(code, reason, error.message, { cause: error });
   }
 }

@@ -83,12 +83,12 @@ const ADMITTED: Admission = { ok: true };
 
 /** Wraps `handler` so that it gets TLS sockets, except when the other end does not use TLS. */
 function withTls(
-  take: (socket: Socket) => void,
+  handler: (socket: Socket) => void,
   certificates?: LiveCertificates,
   protocols?: string[],
 ): (socket: Socket) => void {
-  if (!certificates) return take;
-  const acceptor = new TlsAcceptor({ certificates, onConnection: take, ...(protocols && { protocols }) });
+  if (!certificates) return handler;
+  const acceptor = new TlsAcceptor({ certificates, onConnection: handler, ...(protocols && { protocols }) });
   return (socket) => acceptor.accept(socket);
 }
 

@@ -7,7 +7,7 @@ import { nodeLogger } from './event-log';
 import { LedgerNode } from './ledger-node';
 
 /** Time limit for a shutdown. The next start recovers anything that was not closed by then. */
-const STOP_DEADLINE_MILLIS = 9_500;
+const STOP_TIMEOUT_MS = 9_500;
 
 /**
  * Runs a node until a signal stops it. The node stays a member of its cluster.
@@ -63,12 +63,12 @@ function stopOnSignals(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Pr
     const stop = (signal: NodeJS.Signals): void => {
       if (node.isStopping) return;
       log.info({ signal }, 'stopping');
-      const late = setTimeout(() => {
+      const stopTimer = setTimeout(() => {
         log.error('the stop took too long; the next start will recover the rest');
         log.flush();
         process.exit(0);
-      }, STOP_DEADLINE_MILLIS);
-      late.unref();
+      }, STOP_TIMEOUT_MS);
+      stopTimer.unref();
       void node.stop().then(() => {
         log.info('stopped');
         resolve(0);

@@ -1,27 +1,27 @@
 import { join } from 'node:path';
 import { BatchKind, type BatchHeader, payloadOf } from '../log/batch';
-import { NOTHING_BEFORE } from '../log/continuity';
+import { INITIAL_BOUNDARY } from '../log/continuity';
 import type { FileSystem } from '../platform/files';
 import type { LogBoundary } from '../log/log-store';
 import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
 import { FIRST_GROUP } from '../node/data/data-directory';
-import { IDS } from '../ids/id-store';
+import { IDS_DIRECTORY } from '../ids/id-store';
 import { StartupError } from '../platform/startup-error';
 import { snapshotBytes, type BackedUpEntries, type BackupHeader, type BackupSource } from '../raft/backup';
 import { type Configuration, decodeConfiguration, EMPTY_CONFIGURATION } from '../raft/core';
 import { systemClock } from '../platform/environment';
 import type { NodeIdentity } from '../raft/stable';
 import type { Finding, OnFinding } from './finding';
-import { auditLog, logFolder, type SegmentPlace } from './log-audit';
-import { OutcomeRows } from './outcome-rows';
+import { auditLog, listSegments, type SegmentFileInfo } from './log-audit';
+import { OutcomeFileReader } from './outcome-rows';
 import { ReadOnlyFiles } from './read-only-files';
-import { auditSnapshot, type GoodSnapshot, snapshotFolder } from './snapshot-audit';
-import { endsOfLedger } from './ledger-ends';
+import { auditSnapshot, type VerifiedSnapshot, listSnapshotFiles } from './snapshot-audit';
+import { findConsistentEnds } from './ledger-ends';
 import { auditStable, firstConfiguration, groupsWithLog, type StableRecords } from './stable-audit';
 
 const PART_BYTES = 1024 * 1024;
 
-interface LogSurvey {
+interface LogSummary {
   readonly before: LogBoundary;
   readonly last: LogBoundary;
   readonly commitIndex: number;
@@ -35,8 +35,8 @@ export class DirectorySource implements BackupSource {
     private readonly files: FileSystem,
     private readonly openNext: () => Promise<DirectorySource | undefined>,
     private readonly folder: string,
-    private readonly segments: readonly SegmentPlace[],
-    private readonly newest: GoodSnapshot | undefined,
+    private readonly segments: readonly SegmentFileInfo[],
+    private readonly latestSnapshot: VerifiedSnapshot | undefined,
     readonly header: BackupHeader,
   ) {}
 
@@ -46,11 +46,11 @@ export class DirectorySource implements BackupSource {
    * @param report receives findings that don't prevent the backup, such as torn writes
    * @throws StartupError if damage prevents the backup
    */
-  static async open(given: FileSystem, dataDir: string, report: OnFinding): Promise<DirectorySource> {
-    const files = new ReadOnlyFiles(given);
+  static async open(baseFiles: FileSystem, dataDir: string, report: OnFinding): Promise<DirectorySource> {
+    const files = new ReadOnlyFiles(baseFiles);
     // Findings are ignored here because openGroup runs the same audit again and reports them.
     const { identity } = await auditStable(files, dataDir, FIRST_GROUP, () => undefined);
-    const ends = await endsOfLedger(files, dataDir, identity?.partitions ?? 0, report);
+    const ends = await findConsistentEnds(files, dataDir, identity?.partitions ?? 0, report);
     return DirectorySource.openGroup(files, dataDir, FIRST_GROUP, ends, report);
   }
 
@@ -74,18 +74,18 @@ export class DirectorySource implements BackupSource {
       { clusterId: identity.clusterId, group, end },
       report,
     );
-    const { segments, findings } = await logFolder(files, join(folder, 'log'));
+    const { segments, findings } = await listSegments(files, join(folder, 'log'));
     for (const finding of findings) report(finding);
-    const survey = await surveyOf(files, group, segments, report, end);
-    const behind = snapshot && snapshot.meta.index > survey.last.index;
-    const log = behind ? emptyBehind(snapshot) : survey;
-    assertReaches(dataDir, log, snapshot, end);
-    const header = headerOf(identity, group, stable, log, snapshot, await bytesOf(files, snapshot));
+    const summary = await summarizeLog(files, group, segments, report, end);
+    const logIsBehindSnapshot = snapshot && snapshot.meta.index > summary.last.index;
+    const log = logIsBehindSnapshot ? emptyLogAtSnapshot(snapshot) : summary;
+    assertLogIsComplete(dataDir, log, snapshot, end);
+    const header = buildBackupHeader(identity, group, stable, log, snapshot, await snapshotFileSize(files, snapshot));
     const openNext = async (): Promise<DirectorySource | undefined> => {
       const next = (await groupsWithLog(files, dataDir, stable.groups)).find((other) => other > group);
       return next === undefined ? undefined : DirectorySource.openGroup(files, dataDir, next, ends, report);
     };
-    return new DirectorySource(files, openNext, folder, behind ? [] : segments, snapshot, header);
+    return new DirectorySource(files, openNext, folder, logIsBehindSnapshot ? [] : segments, snapshot, header);
   }
 
   next(): Promise<DirectorySource | undefined> {
@@ -98,12 +98,13 @@ export class DirectorySource implements BackupSource {
   }
 
   async *snapshot(): AsyncGenerator<Buffer, void, undefined> {
-    if (!this.newest) return;
-    yield* this.bytesIn(this.newest.path);
-    for (const { name } of this.header.snapshot?.attachments ?? []) yield* this.bytesIn(join(this.folder, IDS, name));
+    if (!this.latestSnapshot) return;
+    yield* this.readFileChunks(this.latestSnapshot.path);
+    for (const { name } of this.header.snapshot?.attachments ?? [])
+      yield* this.readFileChunks(join(this.folder, IDS_DIRECTORY, name));
   }
 
-  private async *bytesIn(path: string): AsyncGenerator<Buffer, void, undefined> {
+  private async *readFileChunks(path: string): AsyncGenerator<Buffer, void, undefined> {
     const file = await this.files.open(path, 'read');
     try {
       for (let at = 0, size = await file.size(); at < size; at += PART_BYTES) {
@@ -116,12 +117,12 @@ export class DirectorySource implements BackupSource {
   }
 
   async *entries(): AsyncGenerator<BackedUpEntries, void, undefined> {
-    const outcomes = new OutcomeRows(this.files);
-    const part = new Part();
+    const outcomes = new OutcomeFileReader(this.files);
+    const part = new BackupPartBuilder();
     try {
       for await (const item of auditLog({ files: this.files, group: this.header.group, segments: this.segments })) {
-        if (item.kind === 'segment') await outcomes.segment(item.path, item.before?.nextOffset);
-        if (item.kind === 'damage') throw inTheWay(item);
+        if (item.kind === 'segment') await outcomes.openSegment(item.path, item.before?.nextOffset);
+        if (item.kind === 'damage') throw damageError(item);
         if (item.kind !== 'batch' || item.header.index > this.header.lastIndex) continue;
         const { count } = item.header;
         const rows = count === 0 ? undefined : await outcomes.read(item.bytes);
@@ -136,7 +137,7 @@ export class DirectorySource implements BackupSource {
 }
 
 /** Collects batches and their outcomes into one part of the backup. */
-class Part {
+class BackupPartBuilder {
   bytes = 0;
   private batches: Buffer[] = [];
   private rows: Buffer[] = [];
@@ -162,21 +163,21 @@ async function newestSnapshot(
   directory: string,
   { end, ...owner }: { readonly clusterId: string; readonly group: number; readonly end: number },
   report: OnFinding,
-): Promise<GoodSnapshot | undefined> {
-  for (const place of (await snapshotFolder(files, directory)).reverse()) {
-    const snapshot = await auditSnapshot(files, place, owner, report);
+): Promise<VerifiedSnapshot | undefined> {
+  for (const snapshotFile of (await listSnapshotFiles(files, directory)).reverse()) {
+    const snapshot = await auditSnapshot(files, snapshotFile, owner, report);
     if (snapshot && snapshot.meta.index <= end) return snapshot;
   }
   return undefined;
 }
 
-async function surveyOf(
+async function summarizeLog(
   files: FileSystem,
   group: number,
-  segments: readonly SegmentPlace[],
+  segments: readonly SegmentFileInfo[],
   report: OnFinding,
   end: number,
-): Promise<LogSurvey> {
+): Promise<LogSummary> {
   let before: LogBoundary | undefined;
   let last: LogBoundary | undefined;
   let commitIndex = 0;
@@ -189,10 +190,10 @@ async function surveyOf(
       last = boundaryAt(header);
       commitIndex = Math.max(commitIndex, header.commitIndex);
       if (header.kind === BatchKind.Configuration) configuration = decodeConfiguration(payloadOf(item.bytes));
-    } else if (item.kind === 'damage') throw inTheWay(item);
+    } else if (item.kind === 'damage') throw damageError(item);
     else report(item);
   }
-  const beginning = before ?? NOTHING_BEFORE;
+  const beginning = before ?? INITIAL_BOUNDARY;
   return { before: beginning, last: last ?? beginning, commitIndex, configuration };
 }
 
@@ -204,14 +205,14 @@ function boundaryAt({ index, term, baseOffset, count, time, hash }: BatchHeader)
  * Describes an empty log that starts at the snapshot. After a crash between storing a received snapshot and resetting
  * the log, the log on disk ends before the snapshot and must be ignored.
  */
-function emptyBehind({ meta }: GoodSnapshot): LogSurvey {
+function emptyLogAtSnapshot({ meta }: VerifiedSnapshot): LogSummary {
   return { before: meta, last: meta, commitIndex: meta.index, configuration: undefined };
 }
 
-function assertReaches(
+function assertLogIsComplete(
   dataDir: string,
-  { before, last }: LogSurvey,
-  snapshot: GoodSnapshot | undefined,
+  { before, last }: LogSummary,
+  snapshot: VerifiedSnapshot | undefined,
   end: number,
 ): void {
   if (end !== Infinity && (last.index !== end || before.index > end)) {
@@ -223,7 +224,7 @@ function assertReaches(
   throw new StartupError(what, 1);
 }
 
-async function bytesOf(files: FileSystem, snapshot: GoodSnapshot | undefined): Promise<number> {
+async function snapshotFileSize(files: FileSystem, snapshot: VerifiedSnapshot | undefined): Promise<number> {
   if (!snapshot) return 0;
   const file = await files.open(snapshot.path, 'read');
   const size = await file.size();
@@ -231,17 +232,18 @@ async function bytesOf(files: FileSystem, snapshot: GoodSnapshot | undefined): P
   return size;
 }
 
-function headerOf(
+function buildBackupHeader(
   identity: NodeIdentity,
   group: number,
   stable: StableRecords,
-  log: LogSurvey,
-  snapshot: GoodSnapshot | undefined,
+  log: LogSummary,
+  snapshot: VerifiedSnapshot | undefined,
   bytes: number,
 ): BackupHeader {
   const { clusterId, nodeName, nodeId, partitions } = identity;
   const { before, last } = log;
-  const known = log.configuration ?? snapshot?.meta.configuration ?? firstConfiguration(stable) ?? EMPTY_CONFIGURATION;
+  const latestConfiguration =
+    log.configuration ?? snapshot?.meta.configuration ?? firstConfiguration(stable) ?? EMPTY_CONFIGURATION;
   return {
     clusterId,
     nodeName,
@@ -253,16 +255,19 @@ function headerOf(
     lastIndex: last.index,
     nextOffset: last.nextOffset,
     commitIndex: Math.max(log.commitIndex, snapshot?.meta.index ?? 0),
-    configuration: known,
-    snapshot: snapshot && backedUp(snapshot, bytes),
+    configuration: latestConfiguration,
+    snapshot: snapshot && describeSnapshot(snapshot, bytes),
   };
 }
 
-function backedUp({ meta: { index, term, attachments } }: GoodSnapshot, bytes: number): BackupHeader['snapshot'] {
+function describeSnapshot(
+  { meta: { index, term, attachments } }: VerifiedSnapshot,
+  bytes: number,
+): BackupHeader['snapshot'] {
   return { index, term, bytes, attachments };
 }
 
-function inTheWay({ file, position, what }: Finding): StartupError {
+function damageError({ file, position, what }: Finding): StartupError {
   return new StartupError(
     `${file} is damaged at byte ${position}: ${what} Use the directory of another node. "ledger-node verify" lists all damage`,
     1,

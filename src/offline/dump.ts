@@ -6,7 +6,7 @@ import type { FileSystem } from '../platform/files';
 import { decodeCommand } from '../ledger/commands/command-codec';
 import {
   decodeOutcomeRow,
-  firstUnsoundOutcome,
+  firstCorruptOutcome,
   isOutcomeRowSet,
   OUTCOME_ROW_BYTES,
 } from '../ledger/commands/outcome-row';
@@ -14,11 +14,11 @@ import { commandValue, recordValue } from '../ledger/commands/record-value';
 import { FIRST_GROUP } from '../node/data/data-directory';
 import { ConfigurationFormatError, decodeConfiguration, type Configuration } from '../raft/core';
 import type { Finding } from './finding';
-import { LedgerCodesSeen } from './ledger-codes';
-import { auditLog, logFolder, type SegmentBegins, type SegmentPlace } from './log-audit';
-import { OutcomeRows } from './outcome-rows';
+import { LedgerCodeMap } from './ledger-codes';
+import { auditLog, listSegments, type SegmentStart, type SegmentFileInfo } from './log-audit';
+import { OutcomeFileReader } from './outcome-rows';
 import { ReadOnlyFiles } from './read-only-files';
-import { snapshotFolder } from './snapshot-audit';
+import { listSnapshotFiles } from './snapshot-audit';
 
 interface DumpOptions {
   /** The caller must hold the lock on this directory: see withDirectoryLock. */
@@ -54,7 +54,7 @@ export interface DumpedRecord {
   readonly produced?: Omit<ProducedRecord, 'value'>;
 }
 
-export type DumpItem = SegmentBegins | DumpedEntry | DumpedRecord | Finding;
+export type DumpItem = SegmentStart | DumpedEntry | DumpedRecord | Finding;
 
 const VERSION_BYTES = 4;
 
@@ -65,28 +65,28 @@ export async function* dumpLog(options: DumpOptions): AsyncGenerator<DumpItem, v
 
 class Dump {
   private readonly files: FileSystem;
-  private readonly outcomes: OutcomeRows;
-  private readonly codes = new LedgerCodesSeen();
+  private readonly outcomes: OutcomeFileReader;
+  private readonly codes = new LedgerCodeMap();
   private readonly group: number;
   private file = '';
 
   constructor(private readonly options: DumpOptions) {
     this.files = new ReadOnlyFiles(options.files);
     this.group = options.group ?? FIRST_GROUP;
-    this.outcomes = new OutcomeRows(this.files);
+    this.outcomes = new OutcomeFileReader(this.files);
   }
 
   async *items(): AsyncGenerator<DumpItem, void, undefined> {
     const folder = join(this.options.dataDir, 'groups', String(this.group));
-    await this.codes.learnFrom(this.files, await snapshotFolder(this.files, join(folder, 'snapshots')));
-    const { segments, findings } = await logFolder(this.files, join(folder, 'log'));
+    await this.codes.loadFromSnapshots(this.files, await listSnapshotFiles(this.files, join(folder, 'snapshots')));
+    const { segments, findings } = await listSegments(this.files, join(folder, 'log'));
     yield* findings;
     try {
       const wanted = await this.segmentsFrom(segments);
       for await (const item of auditLog({ files: this.files, group: this.group, segments: wanted })) {
         if (item.kind === 'segment') {
           this.file = item.path;
-          await this.outcomes.segment(item.path, item.before?.nextOffset);
+          await this.outcomes.openSegment(item.path, item.before?.nextOffset);
           yield item;
         } else if (item.kind === 'batch') yield* this.entry(item.header, item.bytes, item.position);
         else yield item;
@@ -97,12 +97,12 @@ class Dump {
   }
 
   /** Skips the segments that end before the first offset. */
-  private async segmentsFrom(segments: readonly SegmentPlace[]): Promise<readonly SegmentPlace[]> {
+  private async segmentsFrom(segments: readonly SegmentFileInfo[]): Promise<readonly SegmentFileInfo[]> {
     let first = 0;
     for (let i = 1; i < segments.length; i++) {
-      const only = auditLog({ files: this.files, group: this.group, segments: [segments[i]!] });
-      const head = await only.next();
-      await only.return();
+      const singleSegment = auditLog({ files: this.files, group: this.group, segments: [segments[i]!] });
+      const head = await singleSegment.next();
+      await singleSegment.return();
       if (head.done === true || head.value.kind !== 'segment') continue;
       if ((head.value.before?.nextOffset ?? Infinity) <= this.options.from) first = i;
     }
@@ -117,7 +117,7 @@ class Dump {
     const { from } = this.options;
     if (from > 0 && header.baseOffset + header.count <= from) return;
     const payload = payloadOf(bytes);
-    yield { kind: 'entry', header, file: this.file, position, ...this.meaningOf(header, payload) };
+    yield { kind: 'entry', header, file: this.file, position, ...this.decodeControlPayload(header, payload) };
     if (header.kind !== BatchKind.Records && header.kind !== BatchKind.System) return;
     try {
       yield* await this.records(header, bytes);
@@ -128,7 +128,7 @@ class Dump {
     }
   }
 
-  private meaningOf({ kind }: BatchHeader, payload: Buffer): Pick<DumpedEntry, 'configuration' | 'version'> {
+  private decodeControlPayload({ kind }: BatchHeader, payload: Buffer): Pick<DumpedEntry, 'configuration' | 'version'> {
     if (kind === BatchKind.Version && payload.length >= VERSION_BYTES) return { version: payload.readUInt32LE(0) };
     if (kind !== BatchKind.Configuration) return {};
     try {
@@ -140,52 +140,52 @@ class Dump {
   }
 
   private async records(header: BatchHeader, batch: Buffer): Promise<(DumpedRecord | Finding)[]> {
-    const numbered = header.kind === BatchKind.Records;
-    const rows = numbered ? await this.outcomes.read(batch) : undefined;
+    const hasOffsets = header.kind === BatchKind.Records;
+    const rows = hasOffsets ? await this.outcomes.read(batch) : undefined;
     const records: (DumpedRecord | Finding)[] = [];
-    if (rows) records.push(...this.unsound(rows, header.baseOffset));
+    if (rows) records.push(...this.clearDamagedOutcomes(rows, header.baseOffset));
     let ordinal = 0;
     for (const chunk of iterateChunks(payloadOf(batch))) {
       for (let i = 0; i < chunk.count; i++, ordinal++) {
-        const offset = numbered ? header.baseOffset + ordinal : undefined;
+        const offset = hasOffsets ? header.baseOffset + ordinal : undefined;
         if (offset !== undefined && offset < this.options.from) continue;
-        const place = { kind: 'record', index: header.index, offset, subject: chunk.subject } as const;
+        const commonFields = { kind: 'record', index: header.index, offset, subject: chunk.subject } as const;
         if (chunk.type === RecordType.Produced) {
           const { value, ...produced } = decodeProducedRecord(chunk.record(i));
-          records.push({ ...place, type: RecordType.Value, value, produced });
+          records.push({ ...commonFields, type: RecordType.Value, value, produced });
           continue;
         }
-        const value = this.valueOf(chunk.type, chunk.width, chunk.record(i), rows, ordinal * OUTCOME_ROW_BYTES);
-        records.push({ ...place, type: chunk.type, value });
+        const value = this.decodeValue(chunk.type, chunk.width, chunk.record(i), rows, ordinal * OUTCOME_ROW_BYTES);
+        records.push({ ...commonFields, type: chunk.type, value });
       }
     }
     return records;
   }
 
   /** Reports damaged outcomes and clears them, so that they are not shown as decisions. */
-  private unsound(rows: Buffer, firstOffset: number): Finding[] {
+  private clearDamagedOutcomes(rows: Buffer, firstOffset: number): Finding[] {
     const findings: Finding[] = [];
-    for (let next = firstUnsoundOutcome(rows, firstOffset); next >= 0; next = firstUnsoundOutcome(rows, firstOffset)) {
+    for (let next = firstCorruptOutcome(rows, firstOffset); next >= 0; next = firstCorruptOutcome(rows, firstOffset)) {
       rows.fill(0, next * OUTCOME_ROW_BYTES, (next + 1) * OUTCOME_ROW_BYTES);
       const offset = firstOffset + next;
       const what = `The outcome of the record at offset ${offset} is damaged.`;
-      findings.push({ kind: 'damage', ...this.outcomes.placeOf(offset), what });
+      findings.push({ kind: 'damage', ...this.outcomes.locate(offset), what });
     }
     return findings;
   }
 
-  private valueOf(type: number, width: number, bytes: Buffer, rows: Buffer | undefined, at: number): Buffer {
+  private decodeValue(type: number, width: number, bytes: Buffer, rows: Buffer | undefined, at: number): Buffer {
     if (type !== RecordType.Ledger) return bytes;
     if (!rows || at + OUTCOME_ROW_BYTES > rows.length || !isOutcomeRowSet(rows, at)) {
-      this.learn(bytes, undefined);
+      this.trackLedgerCode(bytes, undefined);
       return commandValue(width, bytes);
     }
-    this.learn(bytes, decodeOutcomeRow(rows, at).ledgerNumber);
+    this.trackLedgerCode(bytes, decodeOutcomeRow(rows, at).ledgerNumber);
     return recordValue(type, width, bytes, rows, at, (number) => this.codes.codeOf(number));
   }
 
-  private learn(bytes: Buffer, number: number | undefined): void {
+  private trackLedgerCode(bytes: Buffer, number: number | undefined): void {
     const command = decodeCommand(bytes);
-    if (command?.kind === 'create_ledger' && number !== 0) this.codes.created(command.code, number);
+    if (command?.kind === 'create_ledger' && number !== 0) this.codes.add(command.code, number);
   }
 }

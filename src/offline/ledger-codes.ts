@@ -1,19 +1,19 @@
 import { dirname } from 'node:path';
 import type { FileSystem } from '../platform/files';
 import { SnapshotError } from '../raft/snapshot';
-import type { SnapshotPlace } from './snapshot-audit';
+import type { SnapshotFileInfo } from './snapshot-audit';
 import { SnapshotReader } from '../raft/snapshot';
 import { scratchMachine } from './scratch-machine';
 
 /** Maps ledger numbers to ledger codes for a log dump, which may start in the middle of the log. */
-export class LedgerCodesSeen {
+export class LedgerCodeMap {
   private readonly codes = new Map<number, string>();
 
   /**
    * Loads the ledgers from the newest readable snapshot. Without a snapshot, only ledgers that are created in the
    * dumped part of the log are known.
    */
-  async learnFrom(files: FileSystem, snapshots: readonly SnapshotPlace[]): Promise<void> {
+  async loadFromSnapshots(files: FileSystem, snapshots: readonly SnapshotFileInfo[]): Promise<void> {
     for (const { path } of [...snapshots].reverse()) {
       try {
         const reader = await SnapshotReader.open(files, path);
@@ -40,7 +40,7 @@ export class LedgerCodesSeen {
    * Records the code of a new ledger.
    * @param number undefined for a ledger that a system record created, which gets the next free number
    */
-  created(code: string, number?: number): void {
+  add(code: string, number?: number): void {
     if ([...this.codes.values()].includes(code)) return;
     this.codes.set(number ?? this.codes.size + 1, code);
   }

@@ -2,14 +2,14 @@ import { join } from 'node:path';
 import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
 import type { SeenOffset } from '../ledger/commands/seen-offsets';
-import { consistentCut, followingEntry, type FollowingEntry, type PartitionLog } from '../partitions/consistent-cut';
+import { consistentCut, dependentEntry, type DependentEntry, type PartitionLog } from '../partitions/consistent-cut';
 import type { OnFinding } from './finding';
-import { auditLog, logFolder } from './log-audit';
+import { auditLog, listSegments } from './log-audit';
 
 /** Number of entries with dependencies that are tracked at the end of each log. Older ones cannot be left out. */
-const MOST_COMPARED = 100_000;
+const MAX_TRACKED_ENTRIES = 100_000;
 
-interface ComparedLog extends PartitionLog {
+interface TrackedLog extends PartitionLog {
   /** Offsets in other partitions that this log requires, because entries too old to be left out depend on them. */
   readonly needed: readonly SeenOffset[];
 }
@@ -20,15 +20,15 @@ interface ComparedLog extends PartitionLog {
  * @returns the index of the last entry to include for each partition; empty if there is only one partition
  * @throws StartupError if the cut would lie before the tracked entries
  */
-export async function endsOfLedger(
+export async function findConsistentEnds(
   files: FileSystem,
   dataDir: string,
   partitions: number,
   report: OnFinding,
 ): Promise<readonly number[]> {
   if (partitions <= 1) return [];
-  const logs: ComparedLog[] = [];
-  for (let group = 0; group < partitions; group++) logs.push(await logOf(files, dataDir, group));
+  const logs: TrackedLog[] = [];
+  for (let group = 0; group < partitions; group++) logs.push(await readPartitionLog(files, dataDir, group));
   const ends = consistentCut(logs);
   for (const { partition, nextOffset } of logs.flatMap(({ needed }) => needed)) {
     if ((ends[partition]?.nextOffset ?? 0) >= nextOffset) continue;
@@ -45,12 +45,12 @@ export async function endsOfLedger(
 }
 
 /** Reads the end of a partition's log and its dependencies. Damage is reported later, when the log is copied. */
-async function logOf(files: FileSystem, dataDir: string, group: number): Promise<ComparedLog> {
-  const { segments } = await logFolder(files, join(dataDir, 'groups', String(group), 'log'));
+async function readPartitionLog(files: FileSystem, dataDir: string, group: number): Promise<TrackedLog> {
+  const { segments } = await listSegments(files, join(dataDir, 'groups', String(group), 'log'));
   let [lastIndex, nextOffset] = [0, 0];
-  const following: FollowingEntry[] = [];
+  const following: DependentEntry[] = [];
   const needed = new Map<number, number>();
-  const forget = (entries: readonly FollowingEntry[]): void => {
+  const markAsRequired = (entries: readonly DependentEntry[]): void => {
     for (const { partition, nextOffset } of entries.flatMap(({ seen }) => seen)) {
       needed.set(partition, Math.max(nextOffset, needed.get(partition) ?? 0));
     }
@@ -62,14 +62,14 @@ async function logOf(files: FileSystem, dataDir: string, group: number): Promise
     if (item.kind !== 'batch') continue;
     lastIndex = item.header.index;
     nextOffset = item.header.baseOffset + item.header.count;
-    const entry = followingEntry(item.bytes);
+    const entry = dependentEntry(item.bytes);
     if (entry) following.push(entry);
-    if (following.length >= 2 * MOST_COMPARED) forget(following.splice(0, MOST_COMPARED));
+    if (following.length >= 2 * MAX_TRACKED_ENTRIES) markAsRequired(following.splice(0, MAX_TRACKED_ENTRIES));
   }
   return {
     lastIndex,
     nextOffset,
-    following,
+    dependents: following,
     needed: Array.from(needed, ([partition, to]) => ({ partition, nextOffset: to })),
   };
 }

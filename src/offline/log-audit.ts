@@ -3,20 +3,20 @@ import type { FileSystem, RandomAccessFile } from '../platform/files';
 import { FLUSH_MARK_BYTES, readFlushMark, SEGMENT_ID_BYTES } from '../log/flush-mark';
 import { LogVersionError } from '../log/log-errors';
 import type { LogBoundary } from '../log/log-store';
-import { NOTHING_BEFORE } from '../log/continuity';
+import { INITIAL_BOUNDARY } from '../log/continuity';
 import { RESET_NAME } from '../log/segment-files';
 import { decodeSegmentHeader, firstIndexOf, SEGMENT_HEADER_BYTES, type SegmentHeader } from '../log/segment-header';
-import { rememberedLoss } from '../log/lost-entries';
+import { recordedLoss } from '../log/lost-entries';
 import type { Finding } from './finding';
 import { type AuditedBatch, SegmentAudit } from './segment-audit';
 
-export interface SegmentPlace {
+export interface SegmentFileInfo {
   readonly path: string;
   readonly firstIndex: number;
   readonly bytes: number;
 }
 
-export interface SegmentBegins {
+export interface SegmentStart {
   readonly kind: 'segment';
   readonly path: string;
   /**
@@ -25,19 +25,19 @@ export interface SegmentBegins {
   readonly before: LogBoundary | undefined;
 }
 
-export type LogItem = SegmentBegins | AuditedBatch | Finding;
+export type LogItem = SegmentStart | AuditedBatch | Finding;
 
-interface LogFolder {
-  readonly segments: readonly SegmentPlace[];
+interface SegmentListing {
+  readonly segments: readonly SegmentFileInfo[];
   /** Notes about unfinished recovery work that the next start will complete. */
   readonly findings: readonly Finding[];
 }
 
 /** Lists the segments of the log, oldest first. */
-export async function logFolder(files: FileSystem, directory: string): Promise<LogFolder> {
+export async function listSegments(files: FileSystem, directory: string): Promise<SegmentListing> {
   const names = (await files.exists(directory)) ? await files.list(directory) : [];
   const findings: Finding[] = [];
-  const lost = rememberedLoss(names);
+  const lost = recordedLoss(names);
   if (lost !== undefined) {
     const what = `An earlier start cut off entries up to ${lost} that may have been acknowledged, and the node has not got them back from a leader yet.`;
     findings.push({ kind: 'note', file: directory, position: 0, what });
@@ -47,12 +47,12 @@ export async function logFolder(files: FileSystem, directory: string): Promise<L
     const what =
       'A crash interrupted the replacement of the log after a snapshot was installed; the next start completes it. The old segments are not read.';
     findings.push({ kind: 'note', file: path, position: 0, what });
-    return { segments: [await placeOf(files, path, await resetIndex(files, path))], findings };
+    return { segments: [await statSegment(files, path, await readResetSegmentIndex(files, path))], findings };
   }
-  const segments: SegmentPlace[] = [];
+  const segments: SegmentFileInfo[] = [];
   for (const name of names) {
     const firstIndex = firstIndexOf(name);
-    if (firstIndex !== undefined) segments.push(await placeOf(files, join(directory, name), firstIndex));
+    if (firstIndex !== undefined) segments.push(await statSegment(files, join(directory, name), firstIndex));
   }
   return { segments: segments.sort((a, b) => a.firstIndex - b.firstIndex), findings };
 }
@@ -60,7 +60,7 @@ export async function logFolder(files: FileSystem, directory: string): Promise<L
 interface AuditOptions {
   readonly files: FileSystem;
   readonly group: number;
-  readonly segments: readonly SegmentPlace[];
+  readonly segments: readonly SegmentFileInfo[];
 }
 
 /**
@@ -71,23 +71,23 @@ export async function* auditLog({ files, group, segments }: AuditOptions): Async
   let end: LogBoundary | undefined;
   let expected: number | undefined;
   for (let i = 0; i < segments.length; i++) {
-    const place = segments[i]!;
-    const file = await files.open(place.path, 'read');
+    const segment = segments[i]!;
+    const file = await files.open(segment.path, 'read');
     try {
-      const header = await readHeaderOf(file, place, group);
+      const header = await auditSegmentHeader(file, segment, group);
       if ('kind' in header) yield header;
-      const known = 'kind' in header ? boundaryFor(place, end) : header.before;
-      const broken = brokenChain(place, known, end, expected);
-      if (broken) yield broken;
-      yield { kind: 'segment', path: place.path, before: known };
+      const boundary = 'kind' in header ? boundaryFor(segment, end) : header.before;
+      const chainFinding = checkHashChain(segment, boundary, end, expected);
+      if (chainFinding) yield chainFinding;
+      yield { kind: 'segment', path: segment.path, before: boundary };
       const audit = new SegmentAudit({
         file,
-        size: place.bytes,
+        size: segment.bytes,
         group,
         id: 'kind' in header ? await idOfFirstMark(file) : header.id,
-        firstIndex: place.firstIndex,
-        before: known,
-        nextFirst: segments[i + 1]?.firstIndex,
+        firstIndex: segment.firstIndex,
+        before: boundary,
+        nextFirstIndex: segments[i + 1]?.firstIndex,
       });
       yield* audit.items();
       end = audit.end;
@@ -99,7 +99,7 @@ export async function* auditLog({ files, group, segments }: AuditOptions): Async
 }
 
 /** Returns the highest commit index recorded in the last segment that contains any batches. */
-export async function knownCommit({ files, group, segments }: AuditOptions): Promise<number> {
+export async function findCommitIndex({ files, group, segments }: AuditOptions): Promise<number> {
   for (let i = segments.length - 1; i >= 0; i--) {
     let commit: number | undefined;
     for await (const item of auditLog({ files, group, segments: [segments[i]!] })) {
@@ -110,7 +110,7 @@ export async function knownCommit({ files, group, segments }: AuditOptions): Pro
   return 0;
 }
 
-async function placeOf(files: FileSystem, path: string, firstIndex: number): Promise<SegmentPlace> {
+async function statSegment(files: FileSystem, path: string, firstIndex: number): Promise<SegmentFileInfo> {
   const file = await files.open(path, 'read');
   try {
     return { path, firstIndex, bytes: await file.size() };
@@ -120,51 +120,51 @@ async function placeOf(files: FileSystem, path: string, firstIndex: number): Pro
 }
 
 /** Reads the first index from the header of a reset segment (one that replaces the log), since its name lacks it. */
-async function resetIndex(files: FileSystem, path: string): Promise<number> {
+async function readResetSegmentIndex(files: FileSystem, path: string): Promise<number> {
   const file = await files.open(path, 'read');
   try {
-    const header = decodeSegmentHeader(await headBytes(file));
+    const header = decodeSegmentHeader(await readHeaderBytes(file));
     return typeof header === 'string' ? 1 : header.before.index + 1;
   } finally {
     await file.close();
   }
 }
 
-async function readHeaderOf(
+async function auditSegmentHeader(
   file: RandomAccessFile,
-  place: SegmentPlace,
+  segment: SegmentFileInfo,
   group: number,
 ): Promise<SegmentHeader | Finding> {
-  const header = decodeSegmentHeader(await headBytes(file));
-  const at = { kind: 'damage', file: place.path, position: 0 } as const;
+  const header = decodeSegmentHeader(await readHeaderBytes(file));
+  const at = { kind: 'damage', file: segment.path, position: 0 } as const;
   if (header === 'unsupported')
-    throw new LogVersionError(`${place.path} was written by a newer program; use that program.`);
+    throw new LogVersionError(`${segment.path} was written by a newer program; use that program.`);
   if (header === 'damaged') return { ...at, what: 'The header of the segment cannot be read.' };
-  if (header.group === group && header.before.index === place.firstIndex - 1) return header;
+  if (header.group === group && header.before.index === segment.firstIndex - 1) return header;
   const what = `The header names group ${header.group} and first entry ${header.before.index + 1}, which do not match the path of the file.`;
   return { ...at, what };
 }
 
-function boundaryFor({ firstIndex }: SegmentPlace, end: LogBoundary | undefined): LogBoundary | undefined {
-  if (firstIndex === 1) return NOTHING_BEFORE;
+function boundaryFor({ firstIndex }: SegmentFileInfo, end: LogBoundary | undefined): LogBoundary | undefined {
+  if (firstIndex === 1) return INITIAL_BOUNDARY;
   return end?.index === firstIndex - 1 ? end : undefined;
 }
 
 /** Checks that a segment continues the previous one. A gap between the two has already been reported. */
-function brokenChain(
-  place: SegmentPlace,
+function checkHashChain(
+  segment: SegmentFileInfo,
   before: LogBoundary | undefined,
   end: LogBoundary | undefined,
   expected: number | undefined,
 ): Finding | undefined {
-  if (!before || !end || end.index !== before.index || expected !== place.firstIndex) return undefined;
+  if (!before || !end || end.index !== before.index || expected !== segment.firstIndex) return undefined;
   if (end.hash.equals(before.hash) && end.nextOffset === before.nextOffset && end.term === before.term)
     return undefined;
   const what = `The segment does not continue the hash chain of the previous segment after entry ${before.index}.`;
-  return { kind: 'damage', file: place.path, position: 0, what };
+  return { kind: 'damage', file: segment.path, position: 0, what };
 }
 
-async function headBytes(file: RandomAccessFile): Promise<Buffer> {
+async function readHeaderBytes(file: RandomAccessFile): Promise<Buffer> {
   const bytes = Buffer.alloc(SEGMENT_HEADER_BYTES);
   return bytes.subarray(0, await file.read(bytes, 0));
 }

@@ -9,7 +9,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { BatchKind, type BatchHeader, readHeader, sealBatch } from '../log/batch';
 import { encodeValues, RecordType } from '../log/chunk';
-import { endAfter } from '../log/continuity';
+import { boundaryAfter } from '../log/continuity';
 import type { FileSystem } from '../platform/files';
 import type { LogFailedError } from '../log/log-errors';
 import type { LogBoundary } from '../log/log-store';
@@ -17,7 +17,7 @@ import { OutcomeStore } from '../log/outcomes';
 import { SegmentedLog } from '../log/segmented-log';
 import { encodeCommand } from '../ledger/commands/command-codec';
 import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
-import { IDS } from '../ids/id-store';
+import { IDS_DIRECTORY } from '../ids/id-store';
 import type { BackupSource } from '../raft/backup';
 import { EMPTY_CONFIGURATION, encodeConfiguration, type Server } from '../raft/core';
 import { systemClock } from '../platform/environment';
@@ -33,9 +33,9 @@ const CACHE_BYTES = 4 * MIB;
 const SYNC_EVERY_BYTES = 8 * MIB;
 /** A placeholder, which the node replaces with its address when it first starts. */
 const UNKNOWN_ADDRESS = '127.0.0.1:8300';
-const INCOMING = 'incoming.snapshot';
+const INCOMING_SNAPSHOT_FILE = 'incoming.snapshot';
 /** Maximum number of group placements per catalog entry. */
-const PLACED_AT_ONCE = 1_024;
+const MAX_PLACEMENTS_PER_ENTRY = 1_024;
 
 interface NewDirectoryOptions {
   readonly source: BackupSource;
@@ -54,7 +54,7 @@ export interface NewDirectory {
   readonly configurationIndex: number;
 }
 
-interface MakerOptions extends Omit<NewDirectoryOptions, 'nodeName'> {
+interface GroupWriterOptions extends Omit<NewDirectoryOptions, 'nodeName'> {
   readonly clusterId: string;
   /** This node, which is the only voter. */
   readonly server: Server;
@@ -67,20 +67,20 @@ export async function makeDirectory(options: NewDirectoryOptions): Promise<NewDi
   const nodeId = randomBytes(NODE_ID_BYTES).toString('hex');
   const server = { id: nodeId, name: nodeName, rpcAddr: UNKNOWN_ADDRESS };
   // Only the first group stores addresses; the other groups look them up there.
-  const inOthers = { ...server, rpcAddr: '' };
+  const serverWithoutAddress = { ...server, rpcAddr: '' };
   const { partitions } = options.source.header;
   const stable = await LevelStableStore.open({ dataDir, files });
   try {
     const createdAt = systemClock.wallMicros();
     await stable.initialise({ clusterId: '', nodeName, nodeId, createdAt, partitions: 0 });
-    const first = new GroupMaker({ ...options, clusterId, server, stable });
+    const first = new GroupWriter({ ...options, clusterId, server, stable });
     const configurationIndex = await first.run();
     const groups: number[] = [];
     for (let source = await options.source.next?.(); source; source = await source.next?.()) {
-      await new GroupMaker({ ...options, source, clusterId, server: inOthers, stable }).run();
+      await new GroupWriter({ ...options, source, clusterId, server: serverWithoutAddress, stable }).run();
       groups.push(source.header.group);
     }
-    if (groups.length > 0) await first.placeHere(groups);
+    if (groups.length > 0) await first.placeGroupsOnThisNode(groups);
     // Joining comes last, because a node does not start on its own in a directory that belongs to no cluster.
     await stable.joinCluster(clusterId, partitions);
     return { clusterId, nodeId, configurationIndex };
@@ -89,12 +89,12 @@ export async function makeDirectory(options: NewDirectoryOptions): Promise<NewDi
   }
 }
 
-class GroupMaker {
+class GroupWriter {
   private readonly group: number;
   private readonly folder: string;
   private failure: LogFailedError | undefined;
 
-  constructor(private readonly options: MakerOptions) {
+  constructor(private readonly options: GroupWriterOptions) {
     this.group = options.source.header.group;
     this.folder = join(options.dataDir, 'groups', String(this.group));
   }
@@ -115,14 +115,18 @@ class GroupMaker {
   }
 
   /** Records in the catalog, which this group stores, that this node is the only member of each of `groups`. */
-  async placeHere(groups: readonly number[]): Promise<void> {
+  async placeGroupsOnThisNode(groups: readonly number[]): Promise<void> {
     const { stable, server } = this.options;
-    const place = (group: number): Buffer => encodeCommand({ kind: 'place_group', group, members: [server.id] });
+    const encodePlacement = (group: number): Buffer =>
+      encodeCommand({ kind: 'place_group', group, members: [server.id] });
     const log = await this.openLog();
     try {
       let last: LogBoundary | undefined;
-      for (let from = 0; from < groups.length; from += PLACED_AT_ONCE) {
-        const chunk = encodeValues(RecordType.Ledger, groups.slice(from, from + PLACED_AT_ONCE).map(place));
+      for (let from = 0; from < groups.length; from += MAX_PLACEMENTS_PER_ENTRY) {
+        const chunk = encodeValues(
+          RecordType.Ledger,
+          groups.slice(from, from + MAX_PLACEMENTS_PER_ENTRY).map(encodePlacement),
+        );
         const end = {
           index: log.lastIndex,
           term: log.lastTerm,
@@ -147,9 +151,9 @@ class GroupMaker {
       clusterId: this.options.clusterId,
       group: this.group,
     });
-    const incoming = join(this.folder, INCOMING);
+    const incoming = join(this.folder, INCOMING_SNAPSHOT_FILE);
     if (!source.header.snapshot) return undefined;
-    await this.receive(incoming);
+    await this.receiveSnapshotFiles(incoming);
     const reader = await SnapshotReader.open(files, incoming);
     try {
       return await store.write(reader.meta, reader.chunks());
@@ -159,11 +163,14 @@ class GroupMaker {
     }
   }
 
-  private async receive(path: string): Promise<void> {
+  private async receiveSnapshotFiles(path: string): Promise<void> {
     const { files, source, onBytes } = this.options;
     const { bytes = 0, attachments = [] } = source.header.snapshot ?? {};
-    const others = attachments.map(({ name, bytes }) => ({ path: join(this.folder, IDS, name), bytes }));
-    await splitIntoFiles(files, [{ path, bytes }, ...others], source.snapshot(), onBytes);
+    const attachmentFiles = attachments.map(({ name, bytes }) => ({
+      path: join(this.folder, IDS_DIRECTORY, name),
+      bytes,
+    }));
+    await splitIntoFiles(files, [{ path, bytes }, ...attachmentFiles], source.snapshot(), onBytes);
   }
 
   /** @returns the entry that makes this node the only voter */
@@ -200,8 +207,8 @@ class GroupMaker {
       for (const batch of batches) {
         const header = readHeader(batch);
         log.append(batch);
-        keepOutcomes(outcomes, header, rows, first);
-        end = endAfter(header);
+        writeOutcomes(outcomes, header, rows, first);
+        end = boundaryAfter(header);
         unsynced += batch.length;
         this.options.onBytes(batch.length);
       }
@@ -245,7 +252,7 @@ class GroupMaker {
     log.append(batch);
     await log.sync();
     if (this.failure) throw this.failure;
-    return endAfter(readHeader(batch));
+    return boundaryAfter(readHeader(batch));
   }
 }
 
@@ -255,7 +262,7 @@ const NO_SNAPSHOT = { index: 0, term: 0, file: '', configuration: EMPTY_CONFIGUR
  * Stores the outcome rows that belong to one batch.
  * @param firstOffset the log offset of the first row in `rows`
  */
-function keepOutcomes(
+function writeOutcomes(
   outcomes: OutcomeStore,
   { baseOffset, count }: BatchHeader,
   rows: Buffer,

@@ -1,11 +1,11 @@
 import { isMissing, type FileSystem, type RandomAccessFile } from '../platform/files';
-import { readWholeRows } from '../group/plain-outcomes';
+import { readExpandedRows } from '../group/plain-outcomes';
 import { readHeader } from '../log/batch';
 import { OUTCOMES_SUFFIX } from '../log/segment-files';
 import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
 
 /** Reads the outcome files of segments. */
-export class OutcomeRows {
+export class OutcomeFileReader {
   private path = '';
   private firstOffset: number | undefined;
   private file: RandomAccessFile | undefined;
@@ -16,7 +16,7 @@ export class OutcomeRows {
    * Opens the outcomes of a segment.
    * @param firstOffset first offset in the segment; undefined if it is unknown
    */
-  async segment(path: string, firstOffset: number | undefined): Promise<void> {
+  async openSegment(path: string, firstOffset: number | undefined): Promise<void> {
     await this.close();
     this.path = path + OUTCOMES_SUFFIX;
     this.firstOffset = firstOffset;
@@ -27,7 +27,7 @@ export class OutcomeRows {
     }
   }
 
-  placeOf(offset: number): { readonly file: string; readonly position: number } {
+  locate(offset: number): { readonly file: string; readonly position: number } {
     return { file: this.path, position: (offset - (this.firstOffset ?? offset)) * OUTCOME_ROW_BYTES };
   }
 
@@ -38,12 +38,12 @@ export class OutcomeRows {
   async read(batch: Buffer): Promise<Buffer | undefined> {
     if (this.firstOffset === undefined) return undefined;
     const { baseOffset, count } = readHeader(batch);
-    return readWholeRows(baseOffset, count, [batch], (offset, records) => this.stored(offset, records));
+    return readExpandedRows(baseOffset, count, [batch], (offset, records) => this.readStoredRows(offset, records));
   }
 
-  private async stored(offset: number, count: number): Promise<Buffer> {
+  private async readStoredRows(offset: number, count: number): Promise<Buffer> {
     const rows = Buffer.alloc(count * OUTCOME_ROW_BYTES);
-    await this.file?.read(rows, this.placeOf(offset).position);
+    await this.file?.read(rows, this.locate(offset).position);
     return rows;
   }
 

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { firstMissingOutcome } from '../group/outcome-keeper';
 import type { FileSystem } from '../platform/files';
-import { firstUnsoundOutcome, OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
-import type { Fetched, FetchedBatch, ProjectionSource } from '../projection/source';
+import { firstCorruptOutcome, OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
+import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/source';
 import { FIRST_GROUP } from '../node/data/data-directory';
 import { StartupError } from '../platform/startup-error';
 import type { OnProgress } from './finding';
-import { auditLog, knownCommit, logFolder, type LogItem, type SegmentPlace } from './log-audit';
-import { OutcomeRows } from './outcome-rows';
+import { auditLog, findCommitIndex, listSegments, type LogItem, type SegmentFileInfo } from './log-audit';
+import { OutcomeFileReader } from './outcome-rows';
 import { ReadOnlyFiles } from './read-only-files';
 
 /** Reads the log of a stopped node with its outcomes, from the first entry to the last one known to be committed. */
@@ -19,9 +19,9 @@ export class ProjectionLog implements ProjectionSource {
 
   private constructor(
     files: FileSystem,
-    segments: readonly SegmentPlace[],
+    segments: readonly SegmentFileInfo[],
     private readonly committed: number,
-    private readonly outcomes: OutcomeRows,
+    private readonly outcomes: OutcomeFileReader,
     private readonly onProgress: OnProgress,
   ) {
     this.totalBytes = segments.reduce((sum, { bytes }) => sum + bytes, 0);
@@ -29,10 +29,10 @@ export class ProjectionLog implements ProjectionSource {
   }
 
   /** @throws StartupError if the log no longer starts at its first entry */
-  static async open(given: FileSystem, dataDir: string, onProgress: OnProgress): Promise<ProjectionLog> {
-    const files = new ReadOnlyFiles(given);
+  static async open(baseFiles: FileSystem, dataDir: string, onProgress: OnProgress): Promise<ProjectionLog> {
+    const files = new ReadOnlyFiles(baseFiles);
     const folder = join(dataDir, 'groups', String(FIRST_GROUP), 'log');
-    const { segments } = await logFolder(files, folder);
+    const { segments } = await listSegments(files, folder);
     const first = segments[0]?.firstIndex ?? 1;
     if (first !== 1) {
       throw new StartupError(
@@ -40,12 +40,12 @@ export class ProjectionLog implements ProjectionSource {
         1,
       );
     }
-    const committed = await knownCommit({ files, group: FIRST_GROUP, segments });
-    return new ProjectionLog(files, segments, committed, new OutcomeRows(files), onProgress);
+    const committed = await findCommitIndex({ files, group: FIRST_GROUP, segments });
+    return new ProjectionLog(files, segments, committed, new OutcomeFileReader(files), onProgress);
   }
 
   /** Must be called in order, once for each entry. */
-  async fetch(fromIndex: number, maxBytes: number): Promise<Fetched> {
+  async fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {
     if (fromIndex !== this.next) throw new Error(`Entry ${fromIndex} was requested, but the next one is ${this.next}.`);
     const batches: FetchedBatch[] = [];
     for (let bytes = 0; bytes < maxBytes && this.next <= this.committed;) {
@@ -68,25 +68,25 @@ export class ProjectionLog implements ProjectionSource {
       const step = await this.items.next();
       if (step.done === true) return undefined;
       const item = step.value;
-      if (item.kind === 'segment') await this.outcomes.segment(item.path, item.before?.nextOffset);
+      if (item.kind === 'segment') await this.outcomes.openSegment(item.path, item.before?.nextOffset);
       else if (item.kind === 'damage') {
         throw new StartupError(`${item.file} is damaged at byte ${item.position}: ${item.what}`, 1);
       } else if (item.kind === 'batch') {
         const { baseOffset, count, length } = item.header;
         this.onProgress((this.doneBytes += length), this.totalBytes, 'log');
         const batch = Buffer.from(item.bytes);
-        return { batch, outcomes: await this.rowsOf(batch, baseOffset, count) };
+        return { batch, outcomes: await this.readOutcomes(batch, baseOffset, count) };
       }
     }
   }
 
-  private async rowsOf(batch: Buffer, baseOffset: number, count: number): Promise<Buffer> {
+  private async readOutcomes(batch: Buffer, baseOffset: number, count: number): Promise<Buffer> {
     if (count === 0) return Buffer.alloc(0);
     const rows = (await this.outcomes.read(batch)) ?? Buffer.alloc(count * OUTCOME_ROW_BYTES);
-    const unsound = firstUnsoundOutcome(rows, baseOffset);
-    const bad = unsound >= 0 ? unsound : firstMissingOutcome(batch, rows);
+    const firstDamaged = firstCorruptOutcome(rows, baseOffset);
+    const bad = firstDamaged >= 0 ? firstDamaged : firstMissingOutcome(batch, rows);
     if (bad < 0) return rows;
-    const { file, position } = this.outcomes.placeOf(baseOffset + bad);
+    const { file, position } = this.outcomes.locate(baseOffset + bad);
     throw new StartupError(
       `${file}: the outcome of the record at offset ${baseOffset + bad} (byte ${position}) is missing or damaged. Start the node and stop it again, which restores it`,
       1,

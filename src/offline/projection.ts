@@ -4,22 +4,22 @@ import type { FileSystem } from '../platform/files';
 import { compareCheckpoint } from '../projection/compare/checkpoint';
 import { compareDatedTotals } from '../projection/compare/dated-totals';
 import { LogComparison } from '../projection/compare/log';
-import { compareState, type Comparison, summaryOf, transferRows } from '../projection/compare/rows';
+import { compareState, type Comparison, summaryOf, expectedTransferRowCount } from '../projection/compare/rows';
 import { compareRunningTotals } from '../projection/compare/running-totals';
-import { COMPARING } from '../projection/compare/text';
+import { COMPARISON_SETUP_SQL } from '../projection/compare/text';
 import { type Database, DatabaseLostError, type ProjectionTarget, type Queries } from '../projection/database';
 import { Differences } from '../projection/compare/differences';
 import { EmbeddedDatabase } from '../projection/embedded-database';
 import { EmbeddedFolder } from '../projection/embedded-folder';
 import { PostgresDatabase } from '../projection/postgres-database';
-import { rebuild, RebuildRefusedError, type Rebuilt } from '../projection/rebuild';
+import { rebuild, RebuildRefusedError, type RebuildResult } from '../projection/rebuild';
 import type { NodeConfig } from '../node/config/node-config';
 import { FIRST_GROUP } from '../node/data/data-directory';
 import { StartupError } from '../platform/startup-error';
 import type { NodeIdentity } from '../raft/stable';
 import type { OnProgress } from './finding';
 import { ProjectionLog } from './projection-log';
-import { ProjectionReplay, type ReplayBegin } from './projection-replay';
+import { ProjectionReplay, type ReplayStart } from './projection-replay';
 import { ReadOnlyFiles } from './read-only-files';
 import { auditStable } from './stable-audit';
 
@@ -31,16 +31,16 @@ export interface ProjectionOptions {
   readonly onProgress: OnProgress;
 }
 
-export async function rebuildProjection(options: ProjectionOptions): Promise<Rebuilt> {
+export async function rebuildProjection(options: ProjectionOptions): Promise<RebuildResult> {
   const { dataDir, files, onProgress } = options;
-  const { clusterId, nodeName } = await identityOf(files, dataDir);
+  const { clusterId, nodeName } = await readIdentity(files, dataDir);
   const source = await ProjectionLog.open(files, dataDir, onProgress);
   try {
     const identity = { clusterId, group: FIRST_GROUP, projector: nodeName };
     return await rebuild({ identity, target: targetOf(options), source, onProgress: () => undefined });
   } catch (error) {
-    const isPlain = error instanceof RebuildRefusedError || error instanceof DatabaseLostError;
-    throw isPlain ? new StartupError(error.message, 1) : error;
+    const isExpected = error instanceof RebuildRefusedError || error instanceof DatabaseLostError;
+    throw isExpected ? new StartupError(error.message, 1) : error;
   } finally {
     await source.close();
   }
@@ -62,12 +62,12 @@ const GAP = Symbol('gap');
  * database was not closed cleanly
  */
 export async function checkProjection(options: ProjectionOptions): Promise<ProjectionReport | undefined> {
-  const { clusterId } = await identityOf(options.files, options.dataDir);
-  const database = await openRows(targetOf(options));
+  const { clusterId } = await readIdentity(options.files, options.dataDir);
+  const database = await openProjectionDatabase(targetOf(options));
   if (!database) return undefined;
   try {
-    for (const begin of ['oldest', 'newest'] as const) {
-      const report = await database.transaction((queries) => compareFrom(begin, queries, clusterId, options));
+    for (const start of ['oldest', 'newest'] as const) {
+      const report = await database.transaction((queries) => compareFrom(start, queries, clusterId, options));
       if (report !== GAP) return report;
     }
     throw new Error('The replay from the newest snapshot ended before the entry that the rows reflect.');
@@ -78,14 +78,14 @@ export async function checkProjection(options: ProjectionOptions): Promise<Proje
 
 /** @param queries a new transaction, so that all reads see one state even while a projector writes to the database */
 async function compareFrom(
-  begin: ReplayBegin,
+  start: ReplayStart,
   queries: Queries,
   clusterId: string,
   options: ProjectionOptions,
 ): Promise<ProjectionReport | typeof GAP | undefined> {
-  await queries.script(COMPARING);
-  const [there] = (await queries.query(`SELECT to_regclass('ledger.holds')::text AS there`)).rows;
-  if (typeof there?.['there'] !== 'string') return undefined;
+  await queries.script(COMPARISON_SETUP_SQL);
+  const [holdsTable] = (await queries.query(`SELECT to_regclass('ledger.holds')::text AS there`)).rows;
+  if (typeof holdsTable?.['there'] !== 'string') return undefined;
   const { rows } = await queries.query(
     'SELECT raft_index, cluster_id FROM ledger.checkpoint WHERE partition = $1::text::integer',
     [String(FIRST_GROUP)],
@@ -96,9 +96,9 @@ async function compareFrom(
     const differences = [`The rows belong to cluster ${owner}, not to ${clusterId}.`];
     return { index, comparedFrom: 0, accounts: 0, transfers: 0, differences, found: 1 };
   }
-  const replay = await ProjectionReplay.open(options, index, begin);
+  const replay = await ProjectionReplay.open(options, index, start);
   try {
-    return await compareWithLog(queries, replay, index, begin);
+    return await compareWithLog(queries, replay, index, start);
   } finally {
     await replay.close();
   }
@@ -108,23 +108,23 @@ async function compareWithLog(
   queries: Queries,
   replay: ProjectionReplay,
   index: number,
-  begin: ReplayBegin,
+  start: ReplayStart,
 ): Promise<ProjectionReport | typeof GAP> {
   const differences = new Differences();
   const comparedFrom = replay.machine.nextOffset;
   if (comparedFrom > 0) {
-    const rest = { before: comparedFrom, onRows: () => undefined };
-    await compareRunningTotals(queries, replay.machine.reader, differences, rest);
+    const totalsOptions = { before: comparedFrom, onRows: () => undefined };
+    await compareRunningTotals(queries, replay.machine.reader, differences, totalsOptions);
   }
   const log = await LogComparison.open(queries, FIRST_GROUP, comparedFrom, differences);
   await replay.run(async (batch, header, apply) => {
     const pending = log.before(batch, header, replay.machine.reader);
     await log.after(pending, await apply(), replay.machine.reader);
   });
-  if (replay.at < index) {
-    if (begin === 'oldest') return GAP;
+  if (replay.appliedIndex < index) {
+    if (start === 'oldest') return GAP;
     throw new StartupError(
-      `the rows reflect entry ${index}, but the log can only be replayed up to entry ${replay.at}, so they cannot be compared`,
+      `the rows reflect entry ${index}, but the log can only be replayed up to entry ${replay.appliedIndex}, so they cannot be compared`,
       1,
     );
   }
@@ -133,10 +133,10 @@ async function compareWithLog(
   await compareState(queries, FIRST_GROUP, reader, differences, (handle) => log.lastChangeOf(handle));
   await compareDatedTotals(queries, reader, differences);
   const { accounts } = reader.counts();
-  return { index, comparedFrom, accounts, transfers: transferRows(reader), ...summaryOf(differences) };
+  return { index, comparedFrom, accounts, transfers: expectedTransferRowCount(reader), ...summaryOf(differences) };
 }
 
-async function openRows(target: ProjectionTarget): Promise<Database | undefined> {
+async function openProjectionDatabase(target: ProjectionTarget): Promise<Database | undefined> {
   if (target.kind === 'postgres') return PostgresDatabase.connect(target.url, { name: 'ledger-node verify' });
   // Opening an embedded database that was not closed cleanly would erase it.
   return (await EmbeddedFolder.isClean(target.dir)) ? EmbeddedDatabase.open(target.dir) : undefined;
@@ -147,8 +147,8 @@ function targetOf({ dataDir, database }: ProjectionOptions): ProjectionTarget {
   return { kind: 'embedded', dir: join(dataDir, 'projection') };
 }
 
-async function identityOf(given: FileSystem, dataDir: string): Promise<NodeIdentity> {
-  const { identity } = await auditStable(new ReadOnlyFiles(given), dataDir, FIRST_GROUP, () => undefined);
+async function readIdentity(baseFiles: FileSystem, dataDir: string): Promise<NodeIdentity> {
+  const { identity } = await auditStable(new ReadOnlyFiles(baseFiles), dataDir, FIRST_GROUP, () => undefined);
   if (!identity || identity.clusterId === '') {
     throw new StartupError(`${dataDir} does not belong to a cluster, so it has no rows`, 1);
   }

@@ -8,7 +8,7 @@ export class ReadOnlyFiles implements FileSystem {
   constructor(private readonly files: FileSystem) {}
 
   async open(path: string, mode: OpenMode): Promise<RandomAccessFile> {
-    if (mode !== 'read') return refuse(`open for ${mode}`, path);
+    if (mode !== 'read') return rejectReadOnly(`open for ${mode}`, path);
     return new ReadOnlyFile(await this.files.open(path, 'read'));
   }
 
@@ -22,11 +22,11 @@ export class ReadOnlyFiles implements FileSystem {
 
   /** Creates nothing, but succeeds if the directory already exists. */
   async makeDirectory(directory: string): Promise<void> {
-    if (!(await this.files.exists(directory))) await refuse('make folder', directory);
+    if (!(await this.files.exists(directory))) await rejectReadOnly('make folder', directory);
   }
 
   syncDirectory(directory: string): Promise<void> {
-    return refuse('sync folder', directory);
+    return rejectReadOnly('sync folder', directory);
   }
 
   readSync(path: string, into: Buffer, position: number): number {
@@ -34,15 +34,15 @@ export class ReadOnlyFiles implements FileSystem {
   }
 
   rename(from: string): Promise<void> {
-    return refuse('rename', from);
+    return rejectReadOnly('rename', from);
   }
 
   unlink(path: string): Promise<void> {
-    return refuse('remove', path);
+    return rejectReadOnly('remove', path);
   }
 
   removeFolder(directory: string): Promise<void> {
-    return refuse('remove', directory);
+    return rejectReadOnly('remove', directory);
   }
 
   freeBytes(directory: string): Promise<number> {
@@ -62,27 +62,27 @@ class ReadOnlyFile implements RandomAccessFile {
   }
 
   write(): Promise<void> {
-    return refuse('write', this.path);
+    return rejectReadOnly('write', this.path);
   }
 
   datasync(): Promise<void> {
-    return refuse('fdatasync', this.path);
+    return rejectReadOnly('fdatasync', this.path);
   }
 
   sync(): Promise<void> {
-    return refuse('fsync', this.path);
+    return rejectReadOnly('fsync', this.path);
   }
 
   truncate(): Promise<void> {
-    return refuse('truncate', this.path);
+    return rejectReadOnly('truncate', this.path);
   }
 
   size(): Promise<number> {
     return this.file.size();
   }
 
-  isInPlace(): boolean {
-    return this.file.isInPlace();
+  isStillAtPath(): boolean {
+    return this.file.isStillAtPath();
   }
 
   close(): Promise<void> {
@@ -90,6 +90,6 @@ class ReadOnlyFile implements RandomAccessFile {
   }
 }
 
-function refuse(operation: string, path: string): Promise<never> {
+function rejectReadOnly(operation: string, path: string): Promise<never> {
   return Promise.reject(new FileSystemError(operation, path, 'EROFS'));
 }

@@ -5,8 +5,8 @@ import { StartupError } from '../platform/startup-error';
 import type { BackupHeader } from '../raft/backup';
 import { DirectorySource } from './directory-source';
 import type { OnFinding, OnProgress } from './finding';
-import { withDirectory } from './locked-directory';
-import { makeVerified, type Restored } from './restore';
+import { withDirectoryLock } from './locked-directory';
+import { createVerifiedDirectory, type Restored } from './restore';
 
 export interface RecoverOptions {
   readonly dataDir: string;
@@ -23,8 +23,8 @@ interface Recovered extends Restored {
   readonly keptAs: string;
 }
 
-const TEMPORARY = '.recovering';
-const KEPT = '.before-recovery';
+const TEMPORARY_SUFFIX = '.recovering';
+const OLD_DIRECTORY_SUFFIX = '.before-recovery';
 
 /**
  * Creates a new cluster from the directory of one node after the old cluster has lost its majority. The old directory
@@ -33,10 +33,10 @@ const KEPT = '.before-recovery';
  */
 export async function recover(options: RecoverOptions): Promise<Recovered | undefined> {
   const { dataDir, files, onFinding, onProgress } = options;
-  const place = resolve(dataDir);
-  const keptAs = place + KEPT;
-  if (!(await files.exists(place)) && (await files.exists(keptAs))) {
-    const what = `an earlier recovery was interrupted: rename ${keptAs} back to ${place} and try again`;
+  const directory = resolve(dataDir);
+  const keptAs = directory + OLD_DIRECTORY_SUFFIX;
+  if (!(await files.exists(directory)) && (await files.exists(keptAs))) {
+    const what = `an earlier recovery was interrupted: rename ${keptAs} back to ${directory} and try again`;
     throw new StartupError(what, 2);
   }
   if (await files.exists(keptAs)) {
@@ -45,18 +45,18 @@ export async function recover(options: RecoverOptions): Promise<Recovered | unde
       2,
     );
   }
-  return withDirectory(place, async () => {
-    const source = await DirectorySource.open(files, place, onFinding);
+  return withDirectoryLock(directory, async () => {
+    const source = await DirectorySource.open(files, directory, onFinding);
     if (!(await options.confirm(source.header))) return undefined;
     const { nodeName, clusterId: oldClusterId } = source.header;
     const { expectedBytes } = source;
-    const made = await makeVerified(
-      { source, dataDir: place, nodeName, files, onProgress, expectedBytes },
-      place + TEMPORARY,
+    const restored = await createVerifiedDirectory(
+      { source, dataDir: directory, nodeName, files, onProgress, expectedBytes },
+      directory + TEMPORARY_SUFFIX,
     );
-    await rename(place, keptAs);
-    await rename(place + TEMPORARY, place);
-    await files.syncDirectory(dirname(place));
-    return { ...made, oldClusterId, keptAs };
+    await rename(directory, keptAs);
+    await rename(directory + TEMPORARY_SUFFIX, directory);
+    await files.syncDirectory(dirname(directory));
+    return { ...restored, oldClusterId, keptAs };
   });
 }

@@ -9,10 +9,10 @@ import type { FileSystem } from '../platform/files';
 import { InvariantViolation } from '../ledger/invariant';
 import { OUTCOME_ROW_BYTES, isOutcomeRowSet } from '../ledger/commands/outcome-row';
 import type { OnFinding } from './finding';
-import type { OutcomeRows } from './outcome-rows';
+import type { OutcomeFileReader } from './outcome-rows';
 import { scratchMachine } from './scratch-machine';
 import type { AuditedBatch } from './segment-audit';
-import { type GoodSnapshot, restoreFrom } from './snapshot-audit';
+import { type VerifiedSnapshot, restoreMachine } from './snapshot-audit';
 
 interface ReplayOptions {
   readonly files: FileSystem;
@@ -20,14 +20,14 @@ interface ReplayOptions {
   /** The snapshot folder. */
   readonly directory: string;
   /** Sorted by index, ascending. */
-  readonly snapshots: readonly GoodSnapshot[];
+  readonly snapshots: readonly VerifiedSnapshot[];
   /** The commit index. Later entries are not applied, since they may never have been committed. */
   readonly committed: number;
-  readonly outcomes: OutcomeRows;
+  readonly outcomes: OutcomeFileReader;
   readonly report: OnFinding;
 }
 
-export interface Replayed {
+export interface ReplayResult {
   /** Log index of the state from which the replay started. */
   readonly from: number | undefined;
   readonly to: number | undefined;
@@ -43,7 +43,7 @@ export class Replay {
   private from: number | undefined;
   /** Index of the last entry that `machine` has applied. */
   private at = 0;
-  private previous = 0;
+  private previousIndex = 0;
   private started = false;
   private file = '';
 
@@ -53,34 +53,34 @@ export class Replay {
    * Starts a new segment.
    * @param before the index of the entry before the segment; undefined if it is unknown
    */
-  async segment(path: string, before: number | undefined): Promise<void> {
+  async startSegment(path: string, before: number | undefined): Promise<void> {
     this.file = path;
     if (!this.started && before !== undefined) await this.ensureStateAt(before);
   }
 
   /** Must be called for every batch, in order. After a gap, the replay continues from a later snapshot, if any. */
-  async take(item: AuditedBatch): Promise<void> {
+  async replayBatch(item: AuditedBatch): Promise<void> {
     const { header, bytes, position } = item;
-    this.comparePlace(header, position);
+    this.compareSnapshotPosition(header, position);
     await this.ensureStateAt(header.index - 1);
-    this.previous = header.index;
+    this.previousIndex = header.index;
     if (!this.machine || header.index <= this.at || header.index > this.options.committed) return;
     const rows = await this.apply(bytes, header, position);
     if (!rows) return;
     this.at = header.index;
-    await this.compareRows(item, rows);
+    await this.compareOutcomes(item, rows);
     this.compareState(header.index);
   }
 
   /** Checks the invariants and returns the result. Call this after the last batch. */
-  async finish(): Promise<Replayed> {
+  async finish(): Promise<ReplayResult> {
     const { machine } = this;
     if (!machine) return { from: undefined, to: undefined, stateHash: undefined, nextOffset: 0, catalog: [] };
     try {
       machine.assertInvariants();
     } catch (error) {
       if (!(error instanceof InvariantViolation)) throw error;
-      this.damage(0, `After entry ${this.at} the ledger violates an invariant: ${error.message}`);
+      this.reportDamage(0, `After entry ${this.at} the ledger violates an invariant: ${error.message}`);
     }
     const replayed = {
       from: this.from,
@@ -95,7 +95,7 @@ export class Replay {
 
   /** At the start and after a gap, restores the first snapshot at or after `index`, if there is one. */
   private async ensureStateAt(index: number): Promise<void> {
-    const gap = this.started && index > this.previous;
+    const gap = this.started && index > this.previousIndex;
     if (this.started && !gap) return;
     if (gap && this.machine && this.at >= index) return;
     const hadState = this.machine !== undefined;
@@ -105,17 +105,17 @@ export class Replay {
     if (!this.started && index === 0) this.machine = scratchMachine(files, directory, group);
     const snapshot = this.machine ? undefined : this.options.snapshots.find(({ meta }) => meta.index >= index);
     if (snapshot) {
-      this.machine = await restoreFrom(this.options.files, snapshot);
+      this.machine = await restoreMachine(this.options.files, snapshot);
       this.at = snapshot.meta.index;
     }
     this.from ??= this.machine ? this.at : undefined;
-    if (!this.started) this.previous = index;
+    if (!this.started) this.previousIndex = index;
     this.started = true;
     if (!hadState) return;
     const continuation = snapshot
       ? `continues from the snapshot at entry ${this.at}`
       : 'ends there, since no snapshot covers them';
-    this.note(`Entries ${this.previous + 1} to ${index} are missing; the replay ${continuation}.`);
+    this.reportNote(`Entries ${this.previousIndex + 1} to ${index} are missing; the replay ${continuation}.`);
   }
 
   private async apply(bytes: Buffer, header: BatchHeader, position: number): Promise<Buffer | undefined> {
@@ -124,7 +124,7 @@ export class Replay {
       return this.machine!.apply(bytes, header);
     } catch (error) {
       if (!(error instanceof InvariantViolation)) throw error;
-      this.damage(
+      this.reportDamage(
         position,
         `Entry ${header.index} cannot be applied: ${error.message} The replay ends there.`,
         header.index,
@@ -139,33 +139,33 @@ export class Replay {
    * Compares the stored outcomes of a batch with the replayed ones.
    * @param derived the outcomes that the replay produced
    */
-  private async compareRows({ header, bytes, position }: AuditedBatch, derived: Buffer): Promise<void> {
+  private async compareOutcomes({ header, bytes, position }: AuditedBatch, derived: Buffer): Promise<void> {
     if (header.kind !== BatchKind.Records || header.count === 0) return;
     const { outcomes, snapshots } = this.options;
-    const kept = await outcomes.read(bytes);
-    if (!kept || kept.equals(derived)) return;
+    const stored = await outcomes.read(bytes);
+    if (!stored || stored.equals(derived)) return;
     const durable = header.index <= (snapshots.at(-1)?.meta.index ?? 0);
     for (let row = 0; row < header.count; row++) {
       const at = row * OUTCOME_ROW_BYTES;
       const end = at + OUTCOME_ROW_BYTES;
-      if (kept.compare(derived, at, end, at, end) === 0) continue;
+      if (stored.compare(derived, at, end, at, end) === 0) continue;
       // After a crash, outcomes after the newest snapshot can be missing until the next start restores them.
-      if (!durable && isAllZero(kept, at, end)) continue;
+      if (!durable && isAllZero(stored, at, end)) continue;
       const offset = header.baseOffset + row;
-      const missing = missingRows(kept, derived, at);
+      const missing = countMissingRows(stored, derived, at);
       const others = missing > 1 ? `, like those of the next ${missing - 1}` : '';
       const what = missing > 0 ? `is missing${others}` : 'differs from a replay of the log';
       row += Math.max(0, missing - 1);
       this.options.report({
         kind: 'damage',
-        ...outcomes.placeOf(offset),
+        ...outcomes.locate(offset),
         what: `The outcome of the record at offset ${offset} (entry ${header.index}, byte ${position} of its segment) ${what}.`,
       });
     }
   }
 
   /** Checks that a snapshot's last entry matches the log entry with the same index. */
-  private comparePlace(header: BatchHeader, position: number): void {
+  private compareSnapshotPosition(header: BatchHeader, position: number): void {
     for (const { path, meta } of this.options.snapshots) {
       if (meta.index !== header.index) continue;
       const nextOffset = header.baseOffset + header.count;
@@ -185,12 +185,12 @@ export class Replay {
     }
   }
 
-  private damage(position: number, what: string, index?: number): void {
+  private reportDamage(position: number, what: string, index?: number): void {
     const entries = index === undefined ? {} : { fromIndex: index, toIndex: index };
     this.options.report({ kind: 'damage', file: this.file, position, what, ...entries });
   }
 
-  private note(what: string): void {
+  private reportNote(what: string): void {
     this.options.report({ kind: 'note', file: this.file, position: 0, what });
   }
 }
@@ -199,9 +199,9 @@ export class Replay {
  * Counts the consecutive rows from byte `at` that are all zeros although the replay has an outcome for them. They are
  * reported together, because one lost row on disk can represent thousands of records.
  */
-function missingRows(kept: Buffer, derived: Buffer, at: number): number {
+function countMissingRows(stored: Buffer, derived: Buffer, at: number): number {
   let end = at;
-  while (end < kept.length && isOutcomeRowSet(derived, end) && isAllZero(kept, end, end + OUTCOME_ROW_BYTES)) {
+  while (end < stored.length && isOutcomeRowSet(derived, end) && isAllZero(stored, end, end + OUTCOME_ROW_BYTES)) {
     end += OUTCOME_ROW_BYTES;
   }
   return (end - at) / OUTCOME_ROW_BYTES;

@@ -23,7 +23,7 @@ export interface Restored extends NewDirectory {
   readonly verified: VerifyReport;
 }
 
-const TEMPORARY = '.restoring';
+const TEMPORARY_SUFFIX = '.restoring';
 
 /**
  * Creates the data directory of a new cluster from a backup. It is created under another name, verified with a replay,
@@ -32,43 +32,43 @@ const TEMPORARY = '.restoring';
  */
 export async function restore(options: RestoreOptions): Promise<Restored> {
   const { dataDir, files } = options;
-  if (!(await isFree(files, dataDir))) {
+  if (!(await isEmptyOrMissing(files, dataDir))) {
     throw new StartupError(`${dataDir} already exists and is not empty: restore into another directory`, 2);
   }
-  const place = resolve(dataDir);
-  const restored = await makeVerified(options, place + TEMPORARY);
-  if (await files.exists(place)) await rmdir(place);
-  await files.makeDirectory(dirname(place));
-  await rename(place + TEMPORARY, place);
-  await files.syncDirectory(dirname(place));
+  const directory = resolve(dataDir);
+  const restored = await createVerifiedDirectory(options, directory + TEMPORARY_SUFFIX);
+  if (await files.exists(directory)) await rmdir(directory);
+  await files.makeDirectory(dirname(directory));
+  await rename(directory + TEMPORARY_SUFFIX, directory);
+  await files.syncDirectory(dirname(directory));
   return restored;
 }
 
 /** Creates and verifies a data directory at `directory`, after removing anything that an earlier attempt left there. */
-export async function makeVerified(options: RestoreOptions, place: string): Promise<Restored> {
+export async function createVerifiedDirectory(options: RestoreOptions, directory: string): Promise<Restored> {
   const { source, files, nodeName, onProgress, expectedBytes } = options;
-  await rm(place, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
   let bytes = 0;
   try {
-    const made = await makeDirectory({
+    const created = await makeDirectory({
       source,
-      dataDir: place,
+      dataDir: directory,
       nodeName,
       files,
-      onBytes: (more) => {
-        bytes += more;
+      onBytes: (writtenBytes) => {
+        bytes += writtenBytes;
         onProgress(bytes, expectedBytes, 'copying');
       },
     });
-    const verified = await verifiedReport(place, files, onProgress);
-    return { ...made, nodeName, verified };
+    const verified = await verifyOrThrow(directory, files, onProgress);
+    return { ...created, nodeName, verified };
   } catch (error) {
-    await rm(place, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
     throw error;
   }
 }
 
-async function verifiedReport(dataDir: string, files: FileSystem, onProgress: OnProgress): Promise<VerifyReport> {
+async function verifyOrThrow(dataDir: string, files: FileSystem, onProgress: OnProgress): Promise<VerifyReport> {
   const damage: Finding[] = [];
   const report = await verifyDirectory({
     dataDir,
@@ -84,7 +84,7 @@ async function verifiedReport(dataDir: string, files: FileSystem, onProgress: On
   throw new StartupError(`the restored data is damaged: ${file} at byte ${position}: ${what} It was removed again`, 1);
 }
 
-async function isFree(files: FileSystem, dataDir: string): Promise<boolean> {
+async function isEmptyOrMissing(files: FileSystem, dataDir: string): Promise<boolean> {
   try {
     return (await files.list(dataDir)).length === 0;
   } catch (error) {

@@ -14,14 +14,14 @@ import {
   statedLength,
   verifyBatch,
 } from '../log/batch';
-import { breakOfContinuity, endAfter } from '../log/continuity';
+import { continuityViolation, boundaryAfter } from '../log/continuity';
 import type { RandomAccessFile } from '../platform/files';
 import { FLUSH_MARK_BYTES, type FlushMark, nextMarkPosition, readFlushMark } from '../log/flush-mark';
 import { LogVersionError } from '../log/log-errors';
 import type { LogBoundary } from '../log/log-store';
 import { SEGMENT_HEADER_BYTES } from '../log/segment-header';
 import { SegmentWindow } from '../log/segment-window';
-import { judgeTail } from '../log/tail-judgement';
+import { analyzeTail } from '../log/tail-judgement';
 import type { Finding } from './finding';
 import { SegmentSearch } from './segment-search';
 
@@ -36,7 +36,7 @@ export interface AuditedBatch {
 type SegmentItem = AuditedBatch | Finding;
 
 /** Describes why the bytes at the current position are invalid. */
-interface Fault {
+interface Defect {
   readonly kind: 'fault';
   readonly what: string;
 }
@@ -52,7 +52,7 @@ interface AuditedSegment {
   /** The entry before the first batch; undefined if neither the header nor the previous segment can provide it. */
   readonly before: LogBoundary | undefined;
   /** First index of the next segment; undefined for the last segment, which may end with a torn write. */
-  readonly nextFirst: number | undefined;
+  readonly nextFirstIndex: number | undefined;
 }
 
 const ALIGNMENT = 8;
@@ -79,14 +79,14 @@ export class SegmentAudit {
   /** @throws LogVersionError if a newer program wrote a batch */
   async *items(): AsyncGenerator<SegmentItem, void, undefined> {
     for (;;) {
-      const fault = yield* this.intactBatches();
-      const { finding, continues } = await this.judgeEnd(fault);
+      const defect = yield* this.intactBatches();
+      const { finding, continues } = await this.classifyEnd(defect);
       if (finding) yield finding;
       if (!continues) return;
     }
   }
 
-  private get expected(): number {
+  private get expectedIndex(): number {
     return this.end ? this.end.index + 1 : this.segment.firstIndex;
   }
 
@@ -98,7 +98,7 @@ export class SegmentAudit {
     for (;;) {
       const next = await this.nextBatch();
       if (next === 'mark') {
-        const mark = await this.takeMark();
+        const mark = await this.readNextMark();
         if (mark === 'none') return undefined;
         if (mark?.kind === 'fault') return mark.what;
         if (mark) yield mark;
@@ -108,36 +108,36 @@ export class SegmentAudit {
   }
 
   /** The batch at `position`, or `mark` if a flush mark is expected there. */
-  private async nextBatch(): Promise<AuditedBatch | Fault | 'mark'> {
+  private async nextBatch(): Promise<AuditedBatch | Defect | 'mark'> {
     const { mark } = this;
     if (mark && this.position === mark.position + FLUSH_MARK_BYTES + mark.bytes) {
-      return this.batchesLeft === 0 ? 'mark' : fault(`${this.batchesLeft} batches of a flush are missing.`);
+      return this.batchesLeft === 0 ? 'mark' : defect(`${this.batchesLeft} batches of a flush are missing.`);
     }
     const head = await this.window.view(this.position, BATCH_HEADER_BYTES);
     if (!mark && head?.readUInt32LE(0) !== BATCH_MAGIC) return 'mark';
-    if (!head) return fault('The file ends within the header of a batch.');
+    if (!head) return defect('The file ends within the header of a batch.');
     return this.readBatch(head, mark);
   }
 
-  private async readBatch(head: Buffer, mark: FlushMark | undefined): Promise<AuditedBatch | Fault> {
+  private async readBatch(head: Buffer, mark: FlushMark | undefined): Promise<AuditedBatch | Defect> {
     const { position } = this;
     try {
       const { length } = readHeader(head);
       const flushEnd = mark ? mark.position + FLUSH_MARK_BYTES + mark.bytes : this.segment.size;
-      if (position + length > flushEnd) return fault('A batch is longer than the flush that contains it.');
+      if (position + length > flushEnd) return defect('A batch is longer than the flush that contains it.');
       const bytes = await this.window.view(position, length);
-      if (!bytes) return fault('The file ends within a batch.');
+      if (!bytes) return defect('The file ends within a batch.');
       const header = verifyBatch(bytes);
-      const broken = breakOfContinuity(this.end ?? boundaryBefore(header), header, this.segment.group);
-      if (broken) return fault(`Batch ${header.index} does not continue the log: ${broken}.`);
-      this.end = endAfter(header);
+      const discontinuity = continuityViolation(this.end ?? boundaryBefore(header), header, this.segment.group);
+      if (discontinuity) return defect(`Batch ${header.index} does not continue the log: ${discontinuity}.`);
+      this.end = boundaryAfter(header);
       this.position += length;
       this.batchesLeft -= 1;
       return { kind: 'batch', header, bytes, position };
     } catch (error) {
       if (!(error instanceof BatchFormatError)) throw error;
-      if (error.reason === 'unsupported') await this.refuseNewer(error);
-      return fault(error.message);
+      if (error.reason === 'unsupported') await this.throwIfNewerFormat(error);
+      return defect(error.message);
     }
   }
 
@@ -146,48 +146,48 @@ export class SegmentAudit {
    * @returns `none` if there is no mark, a defect if the mark is wrong, or a finding if the padding before it is not
    * zero
    */
-  private async takeMark(): Promise<Finding | Fault | 'none' | undefined> {
+  private async readNextMark(): Promise<Finding | Defect | 'none' | undefined> {
     const at = nextMarkPosition(this.position);
     const bytes = await this.window.view(at, FLUSH_MARK_BYTES);
     const mark = bytes && readFlushMark(bytes, 0, this.id, at);
     if (!mark) return 'none';
-    if (this.end && mark.firstIndex !== this.expected) {
-      return fault(`A flush mark begins with entry ${mark.firstIndex} instead of ${this.expected}.`);
+    if (this.end && mark.firstIndex !== this.expectedIndex) {
+      return defect(`A flush mark begins with entry ${mark.firstIndex} instead of ${this.expectedIndex}.`);
     }
-    const dirty = await this.search.firstNonZero(this.position, at);
+    const nonZeroPosition = await this.search.firstNonZero(this.position, at);
     this.mark = mark;
     this.batchesLeft = mark.batches;
     this.position = at + FLUSH_MARK_BYTES;
-    if (dirty === undefined) return undefined;
-    return this.damage(dirty, 'Bytes between two flushes are not zero; no entry is affected.');
+    if (nonZeroPosition === undefined) return undefined;
+    return this.damage(nonZeroPosition, 'Bytes between two flushes are not zero; no entry is affected.');
   }
 
   /** Determines why the intact batches end at the current position, and whether more batches follow. */
-  private async judgeEnd(fault: string | undefined): Promise<{ finding?: Finding; continues: boolean }> {
-    const { segment, position, expected } = this;
-    const dirty = await this.search.firstNonZero(position, segment.size);
-    const isEnd = dirty === undefined && (fault === undefined || position === segment.size);
-    if (segment.nextFirst !== undefined) {
-      if (isEnd && expected === segment.nextFirst) return { continues: false };
+  private async classifyEnd(defect: string | undefined): Promise<{ finding?: Finding; continues: boolean }> {
+    const { segment, position, expectedIndex } = this;
+    const nonZeroPosition = await this.search.firstNonZero(position, segment.size);
+    const isEnd = nonZeroPosition === undefined && (defect === undefined || position === segment.size);
+    if (segment.nextFirstIndex !== undefined) {
+      if (isEnd && expectedIndex === segment.nextFirstIndex) return { continues: false };
     } else if (isEnd) return { continues: false };
     else {
-      const tail = await this.tailFinding(fault);
+      const tail = await this.tailFinding(defect);
       if (tail) return { finding: tail, continues: false };
     }
-    return this.skipDamage(fault, dirty ?? position);
+    return this.skipDamage(defect, nonZeroPosition ?? position);
   }
 
   /** Describes the tail of the last segment that the next start would truncate; undefined if intact batches follow. */
-  private async tailFinding(fault: string | undefined): Promise<Finding | undefined> {
+  private async tailFinding(defect: string | undefined): Promise<Finding | undefined> {
     const { segment, position, mark, end } = this;
     if (!end) return undefined;
-    const scan = { end, endPosition: position, lastMark: mark, fault };
-    const judgement = await judgeTail(segment.file, segment.size, this.id, scan);
-    if (judgement.verdict !== 'cut') return undefined;
-    const bytes = judgement.to - judgement.from;
-    if (judgement.lostAcknowledged !== undefined) {
-      const what = `${fault ?? 'The data after the last intact entry cannot be read.'} It was complete before and may have been acknowledged; the next start cuts it off.`;
-      return this.damage(position, what, end.index + 1, judgement.lostAcknowledged);
+    const scan = { end, endPosition: position, lastMark: mark, problem: defect };
+    const tailResult = await analyzeTail(segment.file, segment.size, this.id, scan);
+    if (tailResult.verdict !== 'cut') return undefined;
+    const bytes = tailResult.to - tailResult.from;
+    if (tailResult.lostAcknowledged !== undefined) {
+      const what = `${defect ?? 'The data after the last intact entry cannot be read.'} It was complete before and may have been acknowledged; the next start cuts it off.`;
+      return this.damage(position, what, end.index + 1, tailResult.lostAcknowledged);
     }
     const what = `${bytes} bytes of a write that a crash or power failure interrupted. They were never acknowledged; the next start cuts them off.`;
     return { kind: 'torn', file: segment.file.path, position, what };
@@ -195,32 +195,35 @@ export class SegmentAudit {
 
   /** Reports damage and moves to the next intact batch. */
   private async skipDamage(
-    fault: string | undefined,
-    dirty: number,
+    defect: string | undefined,
+    nonZeroPosition: number,
   ): Promise<{ finding: Finding; continues: boolean }> {
-    const { segment, expected } = this;
-    const from = fault === undefined ? this.position : this.position + ALIGNMENT;
-    const intact = await this.search.intactBatchFrom(Math.min(from, segment.size), expected);
+    const { segment, expectedIndex } = this;
+    const from = defect === undefined ? this.position : this.position + ALIGNMENT;
+    const intact = await this.search.intactBatchFrom(Math.min(from, segment.size), expectedIndex);
     if (!intact) {
-      const last = segment.nextFirst === undefined ? expected : Math.max(expected, segment.nextFirst - 1);
-      const hasGap = segment.nextFirst !== undefined && expected < segment.nextFirst;
+      const last =
+        segment.nextFirstIndex === undefined ? expectedIndex : Math.max(expectedIndex, segment.nextFirstIndex - 1);
+      const hasGap = segment.nextFirstIndex !== undefined && expectedIndex < segment.nextFirstIndex;
       const what =
-        fault ??
+        defect ??
         (hasGap
-          ? `The segment ends with entry ${expected - 1}, but the next one begins with ${segment.nextFirst}.`
+          ? `The segment ends with entry ${expectedIndex - 1}, but the next one begins with ${segment.nextFirstIndex}.`
           : 'Bytes after the last entry are not zero.');
-      const beyond = segment.nextFirst !== undefined && expected >= segment.nextFirst;
+      const isPastLastEntry = segment.nextFirstIndex !== undefined && expectedIndex >= segment.nextFirstIndex;
       return {
-        finding: beyond ? this.damage(dirty, what) : this.damage(this.position, what, expected, last),
+        finding: isPastLastEntry
+          ? this.damage(nonZeroPosition, what)
+          : this.damage(this.position, what, expectedIndex, last),
         continues: false,
       };
     }
     const { header, position } = intact;
-    const what = fault ?? 'A flush mark cannot be read.';
+    const what = defect ?? 'A flush mark cannot be read.';
     const finding =
-      header.index > expected
-        ? this.damage(this.position, what, expected, header.index - 1)
-        : this.damage(Math.min(dirty, position), what);
+      header.index > expectedIndex
+        ? this.damage(this.position, what, expectedIndex, header.index - 1)
+        : this.damage(Math.min(nonZeroPosition, position), what);
     this.mark = undefined;
     this.position = position;
     if (this.end?.index !== header.index - 1 || !this.end.hash.equals(header.previousHash)) {
@@ -235,7 +238,7 @@ export class SegmentAudit {
   }
 
   /** Throws if the batch has a valid checksum but an unknown format, which means that a newer version wrote it. */
-  private async refuseNewer(cause: BatchFormatError): Promise<void> {
+  private async throwIfNewerFormat(cause: BatchFormatError): Promise<void> {
     const head = await this.window.view(this.position, BATCH_HEADER_BYTES);
     const length = head ? statedLength(head, 0) : 0;
     if (length < BATCH_HEADER_BYTES || length > MAX_BATCH_BYTES) return;
@@ -247,7 +250,7 @@ export class SegmentAudit {
   }
 }
 
-function fault(what: string): Fault {
+function defect(what: string): Defect {
   return { kind: 'fault', what };
 }
 

@@ -21,23 +21,23 @@ interface IntactBatch {
 
 /** Searches a segment for the next intact batch after damage, and for bytes that are not zero. */
 export class SegmentSearch {
-  private readonly searched: SegmentWindow;
-  private readonly candidates: SegmentWindow;
+  private readonly scanWindow: SegmentWindow;
+  private readonly candidateWindow: SegmentWindow;
 
   constructor(
     file: RandomAccessFile,
     private readonly size: number,
     private readonly group: number,
   ) {
-    this.searched = new SegmentWindow(file, size, false, STEP_BYTES);
-    this.candidates = new SegmentWindow(file, size, false, STEP_BYTES);
+    this.scanWindow = new SegmentWindow(file, size, false, STEP_BYTES);
+    this.candidateWindow = new SegmentWindow(file, size, false, STEP_BYTES);
   }
 
   /** The first intact batch of this group at or after `from` whose index is at least `minIndex`. */
   async intactBatchFrom(from: number, minIndex: number): Promise<IntactBatch | undefined> {
     const first = Math.ceil(from / ALIGNMENT) * ALIGNMENT;
     for (let start = first; start < this.size; start += STEP_BYTES) {
-      const bytes = await this.searched.upTo(start, STEP_BYTES);
+      const bytes = await this.scanWindow.upTo(start, STEP_BYTES);
       for (let at = 0; at + 4 <= bytes.length; at += ALIGNMENT) {
         if (bytes.readUInt32LE(at) !== BATCH_MAGIC) continue;
         const header = await this.intactBatchAt(start + at);
@@ -51,7 +51,7 @@ export class SegmentSearch {
   async firstNonZero(from: number, to: number): Promise<number | undefined> {
     const end = Math.min(to, this.size);
     for (let start = from; start < end; start += STEP_BYTES) {
-      const bytes = await this.searched.upTo(start, Math.min(STEP_BYTES, end - start));
+      const bytes = await this.scanWindow.upTo(start, Math.min(STEP_BYTES, end - start));
       if (isAllZero(bytes, 0, bytes.length)) continue;
       return start + bytes.findIndex((byte) => byte !== 0);
     }
@@ -60,8 +60,8 @@ export class SegmentSearch {
 
   private async intactBatchAt(at: number): Promise<BatchHeader | undefined> {
     try {
-      const head = await this.candidates.view(at, BATCH_HEADER_BYTES);
-      const bytes = head && (await this.candidates.view(at, readHeader(head).length));
+      const head = await this.candidateWindow.view(at, BATCH_HEADER_BYTES);
+      const bytes = head && (await this.candidateWindow.view(at, readHeader(head).length));
       if (!bytes) return undefined;
       const header = verifyBatch(bytes);
       return { ...header, hash: Buffer.from(header.hash), previousHash: Buffer.from(header.previousHash) };

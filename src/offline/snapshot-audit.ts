@@ -8,16 +8,16 @@ import { IdFileDamageError } from '../ids/run-format';
 import type { Finding, OnFinding } from './finding';
 import { scratchMachine } from './scratch-machine';
 
-const COMPLETE = /^([0-9]+)-([0-9]+)\.snap$/;
+const SNAPSHOT_FILE_NAME = /^([0-9]+)-([0-9]+)\.snap$/;
 
-export interface SnapshotPlace {
+export interface SnapshotFileInfo {
   readonly path: string;
   readonly index: number;
   readonly bytes: number;
 }
 
 /** An intact snapshot. */
-export interface GoodSnapshot {
+export interface VerifiedSnapshot {
   readonly path: string;
   readonly meta: SnapshotFileMeta;
   /** Hash of the snapshot's state. */
@@ -33,18 +33,18 @@ interface SnapshotOwnerId {
 }
 
 /** Lists the snapshots in a directory, sorted by index, ascending. */
-export async function snapshotFolder(files: FileSystem, directory: string): Promise<SnapshotPlace[]> {
-  const places: SnapshotPlace[] = [];
+export async function listSnapshotFiles(files: FileSystem, directory: string): Promise<SnapshotFileInfo[]> {
+  const snapshots: SnapshotFileInfo[] = [];
   const names = (await files.exists(directory)) ? await files.list(directory) : [];
   for (const name of names) {
-    const index = COMPLETE.exec(name)?.[1];
+    const index = SNAPSHOT_FILE_NAME.exec(name)?.[1];
     if (index === undefined) continue;
     const path = join(directory, name);
     const file = await files.open(path, 'read');
-    places.push({ path, index: Number(index), bytes: await file.size() });
+    snapshots.push({ path, index: Number(index), bytes: await file.size() });
     await file.close();
   }
-  return places.sort((a, b) => a.index - b.index);
+  return snapshots.sort((a, b) => a.index - b.index);
 }
 
 /**
@@ -53,15 +53,15 @@ export async function snapshotFolder(files: FileSystem, directory: string): Prom
  */
 export async function auditSnapshot(
   files: FileSystem,
-  { path }: SnapshotPlace,
+  { path }: SnapshotFileInfo,
   owner: SnapshotOwnerId,
   report: OnFinding,
-): Promise<GoodSnapshot | undefined> {
-  const walk = new SnapshotWalk(files, path);
+): Promise<VerifiedSnapshot | undefined> {
+  const verifier = new SnapshotVerifier(files, path);
   try {
-    return { path, ...(await walk.stateIn(owner)) };
+    return { path, ...(await verifier.verify(owner)) };
   } catch (error) {
-    const finding = walk.findingFor(error);
+    const finding = verifier.findingFor(error);
     if (!finding) throw error;
     report(finding);
     return undefined;
@@ -69,7 +69,7 @@ export async function auditSnapshot(
 }
 
 /** Tracks the read position in a snapshot, so that a finding can say where the damage is. */
-class SnapshotWalk {
+class SnapshotVerifier {
   private at = 0;
 
   constructor(
@@ -77,14 +77,14 @@ class SnapshotWalk {
     private readonly path: string,
   ) {}
 
-  async stateIn(owner: SnapshotOwnerId): Promise<Omit<GoodSnapshot, 'path'>> {
+  async verify(owner: SnapshotOwnerId): Promise<Omit<VerifiedSnapshot, 'path'>> {
     const reader = await SnapshotReader.open(this.files, this.path);
     try {
       const { meta } = reader;
       this.assertBelongs(reader, owner);
       const machine = scratchMachine(this.files, dirname(this.path));
       try {
-        await machine.restore(this.counted(reader), meta);
+        await machine.restore(this.trackedChunks(reader), meta);
         machine.assertInvariants();
         return { meta, stateHash: machine.hash(), logTreeRoot: machine.logTreeRoot };
       } finally {
@@ -100,24 +100,24 @@ class SnapshotWalk {
       const { file, position, message } = error.cause;
       return { kind: 'damage', file, position, what: `The snapshot ${this.path} needs this file, but ${message}` };
     }
-    const known =
+    const isDamage =
       (error instanceof SnapshotError && error.code !== 'FAILED') ||
       error instanceof SnapshotFormatError ||
       error instanceof InvariantViolation;
-    if (!known) return undefined;
+    if (!isDamage) return undefined;
     return { kind: 'damage', file: this.path, position: this.at, what: error.message };
   }
 
-  private assertBelongs({ owner, meta }: SnapshotReader, wanted: SnapshotOwnerId): void {
-    const [, index, term] = COMPLETE.exec(this.path.split(/[/\\]/).at(-1)!)!;
+  private assertBelongs({ owner, meta }: SnapshotReader, expected: SnapshotOwnerId): void {
+    const [, index, term] = SNAPSHOT_FILE_NAME.exec(this.path.split(/[/\\]/).at(-1)!)!;
     if (meta.index !== Number(index) || meta.term !== Number(term)) {
       throw new SnapshotError('DAMAGED', `Its header says that it is the snapshot ${meta.index}-${meta.term}.`);
     }
-    if (owner.group === wanted.group && (wanted.clusterId ?? owner.clusterId) === owner.clusterId) return;
+    if (owner.group === expected.group && (expected.clusterId ?? owner.clusterId) === owner.clusterId) return;
     throw new SnapshotError('FOREIGN', `The snapshot belongs to group ${owner.group} of cluster ${owner.clusterId}.`);
   }
 
-  private async *counted(reader: SnapshotReader): AsyncGenerator<Buffer, void, undefined> {
+  private async *trackedChunks(reader: SnapshotReader): AsyncGenerator<Buffer, void, undefined> {
     this.at = reader.headerBytes;
     for await (const chunk of reader.chunks()) {
       this.at += CHUNK_HEADER_BYTES + chunk.length;
@@ -127,9 +127,9 @@ class SnapshotWalk {
 }
 
 /** Restores a state machine from a verified snapshot. */
-export async function restoreFrom(
+export async function restoreMachine(
   files: FileSystem,
-  snapshot: GoodSnapshot,
+  snapshot: VerifiedSnapshot,
 ): Promise<ReturnType<typeof scratchMachine>> {
   const reader = await SnapshotReader.open(files, snapshot.path);
   try {

@@ -31,7 +31,7 @@ export interface StableRecords {
   readonly logEnd: LogPosition | undefined;
 }
 
-const NOTHING: StableRecords = {
+const NO_RECORDS: StableRecords = {
   identity: undefined,
   groups: [],
   vote: undefined,
@@ -39,7 +39,7 @@ const NOTHING: StableRecords = {
   loss: undefined,
   logEnd: undefined,
 };
-const STABLE = 'stable';
+const STABLE_DIRECTORY = 'stable';
 const LEVEL_LOCK = 'LOCK';
 
 /** Reads the records of one group. Unreadable records are reported and omitted. */
@@ -49,7 +49,7 @@ export async function auditStable(
   group: number,
   report: OnFinding,
 ): Promise<StableRecords> {
-  await auditDatabaseFiles(files, join(dataDir, STABLE), report);
+  await auditDatabaseFiles(files, join(dataDir, STABLE_DIRECTORY), report);
   const voteFile = join(dataDir, 'groups', String(group), 'vote');
   const copy = await mkdtemp(join(tmpdir(), 'ledger-stable-'));
   try {
@@ -70,10 +70,10 @@ async function auditDatabaseFiles(files: FileSystem, directory: string, report: 
 }
 
 async function copyStable(files: FileSystem, dataDir: string, copy: string, voteFile: string): Promise<void> {
-  const from = join(dataDir, STABLE);
-  await mkdir(join(copy, STABLE));
+  const from = join(dataDir, STABLE_DIRECTORY);
+  await mkdir(join(copy, STABLE_DIRECTORY));
   for (const name of (await files.exists(from)) ? await files.list(from) : []) {
-    if (name !== LEVEL_LOCK) await copyFile(join(from, name), join(copy, STABLE, name));
+    if (name !== LEVEL_LOCK) await copyFile(join(from, name), join(copy, STABLE_DIRECTORY, name));
   }
   const target = join(copy, voteFile.slice(dataDir.length));
   await mkdir(dirname(target), { recursive: true });
@@ -81,23 +81,23 @@ async function copyStable(files: FileSystem, dataDir: string, copy: string, vote
 }
 
 async function readCopy(dataDir: string, copy: string, group: number, report: OnFinding): Promise<StableRecords> {
-  const file = join(dataDir, STABLE);
+  const file = join(dataDir, STABLE_DIRECTORY);
   let store: LevelStableStore;
   try {
     store = await LevelStableStore.open({ dataDir: copy, files: new NodeFiles() });
   } catch (error) {
     if (!(error instanceof StableStoreError) || error.code === 'NEWER_FORMAT') throw error;
     report({ kind: 'damage', file, position: 0, what: error.message.replaceAll(copy, dataDir) });
-    return NOTHING;
+    return NO_RECORDS;
   }
   try {
     for (const what of store.damage) report({ kind: 'damage', file, position: 0, what: `Damaged: ${what}.` });
     const groups = store.groups();
-    const here = groups.includes(group);
+    const hasGroup = groups.includes(group);
     return {
       identity: store.identity,
       groups,
-      vote: here ? store.voteState(group) : undefined,
+      vote: hasGroup ? store.voteState(group) : undefined,
       pointer: store.snapshot(group),
       loss: store.lossMark(group),
       logEnd: store.logEnd(group),

@@ -2,11 +2,11 @@ import { join } from 'node:path';
 import type { FileSystem } from '../platform/files';
 import { FIRST_GROUP } from '../node/data/data-directory';
 import type { Finding, FindingKind, OnFinding, OnProgress } from './finding';
-import { auditLog, knownCommit, logFolder, type SegmentPlace } from './log-audit';
-import { OutcomeRows } from './outcome-rows';
+import { auditLog, findCommitIndex, listSegments, type SegmentFileInfo } from './log-audit';
+import { OutcomeFileReader } from './outcome-rows';
 import { ReadOnlyFiles } from './read-only-files';
-import { Replay, type Replayed } from './replay';
-import { auditSnapshot, type GoodSnapshot, snapshotFolder, type SnapshotPlace } from './snapshot-audit';
+import { Replay, type ReplayResult } from './replay';
+import { auditSnapshot, type VerifiedSnapshot, listSnapshotFiles, type SnapshotFileInfo } from './snapshot-audit';
 import { auditStable, groupsWithLog, type StableRecords } from './stable-audit';
 
 interface VerifyOptions {
@@ -28,7 +28,7 @@ export interface GroupReport {
   readonly lastIndex: number;
   /** Index up to which entries are known to be committed. */
   readonly committed: number;
-  readonly replayed: Omit<Replayed, 'catalog'>;
+  readonly replayed: Omit<ReplayResult, 'catalog'>;
 }
 
 /** The verification result for a data directory. The top-level counts are those of group 0. */
@@ -62,36 +62,36 @@ export async function verifyDirectory(options: VerifyOptions): Promise<VerifyRep
     onFinding(finding);
   };
   const files = new ReadOnlyFiles(options.files);
-  const verify = (group: number): Promise<Verified> =>
-    new Verification({ ...options, files, onFinding: report }, group).run();
+  const verify = (group: number): Promise<GroupResult> =>
+    new GroupVerifier({ ...options, files, onFinding: report }, group).run();
   const first = await verify(FIRST_GROUP);
   const groups: GroupReport[] = [];
   for (const group of await groupsWithLog(files, dataDir, first.stable.groups)) {
     if (group !== FIRST_GROUP) groups.push((await verify(group)).report);
   }
-  const { group: _, ...figures } = first.report;
-  const here = new Set(groups.map(({ group }) => group));
-  const elsewhere = first.catalog.filter((group) => !here.has(group));
+  const { group: _, ...firstGroupCounts } = first.report;
+  const localGroups = new Set(groups.map(({ group }) => group));
+  const elsewhere = first.catalog.filter((group) => !localGroups.has(group));
   return {
     clean: counts.damage === 0,
     damaged: counts.damage,
     torn: counts.torn,
     clusterId: first.stable.identity?.clusterId ?? '',
     nodeName: first.stable.identity?.nodeName ?? '',
-    ...figures,
+    ...firstGroupCounts,
     ...(groups.length > 0 && { groups }),
     ...(elsewhere.length > 0 && { elsewhere }),
   };
 }
 
-interface Verified {
+interface GroupResult {
   readonly report: GroupReport;
   readonly stable: StableRecords;
   readonly catalog: readonly number[];
 }
 
 /** Checks one group. */
-class Verification {
+class GroupVerifier {
   private readonly files: FileSystem;
   private batches = 0;
   private records = 0;
@@ -107,21 +107,21 @@ class Verification {
     this.files = options.files;
   }
 
-  async run(): Promise<Verified> {
+  async run(): Promise<GroupResult> {
     const { group } = this;
     const { dataDir } = this.options;
     const folder = join(dataDir, 'groups', String(group));
     const stable = await auditStable(this.files, dataDir, group, (finding) => this.report(finding));
-    const places = await snapshotFolder(this.files, join(folder, 'snapshots'));
-    const { segments, findings } = await logFolder(this.files, join(folder, 'log'));
+    const snapshotFiles = await listSnapshotFiles(this.files, join(folder, 'snapshots'));
+    const { segments, findings } = await listSegments(this.files, join(folder, 'log'));
     for (const finding of findings) this.report(finding);
-    this.totalBytes = [...places, ...segments].reduce((sum, { bytes }) => sum + bytes, 0);
-    const snapshots = await this.snapshots(places, stable);
-    this.checkPointer(stable, places, join(folder, 'snapshots'));
+    this.totalBytes = [...snapshotFiles, ...segments].reduce((sum, { bytes }) => sum + bytes, 0);
+    const snapshots = await this.snapshots(snapshotFiles, stable);
+    this.checkPointer(stable, snapshotFiles, join(folder, 'snapshots'));
     if (segments.length === 0 && stable.groups.includes(group)) this.reportNoLog(join(folder, 'log'), stable);
-    const inLog = await knownCommit({ files: this.files, group, segments });
-    const committed = Math.max(snapshots.at(-1)?.meta.index ?? 0, inLog);
-    const { catalog, ...replayed } = await this.log(segments, snapshots, committed);
+    const logCommitIndex = await findCommitIndex({ files: this.files, group, segments });
+    const committed = Math.max(snapshots.at(-1)?.meta.index ?? 0, logCommitIndex);
+    const { catalog, ...replayed } = await this.verifyLog(segments, snapshots, committed);
     this.checkBeginning(snapshots, segments);
     this.checkEnd(join(folder, 'log'), stable, snapshots);
     const { batches, records, firstIndex, lastIndex } = this;
@@ -133,24 +133,31 @@ class Verification {
     this.options.onFinding(finding);
   }
 
-  private advance(bytes: number, what: string): void {
+  private reportProgress(bytes: number, what: string): void {
     this.doneBytes += bytes;
     this.options.onProgress(Math.min(this.doneBytes, this.totalBytes), this.totalBytes, what);
   }
 
-  private async snapshots(places: readonly SnapshotPlace[], { identity }: StableRecords): Promise<GoodSnapshot[]> {
-    const good: GoodSnapshot[] = [];
+  private async snapshots(
+    snapshotFiles: readonly SnapshotFileInfo[],
+    { identity }: StableRecords,
+  ): Promise<VerifiedSnapshot[]> {
+    const verified: VerifiedSnapshot[] = [];
     const owner = { clusterId: identity?.clusterId, group: this.group };
-    for (const place of places) {
+    for (const place of snapshotFiles) {
       const snapshot = await auditSnapshot(this.files, place, owner, (finding) => this.report(finding));
-      if (snapshot) good.push(snapshot);
-      this.advance(place.bytes, 'snapshots');
+      if (snapshot) verified.push(snapshot);
+      this.reportProgress(place.bytes, 'snapshots');
     }
-    return good;
+    return verified;
   }
 
-  private checkPointer({ pointer }: StableRecords, places: readonly SnapshotPlace[], directory: string): void {
-    if (!pointer || pointer.index === 0 || places.some(({ index }) => index >= pointer.index)) return;
+  private checkPointer(
+    { pointer }: StableRecords,
+    snapshotFiles: readonly SnapshotFileInfo[],
+    directory: string,
+  ): void {
+    if (!pointer || pointer.index === 0 || snapshotFiles.some(({ index }) => index >= pointer.index)) return;
     const what = `The newest snapshot is ${pointer.file}, but there is no such file.`;
     this.report({ kind: 'damage', file: join(directory, pointer.file), position: 0, what });
   }
@@ -162,13 +169,13 @@ class Verification {
     this.report({ kind: fresh ? 'note' : 'damage', file, position: 0, what });
   }
 
-  private async log(
-    segments: readonly SegmentPlace[],
-    snapshots: readonly GoodSnapshot[],
+  private async verifyLog(
+    segments: readonly SegmentFileInfo[],
+    snapshots: readonly VerifiedSnapshot[],
     committed: number,
-  ): Promise<Replayed> {
+  ): Promise<ReplayResult> {
     const { files } = this;
-    const outcomes = new OutcomeRows(files);
+    const outcomes = new OutcomeFileReader(files);
     const report: OnFinding = (finding) => this.report(finding);
     const { group } = this;
     const directory = join(this.options.dataDir, 'groups', String(group), 'snapshots');
@@ -176,14 +183,14 @@ class Verification {
     try {
       for await (const item of auditLog({ files, group, segments })) {
         if (item.kind === 'segment') {
-          await outcomes.segment(item.path, item.before?.nextOffset);
-          await replay.segment(item.path, item.before?.index);
+          await outcomes.openSegment(item.path, item.before?.nextOffset);
+          await replay.startSegment(item.path, item.before?.index);
           // Segment files are preallocated, so the bytes read may fall short of the file sizes. Correct the progress.
           this.doneBytes = this.bytesBefore(segments, item.path);
         } else if (item.kind === 'batch') {
           this.count(item.header);
-          this.advance(item.header.length, 'log');
-          await replay.take(item);
+          this.reportProgress(item.header.length, 'log');
+          await replay.replayBatch(item);
         } else this.report(item);
       }
       return await replay.finish();
@@ -192,7 +199,7 @@ class Verification {
     }
   }
 
-  private bytesBefore(segments: readonly SegmentPlace[], path: string): number {
+  private bytesBefore(segments: readonly SegmentFileInfo[], path: string): number {
     const place = segments.findIndex((segment) => segment.path === path);
     const left = segments.slice(place).reduce((sum, { bytes }) => sum + bytes, 0);
     return this.totalBytes - left;
@@ -206,7 +213,7 @@ class Verification {
   }
 
   /** Detects entries lost from the end of the log by comparing its end with the one recorded in the stable store. */
-  private checkEnd(file: string, { logEnd, loss }: StableRecords, snapshots: readonly GoodSnapshot[]): void {
+  private checkEnd(file: string, { logEnd, loss }: StableRecords, snapshots: readonly VerifiedSnapshot[]): void {
     const end = Math.max(this.lastIndex, snapshots.at(-1)?.meta.index ?? 0);
     if (logEnd && logEnd.index > end) {
       const what = `The log ended with entry ${logEnd.index} when it was closed, but now ends with entry ${end}.`;
@@ -218,7 +225,7 @@ class Verification {
   }
 
   /** If the start of the log was dropped, a snapshot must cover the dropped entries. */
-  private checkBeginning(snapshots: readonly GoodSnapshot[], segments: readonly SegmentPlace[]): void {
+  private checkBeginning(snapshots: readonly VerifiedSnapshot[], segments: readonly SegmentFileInfo[]): void {
     const first = segments[0];
     if (!first || first.firstIndex === 1) return;
     const newest = snapshots.at(-1)?.meta.index ?? 0;

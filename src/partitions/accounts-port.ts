@@ -10,33 +10,33 @@ interface AccountsPortOptions {
   readonly clusterId: () => string;
   readonly port: (partition: number) => GroupPort;
   /** Resolves when the state of a partition is recent enough. */
-  readonly reached: (partition: number, consistency: Consistency, deadlineMs: number) => Promise<void>;
+  readonly waitForPartition: (partition: number, consistency: Consistency, deadlineMs: number) => Promise<void>;
 }
 
 /** A port for reading specific accounts. It waits only for the partitions that contain them. */
 export class AccountsPort implements WatchPort {
   readonly ledger: LedgerReader;
   /** The last offset in each partition, as of the most recent call of `position`. */
-  private told: readonly number[] = [];
+  private reportedOffsets: readonly number[] = [];
 
   constructor(private readonly options: AccountsPortOptions) {
     this.ledger = options.ledger;
   }
 
   async barrier(consistency: Consistency, deadlineMs: number): Promise<void> {
-    const { partitions, reached } = this.options;
+    const { partitions, waitForPartition } = this.options;
     // The policy that decides who may read these accounts is in partition 0.
     const needsPolicy =
       consistency.level === 'LINEARIZABLE' && partitions[0] !== 0 && this.ledger.accessPolicy() !== '';
-    const waited = needsPolicy ? [0, ...partitions] : partitions;
-    await Promise.all(waited.map((partition) => reached(partition, consistency, deadlineMs)));
+    const required = needsPolicy ? [0, ...partitions] : partitions;
+    await Promise.all(required.map((partition) => waitForPartition(partition, consistency, deadlineMs)));
   }
 
   /** The offset refers to the first of the partitions. The consistency token covers all of them. */
   position(): NodePosition {
     const { partitions, port, clusterId } = this.options;
     const positions = partitions.map((partition) => ({ group: partition, ...port(partition).position() }));
-    this.told = positions.map(({ offset }) => offset);
+    this.reportedOffsets = positions.map(({ offset }) => offset);
     const indexes = positions.map(({ group, appliedIndex: index }) => ({ group, index }));
     return { ...(positions[0] as NodePosition), token: encodePositions(clusterId(), indexes) };
   }
@@ -47,18 +47,18 @@ export class AccountsPort implements WatchPort {
    */
   async waitForOffset(_offset: number, signal: AbortSignal): Promise<void> {
     const { partitions, port } = this.options;
-    const others = new AbortController();
-    const end = (): void => others.abort(signal.reason);
-    signal.addEventListener('abort', end, { once: true });
+    const controller = new AbortController();
+    const onAbort = (): void => controller.abort(signal.reason);
+    signal.addEventListener('abort', onAbort, { once: true });
     try {
       signal.throwIfAborted();
       const waits = partitions.map((partition, i) =>
-        port(partition).waitForOffset((this.told[i] ?? -1) + 1, others.signal),
+        port(partition).waitForOffset((this.reportedOffsets[i] ?? -1) + 1, controller.signal),
       );
       await Promise.race(waits);
     } finally {
-      signal.removeEventListener('abort', end);
-      others.abort();
+      signal.removeEventListener('abort', onAbort);
+      controller.abort();
     }
   }
 }

@@ -8,7 +8,7 @@
  * records. So if the ends of all partitions are read after some point in time, the cut keeps everything that was
  * committed before that point.
  */
-import { type SeenOffset, seenIn } from '../ledger/commands/seen-offsets';
+import { type SeenOffset, readSeenOffsets } from '../ledger/commands/seen-offsets';
 import { BatchKind, payloadOf, readHeader } from '../log/batch';
 import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../log/chunk';
 
@@ -19,7 +19,7 @@ export interface PartitionEnd {
 }
 
 /** An entry that depends on records in other partitions. */
-export interface FollowingEntry {
+export interface DependentEntry {
   readonly index: number;
   /** Offset of its first record. */
   readonly baseOffset: number;
@@ -28,33 +28,34 @@ export interface FollowingEntry {
 
 export interface PartitionLog extends PartitionEnd {
   /** The dependent entries of this log, in ascending order. */
-  readonly following: readonly FollowingEntry[];
+  readonly dependents: readonly DependentEntry[];
 }
 
 /** Returns, for each partition, the latest end at which every kept record also has all of its dependencies. */
 export function consistentCut(logs: readonly PartitionLog[]): readonly PartitionEnd[] {
   const ends: PartitionEnd[] = logs.map(({ lastIndex, nextOffset }) => ({ lastIndex, nextOffset }));
-  const isThere = ({ partition, nextOffset }: SeenOffset): boolean => nextOffset <= (ends[partition]?.nextOffset ?? 0);
-  for (let isCut = true; isCut;) {
-    isCut = false;
-    for (const [partition, { following }] of logs.entries()) {
+  const isIncluded = ({ partition, nextOffset }: SeenOffset): boolean =>
+    nextOffset <= (ends[partition]?.nextOffset ?? 0);
+  for (let hasChanged = true; hasChanged;) {
+    hasChanged = false;
+    for (const [partition, { dependents }] of logs.entries()) {
       const { lastIndex } = ends[partition] as PartitionEnd;
-      const early = following.find(({ index, seen }) => index <= lastIndex && !seen.every(isThere));
-      if (!early) continue;
-      ends[partition] = { lastIndex: early.index - 1, nextOffset: early.baseOffset };
-      isCut = true;
+      const unsatisfied = dependents.find(({ index, seen }) => index <= lastIndex && !seen.every(isIncluded));
+      if (!unsatisfied) continue;
+      ends[partition] = { lastIndex: unsatisfied.index - 1, nextOffset: unsatisfied.baseOffset };
+      hasChanged = true;
     }
   }
   return ends;
 }
 
 /** Returns the dependencies of a batch, or undefined if it declares none. */
-export function followingEntry(batch: Buffer): FollowingEntry | undefined {
+export function dependentEntry(batch: Buffer): DependentEntry | undefined {
   const { kind, index, baseOffset } = readHeader(batch);
   if (kind !== BatchKind.Records) return undefined;
   const seen = chunksIn(payloadOf(batch)).flatMap((chunk) =>
     // The sender of several steps lists the dependencies only once, in the first record of the chunk.
-    chunk.type === RecordType.Ledger && chunk.width === 0 ? seenIn(chunk.record(0)) : [],
+    chunk.type === RecordType.Ledger && chunk.width === 0 ? readSeenOffsets(chunk.record(0)) : [],
   );
   return seen.length === 0 ? undefined : { index, baseOffset, seen };
 }

@@ -16,11 +16,16 @@ import { type NodeId } from '../raft/core';
 import { ReplicaError } from '../raft/replica/errors';
 import { CallError } from '../raft/transport';
 import { ConsumerMember } from './consumer-member';
-import { type BeatAnswer, ConsumerSessions, type FirstReplica, type KnownMembers } from './consumer-sessions';
-import { type Beat } from './consumer-sharing';
+import {
+  type HeartbeatResponse,
+  ConsumerSessions,
+  type GroupZeroReplica,
+  type KnownMembers,
+} from './consumer-sessions';
+import { type ConsumerHeartbeat } from './consumer-sharing';
 
-export interface ConsumerDeskOptions {
-  readonly replica: FirstReplica;
+export interface ConsumerCoordinatorOptions {
+  readonly replica: GroupZeroReplica;
   readonly catalog: () => CatalogReader;
   /** Calls another member of group 0. */
   readonly call: CallMember;
@@ -33,7 +38,7 @@ export interface ConsumerDeskOptions {
    * Session timeout: a member that sends no heartbeat for this long is considered dead, and its partitions are
    * reassigned. It must be the same on all nodes.
    */
-  readonly sessionMillis: number;
+  readonly sessionTimeoutMs: number;
   /** Returns a unique random member name. */
   readonly newName: () => string;
   /** Number of ledger partitions, which is also that of the default stream. Defaults to 1. */
@@ -46,19 +51,19 @@ export interface ConsumerDeskOptions {
   readonly hasEnded: (node: NodeId) => boolean;
 }
 
-const ASK_MILLIS = 1_000;
+const QUERY_TIMEOUT_MS = 1_000;
 
 /**
  * Joins this node's clients to named consumers. While this node leads group 0, it also handles the heartbeats of
  * members on other nodes.
  */
-export class ConsumerDesk {
+export class ConsumerCoordinator {
   private readonly sessions: ConsumerSessions;
   /** The members whose clients are connected to this node. */
   private readonly members = new Set<ConsumerMember>();
 
-  constructor(private readonly options: ConsumerDeskOptions) {
-    this.sessions = new ConsumerSessions({ ...options, askMembers: () => this.askMembers() });
+  constructor(private readonly options: ConsumerCoordinatorOptions) {
+    this.sessions = new ConsumerSessions({ ...options, collectMembers: () => this.collectMembers() });
   }
 
   /** Adds a member to the consumer. Rejects with a NodeError. */
@@ -67,22 +72,23 @@ export class ConsumerDesk {
       const message = 'The name of a consumer has 1 to 128 letters, digits, ".", "_" and "-".';
       throw new NodeError('INVALID_ARGUMENT', 'CONSUMER_NAME_INVALID', message, { field: 'consumer' });
     }
-    const { now, signal, newName, sessionMillis } = this.options;
-    const beat = (asked: Beat, millis: number): Promise<BeatAnswer> => this.beat(asked, millis);
-    const about = { consumer, stream, name: newName(), beat, now, signal, sessionMillis };
-    const member = await ConsumerMember.join(about, deadlineMs);
-    this.reports();
+    const { now, signal, newName, sessionTimeoutMs } = this.options;
+    const heartbeat = (request: ConsumerHeartbeat, millis: number): Promise<HeartbeatResponse> =>
+      this.heartbeat(request, millis);
+    const memberOptions = { consumer, stream, name: newName(), heartbeat, now, signal, sessionTimeoutMs };
+    const member = await ConsumerMember.join(memberOptions, deadlineMs);
+    this.localMemberReports();
     this.members.add(member);
     return member;
   }
 
   /** Serves PEER_CALLS.consumerMembers. */
   serveMembers(): Buffer {
-    return encodeJson({ beats: this.reports() });
+    return encodeJson({ beats: this.localMemberReports() });
   }
 
-  private reports(): readonly Beat[] {
-    for (const member of this.members) if (member.isOver) this.members.delete(member);
+  private localMemberReports(): readonly ConsumerHeartbeat[] {
+    for (const member of this.members) if (member.hasEnded) this.members.delete(member);
     return [...this.members].map((member) => member.report());
   }
 
@@ -90,25 +96,25 @@ export class ConsumerDesk {
    * Collects the members from all nodes, so that a new leader of group 0 need not wait for a session timeout to
    * discover them.
    */
-  private async askMembers(): Promise<KnownMembers> {
+  private async collectMembers(): Promise<KnownMembers> {
     const { others, call, hasEnded } = this.options;
-    const ask = async (node: NodeId): Promise<readonly Beat[] | undefined> => {
+    const queryNode = async (node: NodeId): Promise<readonly ConsumerHeartbeat[] | undefined> => {
       try {
-        const { beats } = decodeJson(await call(node, PEER_CALLS.consumerMembers, encodeJson({}), ASK_MILLIS));
-        return Array.isArray(beats) ? beats.map(beatOf) : undefined;
+        const { beats } = decodeJson(await call(node, PEER_CALLS.consumerMembers, encodeJson({}), QUERY_TIMEOUT_MS));
+        return Array.isArray(beats) ? beats.map(parseHeartbeat) : undefined;
       } catch (error) {
         if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
         return hasEnded(node) ? [] : undefined;
       }
     };
-    const answers = await Promise.all(others().map(ask));
-    const beats = [this.reports(), ...answers].flatMap((answer) => answer ?? []);
-    return { beats, areAll: answers.every((answer) => answer !== undefined) };
+    const responses = await Promise.all(others().map(queryNode));
+    const beats = [this.localMemberReports(), ...responses].flatMap((response) => response ?? []);
+    return { beats, isComplete: responses.every((response) => response !== undefined) };
   }
 
   /** Serves PEER_CALLS.consumerHeartbeat. */
   async serve(body: Buffer): Promise<Buffer> {
-    return encodeJson(await this.sessions.beat(decodeBeat(body)).catch(throwAsCallError));
+    return encodeJson(await this.sessions.heartbeat(decodeHeartbeat(body)).catch(throwAsCallError));
   }
 
   /** Serves PEER_CALLS.consumerChange. */
@@ -130,13 +136,15 @@ export class ConsumerDesk {
     }
   }
 
-  private async beat(beat: Beat, deadlineMs: number): Promise<BeatAnswer> {
+  private async heartbeat(heartbeat: ConsumerHeartbeat, deadlineMs: number): Promise<HeartbeatResponse> {
     const { replica, call } = this.options;
     const { leaderId } = replica;
     try {
-      if (leaderId === replica.id) return await this.sessions.beat(beat);
+      if (leaderId === replica.id) return await this.sessions.heartbeat(heartbeat);
       if (leaderId !== '')
-        return decodeAnswer(await call(leaderId, PEER_CALLS.consumerBeat, encodeJson(beat), deadlineMs));
+        return decodeHeartbeatResponse(
+          await call(leaderId, PEER_CALLS.consumerHeartbeat, encodeJson(heartbeat), deadlineMs),
+        );
     } catch (error) {
       throw nodeErrorOf(error);
     }
@@ -174,11 +182,11 @@ function noLeader(why: string): NodeError {
   return new NodeError('UNAVAILABLE', 'NO_LEADER', message, { retryAfterMs: 500 });
 }
 
-function decodeBeat(body: Buffer): Beat {
-  return beatOf(decodeJson(body));
+function decodeHeartbeat(body: Buffer): ConsumerHeartbeat {
+  return parseHeartbeat(decodeJson(body));
 }
 
-function beatOf(value: unknown): Beat {
+function parseHeartbeat(value: unknown): ConsumerHeartbeat {
   const fields = (value ?? {}) as Readonly<Record<string, unknown>>;
   return {
     consumer: textField(fields, 'consumer'),
@@ -194,11 +202,11 @@ function beatOf(value: unknown): Beat {
 
 function decodeChange(body: Buffer): ConsumerChange {
   const fields = decodeJson(body);
-  const to = fields['to'] === 'delete' ? 'delete' : listField(fields, 'to').map(offsetIn);
+  const to = fields['to'] === 'delete' ? 'delete' : listField(fields, 'to').map(parseOffset);
   return { consumer: textField(fields, 'consumer'), stream: textField(fields, 'stream'), to };
 }
 
-function decodeAnswer(body: Buffer): BeatAnswer {
+function decodeHeartbeatResponse(body: Buffer): HeartbeatResponse {
   const fields = decodeJson(body);
   return {
     createdAt: numberField(fields, 'createdAt'),
@@ -210,10 +218,13 @@ function decodeAnswer(body: Buffer): BeatAnswer {
 type Fields = Readonly<Record<string, unknown>>;
 
 function positionsField(fields: Fields, name: string): readonly PartitionPosition[] {
-  return listField(fields, name).map((position) => ({ ...offsetIn(position), epoch: numberField(position, 'epoch') }));
+  return listField(fields, name).map((position) => ({
+    ...parseOffset(position),
+    epoch: numberField(position, 'epoch'),
+  }));
 }
 
-function offsetIn(position: Fields): Omit<PartitionPosition, 'epoch'> {
+function parseOffset(position: Fields): Omit<PartitionPosition, 'epoch'> {
   return { partition: numberField(position, 'partition'), nextOffset: numberField(position, 'nextOffset') };
 }
 

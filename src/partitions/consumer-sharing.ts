@@ -1,10 +1,10 @@
 import { type PartitionPosition } from '../ledger/commands/commands';
 
 /** Maximum number of members of one consumer. */
-export const MOST_MEMBERS = 1_000;
+export const MAX_CONSUMER_MEMBERS = 1_000;
 
 /** The heartbeat that a member of a named consumer regularly sends to the leader of group 0. */
-export interface Beat {
+export interface ConsumerHeartbeat {
   /** `consumer` and `stream` identify the consumer. `stream` is empty for the default stream. */
   readonly consumer: string;
   readonly stream: string;
@@ -55,12 +55,12 @@ interface Changes {
  *
  * This state exists only in the memory of the leader of group 0. The next leader rebuilds it from the heartbeats.
  */
-export class PartitionSharing {
+export class PartitionAssignor {
   private readonly members = new Map<string, Member>();
   private readonly slots: readonly Slot[];
-  private readonly learnsUntil: number;
+  private readonly discoveryEndsAt: number;
   /** Number of claim writes that are not committed yet, or whose outcome is unknown. */
-  private unsettled = 0;
+  private unconfirmedClaims = 0;
 
   /**
    * @param epochs the committed epoch of each partition
@@ -68,48 +68,48 @@ export class PartitionSharing {
    */
   constructor(
     epochs: readonly number[],
-    learnsUntil: number,
-    private readonly sessionMillis: number,
+    discoveryEndsAt: number,
+    private readonly sessionTimeoutMs: number,
   ) {
     this.slots = epochs.map((epoch) => ({ epoch, state: 'free' }));
-    this.learnsUntil = epochs.some((epoch) => epoch > 0) ? learnsUntil : 0;
+    this.discoveryEndsAt = epochs.some((epoch) => epoch > 0) ? discoveryEndsAt : 0;
   }
 
   /** Whether this object can be discarded, because a new one built from the committed epochs would be equivalent. */
-  get isOver(): boolean {
-    return this.members.size === 0 && this.unsettled === 0;
+  get isIdle(): boolean {
+    return this.members.size === 0 && this.unconfirmedClaims === 0;
   }
 
-  hasRoomFor(name: string): boolean {
-    return this.members.size < MOST_MEMBERS || this.members.has(name);
+  hasCapacityFor(name: string): boolean {
+    return this.members.size < MAX_CONSUMER_MEMBERS || this.members.has(name);
   }
 
   /** Handles a heartbeat. The caller must commit the returned changes. */
-  take(beat: Beat, now: number): Changes {
+  handleHeartbeat(heartbeat: ConsumerHeartbeat, now: number): Changes {
     this.expire(now);
-    const member = this.members.get(beat.member) ?? { name: beat.member, round: 0, seenAt: now, slots: 0 };
-    if (beat.round <= member.round) return { done: [], claims: [] };
-    member.round = beat.round;
+    const member = this.members.get(heartbeat.member) ?? { name: heartbeat.member, round: 0, seenAt: now, slots: 0 };
+    if (heartbeat.round <= member.round) return { done: [], claims: [] };
+    member.round = heartbeat.round;
     member.seenAt = now;
     this.members.set(member.name, member);
-    this.adopt(beat.holds, member);
-    const done = [...beat.holds, ...beat.gaveBack].filter((position) => this.counts(position, member));
-    this.takeBack(beat, member);
-    if (beat.leaves) {
+    this.adopt(heartbeat.holds, member);
+    const done = [...heartbeat.holds, ...heartbeat.gaveBack].filter((position) => this.mayCommit(position, member));
+    this.releaseRevoked(heartbeat, member);
+    if (heartbeat.leaves) {
       this.remove(member);
       return { done, claims: [] };
     }
-    if (now < this.learnsUntil) return { done, claims: [] };
-    this.askBack(member);
+    if (now < this.discoveryEndsAt) return { done, claims: [] };
+    this.revokeExcess(member);
     const claims = this.claim(member);
-    if (claims.length > 0) this.unsettled += 1;
+    if (claims.length > 0) this.unconfirmedClaims += 1;
     return { done, claims };
   }
 
   /** Whether there is a member, or may be one that this leader has not heard from yet. */
   mayHaveMembers(now: number): boolean {
     this.expire(now);
-    return this.members.size > 0 || now < this.learnsUntil;
+    return this.members.size > 0 || now < this.discoveryEndsAt;
   }
 
   /**
@@ -121,7 +121,7 @@ export class PartitionSharing {
       const slot = this.slots[partition];
       return slot ? [{ partition, epoch: ++slot.epoch, nextOffset }] : [];
     });
-    if (claims.length > 0) this.unsettled += 1;
+    if (claims.length > 0) this.unconfirmedClaims += 1;
     return claims;
   }
 
@@ -129,7 +129,7 @@ export class PartitionSharing {
    * Restores a member that joined under an earlier leader. The heartbeat that it sent last may still arrive, and must
    * be accepted.
    */
-  know({ member: name, round, holds }: Beat, now: number): void {
+  restoreMember({ member: name, round, holds }: ConsumerHeartbeat, now: number): void {
     const member = this.members.get(name) ?? { name, round: round - 1, seenAt: now, slots: 0 };
     this.members.set(name, member);
     this.adopt(holds, member);
@@ -139,8 +139,8 @@ export class PartitionSharing {
    * Records the outcome of writing claims. Claims that may not have been committed are abandoned, and their epochs are
    * never reused.
    */
-  settled(claims: readonly PartitionPosition[], isCommitted: boolean): void {
-    if (claims.length > 0 && isCommitted) this.unsettled -= 1;
+  resolveClaims(claims: readonly PartitionPosition[], isCommitted: boolean): void {
+    if (claims.length > 0 && isCommitted) this.unconfirmedClaims -= 1;
     for (const { partition, epoch } of claims) {
       const slot = this.slots[partition];
       if (slot?.state !== 'claimed' || slot.epoch !== epoch) continue;
@@ -163,7 +163,7 @@ export class PartitionSharing {
   }
 
   private expire(now: number): void {
-    for (const member of this.members.values()) if (member.seenAt < now - this.sessionMillis) this.remove(member);
+    for (const member of this.members.values()) if (member.seenAt < now - this.sessionTimeoutMs) this.remove(member);
   }
 
   private remove(member: Member): void {
@@ -176,7 +176,7 @@ export class PartitionSharing {
     for (const { partition, epoch } of holds) {
       const slot = this.slots[partition];
       if (slot?.state !== 'free' || slot.epoch !== epoch || epoch === 0) continue;
-      give(slot, member, 'held');
+      assign(slot, member, 'held');
     }
   }
 
@@ -184,33 +184,33 @@ export class PartitionSharing {
    * Whether the member may commit this position. One with an old epoch is ignored. A member that has left may commit
    * its final positions until the partition is reassigned.
    */
-  private counts({ partition, epoch }: PartitionPosition, member: Member): boolean {
+  private mayCommit({ partition, epoch }: PartitionPosition, member: Member): boolean {
     const slot = this.slots[partition];
     return slot !== undefined && slot.epoch === epoch && (slot.owner === undefined || slot.owner === member);
   }
 
-  private takeBack({ holds }: Beat, member: Member): void {
+  private releaseRevoked({ holds }: ConsumerHeartbeat, member: Member): void {
     const held = new Set(holds.map(({ partition }) => partition));
     for (const [partition, slot] of this.slots.entries()) {
       if (slot.owner === member && slot.state === 'asked' && !held.has(partition)) release(slot);
     }
   }
 
-  private askBack(member: Member): void {
+  private revokeExcess(member: Member): void {
     const held = this.slotsOf(member).filter(({ state }) => state === 'held');
     for (const slot of held.slice(this.shareOf(member))) slot.state = 'asked';
   }
 
   private claim(member: Member): readonly PartitionPosition[] {
     const claims: PartitionPosition[] = [];
-    let room = this.shareOf(member) - member.slots;
+    let missing = this.shareOf(member) - member.slots;
     for (const [partition, slot] of this.slots.entries()) {
-      if (room <= 0) break;
+      if (missing <= 0) break;
       if (slot.state !== 'free') continue;
-      give(slot, member, 'claimed');
+      assign(slot, member, 'claimed');
       slot.epoch++;
       claims.push({ partition, epoch: slot.epoch, nextOffset: 0 });
-      room--;
+      missing--;
     }
     return claims;
   }
@@ -222,8 +222,8 @@ export class PartitionSharing {
   private shareOf(member: Member): number {
     const { members, slots } = this;
     const order = [...members.values()].sort((a, b) => b.slots - a.slots);
-    const least = Math.floor(slots.length / members.size);
-    return order.indexOf(member) < slots.length % members.size ? least + 1 : least;
+    const minShare = Math.floor(slots.length / members.size);
+    return order.indexOf(member) < slots.length % members.size ? minShare + 1 : minShare;
   }
 
   private slotsOf(member: Member): readonly Slot[] {
@@ -231,7 +231,7 @@ export class PartitionSharing {
   }
 }
 
-function give(slot: Slot, member: Member, state: 'claimed' | 'held'): void {
+function assign(slot: Slot, member: Member, state: 'claimed' | 'held'): void {
   slot.owner = member;
   slot.state = state;
   member.slots++;

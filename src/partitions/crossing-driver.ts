@@ -1,84 +1,89 @@
 import { type Committed, type GroupPosition, NodeError, type WriteTrace } from '../group/node-port';
-import { type CrossingCommand } from '../ledger/commands/commands';
+import { type CrossTransferCommand } from '../ledger/commands/commands';
 import { encodeCommand } from '../ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag } from '../ledger/commands/outcome-row';
 import { type SeenOffset } from '../ledger/commands/seen-offsets';
 import { ResultCode } from '../ledger/commands/result-codes';
-import { type CrossingView } from '../ledger/crossing-views';
+import { type CrossTransferView } from '../ledger/crossing-views';
 import { type LedgerReader } from '../ledger/reader';
 import { type EventLog } from '../platform/environment';
-import { type CommittedCrossings, type CrossingAnswers, type CrossingPartition, type LinkedRows } from './crossing';
-import { type AppliedRecord, CrossingLane, type SeenPartitions } from './crossing-lane';
+import {
+  type CommittedCrossTransfers,
+  type CrossTransferCompleter,
+  type CrossTransferPartition,
+  type TransactionRange,
+} from './crossing';
+import { type AppliedRecord, CrossTransferBatcher, type SeenPartitions } from './crossing-lane';
 import {
   AMOUNT_AT,
-  answerOf,
+  finalOutcomeOf,
   assertSettled,
   endsHold,
   reservationOf,
   settlementOf,
   settlesAtOnce,
 } from './crossing-steps';
-import { type CrossingTime, pause, within } from './crossing-time';
-import { type End, type Proposal, SpreadGroup } from './spread-group';
+import { type CrossTransferClock, pause, withTimeout } from './crossing-time';
+import { type FinalResult, type Proposal, MultiPayerTransaction } from './spread-group';
 
-interface CrossingDriverOptions {
+interface CrossTransferDriverOptions {
   /** Number of the payer's partition. */
   readonly partition: number;
   /** Returns this node's applied state of that partition. */
   readonly ledger: () => Pick<
     LedgerReader,
-    'crossing' | 'crossingStarts' | 'ledgers' | 'nextOffset' | 'oldestCrossing'
+    'crossTransfer' | 'crossTransferStarts' | 'ledgers' | 'nextOffset' | 'oldestCrossTransfer'
   >;
   /**
    * Returns any partition of the ledger, including the payer's. Throws a NodeError if there is none with this number.
    */
-  readonly partitionAt: (partition: number) => CrossingPartition;
+  readonly partitionAt: (partition: number) => CrossTransferPartition;
   /** Whether this node leads the payer's partition. */
   readonly isLeader: () => boolean;
-  readonly time: CrossingTime;
+  readonly time: CrossTransferClock;
   readonly events: EventLog;
   /** A transaction is cancelled if a payee's partition does not respond within this many milliseconds. */
-  readonly silenceMillis?: number | undefined;
+  readonly responseTimeoutMs?: number | undefined;
 }
 
 /**
  * The final result of each transfer of a transaction, by start offset. Undefined if this node can no longer find out,
  * because another leader has taken over.
  */
-type Ended = ReadonlyMap<number, End> | undefined;
+type FinalResults = ReadonlyMap<number, FinalResult> | undefined;
 
-const SILENCE_MILLIS = 30_000;
-const FIRST_PAUSE_MILLIS = 20;
-const LONGEST_PAUSE_MILLIS = 1_000;
-const LOOK_MILLIS = 500;
+const DEFAULT_RESPONSE_TIMEOUT_MS = 30_000;
+const MIN_BACKOFF_MS = 20;
+const MAX_BACKOFF_MS = 1_000;
+const POLL_INTERVAL_MS = 500;
 /**
  * Delay before completed transfers are removed from the state. No caller waits for that, so many are batched into one
  * record.
  */
-const FINISH_MILLIS = 200;
-const MOST_FINISHED = 1_000;
+const FINISH_DELAY_MS = 200;
+const MAX_FINISHED_PER_RECORD = 1_000;
 /** How long a result is cached, for a retry that was submitted before the transfer was removed from the state. */
-const KEPT_MILLIS = 5_000;
+const RESULT_CACHE_MS = 5_000;
 /** Maximum number of cross-partition transfers in flight. Each takes about a kilobyte in both partitions. */
-export const MOST_CROSSINGS = 50_000;
+export const MAX_CROSS_TRANSFERS = 50_000;
 
 /**
  * Runs on a partition's leader, and drives the cross-partition transfers that start there through their steps (see
  * cross-transfer.ts). All it needs is in the partition's state, and every step is idempotent, so any node can resume
  * where another one stopped.
  */
-export class CrossingDriver implements CrossingAnswers, SeenPartitions {
-  private readonly lanes = new Map<number, CrossingLane>();
+export class CrossTransferDriver implements CrossTransferCompleter, SeenPartitions {
+  private readonly batchers = new Map<number, CrossTransferBatcher>();
   /** The next offset of each other partition, as of its latest response. */
-  private readonly answered = new Map<number, number>();
-  private readonly driven = new Map<number, Promise<Ended>>();
+  private readonly seenOffsets = new Map<number, number>();
+  private readonly inFlight = new Map<number, Promise<FinalResults>>();
   /** Keyed by the start offset of the transfer. */
   private readonly traces = new Map<number, WriteTrace>();
   private finished: number[] = [];
   private stopped = false;
-  private stopLooking = (): void => undefined;
+  private stopPolling = (): void => undefined;
 
-  constructor(private readonly options: CrossingDriverOptions) {}
+  constructor(private readonly options: CrossTransferDriverOptions) {}
 
   /**
    * Resumes the transfers that earlier leaders left open. Checks now and then periodically, since this node may become
@@ -86,21 +91,21 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
    */
   start(): void {
     this.resume();
-    this.stopLooking = this.options.time.after(LOOK_MILLIS, () => this.start());
+    this.stopPolling = this.options.time.after(POLL_INTERVAL_MS, () => this.start());
   }
 
   stop(): void {
     this.stopped = true;
-    this.stopLooking();
+    this.stopPolling();
   }
 
   /** Call this before submitting cross-partition transfers. Throws a NodeError if too many are in flight. */
-  assertRoom(count: number): void {
-    if (this.driven.size + count <= MOST_CROSSINGS) return;
+  assertCapacity(count: number): void {
+    if (this.inFlight.size + count <= MAX_CROSS_TRANSFERS) return;
     throw new NodeError(
       'RESOURCE_EXHAUSTED',
       'OVERLOADED',
-      `Partition ${this.options.partition} has ${MOST_CROSSINGS} cross-partition transfers in flight, which is the limit. ` +
+      `Partition ${this.options.partition} has ${MAX_CROSS_TRANSFERS} cross-partition transfers in flight, which is the limit. ` +
         'This one was not done; try again.',
       { retryAfterMs: 200 },
     );
@@ -113,9 +118,9 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
   async complete(
     committed: Committed,
     deadlineMs: number,
-    groups: readonly LinkedRows[] = [],
+    transactions: readonly TransactionRange[] = [],
     trace?: WriteTrace,
-  ): Promise<CommittedCrossings> {
+  ): Promise<CommittedCrossTransfers> {
     const outcomes = Buffer.from(committed.outcomes);
     const others = new Map<number, number>();
     const work: Promise<void>[] = [];
@@ -128,13 +133,13 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
       if (trace) this.traces.set(decodeOutcomeRow(outcomes, at).offset, trace);
       work.push(this.completeRow(outcomes.subarray(at, at + OUTCOME_ROW_BYTES), others, decidedAt));
     }
-    if (work.length > 0) await within(this.options.time, deadlineMs, Promise.all(work));
+    if (work.length > 0) await withTimeout(this.options.time, deadlineMs, Promise.all(work));
     // Copy the rows, so that transfers that complete after the deadline don't modify the result.
-    const answers = Buffer.from(outcomes);
-    for (const { first, size } of groups) {
-      linkAnswers(answers.subarray(first * OUTCOME_ROW_BYTES, (first + size) * OUTCOME_ROW_BYTES));
+    const finalOutcomes = Buffer.from(outcomes);
+    for (const { first, size } of transactions) {
+      linkOutcomes(finalOutcomes.subarray(first * OUTCOME_ROW_BYTES, (first + size) * OUTCOME_ROW_BYTES));
     }
-    return { ...committed, index, outcomes: answers, others: positionsOf(others) };
+    return { ...committed, index, outcomes: finalOutcomes, others: positionsOf(others) };
   }
 
   private async completeRow(
@@ -143,17 +148,22 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
     decidedAt: (index: number) => void,
   ): Promise<void> {
     const { offset, openedDebit, replayed } = decodeOutcomeRow(row);
-    const ended = (await this.drive(offset))?.get(offset);
-    if (ended === undefined) return;
-    const { outcome, index } = ended;
+    const finalResult = (await this.drive(offset))?.get(offset);
+    if (finalResult === undefined) return;
+    const { outcome, index } = finalResult;
     decidedAt(index);
-    writeAnswer(row, outcome, (openedDebit ? OutcomeFlag.OPENED_DEBIT : 0) | (replayed ? OutcomeFlag.REPLAYED : 0));
-    for (const other of ended.others) others.set(other.group, Math.max(other.index, others.get(other.group) ?? 0));
+    writeFinalOutcome(
+      row,
+      outcome,
+      (openedDebit ? OutcomeFlag.OPENED_DEBIT : 0) | (replayed ? OutcomeFlag.REPLAYED : 0),
+    );
+    for (const other of finalResult.others)
+      others.set(other.group, Math.max(other.index, others.get(other.group) ?? 0));
   }
 
   private resume(): void {
     if (!this.isDriving) return;
-    for (const start of this.options.ledger().crossingStarts()) void this.drive(start);
+    for (const start of this.options.ledger().crossTransferStarts()) void this.drive(start);
   }
 
   private get isDriving(): boolean {
@@ -163,103 +173,116 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
   /**
    * Drives a transfer and the rest of its transaction, or returns the run that is already in progress. Never rejects.
    */
-  private drive(start: number): Promise<Ended> {
-    const known = this.driven.get(start);
+  private drive(start: number): Promise<FinalResults> {
+    const known = this.inFlight.get(start);
     if (known !== undefined) return known;
-    const crossings = this.linkedWith(start);
-    const starts = crossings.length === 0 ? [start] : crossings.map((crossing) => crossing.start);
-    const ended = new Promise<Ended>((resolve) => {
-      void this.run(crossings, resolve).then((isFinished) => {
+    const crossTransfers = this.openTransfersOf(start);
+    const starts = crossTransfers.length === 0 ? [start] : crossTransfers.map((crossTransfer) => crossTransfer.start);
+    const finalResult = new Promise<FinalResults>((resolve) => {
+      void this.run(crossTransfers, resolve).then((isFinished) => {
         // This has no effect if the promise was already resolved with a result.
         resolve(undefined);
-        this.options.time.after(isFinished ? KEPT_MILLIS : LOOK_MILLIS, () => {
-          for (const one of starts) this.driven.delete(one);
-          for (const one of starts) this.traces.delete(one);
+        this.options.time.after(isFinished ? RESULT_CACHE_MS : POLL_INTERVAL_MS, () => {
+          for (const item of starts) this.inFlight.delete(item);
+          for (const item of starts) this.traces.delete(item);
         });
       });
     });
-    for (const one of starts) this.driven.set(one, ended);
-    return ended;
+    for (const item of starts) this.inFlight.set(item, finalResult);
+    return finalResult;
   }
 
   /**
    * Returns the transfer, or all open transfers of its transaction in order. Returns none if the transfer is finished.
    */
-  private linkedWith(start: number): readonly CrossingView[] {
+  private openTransfersOf(start: number): readonly CrossTransferView[] {
     const ledger = this.options.ledger();
-    const crossing = ledger.crossing(start);
+    const crossTransfer = ledger.crossTransfer(start);
     // A transfer of a multi-payer transaction is driven by the partition that proposed it.
-    const isProposed = crossing?.spread !== undefined && crossing.kind !== 'proposal';
-    if (crossing === undefined || isProposed) return [];
-    if (crossing.group === undefined) return [crossing];
-    const { first, size } = crossing.group;
-    const members = Array.from({ length: size }, (_, i) => ledger.crossing(first + i));
-    return members.filter((member) => member?.group?.first === first) as CrossingView[];
+    const isProposed = crossTransfer?.multiPayer !== undefined && crossTransfer.kind !== 'proposal';
+    if (crossTransfer === undefined || isProposed) return [];
+    if (crossTransfer.group === undefined) return [crossTransfer];
+    const { first, size } = crossTransfer.group;
+    const members = Array.from({ length: size }, (_, i) => ledger.crossTransfer(first + i));
+    return members.filter((member) => member?.group?.first === first) as CrossTransferView[];
   }
 
   /**
    * Resolves to false if the run could not continue. The transfers then stay open, and `resume` picks them up again.
    */
-  private async run(crossings: readonly CrossingView[], answer: (ended: Ended) => void): Promise<boolean> {
+  private async run(
+    crossTransfers: readonly CrossTransferView[],
+    reply: (finalResult: FinalResults) => void,
+  ): Promise<boolean> {
     try {
-      const [first] = crossings;
-      if (first?.kind === 'proposal') return await this.runSpread(crossings as readonly Proposal[], answer);
-      if (first !== undefined && settlesAtOnce(first)) return await this.runAlone(first, answer);
-      const decided = await this.decide(crossings);
+      const [first] = crossTransfers;
+      if (first?.kind === 'proposal') return await this.runMultiPayer(crossTransfers as readonly Proposal[], reply);
+      if (first !== undefined && settlesAtOnce(first)) return await this.runStandalone(first, reply);
+      const decided = await this.decide(crossTransfers);
       if (decided === undefined) return false;
       const posts = decided.every(({ outcome }) => outcome.readUInt8(0) === (ResultCode.OK as number));
       // A refusal changes nothing for the payee, so it is reported at once. A payment is reported only after the
       // payee's side is settled.
-      if (!posts) answer(endOf(crossings, decided));
+      if (!posts) reply(finalResultsOf(crossTransfers, decided));
       // A refused attempt to end a hold never reaches the payee's partition, so there is nothing to settle.
-      const isKnown = posts || !crossings.every(endsHold);
-      const settled = isKnown ? await Promise.all(crossings.map((crossing) => this.settle(crossing, posts))) : [];
+      const needsSettlement = posts || !crossTransfers.every(endsHold);
+      const settled = needsSettlement
+        ? await Promise.all(crossTransfers.map((crossTransfer) => this.settle(crossTransfer, posts)))
+        : [];
       if (settled.includes(undefined)) return false;
-      answer(endOf(crossings, decided, settled));
-      for (const { start } of crossings) this.finishSoon(start);
+      reply(finalResultsOf(crossTransfers, decided, settled));
+      for (const { start } of crossTransfers) this.finishSoon(start);
       return true;
     } catch (error) {
-      const starts = crossings.map(({ start }) => start);
+      const starts = crossTransfers.map(({ start }) => start);
       this.options.events.error({ err: error, starts }, 'a cross-partition transfer was interrupted; retrying');
       return false;
     }
   }
 
   /** Runs a multi-payer transaction, whose payers are in several partitions. */
-  private runSpread(proposals: readonly Proposal[], answer: (ended: Ended) => void): Promise<boolean> {
-    const { ledger, partition, silenceMillis = SILENCE_MILLIS } = this.options;
-    const group = new SpreadGroup(proposals, {
-      ...{ partition, silenceMillis },
+  private runMultiPayer(proposals: readonly Proposal[], reply: (finalResult: FinalResults) => void): Promise<boolean> {
+    const { ledger, partition, responseTimeoutMs = DEFAULT_RESPONSE_TIMEOUT_MS } = this.options;
+    const group = new MultiPayerTransaction(proposals, {
+      partition,
+      responseTimeoutMs,
       isDriving: () => this.isDriving,
-      oldest: (start) => Math.min(start, ledger().oldestCrossing() ?? 0),
+      oldest: (start) => Math.min(start, ledger().oldestCrossTransfer() ?? 0),
       ledgerCode: (number) => {
         const found = ledger()
           .ledgers()
-          .find((one) => one.number === number);
+          .find((item) => item.number === number);
         if (found) return found.code;
         throw new Error(`Partition ${partition} has no ledger ${number} yet, which another one has.`);
       },
-      repeat: (...steps) => this.repeat(...steps),
+      submitWithRetries: (...steps) => this.submitWithRetries(...steps),
     });
-    return group.run((ends) => answer(new Map(proposals.map(({ start }, i) => [start, ends[i] as End]))));
+    return group.run((ends) => reply(new Map(proposals.map(({ start }, i) => [start, ends[i] as FinalResult]))));
   }
 
   /**
    * Runs a standalone transfer. The payee's partition settles its side in one step, and its response is the decision.
    * So the transfer must never time out, however long that partition is unreachable.
    */
-  private async runAlone(crossing: CrossingView, answer: (ended: Ended) => void): Promise<boolean> {
-    const { start, to } = crossing;
-    const reserved = await this.reserve(crossing, Infinity);
+  private async runStandalone(
+    crossTransfer: CrossTransferView,
+    reply: (finalResult: FinalResults) => void,
+  ): Promise<boolean> {
+    const { start, to } = crossTransfer;
+    const reserved = await this.reserve(crossTransfer, Infinity);
     if (reserved === undefined) return false;
     const { result } = decodeOutcomeRow(reserved.outcome);
-    const decided = await this.repeat(this.options.partition, () => [
+    const decided = await this.submitWithRetries(this.options.partition, () => [
       { kind: 'decide_crossing', start, result, finishes: true },
     ]);
     const [decision] = decided ?? [];
-    if (decision === undefined || isForgotten(decision)) return false;
-    answer(
-      endOf([crossing], [decision], [result === ResultCode.OK ? { group: to, index: reserved.index } : undefined]),
+    if (decision === undefined || isAlreadyFinished(decision)) return false;
+    reply(
+      finalResultsOf(
+        [crossTransfer],
+        [decision],
+        [result === ResultCode.OK ? { group: to, index: reserved.index } : undefined],
+      ),
     );
     return true;
   }
@@ -268,27 +291,29 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
    * Writes the decision, and resolves to the outcomes of the first decision in the log, which may come from an earlier
    * leader.
    */
-  private async decide(crossings: readonly CrossingView[]): Promise<readonly AppliedRecord[] | undefined> {
-    const results = await this.resultsOf(crossings);
+  private async decide(crossTransfers: readonly CrossTransferView[]): Promise<readonly AppliedRecord[] | undefined> {
+    const results = await this.resultsOf(crossTransfers);
     if (results === undefined) return undefined;
-    const decided = await this.repeat(this.options.partition, () =>
-      crossings.map(({ start }, i) => ({ kind: 'decide_crossing', start, result: results[i] as ResultCode })),
+    const decided = await this.submitWithRetries(this.options.partition, () =>
+      crossTransfers.map(({ start }, i) => ({ kind: 'decide_crossing', start, result: results[i] as ResultCode })),
     );
-    return decided?.some(isForgotten) === true ? undefined : decided;
+    return decided?.some(isAlreadyFinished) === true ? undefined : decided;
   }
 
   /** Determines the result to decide for each transfer. Resolves to undefined if this node can no longer find out. */
-  private async resultsOf(crossings: readonly CrossingView[]): Promise<readonly ResultCode[] | undefined> {
-    const [first] = crossings;
+  private async resultsOf(crossTransfers: readonly CrossTransferView[]): Promise<readonly ResultCode[] | undefined> {
+    const [first] = crossTransfers;
     if (first === undefined) return undefined;
     const failed = ResultCode.LINKED_TRANSFER_FAILED;
-    if (first.decision !== undefined) return crossings.map(({ decision }) => decision?.result ?? failed);
+    if (first.decision !== undefined) return crossTransfers.map(({ decision }) => decision?.result ?? failed);
     // The payers' partition has refused one transfer of the transaction, so the others are not attempted.
-    if (first.group !== undefined && first.group.size > crossings.length) return crossings.map(() => failed);
+    if (first.group !== undefined && first.group.size > crossTransfers.length) return crossTransfers.map(() => failed);
     // Ending a hold needs no reservation, because the hold already reserved the amount at the payee.
     if (endsHold(first)) return [ResultCode.OK];
-    const { silenceMillis = SILENCE_MILLIS } = this.options;
-    const reserved = await Promise.all(crossings.map((crossing) => this.reserve(crossing, silenceMillis)));
+    const { responseTimeoutMs = DEFAULT_RESPONSE_TIMEOUT_MS } = this.options;
+    const reserved = await Promise.all(
+      crossTransfers.map((crossTransfer) => this.reserve(crossTransfer, responseTimeoutMs)),
+    );
     if (!this.isDriving && reserved.includes(undefined)) return undefined;
     const results = reserved.map((record) =>
       record ? decodeOutcomeRow(record.outcome).result : ResultCode.PARTITION_UNAVAILABLE,
@@ -297,40 +322,48 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
     return results.map((result, i) => (refused < 0 || i === refused ? result : failed));
   }
 
-  private async reserve(crossing: CrossingView, patience: number): Promise<AppliedRecord | undefined> {
-    const record = (): CrossingCommand => reservationOf(crossing, this.placeOf(crossing));
-    return (await this.repeat(crossing.to, () => [record()], patience))?.[0];
+  private async reserve(crossTransfer: CrossTransferView, timeoutMs: number): Promise<AppliedRecord | undefined> {
+    const record = (): CrossTransferCommand => reservationOf(crossTransfer, this.referenceTo(crossTransfer));
+    return (await this.submitWithRetries(crossTransfer.to, () => [record()], timeoutMs))?.[0];
   }
 
-  private async settle(crossing: CrossingView, posts: boolean): Promise<GroupPosition | undefined> {
-    const { start, to } = crossing;
+  private async settle(crossTransfer: CrossTransferView, posts: boolean): Promise<GroupPosition | undefined> {
+    const { start, to } = crossTransfer;
     const { partition: from } = this.options;
-    const record = (): CrossingCommand | undefined => settlementOf(crossing, this.placeOf(crossing), posts);
-    const settled = await this.repeat(to, () => [record() as CrossingCommand]);
+    const record = (): CrossTransferCommand | undefined =>
+      settlementOf(crossTransfer, this.referenceTo(crossTransfer), posts);
+    const settled = await this.submitWithRetries(to, () => [record() as CrossTransferCommand]);
     if (settled?.[0] === undefined) return undefined;
     assertSettled(settled[0], { from, start, to, posts });
     return { group: to, index: settled[0].index };
   }
 
-  private placeOf({ start }: CrossingView): { readonly from: number; readonly start: number; readonly oldest: number } {
-    const oldest = Math.min(start, this.options.ledger().oldestCrossing() ?? 0);
+  private referenceTo({ start }: CrossTransferView): {
+    readonly from: number;
+    readonly start: number;
+    readonly oldest: number;
+  } {
+    const oldest = Math.min(start, this.options.ledger().oldestCrossTransfer() ?? 0);
     return { from: this.options.partition, start, oldest };
   }
 
   private finishSoon(start: number): void {
-    if (this.finished.push(start) === 1) this.options.time.after(FINISH_MILLIS, () => void this.finish());
+    if (this.finished.push(start) === 1) this.options.time.after(FINISH_DELAY_MS, () => void this.finish());
   }
 
   private async finish(): Promise<void> {
     const { finished } = this;
     this.finished = [];
     try {
-      for (let at = 0; at < finished.length; at += MOST_FINISHED) {
-        const starts = finished.slice(at, at + MOST_FINISHED);
-        await this.repeat(this.options.partition, () => [{ kind: 'finish_crossings', starts }]);
+      for (let at = 0; at < finished.length; at += MAX_FINISHED_PER_RECORD) {
+        const starts = finished.slice(at, at + MAX_FINISHED_PER_RECORD);
+        await this.submitWithRetries(this.options.partition, () => [{ kind: 'finish_crossings', starts }]);
       }
     } catch (error) {
-      this.options.events.error({ err: error }, 'completed cross-partition transfers were not removed from the state; they will be resumed');
+      this.options.events.error(
+        { err: error },
+        'completed cross-partition transfers were not removed from the state; they will be resumed',
+      );
     }
   }
 
@@ -340,17 +373,17 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
    * @param timeoutMs how long to keep retrying
    * @returns undefined if this node no longer leads the payer's partition, or after the timeout
    */
-  private async repeat(
+  private async submitWithRetries(
     partition: number,
-    records: () => readonly CrossingCommand[],
-    patience = Infinity,
+    records: () => readonly CrossTransferCommand[],
+    timeoutMs = Infinity,
   ): Promise<readonly AppliedRecord[] | undefined> {
     const { events, time } = this.options;
-    const until = time.now() + patience;
-    for (let wait = FIRST_PAUSE_MILLIS; this.isDriving && time.now() < until; wait = longer(wait)) {
+    const until = time.now() + timeoutMs;
+    for (let wait = MIN_BACKOFF_MS; this.isDriving && time.now() < until; wait = nextBackoff(wait)) {
       try {
         const steps = records();
-        return await this.laneTo(partition).submit(steps.map(encodeCommand), this.tracesOf(steps));
+        return await this.batcherFor(partition).submit(steps.map(encodeCommand), this.tracesOf(steps));
       } catch (error) {
         if (!(error instanceof NodeError)) throw error;
         events.debug({ partition, reason: error.reason }, 'retrying a step of a cross-partition transfer');
@@ -360,7 +393,7 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
     return undefined;
   }
 
-  private tracesOf(steps: readonly CrossingCommand[]): readonly WriteTrace[] {
+  private tracesOf(steps: readonly CrossTransferCommand[]): readonly WriteTrace[] {
     if (this.traces.size === 0) return [];
     return steps.flatMap((step) => ('start' in step ? (this.traces.get(step.start) ?? []) : []));
   }
@@ -368,33 +401,33 @@ export class CrossingDriver implements CrossingAnswers, SeenPartitions {
   /** Returns the offsets that steps sent now may depend on; see consistent-cut.ts. */
   seen(): readonly SeenOffset[] {
     const { partition, ledger } = this.options;
-    const others = Array.from(this.answered, ([other, nextOffset]) => ({ partition: other, nextOffset }));
+    const others = Array.from(this.seenOffsets, ([other, nextOffset]) => ({ partition: other, nextOffset }));
     return [{ partition, nextOffset: ledger().nextOffset }, ...others];
   }
 
-  see({ partition, nextOffset }: SeenOffset): void {
+  recordSeen({ partition, nextOffset }: SeenOffset): void {
     if (partition !== this.options.partition) {
-      this.answered.set(partition, Math.max(nextOffset, this.answered.get(partition) ?? 0));
+      this.seenOffsets.set(partition, Math.max(nextOffset, this.seenOffsets.get(partition) ?? 0));
     }
   }
 
-  private laneTo(partition: number): CrossingLane {
+  private batcherFor(partition: number): CrossTransferBatcher {
     const { partitionAt, time } = this.options;
-    const known = this.lanes.get(partition);
+    const known = this.batchers.get(partition);
     if (known) return known;
-    const lane = new CrossingLane(partition, () => partitionAt(partition), this, time);
-    this.lanes.set(partition, lane);
-    return lane;
+    const batcher = new CrossTransferBatcher(partition, () => partitionAt(partition), this, time);
+    this.batchers.set(partition, batcher);
+    return batcher;
   }
 }
 
 /** Whether another leader has already decided and finished the transfer. */
-function isForgotten({ outcome }: AppliedRecord): boolean {
+function isAlreadyFinished({ outcome }: AppliedRecord): boolean {
   return outcome.readUInt8(0) === (ResultCode.PENDING_TRANSFER_NOT_FOUND as number);
 }
 
-function longer(wait: number): number {
-  return Math.min(2 * wait, LONGEST_PAUSE_MILLIS);
+function nextBackoff(wait: number): number {
+  return Math.min(2 * wait, MAX_BACKOFF_MS);
 }
 
 function positionsOf(others: ReadonlyMap<number, number>): readonly GroupPosition[] {
@@ -405,22 +438,22 @@ function positionsOf(others: ReadonlyMap<number, number>): readonly GroupPositio
  * Overwrites a transfer's outcome row with its final outcome.
  * @param flags outcome flags from the start of the transfer, which are carried over
  */
-export function writeAnswer(row: Buffer, decided: Buffer, flags: number): void {
+export function writeFinalOutcome(row: Buffer, decided: Buffer, flags: number): void {
   decided.copy(row);
   row.writeUInt16LE(decided.readUInt16LE(2) | flags, 2);
   if (row.readUInt8(0) !== (ResultCode.OK as number)) row.fill(0, AMOUNT_AT, AMOUNT_AT + 16);
 }
 
-function endOf(
-  crossings: readonly CrossingView[],
+function finalResultsOf(
+  crossTransfers: readonly CrossTransferView[],
   decided: readonly AppliedRecord[],
   settled: readonly (GroupPosition | undefined)[] = [],
-): Ended {
-  const endAt = (crossing: CrossingView, i: number): End => {
+): FinalResults {
+  const resultAt = (crossTransfer: CrossTransferView, i: number): FinalResult => {
     const { outcome, index } = decided[i] as AppliedRecord;
-    return { outcome: answerOf(crossing, outcome), index, others: [settled[i] ?? []].flat() };
+    return { outcome: finalOutcomeOf(crossTransfer, outcome), index, others: [settled[i] ?? []].flat() };
   };
-  return new Map(crossings.map((crossing, i) => [crossing.start, endAt(crossing, i)]));
+  return new Map(crossTransfers.map((crossTransfer, i) => [crossTransfer.start, resultAt(crossTransfer, i)]));
 }
 
 /**
@@ -428,11 +461,11 @@ function endOf(
  * and the others get LINKED_TRANSFER_FAILED. A transfer that was already executed outside this transaction also makes
  * it fail.
  */
-export function linkAnswers(rows: Buffer): void {
-  const results: { readonly at: number; readonly result: number; readonly isRepeat: boolean }[] = [];
+export function linkOutcomes(rows: Buffer): void {
+  const results: { readonly at: number; readonly result: number; readonly isReplay: boolean }[] = [];
   for (let at = 0; at < rows.length; at += OUTCOME_ROW_BYTES) {
-    const isRepeat = (rows.readUInt16LE(at + 2) & OutcomeFlag.REPLAYED) !== 0;
-    results.push({ at, result: rows.readUInt8(at), isRepeat });
+    const isReplay = (rows.readUInt16LE(at + 2) & OutcomeFlag.REPLAYED) !== 0;
+    results.push({ at, result: rows.readUInt8(at), isReplay });
   }
   const { OK, LINKED_TRANSFER_FAILED, TRANSFER_UNDER_WAY, EXISTS, EXISTS_WITH_DIFFERENT_TRANSFERS } = ResultCode;
   const isDone = results.every(({ result }) => result === (OK as number));
@@ -440,7 +473,7 @@ export function linkAnswers(rows: Buffer): void {
   // This result applies to the whole transaction, so every row keeps it.
   if (results.every(({ result }) => result === (EXISTS_WITH_DIFFERENT_TRANSFERS as number))) return;
   const cause = results.find(
-    ({ result, isRepeat }) => result !== (LINKED_TRANSFER_FAILED as number) && (result !== (OK as number) || isRepeat),
+    ({ result, isReplay }) => result !== (LINKED_TRANSFER_FAILED as number) && (result !== (OK as number) || isReplay),
   );
   for (const { at, result } of results) {
     const own = result === (OK as number) ? EXISTS : result;

@@ -1,8 +1,8 @@
 import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
-import { type SeenOffset, withSeen } from '../ledger/commands/seen-offsets';
+import { type SeenOffset, withSeenOffsets } from '../ledger/commands/seen-offsets';
 import { type WriteTrace } from '../group/node-port';
-import { type CrossingPartition } from './crossing';
-import { type CrossingTime } from './crossing-time';
+import { type CrossTransferPartition } from './crossing';
+import { type CrossTransferClock } from './crossing-time';
 import { mergedTrace } from './merged-trace';
 
 /** A record that was committed and applied. */
@@ -23,31 +23,31 @@ interface WaitingRecords {
 export interface SeenPartitions {
   seen(): readonly SeenOffset[];
   /** Called when a partition has responded. */
-  see(partition: SeenOffset): void;
+  recordSeen(partition: SeenOffset): void;
 }
 
-const MOST_RECORDS = 1_000;
-const MOST_BYTES = 256 << 10;
-const DEADLINE_MILLIS = 5_000;
+const MAX_RECORDS = 1_000;
+const MAX_BYTES = 256 << 10;
+const DEADLINE_MS = 5_000;
 /** Maximum time that records wait for the previous chunk's response before they are sent anyway. */
-const GATHER_MILLIS = 50;
+const LINGER_MS = 50;
 
 /**
  * Batches the records of many transfers that go to one partition. While one chunk is in flight, the next records
  * accumulate, so that they share one commit. The records of one call always go into the same chunk, so they are applied
  * atomically.
  */
-export class CrossingLane {
+export class CrossTransferBatcher {
   private waiting: WaitingRecords[] = [];
   /** Number of chunks in flight. */
   private sent = 0;
-  private stopGathering = (): void => undefined;
+  private cancelFlushTimer = (): void => undefined;
 
   constructor(
     private readonly number: number,
-    private readonly partition: () => CrossingPartition,
+    private readonly partition: () => CrossTransferPartition,
     private readonly partitions: SeenPartitions,
-    private readonly time: CrossingTime,
+    private readonly time: CrossTransferClock,
   ) {}
 
   /** Rejects like `CrossTransferPartition.submit`. The records may have been applied even then. */
@@ -55,26 +55,26 @@ export class CrossingLane {
     return new Promise((resolve, reject) => {
       this.waiting.push({ records, traces, resolve, reject });
       if (this.waiting.length > 1) return;
-      this.stopGathering = this.time.after(this.sent === 0 ? 0 : GATHER_MILLIS, () => this.flush());
+      this.cancelFlushTimer = this.time.after(this.sent === 0 ? 0 : LINGER_MS, () => this.flush());
     });
   }
 
   private flush(): void {
     const { waiting } = this;
     if (waiting.length === 0) return;
-    this.stopGathering();
+    this.cancelFlushTimer();
     this.waiting = [];
     let chunk: WaitingRecords[] = [];
     let [count, bytes] = [0, 0];
-    for (const one of waiting) {
-      const length = one.records.reduce((sum, record) => sum + record.length, 0);
-      if (chunk.length > 0 && (count + one.records.length > MOST_RECORDS || bytes + length > MOST_BYTES)) {
+    for (const submission of waiting) {
+      const length = submission.records.reduce((sum, record) => sum + record.length, 0);
+      if (chunk.length > 0 && (count + submission.records.length > MAX_RECORDS || bytes + length > MAX_BYTES)) {
         void this.send(chunk);
         chunk = [];
         [count, bytes] = [0, 0];
       }
-      chunk.push(one);
-      count += one.records.length;
+      chunk.push(submission);
+      count += submission.records.length;
       bytes += length;
     }
     void this.send(chunk);
@@ -86,9 +86,9 @@ export class CrossingLane {
       const [first, ...others] = chunk.flatMap(({ records }) => records);
       if (first === undefined) return;
       const trace = mergedTrace(chunk.flatMap(({ traces }) => traces));
-      const sent = [withSeen(first, this.partitions.seen()), ...others];
-      const { outcomes, index, baseOffset } = await this.partition().submit(sent, DEADLINE_MILLIS, trace);
-      this.partitions.see({ partition: this.number, nextOffset: baseOffset + sent.length });
+      const sent = [withSeenOffsets(first, this.partitions.seen()), ...others];
+      const { outcomes, index, baseOffset } = await this.partition().submit(sent, DEADLINE_MS, trace);
+      this.partitions.recordSeen({ partition: this.number, nextOffset: baseOffset + sent.length });
       let at = 0;
       const next = (): Buffer => outcomes.subarray(at, (at += OUTCOME_ROW_BYTES));
       for (const { records, resolve } of chunk) resolve(records.map(() => ({ outcome: next(), index })));

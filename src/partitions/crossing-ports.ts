@@ -1,14 +1,14 @@
 import { type Committed, type GroupPort, type WriteTrace } from '../group/node-port';
-import { type CrossingWrites } from '../group/write-forwarding';
+import { type CrossTransferWrites } from '../group/write-forwarding';
 import { decodeCommand, LogRecordField } from '../ledger/commands/command-codec';
 import { type Command } from '../ledger/commands/commands';
 import { WireType } from '../ledger/commands/wire';
 import { encodeValues, iterateChunks, RecordType } from '../log/chunk';
-import { type CrossingPartition, type LinkedRows } from './crossing';
-import { type CrossingDriver } from './crossing-driver';
+import { type CrossTransferPartition, type TransactionRange } from './crossing';
+import { type CrossTransferDriver } from './crossing-driver';
 
 /** Adapts a ledger partition's port to the interface that the driver needs. */
-export function partitionOf(port: Pick<GroupPort, 'submit'>): CrossingPartition {
+export function partitionOf(port: Pick<GroupPort, 'submit'>): CrossTransferPartition {
   return {
     submit: (records, deadlineMs, trace) => {
       const chunk = encodeValues(RecordType.Ledger, records);
@@ -22,18 +22,18 @@ const TAG = LogRecordField.START_CROSSING * 8 + WireType.BYTES;
 const FIRST_BYTES = [(TAG & 0x7f) | 0x80, TAG >> 7] as const;
 
 /** Connects a driver to the write path of its partition's leader, so that writes return the final outcomes. */
-export function crossingWrites(driver: () => CrossingDriver): CrossingWrites {
+export function crossTransferWrites(driver: () => CrossTransferDriver): CrossTransferWrites {
   return {
     admit(chunk: Buffer): void {
-      const starts = startsIn(chunk);
-      if (starts.length > 0) driver().assertRoom(starts.length);
+      const starts = findStartRecords(chunk);
+      if (starts.length > 0) driver().assertCapacity(starts.length);
     },
     async complete(committed: Committed, chunk: Buffer, deadlineMs: number, trace?: WriteTrace): Promise<Committed> {
-      const starts = startsIn(chunk).map(({ at, record }) => ({ at, command: decodeCommand(record) }));
+      const starts = findStartRecords(chunk).map(({ at, record }) => ({ at, command: decodeCommand(record) }));
       // Skip transfers that another partition proposed. That partition waits for them and reports the result of the
       // whole transaction.
-      const own = starts.filter(({ command }) => command?.kind === 'start_crossing' && !command.spread?.proposal);
-      return own.length === 0 ? committed : driver().complete(committed, deadlineMs, linkedRows(own), trace);
+      const own = starts.filter(({ command }) => command?.kind === 'start_crossing' && !command.multiPayer?.proposal);
+      return own.length === 0 ? committed : driver().complete(committed, deadlineMs, transactionRanges(own), trace);
     },
   };
 }
@@ -49,7 +49,7 @@ interface StartCommand {
   readonly command: Command | undefined;
 }
 
-function startsIn(chunk: Buffer): readonly StartRecord[] {
+function findStartRecords(chunk: Buffer): readonly StartRecord[] {
   const starts: StartRecord[] = [];
   let at = 0;
   for (const part of iterateChunks(chunk)) {
@@ -63,7 +63,7 @@ function startsIn(chunk: Buffer): readonly StartRecord[] {
   return starts;
 }
 
-function linkedRows(starts: readonly StartCommand[]): readonly LinkedRows[] {
+function transactionRanges(starts: readonly StartCommand[]): readonly TransactionRange[] {
   return starts.flatMap(({ at, command }) => {
     const group = command?.kind === 'start_crossing' ? command.transfer.group : undefined;
     return group?.index === 0 ? [{ first: at, size: group.size }] : [];

@@ -1,12 +1,12 @@
 /** Clock and timers of the cross-partition transfer driver. The simulator provides its own. */
-export interface CrossingTime {
+export interface CrossTransferClock {
   /** Monotonic time in milliseconds. */
   now(): number;
   /** Runs `task` once after `millis`. Returns a function that cancels the timer. */
   after(millis: number, task: () => void): () => void;
 }
 
-export const systemCrossingTime: CrossingTime = {
+export const systemCrossTransferClock: CrossTransferClock = {
   now: () => performance.now(),
   after: (millis, task) => {
     if (millis === 0) {
@@ -20,20 +20,24 @@ export const systemCrossingTime: CrossingTime = {
   },
 };
 
-export function pause(time: CrossingTime, millis: number): Promise<void> {
+export function pause(time: CrossTransferClock, millis: number): Promise<void> {
   return new Promise((resolve) => {
     time.after(millis, resolve);
   });
 }
 
 /** Settles like `work`, or resolves to undefined after `millis`. The work is not cancelled. */
-export async function within<T>(time: CrossingTime, millis: number, work: Promise<T>): Promise<T | undefined> {
+export async function withTimeout<T>(
+  time: CrossTransferClock,
+  millis: number,
+  work: Promise<T>,
+): Promise<T | undefined> {
   let cancel = (): void => undefined;
-  const late = new Promise<undefined>((resolve) => {
+  const timeout = new Promise<undefined>((resolve) => {
     cancel = time.after(millis, () => resolve(undefined));
   });
   try {
-    return await Promise.race([work, late]);
+    return await Promise.race([work, timeout]);
   } finally {
     cancel();
   }

@@ -59,13 +59,13 @@
 import { type Committed, type GroupPosition, type WriteTrace } from '../group/node-port';
 
 /** The result of `GroupPort.submit` for a chunk that contains cross-partition transfers. */
-export interface CommittedCrossings extends Committed {
+export interface CommittedCrossTransfers extends Committed {
   /** The positions in the payees' partitions. The one in the payer's partition is `index`. */
   readonly others: readonly GroupPosition[];
 }
 
 /** The driver's interface to a ledger partition, whether its own or another one. */
-export interface CrossingPartition {
+export interface CrossTransferPartition {
   /**
    * Commits ledger records and resolves to their outcome rows. Rejects with a NodeError. The records may have been
    * committed even then, so the driver retries them.
@@ -78,7 +78,7 @@ export interface CrossingPartition {
 }
 
 /** Position of a transaction in a chunk: the index of its first record, and its number of records. */
-export interface LinkedRows {
+export interface TransactionRange {
   readonly first: number;
   readonly size: number;
 }
@@ -87,12 +87,12 @@ export interface LinkedRows {
  * Replaces the provisional outcomes of cross-partition transfers with their final ones. Runs on the leader of the
  * payer's partition.
  */
-export interface CrossingAnswers {
+export interface CrossTransferCompleter {
   /** @param committed the chunk as it was applied; its outcome rows show which transfers have only started */
   complete(
     committed: Committed,
     deadlineMs: number,
-    groups?: readonly LinkedRows[],
+    transactions?: readonly TransactionRange[],
     trace?: WriteTrace,
-  ): Promise<CommittedCrossings>;
+  ): Promise<CommittedCrossTransfers>;
 }

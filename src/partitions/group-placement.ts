@@ -16,11 +16,11 @@ export interface Placement extends PlacedGroup {
 
 /** Counts the groups on each node. */
 export function groupsPerNode(groups: readonly PlacedGroup[], nodes: readonly NodeId[]): Map<NodeId, number> {
-  const held = new Map(nodes.map((id) => [id, 0]));
+  const groupCounts = new Map(nodes.map((id) => [id, 0]));
   for (const { members } of groups) {
-    for (const id of members) if (held.has(id)) held.set(id, (held.get(id) ?? 0) + 1);
+    for (const id of members) if (groupCounts.has(id)) groupCounts.set(id, (groupCounts.get(id) ?? 0) + 1);
   }
-  return held;
+  return groupCounts;
 }
 
 /**
@@ -33,8 +33,8 @@ export function firstPlacements(
   nodes: readonly NodeId[],
   alive: ReadonlySet<NodeId>,
 ): Placement[] {
-  const held = groupsPerNode(groups, nodes);
-  const count = (id: NodeId): number => held.get(id) ?? 0;
+  const groupCounts = groupsPerNode(groups, nodes);
+  const count = (id: NodeId): number => groupCounts.get(id) ?? 0;
   const isDown = (id: NodeId): number => (alive.has(id) ? 0 : 1);
   const placements: Placement[] = [];
   for (const { group, members } of groups) {
@@ -42,7 +42,7 @@ export function firstPlacements(
     const order = [...nodes].sort((a, b) => isDown(a) - isDown(b) || count(a) - count(b) || (a < b ? -1 : 1));
     const [first, ...others] = order.slice(0, REPLICAS);
     if (first === undefined) return placements;
-    for (const id of [first, ...others]) held.set(id, count(id) + 1);
+    for (const id of [first, ...others]) groupCounts.set(id, count(id) + 1);
     placements.push({ group, members: [first, ...others] });
   }
   return placements;
@@ -66,11 +66,11 @@ export function ledgerPlacements(
   if (first.length > 0) return first;
   for (const group of numbers) {
     const members = placed.get(group) ?? [];
-    const left = members.filter((id) => nodes.includes(id));
+    const remaining = members.filter((id) => nodes.includes(id));
     // All members have left the cluster, so the group can't commit a change.
-    if (left.length === 0) continue;
+    if (remaining.length === 0) continue;
     const added = nodes.find((id) => alive.has(id) && !members.includes(id));
-    const next = added === undefined ? left : [...left, added];
+    const next = added === undefined ? remaining : [...remaining, added];
     const placement = next.length === members.length && added === undefined ? undefined : placementOf(group, next);
     if (placement) return [placement];
   }
@@ -88,37 +88,41 @@ export function nextMove(
   nodes: readonly NodeId[],
   alive: ReadonlySet<NodeId>,
 ): Placement | undefined {
-  const held = groupsPerNode(groups, nodes);
+  const groupCounts = groupsPerNode(groups, nodes);
   const byLoad = nodes
     .filter((id) => alive.has(id))
-    .sort((a, b) => loadOf(held, a) - loadOf(held, b) || (a < b ? -1 : 1));
+    .sort((a, b) => loadOf(groupCounts, a) - loadOf(groupCounts, b) || (a < b ? -1 : 1));
   for (const { group, members } of groups) {
     if (members.length === 0) continue;
-    const left = members.filter((id) => held.has(id));
+    const remaining = members.filter((id) => groupCounts.has(id));
     // All members have left the cluster, so the group can't commit a change.
-    if (left.length === 0) continue;
-    const added = left.length < REPLICAS ? byLoad.find((id) => !members.includes(id)) : undefined;
-    const next = added === undefined ? left : [...left, added];
+    if (remaining.length === 0) continue;
+    const added = remaining.length < REPLICAS ? byLoad.find((id) => !members.includes(id)) : undefined;
+    const next = added === undefined ? remaining : [...remaining, added];
     if (next.length !== members.length || added !== undefined) return placementOf(group, next);
   }
-  return evener(groups, byLoad, held);
+  return rebalancingMove(groups, byLoad, groupCounts);
 }
 
 /** Moves a group from the most loaded node to the least loaded one, if that improves the balance. */
-function evener(
+function rebalancingMove(
   groups: readonly PlacedGroup[],
   byLoad: readonly NodeId[],
-  held: ReadonlyMap<NodeId, number>,
+  groupCounts: ReadonlyMap<NodeId, number>,
 ): Placement | undefined {
-  const [idlest, busiest] = [byLoad[0], byLoad.at(-1)];
-  if (idlest === undefined || busiest === undefined || loadOf(held, busiest) - loadOf(held, idlest) < 2)
+  const [leastLoaded, mostLoaded] = [byLoad[0], byLoad.at(-1)];
+  if (
+    leastLoaded === undefined ||
+    mostLoaded === undefined ||
+    loadOf(groupCounts, mostLoaded) - loadOf(groupCounts, leastLoaded) < 2
+  )
     return undefined;
-  const moved = groups.find(({ members }) => members.includes(busiest) && !members.includes(idlest));
-  return moved && placementOf(moved.group, [...moved.members.filter((id) => id !== busiest), idlest]);
+  const moved = groups.find(({ members }) => members.includes(mostLoaded) && !members.includes(leastLoaded));
+  return moved && placementOf(moved.group, [...moved.members.filter((id) => id !== mostLoaded), leastLoaded]);
 }
 
-function loadOf(held: ReadonlyMap<NodeId, number>, id: NodeId): number {
-  return held.get(id) ?? 0;
+function loadOf(groupCounts: ReadonlyMap<NodeId, number>, id: NodeId): number {
+  return groupCounts.get(id) ?? 0;
 }
 
 function placementOf(group: number, [first, ...others]: readonly NodeId[]): Placement | undefined {
@@ -134,14 +138,14 @@ export function preferredLeaders(
   groups: readonly PlacedGroup[],
   mayLead: (group: number, id: NodeId) => boolean,
 ): ReadonlyMap<number, NodeId> {
-  const led = new Map<NodeId, number>();
+  const leaderCounts = new Map<NodeId, number>();
   const preferred = new Map<number, NodeId>();
   for (const { group, members } of groups) {
     const [best] = members
       .filter((id) => mayLead(group, id))
-      .sort((a, b) => loadOf(led, a) - loadOf(led, b) || (a < b ? -1 : 1));
+      .sort((a, b) => loadOf(leaderCounts, a) - loadOf(leaderCounts, b) || (a < b ? -1 : 1));
     if (best === undefined) continue;
-    led.set(best, loadOf(led, best) + 1);
+    leaderCounts.set(best, loadOf(leaderCounts, best) + 1);
     preferred.set(group, best);
   }
   return preferred;

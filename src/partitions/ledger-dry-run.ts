@@ -1,19 +1,19 @@
-import { type Command, type CrossingCommand, type StartCrossingCommand } from '../ledger/commands/commands';
+import { type Command, type CrossTransferCommand, type StartCrossTransferCommand } from '../ledger/commands/commands';
 import { encodeCommand } from '../ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
-import { type CrossingView } from '../ledger/crossing-views';
+import { type CrossTransferView } from '../ledger/crossing-views';
 import { type LedgerReader } from '../ledger/reader';
 import { encodeValues, RecordType } from '../log/chunk';
-import { linkAnswers, writeAnswer } from './crossing-driver';
-import { answerOf, endsHold, reservationOf, settlementOf, settlesAtOnce } from './crossing-steps';
+import { linkOutcomes, writeFinalOutcome } from './crossing-driver';
+import { finalOutcomeOf, endsHold, reservationOf, settlementOf, settlesAtOnce } from './crossing-steps';
 import { type Route } from './ledger-routes';
-import { trySpreadGroup } from './spread-dry-run';
+import { dryRunMultiPayerTransaction } from './spread-dry-run';
 
 /** Applies a chunk to a partition's dry-run state, and returns the outcomes. */
 export type Apply = (chunk: Buffer) => Buffer;
 
-interface TriedPartition {
+interface DryRunPartition {
   readonly apply: Apply;
   readonly reader: LedgerReader;
 }
@@ -23,24 +23,24 @@ interface TriedPartition {
  * same steps as it would with CrossTransferDriver.
  */
 export class LedgerDryRun {
-  constructor(private readonly partition: (partition: number) => TriedPartition) {}
+  constructor(private readonly partition: (partition: number) => DryRunPartition) {}
 
   /** Returns the outcome of each command, with partition-local handles. */
   run(routes: readonly Route[]): readonly OutcomeRow[] {
     const outcomes: OutcomeRow[] = [];
     while (outcomes.length < routes.length) {
       const run = runFrom(routes, outcomes.length);
-      const rows = this.try(run);
+      const rows = this.applyRun(run);
       for (let at = 0; at < rows.length; at += OUTCOME_ROW_BYTES) outcomes.push(decodeOutcomeRow(rows, at));
     }
     return outcomes;
   }
 
-  private try(run: readonly Route[]): Buffer {
+  private applyRun(run: readonly Route[]): Buffer {
     const [first] = run as [Route];
-    if (first.command.kind === 'start_crossing' && first.command.spread) {
-      const group = run.map(({ command }) => command as StartCrossingCommand);
-      return trySpreadGroup(first.partition, group, {
+    if (first.command.kind === 'start_crossing' && first.command.multiPayer) {
+      const group = run.map(({ command }) => command as StartCrossTransferCommand);
+      return dryRunMultiPayerTransaction(first.partition, group, {
         applyIn: (partition, commands) => this.applyIn(partition, commands),
         readerOf: (partition) => this.partition(partition).reader,
       });
@@ -53,53 +53,57 @@ export class LedgerDryRun {
     );
     if (first.command.kind !== 'start_crossing') return rows;
     const started = this.startedBy(first.partition, rows);
-    const isWhole = started.length === run.length;
-    const results = isWhole
+    const areAllStarted = started.length === run.length;
+    const results = areAllStarted
       ? this.reserve(first.partition, started)
       : started.map(() => ResultCode.LINKED_TRANSFER_FAILED);
-    const decisions = started.map((crossing, i): CrossingCommand => {
-      const finishes = settlesAtOnce(crossing);
-      return { kind: 'decide_crossing', start: crossing.start, result: results[i] as ResultCode, finishes };
+    const decisions = started.map((crossTransfer, i): CrossTransferCommand => {
+      const finishes = settlesAtOnce(crossTransfer);
+      return { kind: 'decide_crossing', start: crossTransfer.start, result: results[i] as ResultCode, finishes };
     });
     const decided = decisions.length > 0 ? Buffer.from(this.applyIn(first.partition, decisions)) : rows;
     const posts = results.every((result) => result === ResultCode.OK);
-    for (const [i, crossing] of started.entries()) {
-      if (!settlesAtOnce(crossing)) this.settle(first.partition, crossing, posts);
-      const row = rowOf(rows, run.length, crossing.start);
+    for (const [i, crossTransfer] of started.entries()) {
+      if (!settlesAtOnce(crossTransfer)) this.settle(first.partition, crossTransfer, posts);
+      const row = rowOf(rows, run.length, crossTransfer.start);
       const { openedDebit } = decodeOutcomeRow(row);
-      const answer = answerOf(crossing, decided.subarray(i * OUTCOME_ROW_BYTES, (i + 1) * OUTCOME_ROW_BYTES));
-      writeAnswer(row, answer, openedDebit ? OutcomeFlag.OPENED_DEBIT : 0);
+      const finalOutcome = finalOutcomeOf(
+        crossTransfer,
+        decided.subarray(i * OUTCOME_ROW_BYTES, (i + 1) * OUTCOME_ROW_BYTES),
+      );
+      writeFinalOutcome(row, finalOutcome, openedDebit ? OutcomeFlag.OPENED_DEBIT : 0);
     }
-    if (run.length > 1) linkAnswers(rows);
+    if (run.length > 1) linkOutcomes(rows);
     return rows;
   }
 
   /** Returns the transfers that this dry run has started. A transfer that is really in flight is left in that state. */
-  private startedBy(partition: number, rows: Buffer): readonly CrossingView[] {
+  private startedBy(partition: number, rows: Buffer): readonly CrossTransferView[] {
     const { reader } = this.partition(partition);
-    const started: CrossingView[] = [];
+    const started: CrossTransferView[] = [];
     for (let at = 0; at < rows.length; at += OUTCOME_ROW_BYTES) {
       const { offset, replayed, result } = decodeOutcomeRow(rows, at);
-      const crossing = !replayed && result === ResultCode.TRANSFER_UNDER_WAY ? reader.crossing(offset) : undefined;
-      if (crossing) started.push(crossing);
+      const crossTransfer =
+        !replayed && result === ResultCode.TRANSFER_UNDER_WAY ? reader.crossTransfer(offset) : undefined;
+      if (crossTransfer) started.push(crossTransfer);
     }
     return started;
   }
 
   /** Reserves each transfer and returns the results to decide. If one is refused, the others fail with it. */
-  private reserve(from: number, crossings: readonly CrossingView[]): readonly ResultCode[] {
-    const reserved = crossings.map((crossing) => {
-      if (endsHold(crossing)) return ResultCode.OK;
-      const record = reservationOf(crossing, { from, start: crossing.start, oldest: 0 });
-      return decodeOutcomeRow(this.applyIn(crossing.to, [record])).result;
+  private reserve(from: number, crossTransfers: readonly CrossTransferView[]): readonly ResultCode[] {
+    const reserved = crossTransfers.map((crossTransfer) => {
+      if (endsHold(crossTransfer)) return ResultCode.OK;
+      const record = reservationOf(crossTransfer, { from, start: crossTransfer.start, oldest: 0 });
+      return decodeOutcomeRow(this.applyIn(crossTransfer.to, [record])).result;
     });
     const refused = reserved.findIndex((result) => result !== ResultCode.OK);
     return reserved.map((result, i) => (refused < 0 || i === refused ? result : ResultCode.LINKED_TRANSFER_FAILED));
   }
 
-  private settle(from: number, crossing: CrossingView, posts: boolean): void {
-    const { start, to } = crossing;
-    const record = settlementOf(crossing, { from, start, oldest: 0 }, posts);
+  private settle(from: number, crossTransfer: CrossTransferView, posts: boolean): void {
+    const { start, to } = crossTransfer;
+    const record = settlementOf(crossTransfer, { from, start, oldest: 0 }, posts);
     if (record) this.applyIn(to, [record]);
     this.applyIn(from, [{ kind: 'finish_crossings', starts: [start] }]);
   }
@@ -118,9 +122,9 @@ function runFrom(routes: readonly Route[], from: number): readonly Route[] {
   if (first.command.kind === 'start_crossing') {
     return routes.slice(from, from + (first.command.transfer.group?.size ?? 1));
   }
-  const isOther = ({ command, partition }: Route, at: number): boolean =>
+  const endsRun = ({ command, partition }: Route, at: number): boolean =>
     at > from && (partition !== first.partition || command.kind === 'start_crossing');
-  const end = routes.findIndex(isOther);
+  const end = routes.findIndex(endsRun);
   return routes.slice(from, end < 0 ? routes.length : end);
 }
 

@@ -6,31 +6,31 @@
 import { partitionOfKey } from './key-partition';
 
 /** Size of each partition's range of global handles. */
-const PARTITION_HANDLES = 0x1_0000_0000;
+const HANDLES_PER_PARTITION = 0x1_0000_0000;
 /** Name prefix of the in-transit accounts, through which money passes from one partition to another. */
-const RESERVED = 'in-transit:';
+const RESERVED_PREFIX = 'in-transit:';
 const IN_TRANSIT = /^in-transit:(\d{1,4}):/;
 
 /** @param name a normalized account name */
 export function partitionOfAccount(name: string, count: number): number {
-  const own = name.startsWith(RESERVED) ? Number(IN_TRANSIT.exec(name)?.[1] ?? count) : count;
+  const own = name.startsWith(RESERVED_PREFIX) ? Number(IN_TRANSIT.exec(name)?.[1] ?? count) : count;
   return own < count ? own : partitionOfKey(name, count);
 }
 
 export function isReservedName(name: string): boolean {
-  return name.startsWith(RESERVED);
+  return name.startsWith(RESERVED_PREFIX);
 }
 
 export function partitionOfHandle(handle: number): number {
-  return Math.floor(handle / PARTITION_HANDLES);
+  return Math.floor(handle / HANDLES_PER_PARTITION);
 }
 
 /** Converts a global handle to the handle within the account's partition. */
-export function innerHandle(handle: number): number {
-  return handle % PARTITION_HANDLES;
+export function localHandle(handle: number): number {
+  return handle % HANDLES_PER_PARTITION;
 }
 
 /** Converts a partition-local handle to a global one. Handle 0, which means no account, stays 0. */
-export function outerHandle(partition: number, inner: number): number {
-  return inner === 0 ? 0 : partition * PARTITION_HANDLES + inner;
+export function globalHandle(partition: number, local: number): number {
+  return local === 0 ? 0 : partition * HANDLES_PER_PARTITION + local;
 }

@@ -11,7 +11,7 @@ import {
   type ProducerReader,
   type TransferView,
 } from '../ledger/reader';
-import { innerHandle, outerHandle, partitionOfAccount, partitionOfHandle } from './ledger-places';
+import { localHandle, globalHandle, partitionOfAccount, partitionOfHandle } from './ledger-places';
 
 /**
  * A combined view of this node's applied state of all ledger partitions. Everything except accounts and transfers is
@@ -48,47 +48,47 @@ export class PartitionedReader implements LedgerReader {
   account(name: string): AccountView | undefined {
     const partition = partitionOfAccount(name, this.count);
     const account = this.at(partition).account(name);
-    return account && outside(partition, account);
+    return account && toGlobalAccount(partition, account);
   }
 
   accountByHandle(handle: number): AccountView | undefined {
     const partition = partitionOfHandle(handle);
-    const account = this.has(partition) ? this.at(partition).accountByHandle(innerHandle(handle)) : undefined;
-    return account && outside(partition, account);
+    const account = this.has(partition) ? this.at(partition).accountByHandle(localHandle(handle)) : undefined;
+    return account && toGlobalAccount(partition, account);
   }
 
   accountsFrom(handle: number, limit: number, ledgerCode?: string): readonly AccountView[] {
     const found: AccountView[] = [];
     const first = partitionOfHandle(handle);
     for (let partition = first; partition < this.count && found.length < limit; partition++) {
-      const from = partition === first ? innerHandle(handle) : 1;
+      const from = partition === first ? localHandle(handle) : 1;
       const accounts = this.at(partition).accountsFrom(from, limit - found.length, ledgerCode);
-      found.push(...accounts.map((account) => outside(partition, account)));
+      found.push(...accounts.map((account) => toGlobalAccount(partition, account)));
     }
     return found;
   }
 
   balance(handle: number): BalanceView | undefined {
     const partition = partitionOfHandle(handle);
-    const balance = this.has(partition) ? this.at(partition).balance(innerHandle(handle)) : undefined;
+    const balance = this.has(partition) ? this.at(partition).balance(localHandle(handle)) : undefined;
     return balance && { ...balance, handle };
   }
 
   /** Throws a NodeError if payers in several partitions have used the id. */
   transferById(id: TransferId): TransferView | undefined {
     const found = this.partitionsWith(id);
-    if (found.length > 1) throw ambiguous(id, found);
+    if (found.length > 1) throw ambiguousId(id, found);
     const [partition] = found;
     if (partition === undefined) return undefined;
     const view = this.at(partition).transferById(id);
-    return view && this.transferOutside(partition, view);
+    return view && this.toGlobalTransfer(partition, view);
   }
 
   /**
    * Always undefined: incoming transfers are identified by an internal position, which callers of the combined view
    * don't have.
    */
-  arrivedTransfer(): TransferView | undefined {
+  incomingTransfer(): TransferView | undefined {
     return undefined;
   }
 
@@ -112,8 +112,11 @@ export class PartitionedReader implements LedgerReader {
     return next.length === 0 ? undefined : Math.min(...next);
   }
 
-  holdsDue(time: number, limit: number): number {
-    const due = this.partitions().reduce((sum, partition) => sum + this.at(partition).holdsDue(time, limit), 0);
+  countExpiredHolds(time: number, limit: number): number {
+    const due = this.partitions().reduce(
+      (sum, partition) => sum + this.at(partition).countExpiredHolds(time, limit),
+      0,
+    );
     return Math.min(due, limit);
   }
 
@@ -151,24 +154,24 @@ export class PartitionedReader implements LedgerReader {
     return this.at(0).nextOffset;
   }
 
-  crossings(): ReturnType<LedgerReader['crossings']> {
-    return this.at(0).crossings();
+  crossTransfers(): ReturnType<LedgerReader['crossTransfers']> {
+    return this.at(0).crossTransfers();
   }
 
-  oldestCrossing(): number | undefined {
-    return this.at(0).oldestCrossing();
+  oldestCrossTransfer(): number | undefined {
+    return this.at(0).oldestCrossTransfer();
   }
 
-  crossingStarts(): readonly number[] {
-    return this.at(0).crossingStarts();
+  crossTransferStarts(): readonly number[] {
+    return this.at(0).crossTransferStarts();
   }
 
-  crossing(start: number): ReturnType<LedgerReader['crossing']> {
-    return this.at(0).crossing(start);
+  crossTransfer(start: number): ReturnType<LedgerReader['crossTransfer']> {
+    return this.at(0).crossTransfer(start);
   }
 
-  arrivals(): ReturnType<LedgerReader['arrivals']> {
-    return this.at(0).arrivals();
+  incomingTransfers(): ReturnType<LedgerReader['incomingTransfers']> {
+    return this.at(0).incomingTransfers();
   }
 
   private partitions(): number[] {
@@ -183,14 +186,14 @@ export class PartitionedReader implements LedgerReader {
    * Converts a transfer's handles to global ones. A payee in another partition gets its own handle, not that of the
    * local in-transit account.
    */
-  private transferOutside(partition: number, view: TransferView): TransferView {
-    const handleOf = (inner: number, name: string): number => {
+  private toGlobalTransfer(partition: number, view: TransferView): TransferView {
+    const handleOf = (local: number, name: string): number => {
       const isHere = partitionOfAccount(name, this.count) === partition;
-      return isHere || inner === 0 ? outerHandle(partition, inner) : (this.account(name)?.handle ?? 0);
+      return isHere || local === 0 ? globalHandle(partition, local) : (this.account(name)?.handle ?? 0);
     };
-    const { crossing, id, reversedBy } = view;
+    const { crossTransfer: crossing, id, reversedBy } = view;
     // Reversals start in the payee's partition, so that is where they are recorded.
-    const arrived = crossing && this.at(crossing.partition).arrivedTransfer(partition, crossing.start, id);
+    const arrived = crossing && this.at(crossing.partition).incomingTransfer(partition, crossing.start, id);
     return {
       ...view,
       debitHandle: handleOf(view.debitHandle, view.debitAccount),
@@ -200,11 +203,11 @@ export class PartitionedReader implements LedgerReader {
   }
 }
 
-function outside(partition: number, account: AccountView): AccountView {
-  return { ...account, handle: outerHandle(partition, account.handle) };
+function toGlobalAccount(partition: number, account: AccountView): AccountView {
+  return { ...account, handle: globalHandle(partition, account.handle) };
 }
 
-function ambiguous(id: TransferId, partitions: readonly number[]): NodeError {
+function ambiguousId(id: TransferId, partitions: readonly number[]): NodeError {
   const message =
     `Payers in the partitions ${partitions.join(' and ')} have each made a transfer with the id ${formatId(id)}. ` +
     "An id is unique only among the payers of one partition. Look at the accounts' balances instead.";

@@ -6,12 +6,12 @@ import { ResultCode, resultName } from '../ledger/commands/result-codes';
 import { type LedgerReader, type LedgerView } from '../ledger/reader';
 import { encodeValues, RecordType } from '../log/chunk';
 
-const MOST_AT_ONCE = 1_000;
+const MAX_LEDGERS_PER_WRITE = 1_000;
 const ROUNDING_NUMBERS = { reject: 0, half_up: 1 } as const;
 
 /** Whether partition 0 has a ledger that the given partition lacks, as far as this node knows. */
-export function lacksLedgers(first: LedgerReader, partition: LedgerReader): boolean {
-  return partition.ledgers().length < first.ledgers().length;
+export function lacksLedgers(partitionZero: LedgerReader, partition: LedgerReader): boolean {
+  return partition.ledgers().length < partitionZero.ledgers().length;
 }
 
 /**
@@ -20,14 +20,14 @@ export function lacksLedgers(first: LedgerReader, partition: LedgerReader): bool
  * @returns the position to wait for, or undefined if there was nothing to copy
  */
 export async function copyLedgers(
-  first: LedgerReader,
+  partitionZero: LedgerReader,
   to: Pick<GroupPort, 'submit' | 'ledger'>,
   deadlineMs: number,
 ): Promise<Pick<GroupPosition, 'index'> | undefined> {
-  const missing = first.ledgers().slice(to.ledger.ledgers().length).slice(0, MOST_AT_ONCE);
+  const missing = partitionZero.ledgers().slice(to.ledger.ledgers().length).slice(0, MAX_LEDGERS_PER_WRITE);
   if (missing.length === 0) return undefined;
   const commands: Command[] = missing.map(creationOf);
-  const ageMs = first.dedupAgeMs();
+  const ageMs = partitionZero.dedupAgeMs();
   // Set the dedup age before the first ledger is created, so that no id is used without it.
   if (missing[0]?.number === 1 && ageMs > 0) commands.unshift({ kind: 'set_dedup_age', ageMs });
   const chunk = encodeValues(RecordType.Ledger, commands.map(encodeCommand));

@@ -3,30 +3,30 @@
  * transfers, so a subset of them also looks like a retry. The log record that started the first transfer shows which
  * transaction it really belonged to.
  */
-import { type CrossingTransfer } from '../ledger/commands/commands';
+import { type CrossTransferRequest } from '../ledger/commands/commands';
 import { formatId } from '../ledger/commands/identifiers';
 import { type OutcomeRow } from '../ledger/commands/outcome-row';
-import { commandIn } from '../ledger/commands/record-value';
+import { commandOfRecordValue } from '../ledger/commands/record-value';
 import { ResultCode, type ResultInfo } from '../ledger/commands/result-codes';
 import { isRoute, type Route } from './ledger-routes';
 
 /** A transaction whose transfers were all executed before. */
-export interface LinkedRepeat {
+export interface ReplayedTransaction {
   /** Index of its first command in the call. */
   readonly first: number;
   /** The payers' partition. */
   readonly partition: number;
-  readonly transfers: readonly CrossingTransfer[];
+  readonly transfers: readonly CrossTransferRequest[];
 }
 
 /** @param outcomes one outcome per route */
-export function linkedRepeats(
+export function findReplayedTransactions(
   routes: readonly (Route | ResultInfo)[],
   outcomes: readonly (OutcomeRow | ResultInfo)[],
-): readonly LinkedRepeat[] {
+): readonly ReplayedTransaction[] {
   return routes.flatMap((route, first) => {
     if (!isRoute(route) || route.command.kind !== 'start_crossing') return [];
-    const { spread, transfer } = route.command;
+    const { multiPayer: spread, transfer } = route.command;
     const { group } = transfer;
     // Multi-payer transactions need no check, because the payers' partitions remember the transaction itself.
     if (group?.index !== 0 || spread) return [];
@@ -46,20 +46,20 @@ export function linkedRepeats(
  * @param record the value of the first of these records
  */
 export function refusalsOf(
-  transfers: readonly CrossingTransfer[],
+  transfers: readonly CrossTransferRequest[],
   starts: readonly (number | undefined)[],
   record: Buffer,
 ): readonly ResultCode[] {
-  const began = commandIn(record);
-  const before = began?.kind === 'start_crossing' ? began.transfer.group : undefined;
+  const startCommand = commandOfRecordValue(record);
+  const original = startCommand?.kind === 'start_crossing' ? startCommand.transfer.group : undefined;
   const id = transfers[0]?.group?.id;
-  if (before === undefined || id === undefined || formatId(before.id) !== formatId(id)) {
+  if (original === undefined || id === undefined || formatId(original.id) !== formatId(id)) {
     return transfers.map((_, i) => (i === 0 ? ResultCode.EXISTS : ResultCode.LINKED_TRANSFER_FAILED));
   }
   // The records of a transaction have consecutive offsets.
   const isSame =
-    before.index === 0 &&
-    before.size === transfers.length &&
+    original.index === 0 &&
+    original.size === transfers.length &&
     starts.every((start, i) => start === (starts[0] ?? 0) + i);
   return isSame ? [] : transfers.map(() => ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS);
 }

@@ -5,9 +5,9 @@ import { type WriteTrace } from '../group/node-port';
  */
 export function mergedTrace(traces: readonly WriteTrace[]): WriteTrace | undefined {
   if (traces.length <= 1) return traces[0];
-  const different = [...new Set(traces)];
+  const distinct = [...new Set(traces)];
   return {
-    parents: different.flatMap(({ parents }) => parents),
-    wrote: (group, index, parts) => different.forEach((trace) => trace.wrote(group, index, parts)),
+    parents: distinct.flatMap(({ parents }) => parents),
+    onApplied: (group, index, phases) => distinct.forEach((trace) => trace.onApplied(group, index, phases)),
   };
 }

@@ -20,37 +20,37 @@ const OUTCOME_HANDLES = [8, 16] as const;
 export interface RowsPart {
   readonly partition: number;
   /** The index of each row in the original batch. */
-  readonly places: readonly number[];
+  readonly rowIndexes: readonly number[];
   readonly rows: Buffer;
 }
 
 interface SplitRows {
   readonly parts: readonly RowsPart[];
   /** Indexes of the rows whose accounts are in two different partitions. */
-  readonly crossing: readonly number[];
+  readonly crossPartitionRows: readonly number[];
 }
 
 /** @param count number of partitions */
 export function splitRows(rows: Buffer, count: number): SplitRows {
-  const places = Array.from({ length: count }, (): number[] => []);
-  const crossing: number[] = [];
-  for (let at = 0, place = 0; at < rows.length; at += PACKED_ROW_BYTES, place++) {
+  const rowIndexes = Array.from({ length: count }, (): number[] => []);
+  const crossPartitionRows: number[] = [];
+  for (let at = 0, rowIndex = 0; at < rows.length; at += PACKED_ROW_BYTES, rowIndex++) {
     const [debit, credit] = [rows.readUInt32LE(at + DEBIT_PARTITION), rows.readUInt32LE(at + CREDIT_PARTITION)];
-    if (debit !== credit && debit < count && credit < count) crossing.push(place);
+    if (debit !== credit && debit < count && credit < count) crossPartitionRows.push(rowIndex);
     // If a handle names a partition that doesn't exist, any partition can report the unknown account.
-    else places[debit < count ? debit : 0]?.push(place);
+    else rowIndexes[debit < count ? debit : 0]?.push(rowIndex);
   }
-  const parts = places.flatMap((own, partition) =>
-    own.length === 0 ? [] : [{ partition, places: own, rows: rowsOf(rows, own, partition) }],
+  const parts = rowIndexes.flatMap((own, partition) =>
+    own.length === 0 ? [] : [{ partition, rowIndexes: own, rows: rowsOf(rows, own, partition) }],
   );
-  return { parts, crossing };
+  return { parts, crossPartitionRows };
 }
 
-function rowsOf(rows: Buffer, places: readonly number[], partition: number): Buffer {
-  const own = Buffer.allocUnsafe(places.length * PACKED_ROW_BYTES);
-  places.forEach((place, i) => {
+function rowsOf(rows: Buffer, rowIndexes: readonly number[], partition: number): Buffer {
+  const own = Buffer.allocUnsafe(rowIndexes.length * PACKED_ROW_BYTES);
+  rowIndexes.forEach((rowIndex, i) => {
     const at = i * PACKED_ROW_BYTES;
-    rows.copy(own, at, place * PACKED_ROW_BYTES, (place + 1) * PACKED_ROW_BYTES);
+    rows.copy(own, at, rowIndex * PACKED_ROW_BYTES, (rowIndex + 1) * PACKED_ROW_BYTES);
     if (partition === 0) return;
     for (const upper of [DEBIT_PARTITION, CREDIT_PARTITION]) {
       // Make this partition's handles local. A foreign handle gets a nonzero upper half, so it matches no account here.
@@ -61,9 +61,9 @@ function rowsOf(rows: Buffer, places: readonly number[], partition: number): Buf
 }
 
 /** Copies a part's outcomes to their positions in the batch's outcomes, and converts the handles to global ones. */
-export function placeOutcomes({ partition, places }: RowsPart, outcomes: Buffer, batch: Buffer): void {
-  places.forEach((place, i) => {
-    const at = place * OUTCOME_ROW_BYTES;
+export function placeOutcomes({ partition, rowIndexes }: RowsPart, outcomes: Buffer, batch: Buffer): void {
+  rowIndexes.forEach((rowIndex, i) => {
+    const at = rowIndex * OUTCOME_ROW_BYTES;
     outcomes.copy(batch, at, i * OUTCOME_ROW_BYTES, (i + 1) * OUTCOME_ROW_BYTES);
     for (const handle of OUTCOME_HANDLES) {
       if (batch.readUInt32LE(at + handle) !== 0) batch.writeUInt32LE(partition, at + handle + 4);
@@ -71,10 +71,10 @@ export function placeOutcomes({ partition, places }: RowsPart, outcomes: Buffer,
   });
 }
 
-export function transferAt(rows: Buffer, place: number): TransferCommand {
+export function transferAt(rows: Buffer, rowIndex: number): TransferCommand {
   const { id, debitHandle, creditHandle, amount, code, userData, flags } = readPackedRow(
     rows,
-    place * PACKED_ROW_BYTES,
+    rowIndex * PACKED_ROW_BYTES,
   );
   return {
     kind: 'transfer',
@@ -82,7 +82,11 @@ export function transferAt(rows: Buffer, place: number): TransferCommand {
     debit: { handle: debitHandle },
     credit: { handle: creditHandle },
     amount: { minor: amount },
-    ...{ ledger: '', code, userData, metadata: Buffer.alloc(0), flags },
+    ledger: '',
+    code,
+    userData,
+    metadata: Buffer.alloc(0),
+    flags,
   };
 }
 
@@ -90,11 +94,14 @@ export function transferAt(rows: Buffer, place: number): TransferCommand {
  * Encodes the outcome fields that callers of the packed API read.
  * @param row an outcome, or a refusal that never reached a log
  */
-export function writeOutcome(batch: Buffer, place: number, row: OutcomeRow | ResultInfo): void {
-  const at = place * OUTCOME_ROW_BYTES;
+export function writeOutcome(batch: Buffer, rowIndex: number, row: OutcomeRow | ResultInfo): void {
+  const at = rowIndex * OUTCOME_ROW_BYTES;
   if (!('result' in row)) {
     const result = resultCodeByName(row.name);
-    invariant(result !== undefined, 'A packed row is always well-formed, so its refusal must have a numeric result code.');
+    invariant(
+      result !== undefined,
+      'A packed row is always well-formed, so its refusal must have a numeric result code.',
+    );
     batch.writeUInt8(result, at);
     batch.writeUInt16LE(OutcomeFlag.ROW_IS_SET, at + 2);
     batch.writeBigInt64LE(-1n, at + 24);

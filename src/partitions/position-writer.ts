@@ -20,7 +20,7 @@ interface PositionWriterOptions {
   readonly after: (millis: number, task: () => void) => void;
 }
 
-interface Waiting {
+interface PendingWrite {
   readonly command: CommitPositionsCommand | DeleteConsumerCommand;
   readonly term: number;
   readonly resolve: (result: ResultCode) => void;
@@ -28,13 +28,13 @@ interface Waiting {
 }
 
 /** Positions that arrive within this window are written in one batch. */
-const GATHER_MILLIS = 100;
-const MOST_COMMANDS = 1_000;
-const DEADLINE_MILLIS = 2_000;
+const BATCH_WINDOW_MS = 100;
+const MAX_COMMANDS = 1_000;
+const DEADLINE_MS = 2_000;
 
 /** Writes the positions of all consumers to the log of group 0, in batches. */
 export class PositionWriter {
-  private waiting: Waiting[] = [];
+  private waiting: PendingWrite[] = [];
 
   constructor(private readonly options: PositionWriterOptions) {}
 
@@ -43,11 +43,11 @@ export class PositionWriter {
    * @param term the term in which this node assigned the partitions. The write is rejected in a later term, because
    * another leader may have reassigned them.
    */
-  write(command: Waiting['command'], term: number): Promise<ResultCode> {
+  write(command: PendingWrite['command'], term: number): Promise<ResultCode> {
     return new Promise((resolve, reject) => {
       this.waiting.push({ command, term, resolve, reject });
-      if (this.waiting.length === 1) this.options.after(GATHER_MILLIS, () => this.flush());
-      if (this.waiting.length >= MOST_COMMANDS) this.flush();
+      if (this.waiting.length === 1) this.options.after(BATCH_WINDOW_MS, () => this.flush());
+      if (this.waiting.length >= MAX_COMMANDS) this.flush();
     });
   }
 
@@ -55,9 +55,9 @@ export class PositionWriter {
     const { replica } = this.options;
     const current = replica.status().term;
     const writes = this.waiting.filter(({ term }) => term === current);
-    const late = this.waiting.filter(({ term }) => term !== current);
+    const stale = this.waiting.filter(({ term }) => term !== current);
     this.waiting = [];
-    for (const { reject } of late) {
+    for (const { reject } of stale) {
       reject(new ReplicaError('NOT_LEADER', 'Another node may have led group 0 meanwhile.', replica.leaderId));
     }
     if (writes.length === 0) return;
@@ -65,7 +65,7 @@ export class PositionWriter {
       RecordType.Ledger,
       writes.map(({ command }) => encodeCommand(command)),
     );
-    replica.submit(EntryKind.system, chunk, writes.length, DEADLINE_MILLIS).then(
+    replica.submit(EntryKind.system, chunk, writes.length, DEADLINE_MS).then(
       ({ outcomes }) => {
         for (const [i, { resolve }] of writes.entries()) {
           resolve(decodeOutcomeRow(outcomes, i * OUTCOME_ROW_BYTES).result);

@@ -3,7 +3,7 @@ import { decodeOutcomeRow, OutcomeFlag } from '../ledger/commands/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
 
 /** The outcome of a `start` record, whether or not it started the transfer. */
-interface StartAnswer {
+interface StartOutcome {
   readonly outcome: Buffer;
 }
 
@@ -28,28 +28,28 @@ export function linkedResults(results: readonly ResultCode[], refusedBefore: num
 }
 
 /** Returns OK if the payer's partition holds the amount, and otherwise the reason why the transaction fails. */
-export function resultOf(record: StartAnswer | undefined): ResultCode {
-  if (record === undefined || has(record, PENDING_TRANSFER_NOT_FOUND)) return PARTITION_UNAVAILABLE;
+export function resultOf(record: StartOutcome | undefined): ResultCode {
+  if (record === undefined || hasResult(record, PENDING_TRANSFER_NOT_FOUND)) return PARTITION_UNAVAILABLE;
   if (isOpen(record)) return OK;
-  return has(record, OK) ? EXISTS : decodeOutcomeRow(record.outcome).result;
+  return hasResult(record, OK) ? EXISTS : decodeOutcomeRow(record.outcome).result;
 }
 
-export function has({ outcome }: StartAnswer, result: ResultCode): boolean {
+export function hasResult({ outcome }: StartOutcome, result: ResultCode): boolean {
   return outcome.readUInt8(0) === (result as number);
 }
 
 /** Whether the transfer has started as part of this transaction. */
-export function isOpen(record: StartAnswer): boolean {
-  return has(record, TRANSFER_UNDER_WAY);
+export function isOpen(record: StartOutcome): boolean {
+  return hasResult(record, TRANSFER_UNDER_WAY);
 }
 
 /** Whether the transfer was already executed. */
-export function isRepeat(record: StartAnswer | undefined): boolean {
-  return record !== undefined && has(record, OK);
+export function isReplay(record: StartOutcome | undefined): boolean {
+  return record !== undefined && hasResult(record, OK);
 }
 
 /** Whether the transfer itself was refused before, for a permanent reason. */
-export function isRefusedBefore(record: StartAnswer | undefined): boolean {
-  if (record === undefined || has(record, OK) || has(record, LINKED_TRANSFER_FAILED)) return false;
+export function isRefusedBefore(record: StartOutcome | undefined): boolean {
+  if (record === undefined || hasResult(record, OK) || hasResult(record, LINKED_TRANSFER_FAILED)) return false;
   return (record.outcome.readUInt16LE(2) & OutcomeFlag.REFUSED_BEFORE) !== 0;
 }

@@ -41,11 +41,11 @@ export function nameConflictText(
   otherName: string | undefined,
 ): string {
   return (
-    `${one} was started with ${described(oneName)}, ${other} with ${described(otherName)}: ` +
+    `${one} was started with ${describeNameFlag(oneName)}, ${other} with ${describeNameFlag(otherName)}: ` +
     'if they belong together, give both the same --cluster-name; if not, correct the address that leads from one to the other'
   );
 }
 
-function described(name: string | undefined): string {
+function describeNameFlag(name: string | undefined): string {
   return name ? `--cluster-name ${name}` : 'no --cluster-name';
 }

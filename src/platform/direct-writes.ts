@@ -6,18 +6,18 @@ import { copyInto } from './rarely-counted-memory';
  * Minimum size of a direct write. Smaller writes use the page cache, where coalescing them and reading them back is
  * cheap.
  */
-const LEAST_BYTES = 256 * 1024;
+const MIN_BYTES = 256 * 1024;
 
 /** File positions, lengths and memory addresses must be multiples of this. No disk in current use has larger blocks. */
-const BLOCK = 4096;
+const BLOCK_BYTES = 4096;
 
 /**
  * Size of a staging buffer, and thus of one write. A busy node takes several milliseconds to notice that a write has
  * completed, so writes should be few and large. There are two buffers, so that the log does not have to wait while a
  * long file is written.
  */
-const STAGE_BYTES = 4 * 1024 * 1024;
-const STAGES = 2;
+const STAGING_BUFFER_BYTES = 4 * 1024 * 1024;
+const STAGING_BUFFERS = 2;
 const WASM_PAGE_BYTES = 65536;
 
 /** The part of the WebAssembly API that is used here. TypeScript declares it only in its browser libraries. */
@@ -45,14 +45,14 @@ export type WriteCall = (bytes: Buffer, position: number) => Promise<number>;
 export class DirectWrites {
   /** The staging buffers that are not in use. Undefined before the first write. */
   private free: Buffer[] | undefined;
-  private waiting: ((stage: Buffer) => void)[] = [];
-  private impossible = fs.constants.O_DIRECT === undefined;
+  private waiting: ((staging: Buffer) => void)[] = [];
+  private unsupported = fs.constants.O_DIRECT === undefined;
 
   /**
    * Reopens an open file with O_DIRECT, for `writeBlocks`. Returns undefined if its file system does not support that.
    */
   open(fd: number): number | undefined {
-    if (this.impossible) return undefined;
+    if (this.unsupported) return undefined;
     try {
       return fs.openSync(`/proc/self/fd/${fd}`, fs.constants.O_WRONLY | fs.constants.O_DIRECT);
     } catch {
@@ -67,10 +67,10 @@ export class DirectWrites {
    */
   blocksIn(position: number, parts: readonly Buffer[]): Range | undefined {
     const bytes = parts.reduce((sum, part) => sum + part.length, 0);
-    if (bytes < LEAST_BYTES || this.impossible) return undefined;
+    if (bytes < MIN_BYTES || this.unsupported) return undefined;
     return {
-      from: Math.ceil(position / BLOCK) * BLOCK,
-      to: Math.floor((position + bytes) / BLOCK) * BLOCK,
+      from: Math.ceil(position / BLOCK_BYTES) * BLOCK_BYTES,
+      to: Math.floor((position + bytes) / BLOCK_BYTES) * BLOCK_BYTES,
     };
   }
 
@@ -80,31 +80,31 @@ export class DirectWrites {
    */
   async writeBlocks(parts: readonly Buffer[], position: number, write: WriteCall): Promise<number> {
     for (let written = 0; ;) {
-      const count = await this.inTurn((stage) => {
-        const bytes = fill(stage, parts, written);
-        return bytes === 0 ? 0 : write(stage.subarray(0, bytes), position + written);
+      const count = await this.withStagingBuffer((staging) => {
+        const bytes = fill(staging, parts, written);
+        return bytes === 0 ? 0 : write(staging.subarray(0, bytes), position + written);
       });
       written += count;
-      if (count === 0 || count % BLOCK !== 0) return written;
+      if (count === 0 || count % BLOCK_BYTES !== 0) return written;
     }
   }
 
   /** Calls `use` with a staging buffer as soon as one is free. The buffer is held for one write. */
-  private async inTurn(use: (stage: Buffer) => number | Promise<number>): Promise<number> {
-    this.free ??= this.makeStages();
-    if (this.impossible) return 0;
-    const stage = this.free.pop() ?? (await new Promise<Buffer>((resolve) => this.waiting.push(resolve)));
+  private async withStagingBuffer(use: (staging: Buffer) => number | Promise<number>): Promise<number> {
+    this.free ??= this.allocateStagingBuffers();
+    if (this.unsupported) return 0;
+    const staging = this.free.pop() ?? (await new Promise<Buffer>((resolve) => this.waiting.push(resolve)));
     try {
-      return await use(stage);
+      return await use(staging);
     } catch (error) {
       // EINVAL means that the disk requires larger blocks, so direct writes are disabled.
       if (!(error instanceof FileSystemError && error.code === 'EINVAL')) throw error;
-      this.impossible = true;
+      this.unsupported = true;
       return 0;
     } finally {
       const next = this.waiting.shift();
-      if (next) next(stage);
-      else this.free.push(stage);
+      if (next) next(staging);
+      else this.free.push(staging);
     }
   }
 
@@ -112,14 +112,16 @@ export class DirectWrites {
    * Allocates the staging buffers in WebAssembly memory, the only memory in JavaScript that is known to be
    * page-aligned.
    */
-  private makeStages(): Buffer[] {
+  private allocateStagingBuffers(): Buffer[] {
     try {
-      const pages = (STAGES * STAGE_BYTES) / WASM_PAGE_BYTES;
+      const pages = (STAGING_BUFFERS * STAGING_BUFFER_BYTES) / WASM_PAGE_BYTES;
       const { buffer } = new WebAssembly.Memory({ initial: pages, maximum: pages });
-      return Array.from({ length: STAGES }, (_, i) => Buffer.from(buffer, i * STAGE_BYTES, STAGE_BYTES));
+      return Array.from({ length: STAGING_BUFFERS }, (_, i) =>
+        Buffer.from(buffer, i * STAGING_BUFFER_BYTES, STAGING_BUFFER_BYTES),
+      );
     } catch {
       // There is not enough address space, for example because of `ulimit -v`.
-      this.impossible = true;
+      this.unsupported = true;
       return [];
     }
   }
@@ -129,13 +131,13 @@ export class DirectWrites {
  * Copies as much of `parts` as fits into the staging buffer, after skipping `skipped` bytes. Returns the number of
  * bytes copied.
  */
-function fill(stage: Buffer, parts: readonly Buffer[], skipped: number): number {
+function fill(staging: Buffer, parts: readonly Buffer[], skipped: number): number {
   let filled = 0;
   let from = skipped;
   for (const part of parts) {
-    if (from < part.length) filled += copyInto(stage, filled, part.subarray(from, from + stage.length - filled));
+    if (from < part.length) filled += copyInto(staging, filled, part.subarray(from, from + staging.length - filled));
     from = Math.max(0, from - part.length);
-    if (filled === stage.length) break;
+    if (filled === staging.length) break;
   }
   return filled;
 }

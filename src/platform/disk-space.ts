@@ -7,27 +7,27 @@
 import type { FileSystem } from './files';
 
 /** The part of the disk monitor that is needed by code that writes files. */
-export interface RoomOnDisk {
+export interface FreeSpaceMonitor {
   /** Measures the free space now. Call this before large writes, in addition to the regular checks. Never rejects. */
-  look(): Promise<void>;
+  refresh(): Promise<void>;
   /**
    * Whether the reserve would still be free after writing this many bytes. Intended for writes that can be postponed.
    */
-  hasRoomFor(bytes: number): boolean;
+  hasSpaceFor(bytes: number): boolean;
   /**
    * The part of the reserve that new segments must not use. It is kept for the writes that must happen before old
    * segments can be removed, such as a snapshot.
    */
-  readonly roomToFree: number;
+  readonly cleanupHeadroomBytes: number;
   /**
    * Call this after a write has failed because the disk is full. Resolves when it is worth trying again.
    * @throws DiskFullError if the process shuts down before that
    */
-  untilRoom(bytes: number): Promise<void>;
+  waitForSpace(bytes: number): Promise<void>;
 }
 
 /** One user's handle to the disk monitor. */
-export interface WatchedDisk extends RoomOnDisk {
+export interface WatchedDisk extends FreeSpaceMonitor {
   /** Whether the alarm is raised and new writes must be refused. */
   readonly full: boolean;
   /** Free space at the last check. */
@@ -45,11 +45,11 @@ interface DiskSpaceOptions {
   /** The alarm is raised when less than this is free, and cleared when 25% more than this is free. */
   readonly reserveBytes: number;
   /** Runs a task at regular intervals until the returned function is called. */
-  readonly every: (millis: number, task: () => void) => () => void;
+  readonly every: (intervalMs: number, task: () => void) => () => void;
   /** Called when the alarm is raised or cleared. */
   readonly onChange?: (full: boolean, freeBytes: number) => void;
   /** Called once per outage when the free space cannot be measured. The last known value is used in the meantime. */
-  readonly onUnknown?: (error: unknown) => void;
+  readonly onMeasureError?: (error: unknown) => void;
 }
 
 interface Waiter {
@@ -60,33 +60,33 @@ interface Waiter {
   readonly reject: (error: DiskFullError) => void;
 }
 
-const LOOK_EVERY_MILLIS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 
 /**
  * If writes fail although there seems to be free space (because of a quota or a lack of inodes), the number of checks
  * between retries doubles up to this limit.
  */
-const MAX_PAUSE_LOOKS = 32;
+const MAX_BACKOFF_CHECKS = 32;
 
 /**
  * Returns the size of the reserve: enough for two log segments and for {@link FreeSpaceMonitor.cleanupHeadroomBytes}.
  */
 export function reserveFor(segmentBytes: number): number {
-  return 2 * segmentBytes + ROOM_TO_FREE_BYTES;
+  return 2 * segmentBytes + CLEANUP_HEADROOM_BYTES;
 }
 
 /** Enough space for outcomes, the LevelDB store and a snapshot of a small ledger. */
-const ROOM_TO_FREE_BYTES = 4 * 1024 * 1024;
+const CLEANUP_HEADROOM_BYTES = 4 * 1024 * 1024;
 
 export class DiskSpace implements WatchedDisk {
   private free = Infinity;
   private alarm = false;
-  private looks = 0;
+  private checkCount = 0;
   /** Number of writes that have failed because of a full disk since the alarm was raised. */
-  private refusals = 0;
+  private failedWrites = 0;
   private waiters: Waiter[] = [];
-  private looking: Promise<void> | undefined;
-  private stopLooking: (() => void) | undefined;
+  private pendingCheck: Promise<void> | undefined;
+  private stopChecking: (() => void) | undefined;
   private unknown = false;
   private closed = false;
 
@@ -97,8 +97,8 @@ export class DiskSpace implements WatchedDisk {
     if (!(options.reserveBytes >= 0))
       throw new RangeError(`A reserve of ${options.reserveBytes} bytes is not possible.`);
     const space = new DiskSpace(options);
-    await space.look();
-    space.stopLooking = options.every(LOOK_EVERY_MILLIS, () => void space.look());
+    await space.refresh();
+    space.stopChecking = options.every(CHECK_INTERVAL_MS, () => void space.refresh());
     return space;
   }
 
@@ -110,41 +110,41 @@ export class DiskSpace implements WatchedDisk {
     return this.free;
   }
 
-  hasRoomFor(bytes: number): boolean {
+  hasSpaceFor(bytes: number): boolean {
     return !this.alarm && this.free - bytes >= this.options.reserveBytes;
   }
 
-  get roomToFree(): number {
-    return Math.min(ROOM_TO_FREE_BYTES, this.options.reserveBytes);
+  get cleanupHeadroomBytes(): number {
+    return Math.min(CLEANUP_HEADROOM_BYTES, this.options.reserveBytes);
   }
 
-  untilRoom(bytes: number): Promise<void> {
-    if (this.closed) return Promise.reject(givenUp());
-    const pause = Math.min(MAX_PAUSE_LOOKS, 2 ** this.refusals);
-    this.refusals += 1;
+  waitForSpace(bytes: number): Promise<void> {
+    if (this.closed) return Promise.reject(shutdownError());
+    const pause = Math.min(MAX_BACKOFF_CHECKS, 2 ** this.failedWrites);
+    this.failedWrites += 1;
     const waiting = new Promise<void>((resolve, reject) => {
-      this.waiters.push({ bytes, notBefore: this.looks + pause, resolve, reject });
+      this.waiters.push({ bytes, notBefore: this.checkCount + pause, resolve, reject });
     });
-    this.judge();
+    this.updateAlarm();
     return waiting;
   }
 
-  look(): Promise<void> {
-    this.looking ??= this.measure().finally(() => {
-      this.looking = undefined;
+  refresh(): Promise<void> {
+    this.pendingCheck ??= this.measure().finally(() => {
+      this.pendingCheck = undefined;
     });
-    return this.looking;
+    return this.pendingCheck;
   }
 
   share(): WatchedDisk {
-    return new DiskShare(this);
+    return new DiskHandle(this);
   }
 
   /** Stops checking, and rejects all waiting writes. */
   close(): void {
     this.closed = true;
-    this.stopLooking?.();
-    for (const waiter of this.waiters.splice(0)) waiter.reject(givenUp());
+    this.stopChecking?.();
+    for (const waiter of this.waiters.splice(0)) waiter.reject(shutdownError());
   }
 
   private async measure(): Promise<void> {
@@ -152,35 +152,35 @@ export class DiskSpace implements WatchedDisk {
       this.free = await this.options.files.freeBytes(this.options.directory);
       this.unknown = false;
     } catch (error) {
-      if (!this.unknown) this.options.onUnknown?.(error);
+      if (!this.unknown) this.options.onMeasureError?.(error);
       this.unknown = true;
       return;
     }
     if (this.closed) return;
-    this.looks += 1;
-    this.judge();
-    const ready = this.waiters.filter((waiter) => this.mayTry(waiter));
+    this.checkCount += 1;
+    this.updateAlarm();
+    const ready = this.waiters.filter((waiter) => this.mayRetry(waiter));
     // The alarm remains until the next check, which shows whether these writes succeeded.
     this.waiters = this.waiters.filter((waiter) => !ready.includes(waiter));
     for (const waiter of ready) waiter.resolve();
   }
 
-  private mayTry({ bytes, notBefore }: Waiter): boolean {
-    return this.looks >= notBefore && this.free >= bytes;
+  private mayRetry({ bytes, notBefore }: Waiter): boolean {
+    return this.checkCount >= notBefore && this.free >= bytes;
   }
 
-  private judge(): void {
+  private updateAlarm(): void {
     const { reserveBytes, onChange } = this.options;
-    const wanted = this.alarm ? reserveBytes + reserveBytes / 4 : reserveBytes;
-    const full = this.waiters.length > 0 || this.free < wanted;
-    if (!full) this.refusals = 0;
+    const requiredBytes = this.alarm ? reserveBytes + reserveBytes / 4 : reserveBytes;
+    const full = this.waiters.length > 0 || this.free < requiredBytes;
+    if (!full) this.failedWrites = 0;
     if (full === this.alarm) return;
     this.alarm = full;
     onChange?.(full, this.free);
   }
 }
 
-class DiskShare implements WatchedDisk {
+class DiskHandle implements WatchedDisk {
   private readonly waiting = new Set<() => void>();
   private closed = false;
 
@@ -194,25 +194,25 @@ class DiskShare implements WatchedDisk {
     return this.disk.freeBytes;
   }
 
-  get roomToFree(): number {
-    return this.disk.roomToFree;
+  get cleanupHeadroomBytes(): number {
+    return this.disk.cleanupHeadroomBytes;
   }
 
-  hasRoomFor(bytes: number): boolean {
-    return this.disk.hasRoomFor(bytes);
+  hasSpaceFor(bytes: number): boolean {
+    return this.disk.hasSpaceFor(bytes);
   }
 
-  look(): Promise<void> {
-    return this.disk.look();
+  refresh(): Promise<void> {
+    return this.disk.refresh();
   }
 
-  untilRoom(bytes: number): Promise<void> {
-    if (this.closed) return Promise.reject(givenUp());
+  waitForSpace(bytes: number): Promise<void> {
+    if (this.closed) return Promise.reject(shutdownError());
     return new Promise((resolve, reject) => {
-      const giveUp = (): void => reject(givenUp());
+      const giveUp = (): void => reject(shutdownError());
       this.waiting.add(giveUp);
       void this.disk
-        .untilRoom(bytes)
+        .waitForSpace(bytes)
         .then(resolve, reject)
         .finally(() => this.waiting.delete(giveUp));
     });
@@ -228,7 +228,7 @@ class DiskShare implements WatchedDisk {
   }
 }
 
-function givenUp(): DiskFullError {
+function shutdownError(): DiskFullError {
   return new DiskFullError('this process is shutting down and no longer waits for free space.');
 }
 
@@ -239,7 +239,7 @@ function givenUp(): DiskFullError {
 export class DiskFullError extends Error {
   override readonly name = 'DiskFullError';
 
-  constructor(what: string, options?: ErrorOptions) {
-    super(`The disk is full: ${what} Writing resumes automatically when there is free space again.`, options);
+  constructor(detail: string, options?: ErrorOptions) {
+    super(`The disk is full: ${detail} Writing resumes automatically when there is free space again.`, options);
   }
 }

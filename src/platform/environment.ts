@@ -4,14 +4,14 @@ export interface Clock {
   /** The wall clock in microseconds since the Unix epoch. It may jump. */
   wallMicros(): number;
   /** Milliseconds on a clock that never goes back and starts at an arbitrary value. */
-  monotonicMillis(): number;
+  monotonicMs(): number;
 }
 
 export interface Scheduler {
   /** Runs `task` once, after pending I/O events. */
   defer(task: () => void): void;
   /** Runs `task` every `intervalMs` milliseconds until the returned function is called. */
-  every(millis: number, task: () => void): () => void;
+  every(intervalMs: number, task: () => void): () => void;
 }
 
 export interface Random {
@@ -30,8 +30,8 @@ export interface EventLog {
 /**
  * If the wall clock drifts from the monotonic clock by more than this, the wall clock is assumed to have been stepped.
  */
-const STEP_MILLIS = 20;
-let originMillis = performance.timeOrigin;
+const CLOCK_STEP_THRESHOLD_MS = 20;
+let originMs = performance.timeOrigin;
 
 /**
  * The wall clock has only millisecond resolution, so the microseconds come from the monotonic clock. The result follows
@@ -40,17 +40,17 @@ let originMillis = performance.timeOrigin;
 function wallMicros(): number {
   const monotonic = performance.now();
   const wall = Date.now();
-  if (Math.abs(originMillis + monotonic - wall) > STEP_MILLIS) originMillis = wall - monotonic;
-  return Math.floor((originMillis + monotonic) * 1_000);
+  if (Math.abs(originMs + monotonic - wall) > CLOCK_STEP_THRESHOLD_MS) originMs = wall - monotonic;
+  return Math.floor((originMs + monotonic) * 1_000);
 }
 
 export const systemClock: Clock = {
   wallMicros,
-  monotonicMillis: () => performance.now(),
+  monotonicMs: () => performance.now(),
 };
 
 /** The wall clock in whole milliseconds. */
-export function wallMillis(clock: Pick<Clock, 'wallMicros'>): number {
+export function wallMs(clock: Pick<Clock, 'wallMicros'>): number {
   return Math.floor(clock.wallMicros() / 1_000);
 }
 
@@ -58,8 +58,8 @@ export const systemScheduler: Scheduler = {
   defer: (task) => {
     setImmediate(task);
   },
-  every: (millis, task) => {
-    const timer = setInterval(task, millis);
+  every: (intervalMs, task) => {
+    const timer = setInterval(task, intervalMs);
     return () => clearInterval(timer);
   },
 };

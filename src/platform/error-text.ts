@@ -42,8 +42,8 @@ export function errorText(error: unknown): string {
   const reason = codeText(error);
   if (reason === undefined) return messageOf(error);
   const { path, address, port } = error as { path?: unknown; address?: unknown; port?: unknown };
-  const place = typeof path === 'string' ? path : typeof address === 'string' ? `${address}:${String(port)}` : '';
-  return place === '' ? reason : `${place}: ${reason}`;
+  const location = typeof path === 'string' ? path : typeof address === 'string' ? `${address}:${String(port)}` : '';
+  return location === '' ? reason : `${location}: ${reason}`;
 }
 
 /** Returns the description of the error's code, or undefined if the code is missing or unknown. */
@@ -64,7 +64,7 @@ const MAX_CHARACTERS = 500;
  * Extracts the error message from the stderr of a crashed Node.js process, without source code, stack traces or memory
  * statistics.
  */
-export function lastWords(stderr: string): string {
+export function extractCrashMessage(stderr: string): string {
   const fatal = /^FATAL ERROR: (.+)$/m.exec(stderr)?.[1];
   if (fatal !== undefined) return fatal.slice(0, MAX_CHARACTERS);
   const [beforeTrace = ''] = stderr.split(/\n\s+at /, 1);

@@ -29,7 +29,7 @@ export interface RandomAccessFile {
    * a sync.
    * @param maxAgeMs maximum age of a cached result; 0 by default
    */
-  isInPlace(maxAgeMillis?: number): boolean;
+  isStillAtPath(maxAgeMs?: number): boolean;
   close(): Promise<void>;
 }
 
@@ -124,7 +124,7 @@ export async function allocate(
   return syncs;
 }
 
-const PIECE_BYTES = 1024 * 1024;
+const REWRITE_BUFFER_BYTES = 1024 * 1024;
 
 /**
  * Reads a range, writes it back to the same position and syncs it. After a failed sync, the operating system may mark
@@ -134,11 +134,11 @@ const PIECE_BYTES = 1024 * 1024;
  * @param to end of the range in bytes; may be after the end of the file
  */
 export async function rewrite(file: RandomAccessFile, from: number, to: number): Promise<void> {
-  const piece = Buffer.alloc(Math.min(PIECE_BYTES, to - from));
+  const buffer = Buffer.alloc(Math.min(REWRITE_BUFFER_BYTES, to - from));
   for (let at = from; at < to;) {
-    const read = await file.read(piece.subarray(0, Math.min(piece.length, to - at)), at);
+    const read = await file.read(buffer.subarray(0, Math.min(buffer.length, to - at)), at);
     if (read === 0) break;
-    await file.write([piece.subarray(0, read)], at);
+    await file.write([buffer.subarray(0, read)], at);
     at += read;
   }
   await file.datasync();

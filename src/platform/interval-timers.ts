@@ -18,25 +18,25 @@ export class IntervalTimers implements Scheduler {
     this.system.defer(task);
   }
 
-  every(millis: number, task: () => void): () => void {
-    const timer = this.timers.get(millis) ?? this.start(millis);
+  every(intervalMs: number, task: () => void): () => void {
+    const timer = this.timers.get(intervalMs) ?? this.start(intervalMs);
     // Wrap the task, so that registering the same function twice creates two entries in the set.
     const entry = (): void => task();
     timer.tasks.add(entry);
     return () => {
       if (!timer.tasks.delete(entry) || timer.tasks.size > 0) return;
       timer.stop();
-      this.timers.delete(millis);
+      this.timers.delete(intervalMs);
     };
   }
 
-  private start(millis: number): IntervalTimer {
+  private start(intervalMs: number): IntervalTimer {
     const tasks = new Set<() => void>();
-    const stop = this.system.every(millis, () => {
+    const stop = this.system.every(intervalMs, () => {
       for (const task of tasks) task();
     });
     const timer = { tasks, stop };
-    this.timers.set(millis, timer);
+    this.timers.set(intervalMs, timer);
     return timer;
   }
 }

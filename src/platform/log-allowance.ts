@@ -1,31 +1,31 @@
 import type { Clock, EventLog } from './environment';
 
-const LINES = 10;
+const MAX_LINES_PER_WINDOW = 10;
 const WINDOW_MS = 10_000;
 
 /**
  * Rate-limits warnings that anyone on the network can trigger. Above the limit, only the number of suppressed warnings
  * is logged.
  */
-export class LogAllowance {
+export class LogRateLimiter {
   private windowStart = Number.NEGATIVE_INFINITY;
   private written = 0;
   private withheld = 0;
 
   constructor(
-    private readonly clock: Pick<Clock, 'monotonicMillis'>,
+    private readonly clock: Pick<Clock, 'monotonicMs'>,
     private readonly log: Pick<EventLog, 'warn'>,
   ) {}
 
   warn(fields: Readonly<Record<string, unknown>>, message: string): void {
-    const now = this.clock.monotonicMillis();
+    const now = this.clock.monotonicMs();
     if (now - this.windowStart >= WINDOW_MS) {
       if (this.withheld > 0) this.log.warn({ withheld: this.withheld }, 'similar warnings were suppressed');
       this.windowStart = now;
       this.written = 0;
       this.withheld = 0;
     }
-    if (this.written >= LINES) {
+    if (this.written >= MAX_LINES_PER_WINDOW) {
       this.withheld += 1;
       return;
     }

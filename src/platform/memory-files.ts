@@ -9,7 +9,7 @@ const ZEROS = Buffer.alloc(PAGE_BYTES);
  * unused end of a log segment, take no memory, but they count towards the capacity as they do on a disk.
  */
 export class MemoryFiles implements FileSystem {
-  private readonly names = new Map<string, Contents>();
+  private readonly names = new Map<string, FileContents>();
   private readonly folders = new Set<string>();
   private usedBytes = 0;
 
@@ -18,16 +18,16 @@ export class MemoryFiles implements FileSystem {
 
   async open(path: string, mode: OpenMode): Promise<RandomAccessFile> {
     const existing = this.names.get(path);
-    if (mode !== 'create') return new MemoryFile(this, path, existing ?? missing('open', path));
+    if (mode !== 'create') return new MemoryFile(this, path, existing ?? throwMissing('open', path));
     if (existing) throw new FileSystemError('open', path, 'EEXIST');
-    if (!this.folders.has(dirname(path))) missing('open', path);
-    const contents = new Contents();
+    if (!this.folders.has(dirname(path))) throwMissing('open', path);
+    const contents = new FileContents();
     this.names.set(path, contents);
     return new MemoryFile(this, path, contents);
   }
 
   async list(directory: string): Promise<string[]> {
-    if (!this.folders.has(directory)) missing('list', directory);
+    if (!this.folders.has(directory)) throwMissing('list', directory);
     const paths = [...this.names.keys(), ...this.folders].filter(
       (path) => dirname(path) === directory && path !== directory,
     );
@@ -43,25 +43,25 @@ export class MemoryFiles implements FileSystem {
   }
 
   async syncDirectory(directory: string): Promise<void> {
-    if (!this.folders.has(directory)) missing('sync folder', directory);
+    if (!this.folders.has(directory)) throwMissing('sync folder', directory);
   }
 
   readSync(path: string, into: Buffer, position: number): number {
-    return (this.names.get(path) ?? missing('read', path)).read(into, position);
+    return (this.names.get(path) ?? throwMissing('read', path)).read(into, position);
   }
 
   async rename(from: string, to: string): Promise<void> {
-    const contents = this.names.get(from) ?? missing('rename', from);
+    const contents = this.names.get(from) ?? throwMissing('rename', from);
     const replaced = this.names.get(to);
     this.names.delete(from);
     this.names.set(to, contents);
-    if (replaced && replaced !== contents) this.removed(replaced);
+    if (replaced && replaced !== contents) this.markRemoved(replaced);
   }
 
   async unlink(path: string): Promise<void> {
-    const contents = this.names.get(path) ?? missing('remove', path);
+    const contents = this.names.get(path) ?? throwMissing('remove', path);
     this.names.delete(path);
-    this.removed(contents);
+    this.markRemoved(contents);
   }
 
   async removeFolder(directory: string): Promise<void> {
@@ -71,17 +71,17 @@ export class MemoryFiles implements FileSystem {
   }
 
   async freeBytes(directory: string): Promise<number> {
-    if (!this.folders.has(directory)) missing('measure the disk of', directory);
+    if (!this.folders.has(directory)) throwMissing('measure the disk of', directory);
     return this.capacityBytes - this.usedBytes;
   }
 
   /** @internal Whether `contents` is still the file at `path`. */
-  holds(path: string, contents: Contents): boolean {
+  isFileAt(path: string, contents: FileContents): boolean {
     return this.names.get(path) === contents;
   }
 
   /** @internal Changes a file's length. Throws ENOSPC if that would exceed the capacity. */
-  resize(path: string, contents: Contents, length: number): void {
+  resize(path: string, contents: FileContents, length: number): void {
     const growth = length - contents.length;
     if (growth > this.capacityBytes - this.usedBytes) throw new FileSystemError('write', path, 'ENOSPC');
     contents.resize(length);
@@ -89,18 +89,18 @@ export class MemoryFiles implements FileSystem {
     if (!contents.isRemoved) this.usedBytes += growth;
   }
 
-  private removed(contents: Contents): void {
+  private markRemoved(contents: FileContents): void {
     contents.isRemoved = true;
     this.usedBytes -= contents.length;
   }
 }
 
-function missing(operation: string, path: string): never {
+function throwMissing(operation: string, path: string): never {
   throw new FileSystemError(operation, path, 'ENOENT');
 }
 
 /** The bytes of a file in pages. A page that was never written is undefined and reads as zeros. */
-class Contents {
+class FileContents {
   isRemoved = false;
   length = 0;
   private readonly pages: (Buffer | undefined)[] = [];
@@ -108,10 +108,10 @@ class Contents {
   read(into: Buffer, position: number): number {
     const end = Math.min(this.length, position + into.length);
     for (let at = position; at < end;) {
-      const within = at % PAGE_BYTES;
-      const next = Math.min(end, at - within + PAGE_BYTES);
-      const page = this.pages[(at - within) / PAGE_BYTES] ?? ZEROS;
-      page.copy(into, at - position, within, within + next - at);
+      const offsetInPage = at % PAGE_BYTES;
+      const next = Math.min(end, at - offsetInPage + PAGE_BYTES);
+      const page = this.pages[(at - offsetInPage) / PAGE_BYTES] ?? ZEROS;
+      page.copy(into, at - position, offsetInPage, offsetInPage + next - at);
       at = next;
     }
     return Math.max(0, end - position);
@@ -120,11 +120,11 @@ class Contents {
   /** The caller must have resized the file to fit the write. */
   write(bytes: Buffer, position: number): void {
     for (let from = 0; from < bytes.length;) {
-      const within = (position + from) % PAGE_BYTES;
-      const part = bytes.subarray(from, from + PAGE_BYTES - within);
-      const number = (position + from - within) / PAGE_BYTES;
+      const offsetInPage = (position + from) % PAGE_BYTES;
+      const part = bytes.subarray(from, from + PAGE_BYTES - offsetInPage);
+      const number = (position + from - offsetInPage) / PAGE_BYTES;
       if (this.pages[number] || !part.equals(ZEROS.subarray(0, part.length))) {
-        part.copy((this.pages[number] ??= Buffer.alloc(PAGE_BYTES)), within);
+        part.copy((this.pages[number] ??= Buffer.alloc(PAGE_BYTES)), offsetInPage);
       }
       from += part.length;
     }
@@ -144,7 +144,7 @@ class MemoryFile implements RandomAccessFile {
   constructor(
     private readonly files: MemoryFiles,
     readonly path: string,
-    private readonly contents: Contents,
+    private readonly contents: FileContents,
   ) {}
 
   async read(into: Buffer, position: number): Promise<number> {
@@ -177,8 +177,8 @@ class MemoryFile implements RandomAccessFile {
     return this.contents.length;
   }
 
-  isInPlace(): boolean {
-    return this.files.holds(this.path, this.contents);
+  isStillAtPath(): boolean {
+    return this.files.isFileAt(this.path, this.contents);
   }
 
   async close(): Promise<void> {

@@ -3,9 +3,9 @@ import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { DirectWrites, type Range } from './direct-writes';
 import { FileSystemError, type FileSystem, type OpenMode, type RandomAccessFile } from './files';
-import { QuickSyncs } from './quick-syncs';
-import { QuickWrites } from './quick-writes';
-import { RoomOnRequest } from './room-on-request';
+import { InlineSyncPolicy } from './quick-syncs';
+import { InlineWritePolicy } from './quick-writes';
+import { FilePreallocator } from './room-on-request';
 
 const FLAGS: Readonly<Record<OpenMode, string>> = { read: 'r', update: 'r+', create: 'wx+' };
 
@@ -17,20 +17,20 @@ const DIRECTORY_MODE = 0o700;
  * Milliseconds between two `stat` calls on the path of an open file. Only these detect a changed symbolic link or mount
  * in the path.
  */
-const LOOK_INTERVAL = 1_000;
+const STAT_INTERVAL_MS = 1_000;
 
 /** The real file system, accessed through Node.js. */
 export class NodeFiles implements FileSystem {
-  private readonly quickWrites = new QuickWrites();
-  private readonly quickSyncs = new QuickSyncs();
+  private readonly inlineWrites = new InlineWritePolicy();
+  private readonly inlineSyncs = new InlineSyncPolicy();
   private readonly directWrites = new DirectWrites();
-  private readonly room = new RoomOnRequest();
+  private readonly preallocator = new FilePreallocator();
   /** Determined once for the disk of the first `freeBytes` call, since a node uses only one disk. */
   private blockBytes: number | undefined;
 
   async open(path: string, mode: OpenMode): Promise<RandomAccessFile> {
     const fd = await run<number>('open', path, (done) => fs.open(path, FLAGS[mode], FILE_MODE, done));
-    return new NodeFile(path, fd, this.quickWrites, this.quickSyncs, this.directWrites);
+    return new NodeFile(path, fd, this.inlineWrites, this.inlineSyncs, this.directWrites);
   }
 
   async list(directory: string): Promise<string[]> {
@@ -91,7 +91,7 @@ export class NodeFiles implements FileSystem {
   }
 
   reserve(path: string, bytes: number): Promise<boolean> {
-    return this.room.reserve(path, bytes);
+    return this.preallocator.reserve(path, bytes);
   }
 
   async freeBytes(directory: string): Promise<number> {
@@ -124,9 +124,9 @@ class NodeFile implements RandomAccessFile {
    * The path that the kernel reported for the file when it was opened, if available. The reported path changes when the
    * file is moved or deleted.
    */
-  private readonly nameAtOpen: string | undefined;
-  private lookedAt = -Infinity;
-  private foundAt = -Infinity;
+  private readonly kernelPathAtOpen: string | undefined;
+  private lastStatAt = -Infinity;
+  private lastFoundAt = -Infinity;
   private unsyncedBytes = 0;
   /**
    * O_DIRECT descriptor for large writes. Undefined until it is first needed, and null if direct I/O is not supported.
@@ -137,14 +137,14 @@ class NodeFile implements RandomAccessFile {
   constructor(
     readonly path: string,
     private readonly fd: number,
-    private readonly quickWrites: QuickWrites,
-    private readonly quickSyncs: QuickSyncs,
+    private readonly inlineWrites: InlineWritePolicy,
+    private readonly inlineSyncs: InlineSyncPolicy,
     private readonly directWrites: DirectWrites,
   ) {
     // Keep only these two fields. The whole stat result would take half a kilobyte for as long as the file is open.
     const { dev, ino } = fs.fstatSync(fd);
     this.identity = { dev, ino };
-    this.nameAtOpen = this.kernelName();
+    this.kernelPathAtOpen = this.kernelPath();
   }
 
   async read(into: Buffer, position: number): Promise<number> {
@@ -160,9 +160,9 @@ class NodeFile implements RandomAccessFile {
     return filled;
   }
 
-  private writeNow(parts: readonly Buffer[], position: number): number {
+  private writeInline(parts: readonly Buffer[], position: number): number {
     try {
-      return this.quickWrites.run(() => fs.writevSync(this.fd, parts, position));
+      return this.inlineWrites.run(() => fs.writevSync(this.fd, parts, position));
     } catch (error) {
       throw new FileSystemError('write', this.path, codeOf(error), { cause: error });
     }
@@ -184,27 +184,27 @@ class NodeFile implements RandomAccessFile {
 
   private async writeLarge(parts: readonly Buffer[], position: number, blocks: Range, fd: number): Promise<void> {
     const before = blocks.from - position;
-    await this.writeCached(upTo(parts, before), position);
-    const inBlocks = upTo(without(parts, before), blocks.to - blocks.from);
+    await this.writeCached(takeBytes(parts, before), position);
+    const inBlocks = takeBytes(dropBytes(parts, before), blocks.to - blocks.from);
     const written = await this.directWrites.writeBlocks(inBlocks, blocks.from, (bytes, at) =>
       run<number>('write', this.path, (done) => fs.write(fd, bytes, 0, bytes.length, at, done)),
     );
-    await this.writeCached(without(parts, before + written), blocks.from + written);
+    await this.writeCached(dropBytes(parts, before + written), blocks.from + written);
   }
 
   private async writeCached(parts: readonly Buffer[], position: number): Promise<void> {
-    let left: readonly Buffer[] = parts;
+    let remaining: readonly Buffer[] = parts;
     let at = position;
-    if (this.quickWrites.allows(parts)) {
-      const written = this.writeNow(parts, position);
-      left = without(left, written);
+    if (this.inlineWrites.allows(parts)) {
+      const written = this.writeInline(parts, position);
+      remaining = dropBytes(remaining, written);
       at += written;
     }
-    while (left.length > 0) {
-      const batch = left;
+    while (remaining.length > 0) {
+      const batch = remaining;
       const written = await run<number>('write', this.path, (done) => fs.writev(this.fd, batch, at, done));
       if (written === 0) throw new FileSystemError('write', this.path, 'a write of 0 bytes');
-      left = without(left, written);
+      remaining = dropBytes(remaining, written);
       at += written;
     }
   }
@@ -212,18 +212,18 @@ class NodeFile implements RandomAccessFile {
   async datasync(): Promise<void> {
     const bytes = this.unsyncedBytes;
     this.unsyncedBytes = 0;
-    if (this.quickSyncs.allows(bytes)) {
-      this.datasyncNow();
+    if (this.inlineSyncs.allows(bytes)) {
+      this.datasyncInline();
       return;
     }
-    await this.quickSyncs.runOnOtherThread(bytes, () =>
+    await this.inlineSyncs.runInThreadPool(bytes, () =>
       run<void>('fdatasync', this.path, (done) => fs.fdatasync(this.fd, done)),
     );
   }
 
-  private datasyncNow(): void {
+  private datasyncInline(): void {
     try {
-      this.quickSyncs.run(() => fs.fdatasyncSync(this.fd));
+      this.inlineSyncs.run(() => fs.fdatasyncSync(this.fd));
     } catch (error) {
       throw new FileSystemError('fdatasync', this.path, codeOf(error), { cause: error });
     }
@@ -231,7 +231,7 @@ class NodeFile implements RandomAccessFile {
 
   async sync(): Promise<void> {
     this.unsyncedBytes = 0;
-    await this.quickSyncs.runOnOtherThread(Infinity, () =>
+    await this.inlineSyncs.runInThreadPool(Infinity, () =>
       run<void>('fsync', this.path, (done) => fs.fsync(this.fd, done)),
     );
   }
@@ -245,27 +245,27 @@ class NodeFile implements RandomAccessFile {
     return stats.size;
   }
 
-  isInPlace(maxAgeMillis = 0): boolean {
+  isStillAtPath(maxAgeMs = 0): boolean {
     const now = performance.now();
-    if (now - this.foundAt < maxAgeMillis) return true;
-    const isFound = this.look(now);
-    if (isFound) this.foundAt = now;
+    if (now - this.lastFoundAt < maxAgeMs) return true;
+    const isFound = this.checkPath(now);
+    if (isFound) this.lastFoundAt = now;
     return isFound;
   }
 
-  private look(now: number): boolean {
+  private checkPath(now: number): boolean {
     // Avoid frequent stat calls. Since Linux 6.13, a write that follows a stat must also persist a new timestamp, which
     // slows down the next sync.
-    if (this.nameAtOpen !== undefined && now - this.lookedAt < LOOK_INTERVAL) {
-      return this.kernelName() === this.nameAtOpen;
+    if (this.kernelPathAtOpen !== undefined && now - this.lastStatAt < STAT_INTERVAL_MS) {
+      return this.kernelPath() === this.kernelPathAtOpen;
     }
-    this.lookedAt = now;
+    this.lastStatAt = now;
     const found = fs.statSync(this.path, { throwIfNoEntry: false });
     // On Windows, some versions of Node.js report different devices for a path and for its descriptor.
     return found?.ino === this.identity.ino && (found.dev === this.identity.dev || process.platform === 'win32');
   }
 
-  private kernelName(): string | undefined {
+  private kernelPath(): string | undefined {
     if (process.platform !== 'linux') return undefined;
     try {
       return fs.readlinkSync(`/proc/self/fd/${this.fd}`);
@@ -286,19 +286,19 @@ class NodeFile implements RandomAccessFile {
 }
 
 /** The first `bytes` bytes of `parts`. */
-function upTo(parts: readonly Buffer[], bytes: number): readonly Buffer[] {
+function takeBytes(parts: readonly Buffer[], bytes: number): readonly Buffer[] {
   const first: Buffer[] = [];
-  let left = bytes;
-  for (let i = 0; left > 0; i++) {
-    const part = parts[i]!.subarray(0, left);
+  let remaining = bytes;
+  for (let i = 0; remaining > 0; i++) {
+    const part = parts[i]!.subarray(0, remaining);
     first.push(part);
-    left -= part.length;
+    remaining -= part.length;
   }
   return first;
 }
 
 /** The rest of `parts` after `written` bytes, since the kernel may write less than requested. */
-function without(parts: readonly Buffer[], written: number): readonly Buffer[] {
+function dropBytes(parts: readonly Buffer[], written: number): readonly Buffer[] {
   let skip = written;
   let i = 0;
   while (i < parts.length && skip >= parts[i]!.length) skip -= parts[i++]!.length;

@@ -1,18 +1,18 @@
 /** A small sync on a healthy disk takes less than this, even including CPU scheduling delays on a busy machine. */
-const QUICK_MILLIS = 5;
-const QUICK_IN_A_ROW = 16;
-const MOST_BYTES = 32 * 1024;
+const FAST_SYNC_MS = 5;
+const MIN_CONSECUTIVE_FAST_SYNCS = 16;
+const MAX_BYTES = 32 * 1024;
 
 /**
  * Maximum fraction of its time that the main thread may spend in syncs, and the burst that is allowed above that rate.
  */
-const MOST_SHARE = 0.25;
-const MOST_AHEAD_MILLIS = 10;
+const MAX_TIME_FRACTION = 0.25;
+const MAX_BURST_MS = 10;
 
-const SLOW_MILLIS = 20;
+const SLOW_SYNC_MS = 20;
 /** After a slow inline sync, syncs go to the thread pool for this multiple of its duration. */
 const PAUSE_FACTOR = 200;
-const LONGEST_PAUSE_MILLIS = 60_000;
+const MAX_PAUSE_MS = 60_000;
 
 /**
  * Decides which syncs run inline on the main thread instead of in the thread pool. On a healthy disk, a small sync
@@ -26,37 +26,38 @@ const LONGEST_PAUSE_MILLIS = 60_000;
  * leader, but it could not acknowledge writes either. A disk that often hangs for an election timeout thus blocks a
  * node at most once a minute, and each time only for as long as the disk hangs.
  */
-export class QuickSyncs {
-  private quickInARow = 0;
-  private onOtherThreads = 0;
+export class InlineSyncPolicy {
+  private consecutiveFastSyncs = 0;
+  private inFlightInPool = 0;
   private pausedUntil = 0;
-  private aheadMillis = 0;
-  private countedAt = 0;
+  private burstMs = 0;
+  private updatedAt = 0;
 
-  constructor(private readonly nowMillis: () => number = () => performance.now()) {}
+  constructor(private readonly nowMs: () => number = () => performance.now()) {}
 
   /**
    * Whether the next sync may run inline.
    * @param bytes number of bytes written to the file since its last sync
    */
   allows(bytes: number): boolean {
-    if (bytes > MOST_BYTES || this.onOtherThreads > 0 || this.quickInARow < QUICK_IN_A_ROW) return false;
-    const now = this.nowMillis();
-    return now >= this.pausedUntil && this.aheadAt(now) < MOST_AHEAD_MILLIS;
+    if (bytes > MAX_BYTES || this.inFlightInPool > 0 || this.consecutiveFastSyncs < MIN_CONSECUTIVE_FAST_SYNCS)
+      return false;
+    const now = this.nowMs();
+    return now >= this.pausedUntil && this.burstMsAt(now) < MAX_BURST_MS;
   }
 
   /** Runs a sync that `allows` permitted. */
   run(sync: () => void): void {
-    const startedAt = this.nowMillis();
+    const startedAt = this.nowMs();
     try {
       sync();
     } finally {
-      const now = this.nowMillis();
-      this.aheadMillis = this.aheadAt(now) + now - startedAt;
-      this.countedAt = now;
-      this.judge(now - startedAt);
-      if (now - startedAt > SLOW_MILLIS) {
-        this.pausedUntil = now + Math.min(PAUSE_FACTOR * (now - startedAt), LONGEST_PAUSE_MILLIS);
+      const now = this.nowMs();
+      this.burstMs = this.burstMsAt(now) + now - startedAt;
+      this.updatedAt = now;
+      this.recordDuration(now - startedAt);
+      if (now - startedAt > SLOW_SYNC_MS) {
+        this.pausedUntil = now + Math.min(PAUSE_FACTOR * (now - startedAt), MAX_PAUSE_MS);
       }
     }
   }
@@ -65,22 +66,22 @@ export class QuickSyncs {
    * Runs a sync in the thread pool and uses its duration to estimate the speed of the disk. A slow one does not pause
    * inline syncs, because it did not block the main thread and may only have seemed slow because that thread was busy.
    */
-  async runOnOtherThread(bytes: number, sync: () => Promise<void>): Promise<void> {
-    const startedAt = this.nowMillis();
-    this.onOtherThreads += 1;
+  async runInThreadPool(bytes: number, sync: () => Promise<void>): Promise<void> {
+    const startedAt = this.nowMs();
+    this.inFlightInPool += 1;
     try {
       await sync();
     } finally {
-      this.onOtherThreads -= 1;
-      if (bytes <= MOST_BYTES) this.judge(this.nowMillis() - startedAt);
+      this.inFlightInPool -= 1;
+      if (bytes <= MAX_BYTES) this.recordDuration(this.nowMs() - startedAt);
     }
   }
 
-  private judge(millis: number): void {
-    this.quickInARow = millis <= QUICK_MILLIS ? this.quickInARow + 1 : 0;
+  private recordDuration(durationMs: number): void {
+    this.consecutiveFastSyncs = durationMs <= FAST_SYNC_MS ? this.consecutiveFastSyncs + 1 : 0;
   }
 
-  private aheadAt(now: number): number {
-    return Math.max(0, this.aheadMillis - (now - this.countedAt) * MOST_SHARE);
+  private burstMsAt(now: number): number {
+    return Math.max(0, this.burstMs - (now - this.updatedAt) * MAX_TIME_FRACTION);
   }
 }

@@ -1,10 +1,10 @@
 /** Smaller buffers are allocated normally. They hardly matter, because the garbage collector accounts in megabytes. */
-const LEAST_BYTES = 64 * 1024;
+const MIN_BYTES = 64 * 1024;
 
 /** One in this many large buffers is counted by the garbage collector. */
-const COUNTED = 3;
+const COUNT_ONE_IN = 3;
 
-let chance = 1;
+let randomState = 1;
 
 /**
  * Allocates zeroed memory in a way that hides most large buffers from V8's external memory accounting.
@@ -17,16 +17,16 @@ let chance = 1;
  * Note that `postMessage` would share such memory instead of copying it.
  */
 export function rarelyCountedMemory(bytes: number): ArrayBufferLike {
-  if (bytes < LEAST_BYTES) return new ArrayBuffer(bytes);
+  if (bytes < MIN_BYTES) return new ArrayBuffer(bytes);
   // This is a linear congruential generator with the constants from Numerical Recipes. Only its upper bits are random
   // enough.
-  chance = (Math.imul(chance, 1_664_525) + 1_013_904_223) >>> 0;
-  return (chance >>> 16) % COUNTED === 0 ? new ArrayBuffer(bytes) : new SharedArrayBuffer(bytes);
+  randomState = (Math.imul(randomState, 1_664_525) + 1_013_904_223) >>> 0;
+  return (randomState >>> 16) % COUNT_ONE_IN === 0 ? new ArrayBuffer(bytes) : new SharedArrayBuffer(bytes);
 }
 
 /** Like Buffer.allocUnsafe, but with {@link rarelyCountedMemory} for large sizes. */
 export function rarelyCountedBuffer(bytes: number): Buffer {
-  return bytes < LEAST_BYTES ? Buffer.allocUnsafe(bytes) : Buffer.from(rarelyCountedMemory(bytes));
+  return bytes < MIN_BYTES ? Buffer.allocUnsafe(bytes) : Buffer.from(rarelyCountedMemory(bytes));
 }
 
 /**
@@ -35,7 +35,7 @@ export function rarelyCountedBuffer(bytes: number): Buffer {
  * alignment, which takes twenty times as long as `fill`.
  */
 export function copyInto(target: Buffer, at: number, source: Uint8Array): number {
-  if (target.length < LEAST_BYTES || source.length === 0) target.set(source, at);
+  if (target.length < MIN_BYTES || source.length === 0) target.set(source, at);
   else target.fill(source, at, at + source.length);
   return source.length;
 }

@@ -7,7 +7,7 @@ import type { Readable, Writable } from 'node:stream';
  * Shell script that reads a size and a path, one per line, and prints the exit status of `fallocate`. It exits when
  * this process does, because its input is then closed.
  */
-const PROGRAM =
+const SHELL_SCRIPT =
   'while IFS= read -r bytes && IFS= read -r path; do fallocate --length "$bytes" "$path" 2>/dev/null; echo $?; done';
 
 /**
@@ -15,14 +15,14 @@ const PROGRAM =
  * `fallocate` command. The command is run by a long-lived shell, because spawning a process copies this process's page
  * tables, which blocks it for a tenth of a second once it uses two gigabytes of memory.
  */
-export class RoomOnRequest {
+export class FilePreallocator {
   private shell: ChildProcessByStdio<Writable, Readable, null> | undefined;
-  private impossible = process.platform !== 'linux';
+  private unsupported = process.platform !== 'linux';
   private readonly waiting: ((isReserved: boolean) => void)[] = [];
 
   /** @returns false if the system does not support preallocation or the disk is full */
   reserve(path: string, bytes: number): Promise<boolean> {
-    if (this.impossible || path.includes('\n')) return Promise.resolve(false);
+    if (this.unsupported || path.includes('\n')) return Promise.resolve(false);
     return new Promise((resolve) => {
       this.waiting.push(resolve);
       try {
@@ -31,15 +31,15 @@ export class RoomOnRequest {
         this.shell.stdin.write(`${bytes}\n${path}\n`);
       } catch {
         // Spawning failed, typically because there is not enough memory for another process.
-        this.giveUp();
+        this.disable();
       }
     });
   }
 
   private start(): ChildProcessByStdio<Writable, Readable, null> {
-    const shell = spawn('sh', ['-c', PROGRAM], { stdio: ['pipe', 'pipe', 'ignore'] });
-    shell.once('error', () => this.giveUp());
-    shell.once('exit', () => this.giveUp());
+    const shell = spawn('sh', ['-c', SHELL_SCRIPT], { stdio: ['pipe', 'pipe', 'ignore'] });
+    shell.once('error', () => this.disable());
+    shell.once('exit', () => this.disable());
     // Ignore write errors: the handlers above already detect that the shell has exited.
     shell.stdin.on('error', () => undefined);
     createInterface({ input: shell.stdout }).on('line', (status) => {
@@ -49,8 +49,8 @@ export class RoomOnRequest {
     return shell;
   }
 
-  private giveUp(): void {
-    this.impossible = true;
+  private disable(): void {
+    this.unsupported = true;
     for (const resolve of this.waiting.splice(0)) resolve(false);
   }
 

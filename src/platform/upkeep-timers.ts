@@ -1,21 +1,21 @@
 import { type Scheduler } from './environment';
 
 interface Job {
-  readonly millis: number;
+  readonly ms: number;
   readonly task: () => void;
   dueAt: number;
 }
 
 /** Jobs that are due within this time run immediately, to avoid waking the process again. */
-const AHEAD_MILLIS = 5;
+const EARLY_RUN_MS = 5;
 
-type After = (millis: number, task: () => void) => () => void;
+type StartTimer = (ms: number, task: () => void) => () => void;
 
 /**
  * Runs periodic jobs at aligned times, the multiples of each job's interval. An idle node then wakes only a few times a
  * second instead of once per job. A job's first run may come before a full interval has passed.
  */
-export class UpkeepTimers implements Pick<Scheduler, 'every'> {
+export class MaintenanceTimers implements Pick<Scheduler, 'every'> {
   private readonly jobs = new Set<Job>();
   private cancel: (() => void) | undefined;
   private wakesAt = Infinity;
@@ -23,21 +23,21 @@ export class UpkeepTimers implements Pick<Scheduler, 'every'> {
   /** @param now returns milliseconds on a monotonic clock */
   constructor(
     private readonly now: () => number,
-    private readonly after: After,
+    private readonly after: StartTimer,
   ) {}
 
-  every(millis: number, task: () => void): () => void {
-    const job = { millis, task, dueAt: nextMultiple(this.now(), millis) };
+  every(ms: number, task: () => void): () => void {
+    const job = { ms, task, dueAt: nextMultiple(this.now(), ms) };
     this.jobs.add(job);
-    this.wake();
+    this.scheduleNext();
     return () => {
       this.jobs.delete(job);
-      this.wake();
+      this.scheduleNext();
     };
   }
 
   /** Sets the timer for the job that is due next. */
-  private wake(): void {
+  private scheduleNext(): void {
     let first = Infinity;
     for (const { dueAt } of this.jobs) first = Math.min(first, dueAt);
     if (first === this.wakesAt) return;
@@ -48,28 +48,28 @@ export class UpkeepTimers implements Pick<Scheduler, 'every'> {
 
   private run(): void {
     this.wakesAt = Infinity;
-    const due = this.now() + AHEAD_MILLIS;
+    const due = this.now() + EARLY_RUN_MS;
     try {
       for (const job of this.jobs) {
         if (job.dueAt > due) continue;
-        job.dueAt = nextMultiple(due, job.millis);
+        job.dueAt = nextMultiple(due, job.ms);
         job.task();
       }
     } finally {
-      this.wake();
+      this.scheduleNext();
     }
   }
 }
 
-function nextMultiple(after: number, millis: number): number {
-  return (Math.floor(after / millis) + 1) * millis;
+function nextMultiple(after: number, ms: number): number {
+  return (Math.floor(after / ms) + 1) * ms;
 }
 
 /** The maintenance timers of this process. They do not keep the process alive. */
-export const upkeepTimers = new UpkeepTimers(
+export const maintenanceTimers = new MaintenanceTimers(
   () => performance.now(),
-  (millis, task) => {
-    const timer = setTimeout(task, millis).unref();
+  (ms, task) => {
+    const timer = setTimeout(task, ms).unref();
     return () => clearTimeout(timer);
   },
 );

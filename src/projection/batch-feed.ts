@@ -1,12 +1,12 @@
-import { type Fetched, type ProjectionSource } from './source';
+import { type FetchResult, type ProjectionSource } from './source';
 
 /**
  * Prefetches the next batches while the database writes the previous ones. At most one response is buffered, which
  * bounds memory use.
  */
 export class BatchFeed {
-  private outstanding = false;
-  private arrived: Fetched | undefined;
+  private inFlight = false;
+  private arrived: FetchResult | undefined;
   private failed: Error | undefined;
   private wake: (() => void) | undefined;
 
@@ -20,10 +20,10 @@ export class BatchFeed {
    * Requests the batches starting at `fromIndex`. Does nothing if a request is in flight or its result is still unread.
    */
   request(fromIndex: number): void {
-    if (this.outstanding || this.arrived || this.failed) return;
-    this.outstanding = true;
+    if (this.inFlight || this.arrived || this.failed) return;
+    this.inFlight = true;
     const settle = () => {
-      this.outstanding = false;
+      this.inFlight = false;
       this.wake?.();
     };
     this.source.fetch(fromIndex, this.maxBytes).then(
@@ -42,8 +42,8 @@ export class BatchFeed {
    * Waits for the response. Returns undefined after `waitMs` milliseconds or when `signal` is aborted, and rejects if
    * the fetch failed. Must not be called concurrently.
    */
-  async take(signal: AbortSignal, waitMs?: number): Promise<Fetched | undefined> {
-    if (this.outstanding && !signal.aborted) await this.settled(signal, waitMs);
+  async take(signal: AbortSignal, waitMs?: number): Promise<FetchResult | undefined> {
+    if (this.inFlight && !signal.aborted) await this.waitUntilSettled(signal, waitMs);
     const { arrived, failed } = this;
     this.arrived = undefined;
     this.failed = undefined;
@@ -52,7 +52,7 @@ export class BatchFeed {
   }
 
   /** This is called repeatedly for the lifetime of the process, so it must not leak listeners or timers. */
-  private settled(signal: AbortSignal, waitMs: number | undefined): Promise<void> {
+  private waitUntilSettled(signal: AbortSignal, waitMs: number | undefined): Promise<void> {
     return new Promise((resolve) => {
       const done = () => {
         clearTimeout(timer);

@@ -4,7 +4,7 @@ import { type BoundedTable } from './database';
 /** Maximum total number of characters in the values of a result. */
 const MAX_CHARACTERS = 1024 * 1024;
 /** A result must fit into a gRPC message of 4 MiB, even if it consists only of NULLs. */
-const MAX_ANSWER_BYTES = 4_000_000;
+const MAX_RESULT_BYTES = 4_000_000;
 const BYTES_PER_VALUE = 8;
 /**
  * Maximum number of bytes that are read from Postgres for one statement. A single row or error message can be a
@@ -20,7 +20,7 @@ export class BoundedRows {
   private hasMoreRows = false;
   private readonly rows: (readonly (string | null)[])[] = [];
   private characters = 0;
-  private answerBytes = 0;
+  private resultBytes = 0;
   private receivedBytes = 0;
 
   constructor(private readonly maxRows: number) {}
@@ -38,9 +38,9 @@ export class BoundedRows {
     }
     for (const value of row) {
       this.characters += value?.length ?? 0;
-      this.answerBytes += BYTES_PER_VALUE + Buffer.byteLength(value ?? '');
+      this.resultBytes += BYTES_PER_VALUE + Buffer.byteLength(value ?? '');
     }
-    if (this.characters > MAX_CHARACTERS || this.answerBytes > MAX_ANSWER_BYTES) this.isTooLarge = true;
+    if (this.characters > MAX_CHARACTERS || this.resultBytes > MAX_RESULT_BYTES) this.isTooLarge = true;
     else this.rows.push(row);
   }
 

@@ -3,7 +3,7 @@ import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:wor
 /**
  * A message from the thread that watches the control pipe: the number of a read to cancel, or that the node is gone.
  */
-export type LifelineMessage = number | 'closed';
+export type ControlPipeMessage = number | 'closed';
 
 /**
  * Tracks the reads that the node has cancelled. The node writes their numbers to a separate control pipe, because the
@@ -15,13 +15,13 @@ export class Cancellations {
   private readonly receiver: MessagePort;
   private readonly running = new Map<number, AbortController>();
   /** Reads whose cancellation arrived before the read itself. */
-  private readonly early = new Set<number>();
+  private readonly cancelledEarly = new Set<number>();
   private newest = 0;
 
   constructor() {
     const { port1, port2 } = new MessageChannel();
     this.sender = port1;
-    this.receiver = port2.on('message', (message: LifelineMessage) => this.receive(message));
+    this.receiver = port2.on('message', (message: ControlPipeMessage) => this.receive(message));
     this.receiver.unref();
   }
 
@@ -38,7 +38,7 @@ export class Cancellations {
     const controller = new AbortController();
     this.newest = number;
     this.running.set(number, controller);
-    if (this.early.delete(number)) controller.abort();
+    if (this.cancelledEarly.delete(number)) controller.abort();
     try {
       return await read(controller.signal);
     } finally {
@@ -49,13 +49,13 @@ export class Cancellations {
   /** Handles queued messages synchronously, for use while the event loop is blocked. */
   poll(): void {
     for (let next = receiveMessageOnPort(this.receiver); next; next = receiveMessageOnPort(this.receiver)) {
-      this.receive(next.message as LifelineMessage);
+      this.receive(next.message as ControlPipeMessage);
     }
   }
 
-  private receive(message: LifelineMessage): void {
+  private receive(message: ControlPipeMessage): void {
     if (message === 'closed') for (const controller of this.running.values()) controller.abort();
-    else if (message > this.newest) this.early.add(message);
+    else if (message > this.newest) this.cancelledEarly.add(message);
     else this.running.get(message)?.abort();
   }
 }

@@ -25,7 +25,7 @@ export class FencedError extends Error {
 /** `ledg` in ASCII. A distinctive key is needed because all applications in a database share the advisory locks. */
 const LOCK_CLASS = 0x6c656467;
 /** Behind a connection pooler, a projector counts as active for this long after it last updated the checkpoint. */
-const LEASE = 10_000;
+const LEASE_MS = 10_000;
 
 /**
  * Returns true if no other projector is active. Normally this takes an advisory lock that is held until the session
@@ -33,7 +33,7 @@ const LEASE = 10_000;
  * and update time in the checkpoint serve as a lease instead.
  */
 export async function tryLock(database: Database, { group, projector }: ProjectorIdentity): Promise<boolean> {
-  if (database.isPooled) return database.transaction((transaction) => isFree(transaction, group, projector));
+  if (database.isPooled) return database.transaction((transaction) => isLeaseAvailable(transaction, group, projector));
   const { rows } = await database.query(
     'SELECT pg_try_advisory_lock($1::text::integer, $2::text::integer)::text AS mine',
     [String(LOCK_CLASS), String(group)],
@@ -41,7 +41,7 @@ export async function tryLock(database: Database, { group, projector }: Projecto
   return rows[0]?.['mine'] === 'true';
 }
 
-async function isFree(transaction: Transaction, group: number, projector: string): Promise<boolean> {
+async function isLeaseAvailable(transaction: Transaction, group: number, projector: string): Promise<boolean> {
   const { rows } = await transaction.query(
     `SELECT pg_try_advisory_xact_lock($1::text::integer, $2::text::integer)::text AS unlocked,
             to_regclass('ledger.checkpoint')::text AS checkpoint`,
@@ -54,14 +54,14 @@ async function isFree(transaction: Transaction, group: number, projector: string
     await transaction.query(
       `SELECT projector, (updated_at > clock_timestamp() - $2::text::integer * interval '1 millisecond')::text AS recent
          FROM ledger.checkpoint WHERE partition = $1::text::integer`,
-      [String(group), String(LEASE)],
+      [String(group), String(LEASE_MS)],
     )
   ).rows;
   if (!last) return true;
   if (last['projector'] !== projector && last['recent'] === 'true') return false;
   // A long transaction's checkpoint update is invisible until it commits, but it keeps the row locked meanwhile.
-  const idle = 'SELECT FROM ledger.checkpoint WHERE partition = $1::text::integer FOR UPDATE SKIP LOCKED';
-  return (await transaction.query(idle, [String(group)])).affected === 1;
+  const lockRowSql = 'SELECT FROM ledger.checkpoint WHERE partition = $1::text::integer FOR UPDATE SKIP LOCKED';
+  return (await transaction.query(lockRowSql, [String(group)])).affected === 1;
 }
 
 /**

@@ -44,7 +44,7 @@ export interface Queries {
    * Runs several statements without parameters, in order.
    * @param timeoutMs overrides the default timeout, for slow statements
    */
-  script(sql: string, patience?: number): Promise<void>;
+  script(sql: string, timeoutMs?: number): Promise<void>;
 }
 
 export interface Transaction extends Queries {
@@ -58,7 +58,7 @@ export interface Transaction extends Queries {
    * Returns the first rows of a statement. When its deadline passes or its signal is aborted, the statement is
    * cancelled and rejects with SQLSTATE 57014. The caller must roll the transaction back afterwards.
    */
-  bounded(statement: BoundedStatement): Promise<BoundedTable>;
+  queryBounded(statement: BoundedStatement): Promise<BoundedTable>;
 }
 
 /** A connection for the exclusive use of one caller. */
@@ -81,7 +81,7 @@ export interface Database extends Queries {
 }
 
 /** Timeout for a statement that scans a whole table or table part, such as creating an index or altering a table. */
-export const PATIENCE_WITH_ROWS = 24 * 3600 * 1000;
+export const FULL_SCAN_TIMEOUT_MS = 24 * 3600 * 1000;
 
 /** The database that the projection is written to. */
 export type ProjectionTarget =

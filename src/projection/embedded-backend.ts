@@ -11,7 +11,7 @@ const STATE_SHUT_DOWN = 1;
 /** Global variables of Postgres (miscadmin.h). The module exports the address of each. */
 type Variable = 'InterruptPending' | 'QueryCancelPending' | 'InterruptHoldoffCount' | 'CritSectionCount' | 'MyLatch';
 
-interface GrowingMemory {
+interface GrowableMemory {
   readonly buffer: ArrayBuffer;
   grow(pages: number): number;
 }
@@ -23,7 +23,7 @@ export class MemoryLimit {
   /** PGlite exposes its memory only to extensions, so the limit is installed as one. */
   readonly extension: Extension = {
     name: 'memory limit',
-    setup: (_database, { wasmMemory }: { readonly wasmMemory: GrowingMemory }) => {
+    setup: (_database, { wasmMemory }: { readonly wasmMemory: GrowableMemory }) => {
       const grow = wasmMemory.grow.bind(wasmMemory);
       wasmMemory.grow = (pages) => {
         if (wasmMemory.buffer.byteLength + pages * WASM_PAGE_BYTES <= this.maxBytes) return grow(pages);

@@ -33,18 +33,18 @@ const SETTINGS = {
 };
 
 /** An empty database created at build time, since initializing one takes seconds. The path works from src and dist. */
-const EMPTY = join(__dirname, '..', '..', 'dist', 'projection', 'empty-postgres.tgz');
+const EMPTY_DATABASE_ARCHIVE = join(__dirname, '..', '..', 'dist', 'projection', 'empty-postgres.tgz');
 
 /** Object identifiers (pg_type.dat) of the types in the schema. Their values are passed as text in both directions. */
-const TEXT_FOR = { bool: 16, bytea: 17, int8: 20, int2: 21, int4: 23, oid: 26, float8: 701, timestamptz: 1184 };
-const asText = Object.fromEntries(Object.values(TEXT_FOR).map((oid) => [oid, (value: string) => value]));
+const TEXT_TYPE_OIDS = { bool: 16, bytea: 17, int8: 20, int2: 21, int4: 23, oid: 26, float8: 701, timestamptz: 1184 };
+const asText = Object.fromEntries(Object.values(TEXT_TYPE_OIDS).map((oid) => [oid, (value: string) => value]));
 
 /** A {@link Database} that runs in this process (Postgres compiled to WebAssembly) and has its own directory. */
 export class EmbeddedDatabase implements Database {
   readonly persistence = 'UNLOGGED';
   readonly isPooled = false;
   private broken: Error | undefined;
-  private everyType: typeof asText | undefined;
+  private allTypeParsers: typeof asText | undefined;
 
   private constructor(
     private readonly pglite: PGlite,
@@ -70,7 +70,7 @@ export class EmbeddedDatabase implements Database {
   }
 
   async table(sql: string, parameters: readonly (string | null)[] = []): Promise<TableResult> {
-    const options = await this.byColumn(this.pglite);
+    const options = await this.arrayRowOptions(this.pglite);
     return tableOf(await this.guarded(() => this.pglite.query<(string | null)[]>(sql, [...parameters], options)));
   }
 
@@ -79,16 +79,16 @@ export class EmbeddedDatabase implements Database {
   }
 
   async transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {
-    return this.pglite.transaction((inner) => work(this.transactionOn(inner)));
+    return this.pglite.transaction((inner) => work(this.wrapTransaction(inner)));
   }
 
   /** Returns options for array rows with every type as text, since a statement may return types outside the schema. */
-  private async byColumn(queries: Pick<PGlite, 'query'>): Promise<{ rowMode: 'array'; parsers: typeof asText }> {
-    if (!this.everyType) {
+  private async arrayRowOptions(queries: Pick<PGlite, 'query'>): Promise<{ rowMode: 'array'; parsers: typeof asText }> {
+    if (!this.allTypeParsers) {
       const { rows } = await this.guarded(() => queries.query<{ oid: string }>('SELECT oid FROM pg_type'));
-      this.everyType = Object.fromEntries(rows.map(({ oid }) => [oid, (value: string) => value]));
+      this.allTypeParsers = Object.fromEntries(rows.map(({ oid }) => [oid, (value: string) => value]));
     }
-    return { rowMode: 'array', parsers: this.everyType };
+    return { rowMode: 'array', parsers: this.allTypeParsers };
   }
 
   /** Does the work that autovacuum and the checkpointer do on a server. */
@@ -104,12 +104,12 @@ export class EmbeddedDatabase implements Database {
     this.folder.closeCleanly();
   }
 
-  private transactionOn(inner: PGliteTransaction): Transaction {
+  private wrapTransaction(inner: PGliteTransaction): Transaction {
     return {
       query: async (sql, parameters = []) =>
         resultOf(await this.guarded(() => inner.query<TextRow>(sql, [...parameters]))),
       table: async (sql, parameters = []) => {
-        const options = await this.byColumn(inner);
+        const options = await this.arrayRowOptions(inner);
         return tableOf(await this.guarded(() => inner.query<(string | null)[]>(sql, [...parameters], options)));
       },
       script: async (sql) => {
@@ -119,7 +119,7 @@ export class EmbeddedDatabase implements Database {
         const sql = copyStatement(table, columns, `'/dev/blob'`);
         return resultOf(await this.guarded(() => inner.query(sql, [], { blob: new Blob([...rows]) }))).affected;
       },
-      bounded: (statement) => this.guarded(() => this.bounded(statement)),
+      queryBounded: (statement) => this.guarded(() => this.bounded(statement)),
     };
   }
 
@@ -160,7 +160,8 @@ async function start(dataDir: string, memory: MemoryLimit): Promise<PGlite> {
     extensions: { memory: memory.extension },
     parsers: asText,
     serializers: asText,
-    ...(isNew && existsSync(EMPTY) && { loadDataDir: new Blob([await readFile(EMPTY)]) }),
+    ...(isNew &&
+      existsSync(EMPTY_DATABASE_ARCHIVE) && { loadDataDir: new Blob([await readFile(EMPTY_DATABASE_ARCHIVE)]) }),
   });
 }
 

@@ -13,7 +13,7 @@ import { mkdir, readFile, realpath, rm, unlink, writeFile } from 'node:fs/promis
 import { join } from 'node:path';
 
 /** Contents of the `clean` marker file. A different layout needs different contents, which forces a rebuild. */
-const CLEAN = 'closed cleanly, layout 1\n';
+const CLEAN_MARKER = 'closed cleanly, layout 1\n';
 const LOCK_ATTEMPTS = 3;
 
 /**
@@ -30,14 +30,14 @@ const LOCK_ATTEMPTS = 3;
  */
 export class EmbeddedFolder {
   /** Directories that are open in this process. The lock file only excludes other processes. */
-  private static readonly openHere = new Set<string>();
+  private static readonly openDirectories = new Set<string>();
 
   /**
    * @param syncedStates the result of {@link collectFileStates} for `data` when all of it was last known to be durable
    */
   private constructor(
     private readonly dir: string,
-    private readonly onDisk: ReadonlyMap<string, string>,
+    private readonly syncedStates: ReadonlyMap<string, string>,
   ) {}
 
   get dataDir(): string {
@@ -46,51 +46,51 @@ export class EmbeddedFolder {
 
   /** @returns true if {@link open} would keep the existing data, false if it would start with an empty database */
   static async isClean(dir: string): Promise<boolean> {
-    return (await textOf(join(dir, 'clean'))) === CLEAN;
+    return (await readTextIfExists(join(dir, 'clean'))) === CLEAN_MARKER;
   }
 
   /** Rejects if another process has the folder open. Removes data that was not closed cleanly. */
   static async open(path: string): Promise<EmbeddedFolder> {
     await mkdir(path, { recursive: true });
     const dir = await realpath(path);
-    if (EmbeddedFolder.openHere.has(dir)) throw inUse(dir, process.pid);
-    EmbeddedFolder.openHere.add(dir);
+    if (EmbeddedFolder.openDirectories.has(dir)) throw inUseError(dir, process.pid);
+    EmbeddedFolder.openDirectories.add(dir);
     try {
       await lock(dir);
     } catch (error) {
-      EmbeddedFolder.openHere.delete(dir);
+      EmbeddedFolder.openDirectories.delete(dir);
       throw error;
     }
     const data = join(dir, 'data');
-    let onDisk: ReadonlyMap<string, string> = new Map();
+    let syncedStates: ReadonlyMap<string, string> = new Map();
     if (await EmbeddedFolder.isClean(dir)) {
-      onDisk = statesBelow(data);
+      syncedStates = collectFileStates(data);
       await unlink(join(dir, 'clean'));
     } else {
       await rm(join(dir, 'clean'), { force: true });
       await rm(data, { recursive: true, force: true });
     }
     syncPath(dir);
-    return new EmbeddedFolder(dir, onDisk);
+    return new EmbeddedFolder(dir, syncedStates);
   }
 
   /** Call this only after Postgres has shut down. It is synchronous because it may be called during a statement. */
   closeCleanly(): void {
-    for (const [path, state] of statesBelow(this.dataDir)) {
-      if (this.onDisk.get(path) !== state) syncPath(path);
+    for (const [path, state] of collectFileStates(this.dataDir)) {
+      if (this.syncedStates.get(path) !== state) syncPath(path);
     }
-    const mark = join(this.dir, 'clean');
-    writeFileSync(`${mark}.new`, CLEAN, { flush: true });
-    renameSync(`${mark}.new`, mark);
+    const markerPath = join(this.dir, 'clean');
+    writeFileSync(`${markerPath}.new`, CLEAN_MARKER, { flush: true });
+    renameSync(`${markerPath}.new`, markerPath);
     syncPath(this.dir);
     unlinkSync(join(this.dir, 'lock'));
-    EmbeddedFolder.openHere.delete(this.dir);
+    EmbeddedFolder.openDirectories.delete(this.dir);
   }
 
   /** Releases the directory without marking it clean, so that the next open starts with an empty database. */
   async leaveDirty(): Promise<void> {
     await unlink(join(this.dir, 'lock'));
-    EmbeddedFolder.openHere.delete(this.dir);
+    EmbeddedFolder.openDirectories.delete(this.dir);
   }
 }
 
@@ -98,14 +98,14 @@ async function lock(dir: string): Promise<void> {
   const path = join(dir, 'lock');
   for (let attempt = 1; attempt <= LOCK_ATTEMPTS; attempt++) {
     try {
-      await writeFile(path, `${process.pid} ${startOf(process.pid)}\n`, { flag: 'wx' });
+      await writeFile(path, `${process.pid} ${processStartTime(process.pid)}\n`, { flag: 'wx' });
       return;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     }
-    const [pid, start] = ((await textOf(path)) ?? '').trim().split(' ');
+    const [pid, start] = ((await readTextIfExists(path)) ?? '').trim().split(' ');
     if (isAlive(Number(pid), start ?? '')) {
-      throw inUse(dir, Number(pid));
+      throw inUseError(dir, Number(pid));
     }
     // The lock is stale: the process that created it was killed.
     await rm(path, { force: true });
@@ -113,7 +113,7 @@ async function lock(dir: string): Promise<void> {
   throw new Error(`The lock of ${dir} could not be acquired: another process keeps acquiring and releasing it.`);
 }
 
-function inUse(dir: string, pid: number): Error {
+function inUseError(dir: string, pid: number): Error {
   return new Error(`The folder ${dir} is in use by process ${pid}; only one process at a time may open it.`);
 }
 
@@ -125,12 +125,12 @@ function isAlive(pid: number, start: string): boolean {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false;
   }
-  const now = startOf(pid);
-  return start === '' || now === '' || now === start;
+  const currentStart = processStartTime(pid);
+  return start === '' || currentStart === '' || currentStart === start;
 }
 
 /** Returns the process start time in ticks since boot (Linux, proc(5), field 22), or '' if it is not available. */
-function startOf(pid: number): string {
+function processStartTime(pid: number): string {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     // The second field is the program's name in parentheses and may contain anything.
@@ -142,7 +142,7 @@ function startOf(pid: number): string {
   }
 }
 
-async function textOf(path: string): Promise<string | undefined> {
+async function readTextIfExists(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, 'utf8');
   } catch (error) {
@@ -156,14 +156,14 @@ async function textOf(path: string): Promise<string | undefined> {
  * synced. Postgres has about a thousand files, of which a session changes few, and syncing all of them could exceed the
  * node's shutdown timeout.
  */
-function statesBelow(dir: string, states = new Map<string, string>()): Map<string, string> {
+function collectFileStates(dir: string, states = new Map<string, string>()): Map<string, string> {
   const state = (path: string): void => {
     const { size, mtimeNs, ino } = statSync(path, { bigint: true });
     states.set(path, `${ino} ${size} ${mtimeNs}`);
   };
   for (const entry of readdirSync(dir, { withFileTypes: true })) {
     const path = join(dir, entry.name);
-    if (entry.isDirectory()) statesBelow(path, states);
+    if (entry.isDirectory()) collectFileStates(path, states);
     else if (entry.isFile()) state(path);
   }
   state(dir);

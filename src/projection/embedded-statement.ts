@@ -35,7 +35,7 @@ export interface StatementSupervisor {
   restart(message: string): void;
 }
 
-interface EmbeddedParts {
+interface EmbeddedContext {
   readonly pglite: PGlite;
   readonly protocol: typeof protocol;
   readonly backend: EmbeddedBackend;
@@ -56,14 +56,14 @@ export class EmbeddedStatement {
   private cancelRequests = 0;
 
   constructor(
-    private readonly parts: EmbeddedParts,
+    private readonly context: EmbeddedContext,
     private readonly statement: BoundedStatement,
   ) {
     this.rows = new BoundedRows(statement.maxRows);
   }
 
   async run(): Promise<BoundedTable> {
-    const { backend, memory, pglite, protocol, supervisor } = this.parts;
+    const { backend, memory, pglite, protocol, supervisor } = this.context;
     await pglite.execProtocolStream(protocol.serialize.query(SETTINGS));
     const interrupts = supervisor && (await (timer ??= InterruptTimer.start()));
     await supervisor?.flush();
@@ -87,7 +87,7 @@ export class EmbeddedStatement {
   }
 
   private request(): Buffer {
-    const { serialize } = this.parts.protocol;
+    const { serialize } = this.context.protocol;
     const { cursor, maxRows, parameters, sql } = this.statement;
     return Buffer.concat([
       serialize.parse({ text: sql }),
@@ -118,12 +118,12 @@ export class EmbeddedStatement {
     // PGlite swallows WebAssembly failures such as a stack overflow, after which the session is unusable.
     const message =
       this.error?.message ?? 'The statement or one of its values is nested too deeply for the embedded Postgres.';
-    if (this.parts.backend.canShutDown) this.restart(message);
+    if (this.context.backend.canShutDown) this.restart(message);
     throw new Error(message);
   }
 
   private onInterrupt(): void {
-    const { backend, supervisor } = this.parts;
+    const { backend, supervisor } = this.context;
     const { deadline, signal } = this.statement;
     supervisor?.pollCancellations();
     if (++this.interrupts >= REPORT_AFTER_INTERRUPTS) supervisor?.reportBlocked(true);
@@ -135,7 +135,7 @@ export class EmbeddedStatement {
 
   /** The statement is read-only, so shutting down in the middle of it loses no data. */
   private restart(message: string): void {
-    const { backend, folder, memory, supervisor } = this.parts;
+    const { backend, folder, memory, supervisor } = this.context;
     if (!supervisor) return;
     memory.maxBytes = Infinity;
     try {

@@ -8,44 +8,48 @@ import { type Database, type ProjectionTarget } from './database';
 import { EmbeddedDatabase } from './embedded-database';
 import { EmbeddedFolder } from './embedded-folder';
 import { NodeLink } from './node-link';
-import { HistoryDesk } from './history/history-desk';
+import { HistoryService } from './history/history-desk';
 import { EmbeddedHistory } from './history/embedded-history';
 import { ServerHistory } from './history/server-history';
-import { endWithNode } from './orphan-watch';
+import { exitWithNode } from './orphan-watch';
 import { Backoff } from './pause';
 import { PostgresDatabase } from './postgres-database';
 import { Projector } from './projector';
 import { ReadRefusedError } from './read-rows';
-import { EmbeddedDesk, type ReadingDesk, ServerDesk } from './reading-desk';
+import { EmbeddedReadService, type ReadService, ServerReadService } from './reading-desk';
 import { type ProjectionConfig } from './protocol';
 import { NamedSchema } from './schema/named-schema';
-import { schemaOf, separateSchemas, uniteSchemas } from './schema/united-schema';
+import { schemaOf, dropOutdatedUnionViews, createUnionViews } from './schema/united-schema';
 import { type MigrationSteps } from './session';
 
 /** Bounds of the backoff between projector retries. */
-const FIRST_RETRY = 250;
-const LONGEST_RETRY = 15_000;
+const MIN_RETRY_MS = 250;
+const MAX_RETRY_MS = 15_000;
 /**
  * Time allowed for closing the database after the node has exited. A new node must wait that long at most to open it.
  */
-const ORPHAN_DEADLINE = 30_000;
+const ORPHAN_GRACE_MS = 30_000;
 
 async function main(): Promise<void> {
   lowerPriority();
   const stop = new AbortController();
-  let desk: ReadingDesk | undefined;
-  const notYet = new ReadRefusedError('unavailable', 'The projection is being started; try again soon.');
+  let service: ReadService | undefined;
+  const notReadyError = new ReadRefusedError('unavailable', 'The projection is being started; try again soon.');
   const link = new NodeLink(
     () => stop.abort(),
-    (request, signal) => (desk ? desk.read(request, signal) : Promise.reject(notYet)),
+    (request, signal) => (service ? service.read(request, signal) : Promise.reject(notReadyError)),
   );
   // Ctrl-C and service managers signal this process too. Ignore them, because the node decides when it exits.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
   process.once('disconnect', () => stop.abort());
   // The argument is missing if an older node is still running after this version was installed.
-  const [, , lifeline] = process.argv;
-  if (lifeline !== undefined) {
-    endWithNode({ lifeline: Number(lifeline), graceMs: ORPHAN_DEADLINE, cancellations: link.cancellations.sender });
+  const [, , controlPipe] = process.argv;
+  if (controlPipe !== undefined) {
+    exitWithNode({
+      controlPipe: Number(controlPipe),
+      graceMs: ORPHAN_GRACE_MS,
+      cancellations: link.cancellations.sender,
+    });
   }
 
   const config = await link.configuration;
@@ -53,13 +57,15 @@ async function main(): Promise<void> {
     link.close();
   } else if (config.target.kind === 'embedded' && !(await EmbeddedFolder.isClean(config.target.dir))) {
     await (await EmbeddedDatabase.open(config.target.dir)).close();
-    link.startAgain();
+    link.requestRestart();
   } else {
     const opened: { current?: Database } = {};
-    desk =
-      config.target.kind === 'postgres' ? new ServerDesk(config.target.url) : new EmbeddedDesk(() => opened.current);
+    service =
+      config.target.kind === 'postgres'
+        ? new ServerReadService(config.target.url)
+        : new EmbeddedReadService(() => opened.current);
     await project(config, link, stop.signal, opened);
-    await desk.close();
+    await service.close();
   }
   if (process.connected) process.disconnect();
 }
@@ -75,8 +81,8 @@ async function project(
   const { group, partitions, target } = config;
   const schema = schemaOf(group, partitions);
   const history = target.kind === 'postgres' ? new ServerHistory(target.url, schema) : embedded;
-  const desk = new HistoryDesk(history, group, () => performance.now());
-  link.answerWith((question, needs, deadlineMs) => desk.ask(question, needs, deadlineMs));
+  const service = new HistoryService(history, group, () => performance.now());
+  link.setHistoryHandler((question, needs, deadlineMs) => service.execute(question, needs, deadlineMs));
   const projector = new Projector({
     identity: config,
     openDatabase: async () => {
@@ -86,15 +92,15 @@ async function project(
       embedded.use(database);
       return database;
     },
-    openBeside: target.kind === 'postgres' ? () => openDatabase(target, schema, link) : undefined,
-    onMigration: target.kind === 'postgres' && partitions > 1 ? unionIn(target.url, partitions) : undefined,
+    openExtraConnection: target.kind === 'postgres' ? () => openDatabase(target, schema, link) : undefined,
+    onMigration: target.kind === 'postgres' && partitions > 1 ? unionViewSteps(target.url, partitions) : undefined,
     source: link,
     onStatus: (status) => {
-      link.tell(status);
-      desk.onStatus(status);
+      link.updateStatus(status);
+      service.onStatus(status);
     },
     monotonic: () => performance.now(),
-    backoff: new Backoff(FIRST_RETRY, LONGEST_RETRY),
+    backoff: new Backoff(MIN_RETRY_MS, MAX_RETRY_MS),
   });
   try {
     await projector.run(signal);
@@ -111,14 +117,14 @@ async function openDatabase(target: ProjectionTarget, schema: string, link: Node
 }
 
 /** Returns migration hooks that drop the views over all partitions beforehand and recreate them afterwards. */
-function unionIn(url: string, partitions: number): MigrationSteps {
-  const connected = async (work: (database: Database) => Promise<void>): Promise<void> => {
+function unionViewSteps(url: string, partitions: number): MigrationSteps {
+  const withConnection = async (work: (database: Database) => Promise<void>): Promise<void> => {
     const database = await PostgresDatabase.connect(url);
     await work(database).finally(() => database.close());
   };
   return {
-    before: () => connected(separateSchemas),
-    after: () => connected((database) => uniteSchemas(database, partitions)),
+    before: () => withConnection(dropOutdatedUnionViews),
+    after: () => withConnection((database) => createUnionViews(database, partitions)),
   };
 }
 

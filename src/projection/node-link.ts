@@ -1,17 +1,17 @@
-import { type AsOf, type HistoryQuestion } from '../ledger/history';
+import { type AsOf, type HistoryQuery } from '../ledger/history';
 import { Cancellations } from './cancellations';
 import { type StatementSupervisor } from './embedded-statement';
 import { HistoryRefusal } from './history/history-desk';
-import { type FromChild, HEARTBEAT, type ProjectionConfig, type ToChild } from './protocol';
-import { type ReadAnswer, ReadRefusedError, type ReadRequest } from './read-rows';
-import { type Fetched, type ProjectionSource, type ProjectionStatus } from './source';
+import { type FromChild, HEARTBEAT_INTERVAL_MS, type ProjectionConfig, type ToChild } from './protocol';
+import { type ReadResult, ReadRefusedError, type ReadRequest } from './read-rows';
+import { type FetchResult, type ProjectionSource, type ProjectionStatus } from './source';
 
 /** Interval between progress reports. It is short because reads may be waiting. State changes are reported at once. */
-const REPORT_INTERVAL = 25;
-const BLOCKED = 'a long SQL statement is using the embedded Postgres; it is cancelled at its timeout';
+const REPORT_INTERVAL_MS = 25;
+const BLOCKED_REASON = 'a long SQL statement is using the embedded Postgres; it is cancelled at its timeout';
 
 /** Runs a history query. Rejects with a {@link HistoryRefusal}. */
-type Answerer = (question: HistoryQuestion, needs: AsOf, deadlineMs: number) => Promise<object>;
+type HistoryHandler = (question: HistoryQuery, needs: AsOf, deadlineMs: number) => Promise<object>;
 
 /**
  * The projection's end of the IPC channel. It fetches batches from the node, reports progress, and receives queries.
@@ -22,7 +22,7 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
   readonly cancellations = new Cancellations();
   private group = 0;
   private request = 0;
-  private pending: { resolve: (fetched: Fetched) => void; reject: (error: Error) => void } | undefined;
+  private pending: { resolve: (fetched: FetchResult) => void; reject: (error: Error) => void } | undefined;
   private latest: ProjectionStatus | undefined;
   private reported: ProjectionStatus | undefined;
   private reportedAt = 0;
@@ -31,15 +31,15 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
   /** Resolves when the last message has been written. */
   private sent: Promise<void> = Promise.resolve();
   private readonly timer: NodeJS.Timeout;
-  private readonly answerer: Promise<Answerer>;
-  private give!: (answerer: Answerer) => void;
+  private readonly historyHandler: Promise<HistoryHandler>;
+  private resolveHistoryHandler!: (historyHandler: HistoryHandler) => void;
 
   /**
    * @param onStop called when the node wants this process to exit
    * @param read runs a user's SQL statement
    */
-  constructor(onStop: () => void, read: (request: ReadRequest, signal: AbortSignal) => Promise<ReadAnswer>) {
-    this.answerer = new Promise((resolve) => (this.give = resolve));
+  constructor(onStop: () => void, read: (request: ReadRequest, signal: AbortSignal) => Promise<ReadResult>) {
+    this.historyHandler = new Promise((resolve) => (this.resolveHistoryHandler = resolve));
     this.configuration = new Promise((resolve) => {
       process.on('message', (message: ToChild) => {
         if (message.type === 'configure') {
@@ -53,21 +53,21 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
             this.cancellations.run(message.number, (signal) => read(message, signal)),
           );
         } else if (message.type === 'ask') {
-          void this.ask(message);
+          void this.handleHistoryQuery(message);
         } else {
           this.answer(message);
         }
       });
     });
-    this.timer = setInterval(() => this.report(), REPORT_INTERVAL);
+    this.timer = setInterval(() => this.report(), REPORT_INTERVAL_MS);
   }
 
   /** Sets the handler for history queries. Queries that arrive earlier wait until it is set. */
-  answerWith(answerer: Answerer): void {
-    this.give(answerer);
+  setHistoryHandler(historyHandler: HistoryHandler): void {
+    this.resolveHistoryHandler(historyHandler);
   }
 
-  fetch(fromIndex: number, maxBytes: number): Promise<Fetched> {
+  fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {
     // A late answer to an earlier request is recognised by its number and dropped.
     const request = ++this.request;
     return new Promise((resolve, reject) => {
@@ -76,12 +76,12 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
     });
   }
 
-  tell(status: ProjectionStatus): void {
+  updateStatus(status: ProjectionStatus): void {
     this.latest = status;
     if (status.state !== this.reported?.state || status.why !== this.reported.why) this.report();
   }
 
-  startAgain(): void {
+  requestRestart(): void {
     this.close();
     this.send({ type: 'startAgain' });
   }
@@ -97,14 +97,14 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
 
   reportBlocked(isBlocked: boolean): void {
     if (!isBlocked) this.blocked = undefined;
-    else if (this.latest) this.blocked ??= { ...this.latest, state: 'paused', why: BLOCKED, rowsPerSecond: 0 };
+    else if (this.latest) this.blocked ??= { ...this.latest, state: 'paused', why: BLOCKED_REASON, rowsPerSecond: 0 };
     this.report();
   }
 
   restart(message: string): void {
     const number = this.cancellations.oldest;
     if (number !== undefined) this.send({ type: 'readFailed', number, reason: 'refused', message });
-    this.startAgain();
+    this.requestRestart();
     process.kill(process.pid, 'SIGKILL');
   }
 
@@ -114,7 +114,7 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
     this.report();
   }
 
-  private read(number: number, answer: Promise<ReadAnswer>): void {
+  private read(number: number, answer: Promise<ReadResult>): void {
     answer.then(
       (rows) => this.send({ type: 'readDone', number, ...rows }),
       (error: unknown) => {
@@ -133,9 +133,14 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
     else reject(new Error(`the node does not have the batches: ${message.message}`));
   }
 
-  private async ask({ request, question, needs, deadlineMs }: Extract<ToChild, { type: 'ask' }>): Promise<void> {
+  private async handleHistoryQuery({
+    request,
+    question,
+    needs,
+    deadlineMs,
+  }: Extract<ToChild, { type: 'ask' }>): Promise<void> {
     try {
-      const answer = JSON.stringify(await (await this.answerer)(question, needs, deadlineMs));
+      const answer = JSON.stringify(await (await this.historyHandler)(question, needs, deadlineMs));
       this.send({ type: 'answered', request, answer });
     } catch (error) {
       const reason = error instanceof HistoryRefusal ? error.reason : 'FAILED';
@@ -147,7 +152,7 @@ export class NodeLink implements ProjectionSource, StatementSupervisor {
   private report(): void {
     const now = performance.now();
     const status = this.blocked ?? this.latest;
-    if (!status || (status === this.reported && now - this.reportedAt < HEARTBEAT)) return;
+    if (!status || (status === this.reported && now - this.reportedAt < HEARTBEAT_INTERVAL_MS)) return;
     this.reported = status;
     this.reportedAt = now;
     this.send({ type: 'status', status });

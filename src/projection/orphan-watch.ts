@@ -3,7 +3,7 @@ import { type MessagePort, Worker } from 'node:worker_threads';
 
 export interface OrphanWatchData {
   /** File descriptor of a pipe whose other end is held only by the node, so it closes when the node exits. */
-  readonly lifeline: number;
+  readonly controlPipe: number;
   /** Time between the node's exit and the killing of this process. */
   readonly graceMs: number;
   /** Receives the messages that the node writes to the pipe, and a notice when it closes. See {@link Cancellations}. */
@@ -14,7 +14,7 @@ export interface OrphanWatchData {
  * Kills this process if it outlives its node. The check runs on a separate thread, since a crashed WebAssembly module
  * can keep the main thread in an endless loop.
  */
-export function endWithNode(data: OrphanWatchData): void {
+export function exitWithNode(data: OrphanWatchData): void {
   const watch = new Worker(join(__dirname, 'orphan-watch-main.js'), {
     workerData: data,
     transferList: data.cancellations ? [data.cancellations] : [],

@@ -13,7 +13,7 @@ export function sleep(ms: number, signal: AbortSignal): Promise<void> {
 }
 
 /** Yields to the event loop once, so that pending I/O is handled. */
-export function turn(): Promise<void> {
+export function yieldToEventLoop(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
@@ -22,13 +22,13 @@ export class Backoff {
   private attempts = 0;
 
   constructor(
-    private readonly first: number,
-    private readonly longest: number,
+    private readonly initialMs: number,
+    private readonly maxMs: number,
     private readonly random: () => number = Math.random,
   ) {}
 
   next(): number {
-    const full = Math.min(this.longest, this.first * 2 ** Math.min(this.attempts++, 30));
+    const full = Math.min(this.maxMs, this.initialMs * 2 ** Math.min(this.attempts++, 30));
     return Math.ceil(full * (0.75 + 0.25 * this.random()));
   }
 

@@ -1,8 +1,8 @@
 import { type FromChild } from './protocol';
-import { cancelledRead, lateRead, type ReadAnswer, ReadRefusedError } from './read-rows';
+import { readCancelledError, readTimeoutError, type ReadResult, ReadRefusedError } from './read-rows';
 
 interface PendingRead {
-  readonly resolve: (answer: ReadAnswer) => void;
+  readonly resolve: (answer: ReadResult) => void;
   readonly reject: (error: Error) => void;
   /** Clears the timeout and removes the listener from the caller's signal. */
   readonly release: () => void;
@@ -11,7 +11,7 @@ interface PendingRead {
 /** Tracks the reads that the node has sent to the projection process. */
 export class PendingReads {
   private readonly reads = new Map<number, PendingRead>();
-  private last = 0;
+  private lastNumber = 0;
 
   /** @param cancel tells the process that the read with this number is no longer wanted */
   constructor(private readonly cancel: (number: number) => void) {}
@@ -20,15 +20,15 @@ export class PendingReads {
    * Registers a read and waits for its result. Rejects with {@link ReadRefusedError}.
    * @param send sends the read under the number that was assigned to it
    */
-  add(timeoutMs: number, signal: AbortSignal | undefined, send: (number: number) => void): Promise<ReadAnswer> {
-    if (signal?.aborted) return Promise.reject(cancelledRead());
-    const number = ++this.last;
+  add(timeoutMs: number, signal: AbortSignal | undefined, send: (number: number) => void): Promise<ReadResult> {
+    if (signal?.aborted) return Promise.reject(readCancelledError());
+    const number = ++this.lastNumber;
     return new Promise((resolve, reject) => {
-      const late = setTimeout(() => this.fail(number, lateRead(timeoutMs)), timeoutMs);
-      const onAbort = (): void => this.fail(number, cancelledRead());
+      const timer = setTimeout(() => this.fail(number, readTimeoutError(timeoutMs)), timeoutMs);
+      const onAbort = (): void => this.fail(number, readCancelledError());
       signal?.addEventListener('abort', onAbort);
       const release = (): void => {
-        clearTimeout(late);
+        clearTimeout(timer);
         signal?.removeEventListener('abort', onAbort);
       };
       this.reads.set(number, { resolve, reject, release });

@@ -28,7 +28,7 @@ export interface PostgresConnection {
 }
 
 /** Idle time before TCP keep-alive probes start, so that a connection dropped by a firewall is detected. */
-const KEEP_ALIVE_AFTER = 15_000;
+const KEEP_ALIVE_DELAY_MS = 15_000;
 /** A type parser that leaves every value as the text that Postgres sends. */
 const asText = () => (value: string) => value;
 
@@ -51,7 +51,9 @@ export async function connectToPostgres(url: string, options: ConnectOptions): P
       if (standby) await connection.client.end();
       standby ??= connection;
     } catch (error) {
-      failures.push(settings.hosts.length > 1 ? `${host.host}:${host.port}: ${reasonOf(error)}` : reasonOf(error));
+      failures.push(
+        settings.hosts.length > 1 ? `${host.host}:${host.port}: ${errorMessageOf(error)}` : errorMessageOf(error),
+      );
     }
   }
   if (standby) return standby;
@@ -62,8 +64,8 @@ export async function connectToPostgres(url: string, options: ConnectOptions): P
  * Returns an error's message. A refused connection to a name with several addresses yields an AggregateError, which has
  * no message of its own.
  */
-export function reasonOf(error: unknown): string {
-  if (error instanceof AggregateError) return error.errors.map(reasonOf).join('; ');
+export function errorMessageOf(error: unknown): string {
+  if (error instanceof AggregateError) return error.errors.map(errorMessageOf).join('; ');
   return error instanceof Error ? error.message : String(error);
 }
 
@@ -73,13 +75,13 @@ async function connectToHost(
   { name, connectTimeout }: ConnectOptions,
 ): Promise<PostgresConnection> {
   const failures: string[] = [];
-  for (const encrypted of attemptsFor(settings.sslMode, host)) {
+  for (const encrypted of encryptionAttempts(settings.sslMode, host)) {
     const client = clientFor(settings, host, encrypted, name);
     try {
       return await open(client, settings.requiresChannelBinding, settings.connectTimeout ?? connectTimeout);
     } catch (error) {
       client.connection.stream.destroy();
-      const failure = reasonOf(error);
+      const failure = errorMessageOf(error);
       if (!failures.includes(failure)) failures.push(failure);
     }
   }
@@ -90,7 +92,7 @@ async function connectToHost(
  * Returns the encryption settings to try, in libpq's order. Without an `sslmode`, loopback connections try plaintext
  * first, because encryption within one machine only costs time.
  */
-function attemptsFor(mode: SslMode | undefined, { host }: PostgresHost): readonly boolean[] {
+function encryptionAttempts(mode: SslMode | undefined, { host }: PostgresHost): readonly boolean[] {
   if (host.startsWith('/')) return [false];
   switch (mode ?? (isLoopback(host) ? 'allow' : 'prefer')) {
     case 'disable':
@@ -115,12 +117,17 @@ function clientFor(
   name: string,
 ): Client {
   const client = new Client({
-    ...{ host, port, user, password, database, options },
+    host,
+    port,
+    user,
+    password,
+    database,
+    options,
     ssl: encrypted ? { ...tls } : false,
     enableChannelBinding: encrypted && requiresChannelBinding,
     application_name: name,
     keepAlive: true,
-    keepAliveInitialDelayMillis: KEEP_ALIVE_AFTER,
+    keepAliveInitialDelayMillis: KEEP_ALIVE_DELAY_MS,
     types: { getTypeParser: asText as never },
   });
   // Ignore errors on an idle connection: the next query on it reports the failure.
@@ -132,10 +139,10 @@ function clientFor(
  * @param timeout in milliseconds. It covers the first query too, since a pooler may accept us but have no free session.
  */
 async function open(client: Client, requiresChannelBinding: boolean, timeout: number): Promise<PostgresConnection> {
-  const giveUp = (why: string): unknown => client.connection.stream.destroy(new Error(why));
-  const late = setTimeout(() => giveUp(`no answer within ${timeout / 1000} s`), timeout);
+  const abort = (why: string): unknown => client.connection.stream.destroy(new Error(why));
+  const timer = setTimeout(() => abort(`no answer within ${timeout / 1000} s`), timeout);
   try {
-    if (requiresChannelBinding) demandChannelBinding(client, giveUp);
+    if (requiresChannelBinding) requireChannelBinding(client, abort);
     await client.connect();
     const { rows } = await client.query<Record<'pid' | 'version' | 'standby', string>>(
       `SELECT pg_backend_pid() AS pid, current_setting('server_version_num') AS version, pg_is_in_recovery()::text AS standby`,
@@ -149,7 +156,7 @@ async function open(client: Client, requiresChannelBinding: boolean, timeout: nu
       serverVersion: Number(version),
     };
   } finally {
-    clearTimeout(late);
+    clearTimeout(timer);
   }
 }
 
@@ -157,10 +164,10 @@ async function open(client: Client, requiresChannelBinding: boolean, timeout: nu
  * Aborts the connection unless the server offers channel binding. Otherwise the driver would send the password to a
  * server that has not proved that it owns the certificate.
  */
-function demandChannelBinding({ connection }: Client, giveUp: (why: string) => unknown): void {
+function requireChannelBinding({ connection }: Client, abort: (why: string) => unknown): void {
   let isOffered = false;
   const check = (): void => {
-    if (!isOffered) giveUp('the server does not offer channel_binding=require');
+    if (!isOffered) abort('the server does not offer channel_binding=require');
   };
   connection.on('authenticationSASL', ({ mechanisms }: { readonly mechanisms: readonly string[] }) => {
     isOffered = mechanisms.includes('SCRAM-SHA-256-PLUS');

@@ -10,16 +10,16 @@ import {
   type TextRow,
   type Transaction,
 } from './database';
-import { connectToPostgres, type PostgresConnection, reasonOf } from './postgres-connection';
+import { connectToPostgres, type PostgresConnection, errorMessageOf } from './postgres-connection';
 import { runOnServer } from './postgres-statement';
 
 /**
  * Default timeout for a response. An ordinary statement only reaches it if the server or the network has failed; slow
  * statements pass their own timeout.
  */
-const ANSWER_DEADLINE = 120_000;
-const CONNECT_DEADLINE = 10_000;
-const CLOSE_DEADLINE = 2_000;
+const RESPONSE_TIMEOUT_MS = 120_000;
+const CONNECT_TIMEOUT_MS = 10_000;
+const CLOSE_TIMEOUT_MS = 2_000;
 
 type Settings = Readonly<Record<string, string>>;
 
@@ -35,14 +35,14 @@ const SETTINGS: Settings = {
   idle_in_transaction_session_timeout: '60s',
 };
 /** Transaction timeout settings, each with the first server version that supports it. */
-const NEWER_SETTINGS: readonly (readonly [version: number, settings: Settings])[] = [
+const VERSIONED_SETTINGS: readonly (readonly [version: number, settings: Settings])[] = [
   [170_000, { transaction_timeout: '0' }],
 ];
 /**
  * Settings for a direct connection without a pooler. If a projector disappears, its advisory lock is only released when
  * the server notices, so the server sends three keep-alive probes, 5 s apart, after 15 s of silence.
  */
-const OWN_SESSION: readonly (readonly [version: number, settings: Settings])[] = [
+const DIRECT_SESSION_SETTINGS: readonly (readonly [version: number, settings: Settings])[] = [
   [0, { tcp_keepalives_idle: '15', tcp_keepalives_interval: '5', tcp_keepalives_count: '3' }],
   [140_000, { idle_session_timeout: '0' }],
 ];
@@ -51,7 +51,7 @@ const OWN_SESSION: readonly (readonly [version: number, settings: Settings])[] =
  * SQLSTATEs with which a server or pooler ends the session: connection exceptions, idle timeouts and shutdowns. The
  * error's severity cannot be used for this, because it is localized.
  */
-const ENDS_SESSION = /^(08|57P0[1-5]$|25P0[34]$)/;
+const SESSION_ENDING_CODES = /^(08|57P0[1-5]$|25P0[34]$)/;
 
 export interface PostgresOptions {
   /** The `application_name` that the server shows for the connection. */
@@ -59,9 +59,9 @@ export interface PostgresOptions {
   /** Session settings in addition to the defaults. */
   readonly settings?: Settings;
   /** Connection timeout per host. */
-  readonly connectDeadline?: number;
+  readonly connectTimeoutMs?: number;
   /** Response timeout for statements that do not specify their own. */
-  readonly answerDeadline?: number;
+  readonly responseTimeoutMs?: number;
 }
 
 /**
@@ -73,18 +73,18 @@ export class PostgresDatabase implements Database {
   readonly persistence = 'LOGGED';
   readonly isPooled: boolean;
   private readonly client: PostgresConnection['client'];
-  private readonly begin: string;
+  private readonly beginSql: string;
   private lost: Error | undefined;
 
   private constructor(
     { client, isPooled, isStandby }: PostgresConnection,
     settings: Settings,
-    private readonly answerDeadline: number,
+    private readonly responseTimeoutMs: number,
   ) {
     this.client = client;
     this.isPooled = isPooled;
     const access = isStandby ? 'READ ONLY' : 'READ WRITE';
-    this.begin = `BEGIN ISOLATION LEVEL READ COMMITTED ${access};${isPooled ? setAll('LOCAL', settings) : ''}`;
+    this.beginSql = `BEGIN ISOLATION LEVEL READ COMMITTED ${access};${isPooled ? setStatements('LOCAL', settings) : ''}`;
     client.on('error', (error) => (this.lost ??= error));
     client.on('end', () => (this.lost ??= new Error('the server ended the connection')));
   }
@@ -95,18 +95,21 @@ export class PostgresDatabase implements Database {
    */
   static async connect(url: string, options: PostgresOptions = {}): Promise<PostgresDatabase> {
     const {
-      answerDeadline = ANSWER_DEADLINE,
-      connectDeadline = CONNECT_DEADLINE,
+      responseTimeoutMs = RESPONSE_TIMEOUT_MS,
+      connectTimeoutMs = CONNECT_TIMEOUT_MS,
       name = 'ledger-node projection',
     } = options;
-    const connection = await connectToPostgres(url, { name, connectTimeout: connectDeadline });
-    const known = (versions: typeof NEWER_SETTINGS): Settings =>
+    const connection = await connectToPostgres(url, { name, connectTimeout: connectTimeoutMs });
+    const supportedSettings = (versions: typeof VERSIONED_SETTINGS): Settings =>
       Object.fromEntries(
-        versions.flatMap(([version, some]) => (connection.serverVersion >= version ? Object.entries(some) : [])),
+        versions.flatMap(([version, versionSettings]) =>
+          connection.serverVersion >= version ? Object.entries(versionSettings) : [],
+        ),
       );
-    const settings = { ...SETTINGS, ...known(NEWER_SETTINGS), ...options.settings };
-    const database = new PostgresDatabase(connection, settings, answerDeadline);
-    if (!connection.isPooled) await database.run(setAll('SESSION', { ...settings, ...known(OWN_SESSION) }));
+    const settings = { ...SETTINGS, ...supportedSettings(VERSIONED_SETTINGS), ...options.settings };
+    const database = new PostgresDatabase(connection, settings, responseTimeoutMs);
+    if (!connection.isPooled)
+      await database.run(setStatements('SESSION', { ...settings, ...supportedSettings(DIRECT_SESSION_SETTINGS) }));
     return database;
   }
 
@@ -116,15 +119,15 @@ export class PostgresDatabase implements Database {
   }
 
   query(sql: string, parameters: readonly (string | null)[] = []): Promise<QueryResult> {
-    return this.alone((transaction) => transaction.query(sql, parameters));
+    return this.runStandalone((transaction) => transaction.query(sql, parameters));
   }
 
   table(sql: string, parameters: readonly (string | null)[] = []): Promise<TableResult> {
-    return this.alone((transaction) => transaction.table(sql, parameters));
+    return this.runStandalone((transaction) => transaction.table(sql, parameters));
   }
 
-  script(sql: string, patience?: number): Promise<void> {
-    return this.alone((transaction) => transaction.script(sql, patience));
+  script(sql: string, timeoutMs?: number): Promise<void> {
+    return this.runStandalone((transaction) => transaction.script(sql, timeoutMs));
   }
 
   /** Like `query`, for a frequently used statement. On a direct connection it is prepared only once. */
@@ -135,7 +138,7 @@ export class PostgresDatabase implements Database {
   async transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {
     let result: T;
     try {
-      await this.run(this.begin);
+      await this.run(this.beginSql);
       result = await work(this.statements);
     } catch (error) {
       // If the connection is lost, the server has already rolled back.
@@ -151,15 +154,18 @@ export class PostgresDatabase implements Database {
 
   /** Must be called even after an error, so that the server releases the session's locks. */
   async close(): Promise<void> {
-    const late = setTimeout(() => this.cut('the server did not close the connection in time'), CLOSE_DEADLINE);
+    const timer = setTimeout(
+      () => this.destroyConnection('the server did not close the connection in time'),
+      CLOSE_TIMEOUT_MS,
+    );
     try {
       await this.client.end();
     } finally {
-      clearTimeout(late);
+      clearTimeout(timer);
     }
   }
 
-  private alone<T>(work: (statements: Transaction) => Promise<T>): Promise<T> {
+  private runStandalone<T>(work: (statements: Transaction) => Promise<T>): Promise<T> {
     return this.isPooled ? this.transaction(work) : work(this.statements);
   }
 
@@ -167,25 +173,26 @@ export class PostgresDatabase implements Database {
     query: (sql, parameters = []) => this.runOne(sql, parameters),
     table: async (sql, parameters = []) => {
       const query = { ...oneStatement(sql, parameters), rowMode: 'array' as const };
-      const { fields, rows } = await this.answered(() => this.client.query<(string | null)[]>(query));
+      const { fields, rows } = await this.withResponseTimeout(() => this.client.query<(string | null)[]>(query));
       return { columns: fields.map(({ name }) => name), rows };
     },
-    script: (sql, patience) => this.run(sql, patience),
-    copy: (table, columns, rows) => this.answered(() => this.copy(copyStatement(table, columns, 'STDIN'), rows)),
-    bounded: (statement) =>
-      this.answered(
-        () => runOnServer(this.client, statement, () => this.cut('a statement was cancelled')),
-        statement.deadline - performance.now() + this.answerDeadline,
+    script: (sql, timeoutMs) => this.run(sql, timeoutMs),
+    copy: (table, columns, rows) =>
+      this.withResponseTimeout(() => this.copy(copyStatement(table, columns, 'STDIN'), rows)),
+    queryBounded: (statement) =>
+      this.withResponseTimeout(
+        () => runOnServer(this.client, statement, () => this.destroyConnection('a statement was cancelled')),
+        statement.deadline - performance.now() + this.responseTimeoutMs,
       ),
   };
 
-  private async run(sql: string, patience?: number): Promise<void> {
-    await this.answered(() => this.client.query(sql), patience);
+  private async run(sql: string, timeoutMs?: number): Promise<void> {
+    await this.withResponseTimeout(() => this.client.query(sql), timeoutMs);
   }
 
   private async runOne(sql: string, parameters: readonly (string | null)[], name?: string): Promise<QueryResult> {
     const query = { ...oneStatement(sql, parameters), ...(name !== undefined && { name }) };
-    const { rowCount, rows } = await this.answered(() => this.client.query<TextRow>(query));
+    const { rowCount, rows } = await this.withResponseTimeout(() => this.client.query<TextRow>(query));
     return { rows, affected: rowCount ?? 0 };
   }
 
@@ -201,27 +208,27 @@ export class PostgresDatabase implements Database {
   }
 
   /** Runs a request with a timeout, and turns a lost or unresponsive connection into a {@link DatabaseLostError}. */
-  private async answered<T>(ask: () => Promise<T>, patience = this.answerDeadline): Promise<T> {
-    const late = setTimeout(() => this.cut(`it has not answered for ${patience / 1000} s`), patience);
+  private async withResponseTimeout<T>(request: () => Promise<T>, timeoutMs = this.responseTimeoutMs): Promise<T> {
+    const timer = setTimeout(() => this.destroyConnection(`it has not answered for ${timeoutMs / 1000} s`), timeoutMs);
     try {
-      return await ask();
+      return await request();
     } catch (error) {
       if (error instanceof StatementError) throw error;
-      if (error instanceof DatabaseError && !ENDS_SESSION.test(error.code ?? '')) throw error;
+      if (error instanceof DatabaseError && !SESSION_ENDING_CODES.test(error.code ?? '')) throw error;
       this.lost ??= error instanceof Error ? error : new Error(String(error));
-      throw new DatabaseLostError(`The connection to Postgres is lost: ${reasonOf(error)}.`, { cause: error });
+      throw new DatabaseLostError(`The connection to Postgres is lost: ${errorMessageOf(error)}.`, { cause: error });
     } finally {
-      clearTimeout(late);
+      clearTimeout(timer);
     }
   }
 
-  private cut(why: string): void {
+  private destroyConnection(why: string): void {
     this.lost ??= new Error(why);
     this.client.connection.stream.destroy(new Error(why));
   }
 }
 
-function setAll(scope: 'LOCAL' | 'SESSION', settings: Settings): string {
+function setStatements(scope: 'LOCAL' | 'SESSION', settings: Settings): string {
   return Object.entries(settings)
     .map(([name, value]) => `SET ${scope} ${name} = '${value}';`)
     .join(' ');

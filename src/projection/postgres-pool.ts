@@ -2,7 +2,7 @@ import { DatabaseLostError } from './database';
 import { PostgresDatabase, type PostgresOptions } from './postgres-database';
 
 /** How long an idle connection is kept open. */
-const KEPT_IDLE = 30_000;
+const IDLE_TIMEOUT_MS = 30_000;
 
 interface IdleConnection {
   readonly database: PostgresDatabase;
@@ -21,10 +21,10 @@ export class PostgresPool {
 
   /** @param read must be read-only, because it is retried if a pooled connection turns out to be dead */
   async use<T>(read: (database: PostgresDatabase) => Promise<T>): Promise<T> {
-    const kept = this.take();
-    if (kept) {
+    const pooled = this.take();
+    if (pooled) {
       try {
-        return await this.useOnce(kept, read);
+        return await this.useOnce(pooled, read);
       } catch (error) {
         if (!(error instanceof DatabaseLostError)) throw error;
         // The server has probably restarted, so the other idle connections are dead as well.
@@ -40,13 +40,13 @@ export class PostgresPool {
   }
 
   private async closeIdle(): Promise<void> {
-    for (let kept = this.take(); kept; kept = this.take()) await kept.close();
+    for (let pooled = this.take(); pooled; pooled = this.take()) await pooled.close();
   }
 
   private take(): PostgresDatabase | undefined {
-    const kept = this.idle.pop();
-    clearTimeout(kept?.expiry);
-    return kept?.database;
+    const pooled = this.idle.pop();
+    clearTimeout(pooled?.expiry);
+    return pooled?.database;
   }
 
   private async useOnce<T>(database: PostgresDatabase, read: (database: PostgresDatabase) => Promise<T>): Promise<T> {
@@ -54,17 +54,17 @@ export class PostgresPool {
       return await read(database);
     } finally {
       if (database.isLost || this.isClosed) await database.close();
-      else this.keep(database);
+      else this.release(database);
     }
   }
 
-  private keep(database: PostgresDatabase): void {
+  private release(database: PostgresDatabase): void {
     const expiry = setTimeout(() => {
-      this.idle.splice(this.idle.indexOf(kept), 1);
+      this.idle.splice(this.idle.indexOf(pooled), 1);
       void database.close();
-    }, KEPT_IDLE);
+    }, IDLE_TIMEOUT_MS);
     expiry.unref();
-    const kept = { database, expiry };
-    this.idle.push(kept);
+    const pooled = { database, expiry };
+    this.idle.push(pooled);
   }
 }

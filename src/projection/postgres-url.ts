@@ -44,7 +44,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const SCHEME = /^postgres(ql)?:\/\//;
 const DEFAULT_PORT = '5432';
 /** Maximum number of characters of an invalid value that an error message quotes. */
-const QUOTED = 40;
+const MAX_QUOTED_LENGTH = 40;
 
 /** The supported libpq parameters, each with the environment variable that provides its default. */
 const PARAMETERS = {
@@ -64,13 +64,13 @@ const PARAMETERS = {
   options: 'PGOPTIONS',
 } as const;
 type Parameter = keyof typeof PARAMETERS;
-type Parameters = (name: Parameter) => string | undefined;
+type ParameterLookup = (name: Parameter) => string | undefined;
 
 /**
  * Parameters that are accepted but ignored, so that a URL copied from a hosting provider or an application works. They
  * configure another driver's pool, or something that this program sets itself.
  */
-const WITHOUT_EFFECT = new Set([
+const IGNORED_PARAMETERS = new Set([
   ...['application_name', 'fallback_application_name', 'load_balance_hosts', 'sslsni', 'sslcompression'],
   ...['keepalives', 'keepalives_idle', 'keepalives_interval', 'keepalives_count', 'tcp_user_timeout'],
   ...['statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout', 'query_timeout', 'uselibpqcompat'],
@@ -81,18 +81,18 @@ const WITHOUT_EFFECT = new Set([
 /** @throws PostgresUrlError if the URL is invalid or a certificate file cannot be read */
 export function parsePostgresUrl(url: string, environment: Environment = process.env): PostgresSettings {
   const { authority, user, password, database, query } = split(url);
-  const given = new Map<string, string>([
+  const urlParameters = new Map<string, string>([
     ['user', user],
     ['password', password],
     ['dbname', database],
     ...parametersOf(query),
   ]);
-  const value: Parameters = (name) => given.get(name) || environment[PARAMETERS[name] ?? ''] || undefined;
-  refuseStandby(value('target_session_attrs'));
+  const value: ParameterLookup = (name) => urlParameters.get(name) || environment[PARAMETERS[name] ?? ''] || undefined;
+  assertWritableTarget(value('target_session_attrs'));
   const userName = value('user') ?? userInfo().username;
-  const sslMode = sslModeOf(value, given.get('ssl'));
+  const sslMode = sslModeOf(value, urlParameters.get('ssl'));
   return {
-    hosts: hostsOf(authority, given, environment),
+    hosts: hostsOf(authority, urlParameters, environment),
     user: userName,
     password: value('password'),
     database: value('dbname') ?? userName,
@@ -124,22 +124,22 @@ function split(url: string): UrlParts {
   const at = (slash < 0 ? rest : rest.slice(0, slash)).lastIndexOf('@');
   const credentials = rest.slice(0, Math.max(at, 0));
   const colon = credentials.indexOf(':');
-  const [place = '', ...query] = rest.slice(at + 1).split('?');
-  const [authority = '', ...path] = place.split('/');
-  if (at < 0 && place.includes('@')) {
+  const [location = '', ...query] = rest.slice(at + 1).split('?');
+  const [authority = '', ...path] = location.split('/');
+  if (at < 0 && location.includes('@')) {
     throw new PostgresUrlError('there is a "/" before the "@": write a "/" of the password as %2F');
   }
   return {
-    user: decoded(colon < 0 ? credentials : credentials.slice(0, colon)),
-    password: decoded(colon < 0 ? '' : credentials.slice(colon + 1)),
+    user: percentDecode(colon < 0 ? credentials : credentials.slice(0, colon)),
+    password: percentDecode(colon < 0 ? '' : credentials.slice(colon + 1)),
     authority,
-    database: decoded(path.join('/')),
+    database: percentDecode(path.join('/')),
     query: query.join('?'),
   };
 }
 
 /** Percent-decodes text. A `%` that is not followed by two hexadecimal digits is taken literally. */
-function decoded(text: string): string {
+function percentDecode(text: string): string {
   try {
     return decodeURIComponent(text.replace(/%(?![0-9a-f]{2})/gi, '%25'));
   } catch {
@@ -152,8 +152,8 @@ function parametersOf(query: string): [string, string][] {
   const pairs = query.split('&').filter((pair) => pair !== '');
   return pairs.flatMap((pair): [string, string][] => {
     const [key = '', ...rest] = pair.split('=');
-    const [name, value] = [decoded(key), decoded(rest.join('='))];
-    if (WITHOUT_EFFECT.has(name)) return [];
+    const [name, value] = [percentDecode(key), percentDecode(rest.join('='))];
+    if (IGNORED_PARAMETERS.has(name)) return [];
     if (Object.hasOwn(PARAMETERS, name) || name === 'ssl') return [[name, value]];
     if (name === 'client_encoding' && /^(utf-?8|unicode|auto)$/i.test(value)) return [];
     if (name === 'gssencmode' && value !== 'require') return [];
@@ -165,25 +165,31 @@ function parametersOf(query: string): [string, string][] {
       );
     }
     throw new PostgresUrlError(
-      `"${name.slice(0, QUOTED)}" is not a parameter, or a value of it, that this node supports: leave it out. ` +
+      `"${name.slice(0, MAX_QUOTED_LENGTH)}" is not a parameter, or a value of it, that this node supports: leave it out. ` +
         `Supported are ${Object.keys(PARAMETERS).join(', ')}`,
     );
   });
 }
 
-function refuseStandby(target = 'any'): void {
+function assertWritableTarget(target = 'any'): void {
   if (['any', 'read-write', 'primary'].includes(target)) return;
   throw new PostgresUrlError(
-    `target_session_attrs=${target.slice(0, QUOTED)} does not name a server that takes writes, which the node needs: ` +
+    `target_session_attrs=${target.slice(0, MAX_QUOTED_LENGTH)} does not name a server that takes writes, which the node needs: ` +
       'write read-write, or leave it out',
   );
 }
 
-function hostsOf(authority: string, given: ReadonlyMap<string, string>, environment: Environment): PostgresHost[] {
-  const written = authority.split(',').map(hostAndPort);
-  const names = (given.get('host')?.split(',') ?? written.map(({ host }) => host)).filter((name) => name !== '');
+function hostsOf(
+  authority: string,
+  urlParameters: ReadonlyMap<string, string>,
+  environment: Environment,
+): PostgresHost[] {
+  const urlHosts = authority.split(',').map(hostAndPort);
+  const names = (urlParameters.get('host')?.split(',') ?? urlHosts.map(({ host }) => host)).filter(
+    (name) => name !== '',
+  );
   const hosts = names.length > 0 ? names : (environment['PGHOST'] || 'localhost').split(',');
-  const ports = given.get('port')?.split(',') ?? written.map(({ port }) => port);
+  const ports = urlParameters.get('port')?.split(',') ?? urlHosts.map(({ port }) => port);
   if (ports.length !== 1 && ports.length !== hosts.length) {
     throw new PostgresUrlError(
       `it has ${hosts.length} hosts and ${ports.length} ports: write one port for all, or one each`,
@@ -204,11 +210,11 @@ function hostAndPort(text: string): { readonly host: string; readonly port: stri
   if (!parts || (address !== undefined && !isIPv6(address))) {
     throw new PostgresUrlError('the text in [ ] is not an IPv6 address');
   }
-  return { host: address ?? decoded(name), port };
+  return { host: address ?? percentDecode(name), port };
 }
 
 /** Determines the SSL mode. Specifying a certificate without a mode implies `verify-full`. */
-function sslModeOf(value: Parameters, ssl: string | undefined): SslMode | undefined {
+function sslModeOf(value: ParameterLookup, ssl: string | undefined): SslMode | undefined {
   const mode = value('sslmode');
   if (mode === 'no-verify' || (mode === undefined && ssl === 'no-verify')) return 'require';
   if (mode === undefined) {
@@ -217,14 +223,16 @@ function sslModeOf(value: Parameters, ssl: string | undefined): SslMode | undefi
   }
   const known = SSL_MODES.find((each) => each === mode);
   if (known) return known;
-  throw new PostgresUrlError(`sslmode=${mode.slice(0, QUOTED)} does not exist: write one of ${SSL_MODES.join(', ')}`);
+  throw new PostgresUrlError(
+    `sslmode=${mode.slice(0, MAX_QUOTED_LENGTH)} does not exist: write one of ${SSL_MODES.join(', ')}`,
+  );
 }
 
 /**
  * Builds the TLS options. Without a root certificate, the CAs bundled with Node.js are trusted. Anyone can get a
  * certificate from those, so in that case `verify-ca` also checks the host name.
  */
-function tlsOf(mode: SslMode | undefined, value: Parameters): ConnectionOptions {
+function tlsOf(mode: SslMode | undefined, value: ParameterLookup): ConnectionOptions {
   const [root, cert, key, passphrase] = [value('sslrootcert'), value('sslcert'), value('sslkey'), value('sslpassword')];
   if ((cert === undefined) !== (key === undefined)) {
     throw new PostgresUrlError('sslcert and sslkey go together: one of them is missing');
@@ -232,19 +240,19 @@ function tlsOf(mode: SslMode | undefined, value: Parameters): ConnectionOptions 
   if (root === 'system' && mode !== 'verify-full') {
     throw new PostgresUrlError(`sslrootcert=system needs sslmode=verify-full, not ${mode}`);
   }
-  const ca = root === undefined || root === 'system' ? undefined : fileOf('sslrootcert', root);
+  const ca = root === undefined || root === 'system' ? undefined : readParameterFile('sslrootcert', root);
   const checksName = mode === 'verify-full' || (mode === 'verify-ca' && ca === undefined);
   return {
     rejectUnauthorized: checksName || ca !== undefined,
     ...(ca !== undefined && { ca }),
-    ...(cert !== undefined && { cert: fileOf('sslcert', cert) }),
-    ...(key !== undefined && { key: fileOf('sslkey', key) }),
+    ...(cert !== undefined && { cert: readParameterFile('sslcert', cert) }),
+    ...(key !== undefined && { key: readParameterFile('sslkey', key) }),
     ...(passphrase !== undefined && { passphrase }),
     ...(!checksName && { checkServerIdentity: () => undefined }),
   };
 }
 
-function fileOf(parameter: Parameter, path: string): string {
+function readParameterFile(parameter: Parameter, path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {

@@ -2,15 +2,15 @@ import { BatchFeed } from './batch-feed';
 import { type ProjectorIdentity } from './checkpoint';
 import { type Database, DatabaseBrokenError } from './database';
 import { type Backoff, sleep } from './pause';
-import { type Following, type MigrationSteps, ProjectionSession } from './session';
-import { type Fetched, type ProjectionSource, type ProjectionStatus, STANDING_BY } from './source';
-import { type TransactionFold } from './rows/transaction-fold';
+import { type ChangeSetSupplier, type MigrationSteps, ProjectionSession } from './session';
+import { type FetchResult, type ProjectionSource, type ProjectionStatus, STANDING_BY } from './source';
+import { type ChangeSet } from './rows/transaction-fold';
 
 interface ProjectorOptions {
   readonly identity: ProjectorIdentity;
   readonly openDatabase: () => Promise<Database>;
   /** See {@link SessionOptions}. */
-  readonly openBeside?: (() => Promise<Database>) | undefined;
+  readonly openExtraConnection?: (() => Promise<Database>) | undefined;
   readonly onMigration?: MigrationSteps | undefined;
   readonly source: ProjectionSource;
   readonly onStatus: (status: ProjectionStatus) => void;
@@ -27,17 +27,17 @@ const FETCH_BYTES = 1024 * 1024;
 const TRANSACTION_RECORDS = 65_536;
 const TRANSACTION_BYTES = 8 * 1024 * 1024;
 /** Time to wait for more records that are known to be committed. */
-const GATHER = 20;
+const BATCHING_WAIT_MS = 20;
 /** The longer wait during a backlog, when more records are certain to arrive and should join the open transaction. */
-const GATHER_MANY = 1_000;
+const BACKLOG_WAIT_MS = 1_000;
 /**
  * Time allowed for a freshly started node's commit index to reach the checkpoint. One heartbeat from the leader is
  * enough for that.
  */
-const BEHIND_PATIENCE = 5_000;
-const BEHIND_POLL = 250;
+const CATCH_UP_TIMEOUT_MS = 5_000;
+const CATCH_UP_POLL_MS = 250;
 /** Interval over which throughput is measured. */
-const SPEED_WINDOW = 1_000;
+const THROUGHPUT_WINDOW_MS = 1_000;
 
 /**
  * Follows the log and writes it to the database, starting from the checkpoint stored there. After any failure it
@@ -51,8 +51,8 @@ export class Projector {
     checkpointOffset: -1,
     rowsPerSecond: 0,
   };
-  private speedSince = 0;
-  private speedRows = 0;
+  private windowStart = 0;
+  private windowRows = 0;
 
   constructor(private readonly options: ProjectorOptions) {}
 
@@ -63,7 +63,7 @@ export class Projector {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
-        await this.oneSession(signal);
+        await this.runSession(signal);
       } catch (error) {
         if (error instanceof DatabaseBrokenError) throw error;
         this.pause(error instanceof Error ? error.message : String(error));
@@ -72,7 +72,7 @@ export class Projector {
     }
   }
 
-  private async oneSession(signal: AbortSignal): Promise<void> {
+  private async runSession(signal: AbortSignal): Promise<void> {
     const { identity, openDatabase, ...options } = this.options;
     const standby = (): void => this.pause(STANDING_BY);
     const database = await openDatabase();
@@ -88,19 +88,19 @@ export class Projector {
   private async follow(session: ProjectionSession, signal: AbortSignal): Promise<void> {
     const feed = new BatchFeed(this.options.source, FETCH_BYTES);
     let behindSince: number | undefined;
-    this.tell({ checkpointIndex: session.checkpoint.index, checkpointOffset: session.checkpoint.offset });
+    this.updateStatus({ checkpointIndex: session.checkpoint.index, checkpointOffset: session.checkpoint.offset });
     while (!signal.aborted) {
       feed.request(session.checkpoint.index + 1);
       const fetched = await feed.take(signal);
       if (!fetched) continue;
       if (fetched.commitIndex < session.checkpoint.index) {
-        behindSince = await this.waitBehind(session, fetched, behindSince, signal);
+        behindSince = await this.waitForLogToCatchUp(session, fetched, behindSince, signal);
         continue;
       }
       behindSince = undefined;
       if (fetched.batches.length > 0) await this.writeBacklog(session, feed, fetched, signal);
       else await session.renewLease();
-      this.tell({ state: 'running', why: '', ...this.speed(0) });
+      this.updateStatus({ state: 'running', why: '', ...this.measureThroughput(0) });
     }
   }
 
@@ -111,48 +111,48 @@ export class Projector {
   private async writeBacklog(
     session: ProjectionSession,
     feed: BatchFeed,
-    first: Fetched,
+    first: FetchResult,
     signal: AbortSignal,
   ): Promise<void> {
     let ahead = 0;
-    const gather = async (from: Fetched): Promise<TransactionFold> => {
-      const fold = session.begin();
-      for (let fetched: Fetched | undefined = from; fetched;) {
-        await session.add(fold, fetched.batches);
-        ahead = fetched.nextOffset - 1 - fold.lastOffset;
+    const buildChangeSet = async (from: FetchResult): Promise<ChangeSet> => {
+      const changeSet = session.begin();
+      for (let fetched: FetchResult | undefined = from; fetched;) {
+        await session.add(changeSet, fetched.batches);
+        ahead = fetched.nextOffset - 1 - changeSet.lastOffset;
         // Request the next batches now, so that the node responds while the database is writing.
-        feed.request(fold.lastIndex + 1);
-        const more: boolean = fold.lastIndex < fetched.commitIndex && fetched.batches.length > 0;
-        fetched = more && !isFull(session, fold) ? await feed.take(signal, GATHER) : undefined;
+        feed.request(changeSet.lastIndex + 1);
+        const more: boolean = changeSet.lastIndex < fetched.commitIndex && fetched.batches.length > 0;
+        fetched = more && !isFull(session, changeSet) ? await feed.take(signal, BATCHING_WAIT_MS) : undefined;
       }
-      return fold;
+      return changeSet;
     };
-    const following: Following = {
-      ahead: () => ahead,
+    const supplier: ChangeSetSupplier = {
+      backlog: () => ahead,
       next: async () => {
         if (signal.aborted) return undefined;
-        const fetched = await feed.take(signal, ahead > 0 ? GATHER_MANY : GATHER);
-        return fetched && fetched.batches.length > 0 ? gather(fetched) : undefined;
+        const fetched = await feed.take(signal, ahead > 0 ? BACKLOG_WAIT_MS : BATCHING_WAIT_MS);
+        return fetched && fetched.batches.length > 0 ? buildChangeSet(fetched) : undefined;
       },
       committed: (records) => this.committed(session, records),
     };
-    await session.write(await gather(first), following);
+    await session.write(await buildChangeSet(first), supplier);
   }
 
   private committed(session: ProjectionSession, records: number): void {
     this.options.backoff.reset();
     const { index, offset } = session.checkpoint;
-    const place = { checkpointIndex: index, checkpointOffset: offset };
-    this.tell({ state: 'running', why: '', ...place, ...this.speed(records) });
+    const position = { checkpointIndex: index, checkpointOffset: offset };
+    this.updateStatus({ state: 'running', why: '', ...position, ...this.measureThroughput(records) });
   }
 
   /**
    * Waits while the node's commit index is behind the checkpoint. This is normal just after the node has started, so it
    * does not by itself mean that the log differs from the projected one.
    */
-  private async waitBehind(
+  private async waitForLogToCatchUp(
     session: ProjectionSession,
-    fetched: Fetched,
+    fetched: FetchResult,
     since: number | undefined,
     signal: AbortSignal,
   ): Promise<number> {
@@ -161,33 +161,35 @@ export class Projector {
       `the database is at Raft index ${session.checkpoint.index}, this node's log is committed up to ` +
       `${fetched.commitIndex} only: the projection resumes when the log has caught up (if the log was restored from an older ` +
       'state, rebuild the projection)';
-    if (since !== undefined && now - since > BEHIND_PATIENCE) throw new Error(why);
+    if (since !== undefined && now - since > CATCH_UP_TIMEOUT_MS) throw new Error(why);
     this.pause(why);
-    await sleep(BEHIND_POLL, signal);
+    await sleep(CATCH_UP_POLL_MS, signal);
     return since ?? now;
   }
 
   private pause(why: string): void {
-    this.tell({ state: 'paused', why, rowsPerSecond: 0 });
+    this.updateStatus({ state: 'paused', why, rowsPerSecond: 0 });
   }
 
-  private tell(change: Partial<ProjectionStatus>): void {
+  private updateStatus(change: Partial<ProjectionStatus>): void {
     this.status = { ...this.status, ...change };
     this.options.onStatus(this.status);
   }
 
-  private speed(rows: number): Partial<ProjectionStatus> {
-    this.speedRows += rows;
+  private measureThroughput(rows: number): Partial<ProjectionStatus> {
+    this.windowRows += rows;
     const now = this.options.monotonic();
-    const elapsed = now - this.speedSince;
-    if (elapsed < SPEED_WINDOW) return {};
-    const rowsPerSecond = Math.round((this.speedRows * 1000) / elapsed);
-    this.speedSince = now;
-    this.speedRows = 0;
+    const elapsed = now - this.windowStart;
+    if (elapsed < THROUGHPUT_WINDOW_MS) return {};
+    const rowsPerSecond = Math.round((this.windowRows * 1000) / elapsed);
+    this.windowStart = now;
+    this.windowRows = 0;
     return { rowsPerSecond };
   }
 }
 
-function isFull(session: ProjectionSession, fold: TransactionFold): boolean {
-  return fold.records >= TRANSACTION_RECORDS || fold.bytes >= TRANSACTION_BYTES || session.needsPart(fold);
+function isFull(session: ProjectionSession, changeSet: ChangeSet): boolean {
+  return (
+    changeSet.records >= TRANSACTION_RECORDS || changeSet.bytes >= TRANSACTION_BYTES || session.needsPart(changeSet)
+  );
 }

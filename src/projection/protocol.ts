@@ -3,12 +3,12 @@
  * that buffers are sent as bytes. The process pulls batches, which provides backpressure. The node sends a bounded
  * number of history queries at a time ({@link PendingHistoryQueries}).
  */
-import { type AsOf, type HistoryQuestion } from '../ledger/history';
+import { type AsOf, type HistoryQuery } from '../ledger/history';
 import { type ProjectorIdentity } from './checkpoint';
 import { type ProjectionTarget } from './database';
 import { type HistoryRefusalReason } from './history/history-desk';
-import { type ReadAnswer, type ReadFailure, type ReadRequest } from './read-rows';
-import { type Fetched, type ProjectionStatus } from './source';
+import { type ReadResult, type ReadFailure, type ReadRequest } from './read-rows';
+import { type FetchResult, type ProjectionStatus } from './source';
 
 export interface ProjectionConfig extends ProjectorIdentity {
   readonly target: ProjectionTarget;
@@ -19,14 +19,14 @@ export interface ProjectionConfig extends ProjectorIdentity {
 export type ToChild =
   /** Always the first message. The URL may contain a password, so it is not passed in arguments or the environment. */
   | ({ readonly type: 'configure' } & ProjectionConfig)
-  | ({ readonly type: 'fetched'; readonly request: number } & Fetched)
+  | ({ readonly type: 'fetched'; readonly request: number } & FetchResult)
   | { readonly type: 'fetchFailed'; readonly request: number; readonly message: string }
   /** A user's statement. The process refuses it if too many are waiting. See {@link Cancellations} for cancelling. */
   | ({ readonly type: 'read'; readonly number: number } & ReadRequest)
   | {
       readonly type: 'ask';
       readonly request: number;
-      readonly question: HistoryQuestion;
+      readonly question: HistoryQuery;
       readonly needs: AsOf;
       /** The timeout, in milliseconds from now. */
       readonly deadlineMs: number;
@@ -43,7 +43,7 @@ export type FromChild =
       readonly fromIndex: number;
       readonly maxBytes: number;
     }
-  | ({ readonly type: 'readDone'; readonly number: number } & ReadAnswer)
+  | ({ readonly type: 'readDone'; readonly number: number } & ReadResult)
   | { readonly type: 'readFailed'; readonly number: number; readonly reason: ReadFailure; readonly message: string }
   /** Sent on every status change, and every few seconds as a heartbeat. */
   | { readonly type: 'status'; readonly status: ProjectionStatus }
@@ -63,4 +63,4 @@ export type FromChild =
   | { readonly type: 'startAgain' };
 
 /** Interval between heartbeats from the projection process. */
-export const HEARTBEAT = 5_000;
+export const HEARTBEAT_INTERVAL_MS = 5_000;

@@ -13,7 +13,7 @@ export interface ReadRequest {
 }
 
 /** The result of a read. Values are text as Postgres prints them. */
-export interface ReadAnswer extends BoundedTable {
+export interface ReadResult extends BoundedTable {
   /** The last projected offset (-1 if there is none) and, in `index`, the last projected entry (0 if there is none). */
   readonly offset: number;
   readonly index: number;
@@ -42,15 +42,15 @@ export class ReadRefusedError extends Error {
 /** Messages are truncated, because a Postgres error can quote a value of any length. */
 const MAX_MESSAGE_LENGTH = 1_000;
 /** Statements that cannot run through a cursor. Any other statement must be a query, or DECLARE rejects it. */
-const DIRECT = /^\s*(explain|show)\b/i;
+const NON_CURSOR_STATEMENT = /^\s*(explain|show)\b/i;
 const CURSOR = 'asked';
 
-export function lateRead(timeoutMs: number): ReadRefusedError {
+export function readTimeoutError(timeoutMs: number): ReadRefusedError {
   const message = `The statement did not finish within ${Math.round(timeoutMs)} ms and was cancelled.`;
   return new ReadRefusedError('late', message);
 }
 
-export function cancelledRead(): ReadRefusedError {
+export function readCancelledError(): ReadRefusedError {
   return new ReadRefusedError('late', 'The statement was cancelled because its caller no longer waits for it.');
 }
 
@@ -64,54 +64,58 @@ interface ReadLimits {
 }
 
 /** @throws ReadRefusedError */
-export async function readRows(database: Database, request: ReadRequest, limits: ReadLimits): Promise<ReadAnswer> {
+export async function readRows(database: Database, request: ReadRequest, limits: ReadLimits): Promise<ReadResult> {
   try {
     await database.transaction(async (transaction) => {
-      throw new Answered(await answer(transaction, request, limits));
+      throw new RollbackWithResult(await executeRead(transaction, request, limits));
     });
   } catch (error) {
-    if (error instanceof Answered) return error.rows;
+    if (error instanceof RollbackWithResult) return error.rows;
     if (error instanceof ReadRefusedError || error instanceof DatabaseBrokenError) throw error;
     if (!(error instanceof Error) || !('code' in error) || typeof error.code !== 'string') throw error;
-    if (error.code === QUERY_CANCELED) throw limits.signal.aborted ? cancelledRead() : lateRead(request.timeoutMs);
+    if (error.code === QUERY_CANCELED)
+      throw limits.signal.aborted ? readCancelledError() : readTimeoutError(request.timeoutMs);
     throw new ReadRefusedError('refused', error.message.slice(0, MAX_MESSAGE_LENGTH), { cause: error });
   }
   throw new Error('The read transaction committed, but it should always roll back.');
 }
 
 /** Carries the result out of the transaction. Throwing it rolls back any settings that the statement has changed. */
-class Answered extends Error {
-  constructor(readonly rows: ReadAnswer) {
+class RollbackWithResult extends Error {
+  constructor(readonly rows: ReadResult) {
     super('answered');
   }
 }
 
-async function answer(
+async function executeRead(
   transaction: Transaction,
   { sql, parameters, maxRows, timeoutMs }: ReadRequest,
   { deadline, signal, isOnServer }: ReadLimits,
-): Promise<ReadAnswer> {
+): Promise<ReadResult> {
   // Use a single snapshot, so that the reported checkpoint matches the rows.
   await transaction.query('SET TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY');
   // With this timeout a server stops the statement even if this process dies. The embedded Postgres has no timers.
   if (isOnServer) await transaction.query(`SET LOCAL statement_timeout = ${Math.max(1, Math.ceil(timeoutMs))}`);
   await transaction.query('SET LOCAL search_path = ledger, pg_catalog');
-  const place = await placeOf(transaction);
-  if (signal.aborted) throw cancelledRead();
-  if (performance.now() >= deadline) throw lateRead(timeoutMs);
-  const cursor = DIRECT.test(sql) ? undefined : CURSOR;
+  const checkpoint = await readCheckpoints(transaction);
+  if (signal.aborted) throw readCancelledError();
+  if (performance.now() >= deadline) throw readTimeoutError(timeoutMs);
+  const cursor = NON_CURSOR_STATEMENT.test(sql) ? undefined : CURSOR;
   const text = cursor === undefined ? sql : `DECLARE ${cursor} NO SCROLL CURSOR FOR ${sql}`;
-  return { ...(await transaction.bounded({ sql: text, parameters, cursor, maxRows, deadline, signal })), ...place };
+  return {
+    ...(await transaction.queryBounded({ sql: text, parameters, cursor, maxRows, deadline, signal })),
+    ...checkpoint,
+  };
 }
 
-async function placeOf(transaction: Transaction): Promise<Pick<ReadAnswer, 'offset' | 'index' | 'offsets'>> {
+async function readCheckpoints(transaction: Transaction): Promise<Pick<ReadResult, 'offset' | 'index' | 'offsets'>> {
   const { rows } = await transaction.query(`SELECT to_regclass('ledger.checkpoint')::text AS there`);
   if (typeof rows[0]?.['there'] !== 'string') {
     throw new ReadRefusedError('unavailable', 'The tables of the projection are not there yet; try again soon.');
   }
-  const { rows: places } = await transaction.query(
+  const { rows: checkpoints } = await transaction.query(
     'SELECT log_offset, raft_index FROM ledger.checkpoint ORDER BY partition',
   );
-  const offsets = places.map((place) => Number(place['log_offset']));
-  return { offset: offsets[0] ?? -1, index: Number(places[0]?.['raft_index'] ?? 0), offsets };
+  const offsets = checkpoints.map((checkpoint) => Number(checkpoint['log_offset']));
+  return { offset: offsets[0] ?? -1, index: Number(checkpoints[0]?.['raft_index'] ?? 0), offsets };
 }

@@ -1,7 +1,7 @@
 import { type Database } from './database';
-import { turn } from './pause';
+import { yieldToEventLoop } from './pause';
 import { PostgresPool } from './postgres-pool';
-import { cancelledRead, type ReadAnswer, ReadRefusedError, type ReadRequest, readRows } from './read-rows';
+import { readCancelledError, type ReadResult, ReadRefusedError, type ReadRequest, readRows } from './read-rows';
 
 /** Maximum number of connections for reads, in addition to the projector's own. */
 const MAX_CONNECTIONS = 4;
@@ -10,14 +10,14 @@ const MAX_WAITING = 64;
 const NEVER_ABORTED = new AbortController().signal;
 
 /** Runs users' statements, a bounded number at a time. */
-export interface ReadingDesk {
+export interface ReadService {
   /** @param signal cancels the statement */
-  read(request: ReadRequest, signal?: AbortSignal): Promise<ReadAnswer>;
+  read(request: ReadRequest, signal?: AbortSignal): Promise<ReadResult>;
   close(): Promise<void>;
 }
 
 /** Runs reads on a Postgres server, over separate connections so that they do not block the projector. */
-export class ServerDesk implements ReadingDesk {
+export class ServerReadService implements ReadService {
   private readonly pool: PostgresPool;
   private readonly queue = new ReadQueue(MAX_CONNECTIONS);
 
@@ -25,7 +25,7 @@ export class ServerDesk implements ReadingDesk {
     this.pool = new PostgresPool(url, { name: 'ledger-node reader' });
   }
 
-  read(request: ReadRequest, signal: AbortSignal = NEVER_ABORTED): Promise<ReadAnswer> {
+  read(request: ReadRequest, signal: AbortSignal = NEVER_ABORTED): Promise<ReadResult> {
     const limits = { deadline: performance.now() + request.timeoutMs, signal, isOnServer: true };
     return this.queue.run(signal, () => this.pool.use((database) => readRows(database, request, limits)));
   }
@@ -36,18 +36,18 @@ export class ServerDesk implements ReadingDesk {
 }
 
 /** Runs reads in the embedded database, alternating with the projector. */
-export class EmbeddedDesk implements ReadingDesk {
+export class EmbeddedReadService implements ReadService {
   private readonly queue = new ReadQueue(1);
 
   /** @param currentDatabase returns the database, or undefined while it is not open */
-  constructor(private readonly current: () => Database | undefined) {}
+  constructor(private readonly currentDatabase: () => Database | undefined) {}
 
-  read(request: ReadRequest, signal: AbortSignal = NEVER_ABORTED): Promise<ReadAnswer> {
+  read(request: ReadRequest, signal: AbortSignal = NEVER_ABORTED): Promise<ReadResult> {
     const limits = { deadline: performance.now() + request.timeoutMs, signal, isOnServer: false };
     return this.queue.run(signal, async () => {
       // Yield first, so that batches and history queries that arrived during the previous statement take priority.
-      await turn();
-      const database = this.current();
+      await yieldToEventLoop();
+      const database = this.currentDatabase();
       if (database) return readRows(database, request, limits);
       throw new ReadRefusedError('unavailable', 'The embedded Postgres is not open yet; try again soon.');
     });
@@ -64,8 +64,8 @@ class ReadQueue {
 
   constructor(private readonly maxRunning: number) {}
 
-  async run(signal: AbortSignal, read: () => Promise<ReadAnswer>): Promise<ReadAnswer> {
-    if (signal.aborted) throw cancelledRead();
+  async run(signal: AbortSignal, read: () => Promise<ReadResult>): Promise<ReadResult> {
+    if (signal.aborted) throw readCancelledError();
     if (this.running < this.maxRunning) this.running++;
     else await this.wait(signal);
     try {
@@ -89,7 +89,7 @@ class ReadQueue {
       const leave = (): void => {
         this.waiting.delete(leave);
         signal.removeEventListener('abort', leave);
-        if (signal.aborted) reject(cancelledRead());
+        if (signal.aborted) reject(readCancelledError());
         else resolve();
       };
       this.waiting.add(leave);

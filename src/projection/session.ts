@@ -8,21 +8,21 @@ import {
 } from './checkpoint';
 import { BalanceUpdates } from './rows/balance-updates';
 import { type Database, type Queries, type Transaction } from './database';
-import { KnownAccounts } from './rows/known-accounts';
-import { assertCount, spendIds, updateBalances, writeFold } from './rows/write-fold';
-import { loadCrossings } from './rows/known-crossings';
+import { AccountCache } from './rows/known-accounts';
+import { assertCount, spendIds, updateBalances, writeChangeSet } from './rows/write-fold';
+import { loadCrossTransfers } from './rows/known-crossings';
 import { loadLedgers } from './rows/known-ledgers';
 import { migrate } from './schema/migrate';
 import { PartIndexer } from './rows/part-indexer';
-import { sleep, turn } from './pause';
+import { sleep, yieldToEventLoop } from './pause';
 import { type FetchedBatch } from './source';
 import { type TransferPart, TransferParts } from './rows/transfer-parts';
-import { type KnownRows, TransactionFold, type TransactionEnd } from './rows/transaction-fold';
+import { type ProjectionCaches, ChangeSet, type TransactionEnd } from './rows/transaction-fold';
 
 /** Interval between attempts to acquire the projector lock. */
-const STANDBY_POLL = 1_000;
+const STANDBY_POLL_MS = 1_000;
 /** Interval between lease renewals for a projector behind a connection pooler. */
-const RENEW_INTERVAL = 2_500;
+const RENEW_INTERVAL_MS = 2_500;
 /** The embedded database is vacuumed after this many transactions or balance updates. */
 const MAINTAIN_AFTER_TRANSACTIONS = 20_000;
 const MAINTAIN_AFTER_BALANCES = 1_000_000;
@@ -31,28 +31,28 @@ const MAINTAIN_AFTER_BALANCES = 1_000_000;
  * If the backlog is at least this fraction of a table part, the part is bulk-loaded and indexed afterwards, which is
  * faster.
  */
-const SHARE_AHEAD = 1 / 32;
+const BULK_LOAD_BACKLOG_FRACTION = 1 / 32;
 /**
  * Yield to the event loop after this many records (about 5 ms), so that a COPY in progress can continue. Otherwise the
  * database would sit idle, waiting for more bytes.
  */
-const RECORDS_PER_TURN = 4096;
+const RECORDS_PER_YIELD = 4096;
 
 /** Supplies a session with further change sets, and is notified of its commits. */
-export interface Following {
+export interface ChangeSetSupplier {
   /** Approximate number of committed records that are not in a change set yet. */
-  ahead(): number;
+  backlog(): number;
   /**
    * Builds the next change set while the previous one is being written. Returns undefined if no records are waiting. It
    * is never called concurrently.
    */
-  next(): Promise<TransactionFold | undefined>;
+  next(): Promise<ChangeSet | undefined>;
   /** Called after each commit, when {@link ProjectionSession.checkpoint} has advanced. */
   committed(records: number): void;
 }
 
-const NOTHING_FOLLOWS: Following = {
-  ahead: () => 0,
+const EMPTY_SUPPLIER: ChangeSetSupplier = {
+  backlog: () => 0,
   next: () => Promise.resolve(undefined),
   committed: () => undefined,
 };
@@ -63,7 +63,7 @@ export interface SessionOptions {
   /**
    * Opens a second connection, which builds indexes while rows are written. Omit it if only one connection is possible.
    */
-  readonly openBeside?: (() => Promise<Database>) | undefined;
+  readonly openExtraConnection?: (() => Promise<Database>) | undefined;
   /** Hooks that run before and after the migration, for a schema on which other views depend. */
   readonly onMigration?: MigrationSteps | undefined;
 }
@@ -86,7 +86,7 @@ export class ProjectionSession {
   /** The checkpoint that the current transaction has written. */
   private written: Checkpoint;
   /** The position at which the last change set ends and the next one begins. */
-  private folded: Checkpoint;
+  private accumulated: Checkpoint;
   /** Settles when the last change set has been written. Reads wait for it. */
   private writing: Promise<void> = Promise.resolve();
   /** The source for reads. During a bulk load it is the open transaction, since only that can see its own rows. */
@@ -96,13 +96,13 @@ export class ProjectionSession {
     private readonly database: Database,
     private readonly group: number,
     { checkpoint, epoch }: { readonly checkpoint: Checkpoint; readonly epoch: string },
-    private readonly known: KnownRows,
+    private readonly caches: ProjectionCaches,
     private readonly parts: TransferParts,
     private readonly indexer: PartIndexer | undefined,
   ) {
     this.checkpoint = checkpoint;
     this.written = checkpoint;
-    this.folded = checkpoint;
+    this.accumulated = checkpoint;
     this.epoch = epoch;
     this.reader = database;
   }
@@ -117,12 +117,12 @@ export class ProjectionSession {
     identity: ProjectorIdentity,
     signal: AbortSignal,
     onStandby: () => void,
-    { partOffsets, openBeside, onMigration }: SessionOptions = {},
+    { partOffsets, openExtraConnection, onMigration }: SessionOptions = {},
   ): Promise<ProjectionSession | undefined> {
     try {
       while (!(await tryLock(database, identity))) {
         onStandby();
-        await sleep(STANDBY_POLL, signal);
+        await sleep(STANDBY_POLL_MS, signal);
         if (signal.aborted) {
           await database.close();
           return undefined;
@@ -132,11 +132,11 @@ export class ProjectionSession {
       await migrate(database);
       await onMigration?.after();
       const claim = await database.transaction((t) => claimCheckpoint(t, identity));
-      const crossings = await loadCrossings(database);
-      const known = { ledgers: await loadLedgers(database), accounts: new KnownAccounts(), crossings };
+      const crossTransfers = await loadCrossTransfers(database);
+      const caches = { ledgers: await loadLedgers(database), accounts: new AccountCache(), crossTransfers };
       const parts = await TransferParts.load(database, partOffsets);
-      const indexer = await PartIndexer.over(database, openBeside);
-      return new ProjectionSession(database, identity.group, claim, known, parts, indexer);
+      const indexer = await PartIndexer.create(database, openExtraConnection);
+      return new ProjectionSession(database, identity.group, claim, caches, parts, indexer);
     } catch (error) {
       await database.close();
       throw error;
@@ -144,28 +144,28 @@ export class ProjectionSession {
   }
 
   /** Starts a change set where the last one ended. Only one may be open, since change sets modify the account cache. */
-  begin(): TransactionFold {
-    return new TransactionFold(this.folded, this.group, this.known, this.parts.end);
+  begin(): ChangeSet {
+    return new ChangeSet(this.accumulated, this.group, this.caches, this.parts.end);
   }
 
   /** Adds batches to a change set, after loading any uncached accounts and holds from the database. */
-  async add(fold: TransactionFold, batches: readonly FetchedBatch[]): Promise<void> {
-    await fold.prepare(async () => {
+  async add(changeSet: ChangeSet, batches: readonly FetchedBatch[]): Promise<void> {
+    await changeSet.prepare(async () => {
       await this.writing;
       return this.reader;
     }, batches);
-    let lastTurn = fold.records;
+    let lastYield = changeSet.records;
     for (const { batch, outcomes } of batches) {
-      fold.add(batch, outcomes);
-      if (fold.records - lastTurn < RECORDS_PER_TURN) continue;
-      lastTurn = fold.records;
-      await turn();
+      changeSet.add(batch, outcomes);
+      if (changeSet.records - lastYield < RECORDS_PER_YIELD) continue;
+      lastYield = changeSet.records;
+      await yieldToEventLoop();
     }
   }
 
   /** Whether the last transfers in a change set need a table part that doesn't exist yet. If so, it should be ended. */
-  needsPart(fold: TransactionFold): boolean {
-    return fold.transfers > 0 && this.parts.lack(fold.lastOffset);
+  needsPart(changeSet: ChangeSet): boolean {
+    return changeSet.transfers > 0 && this.parts.needsNewPart(changeSet.lastOffset);
   }
 
   /**
@@ -173,42 +173,46 @@ export class ProjectionSession {
    * committed together. If this rejects, close the session: only the database knows whether the last commit succeeded,
    * and the next session reads the checkpoint from there.
    */
-  async write(first: TransactionFold, following = NOTHING_FOLLOWS): Promise<void> {
-    for (let fold: TransactionFold | undefined = first; fold;) {
-      const isFarBehind: boolean = this.needsPart(fold) && following.ahead() >= this.parts.size * SHARE_AHEAD;
-      fold = isFarBehind ? await this.fillPart(fold, following) : await this.writeOne(fold, following);
+  async write(first: ChangeSet, supplier = EMPTY_SUPPLIER): Promise<void> {
+    for (let changeSet: ChangeSet | undefined = first; changeSet;) {
+      const isFarBehind: boolean =
+        this.needsPart(changeSet) && supplier.backlog() >= this.parts.size * BULK_LOAD_BACKLOG_FRACTION;
+      changeSet = isFarBehind ? await this.bulkLoadPart(changeSet, supplier) : await this.writeOne(changeSet, supplier);
     }
-    await this.indexer?.settled();
+    await this.indexer?.waitUntilIdle();
   }
 
   /** Call this every few seconds while there is nothing to write. */
   async renewLease(): Promise<void> {
-    if (!this.database.isPooled || performance.now() - this.renewedAt < RENEW_INTERVAL) return;
+    if (!this.database.isPooled || performance.now() - this.renewedAt < RENEW_INTERVAL_MS) return;
     await renewLease(this.database, this.group, this.epoch);
     this.renewedAt = performance.now();
   }
 
-  private async writeOne(fold: TransactionFold, following: Following): Promise<TransactionFold | undefined> {
-    const to = this.end(fold);
-    const parts = this.needsPart(fold) ? [...this.parts.open(fold.firstOffset, fold.lastOffset)] : [];
+  private async writeOne(changeSet: ChangeSet, supplier: ChangeSetSupplier): Promise<ChangeSet | undefined> {
+    const to = this.end(changeSet);
+    const parts = this.needsPart(changeSet)
+      ? [...this.parts.allocate(changeSet.firstOffset, changeSet.lastOffset)]
+      : [];
     const balances = new BalanceUpdates();
     // Ids are looked up in all table parts, so every part must have its index first.
-    if (fold.undecided.length > 0) await this.indexer?.settled();
-    this.indexer?.check();
+    if (changeSet.tentativeIdSpends.length > 0) await this.indexer?.waitUntilIdle();
+    this.indexer?.throwIfFailed();
     this.writing = this.database
       .transaction(async (transaction) => {
         for (const part of parts) {
           await part.create(transaction, this.database.persistence);
           await part.attach(transaction, part.end);
-          await part.makeIndexes(transaction);
+          await part.createIndexes(transaction);
         }
-        await this.writeRows(transaction, fold, to);
-        balances.add(fold.accounts.balances);
+        await this.writeRows(transaction, changeSet, to);
+        balances.add(changeSet.accounts.balances);
         await this.updateBalances(transaction, balances);
-        if (fold.undecided.length > 0) await spendIds(transaction, fold.undecided, this.group);
+        if (changeSet.tentativeIdSpends.length > 0)
+          await spendIds(transaction, changeSet.tentativeIdSpends, this.group);
       })
-      .then(() => this.committed(fold.records, following));
-    return meanwhile(this.writing, () => following.next());
+      .then(() => this.committed(changeSet.records, supplier));
+    return runDuringWrite(this.writing, () => supplier.next());
   }
 
   /**
@@ -216,58 +220,58 @@ export class ProjectionSession {
    * reaches the end of the part, or when no more records are waiting. The indexes of a full part are built while the
    * next part is being loaded.
    */
-  private async fillPart(first: TransactionFold, following: Following): Promise<TransactionFold | undefined> {
+  private async bulkLoadPart(first: ChangeSet, supplier: ChangeSetSupplier): Promise<ChangeSet | undefined> {
     const part = this.parts.next(Math.max(first.firstOffset, this.parts.end));
-    const undecided: number[] = [];
+    const tentativeIdSpends: number[] = [];
     const balances = new BalanceUpdates();
     let records = 0;
-    let after: TransactionFold | undefined;
+    let after: ChangeSet | undefined;
     let isFull = false;
     await this.database.transaction(async (transaction) => {
       this.reader = transaction;
       await part.create(transaction, this.database.persistence);
       let end = part.end;
-      for (let fold = first, isLast = false; !isLast; fold = after ?? first) {
-        const to = this.end(fold);
-        this.writing = this.writeRows(transaction, fold, to, part);
-        records += fold.records;
-        undecided.push(...fold.undecided);
-        balances.add(fold.accounts.balances);
-        end = Math.max(end, fold.lastOffset + 1);
-        isFull = fold.lastOffset + 1 >= part.end;
-        after = await meanwhile(this.writing, () => following.next());
+      for (let changeSet = first, isLast = false; !isLast; changeSet = after ?? first) {
+        const to = this.end(changeSet);
+        this.writing = this.writeRows(transaction, changeSet, to, part);
+        records += changeSet.records;
+        tentativeIdSpends.push(...changeSet.tentativeIdSpends);
+        balances.add(changeSet.accounts.balances);
+        end = Math.max(end, changeSet.lastOffset + 1);
+        isFull = changeSet.lastOffset + 1 >= part.end;
+        after = await runDuringWrite(this.writing, () => supplier.next());
         isLast = !after || isFull;
-        if (isLast || this.known.accounts.areMany) await this.updateBalances(transaction, balances);
+        if (isLast || this.caches.accounts.needsEviction) await this.updateBalances(transaction, balances);
       }
-      this.parts.stretch(end);
+      this.parts.extendTo(end);
       await part.attach(transaction, end);
-      isFull &&= this.indexer !== undefined && undecided.length === 0;
-      if (!isFull) await part.makeIndexes(transaction);
-      if (undecided.length > 0) {
-        await this.indexer?.settled();
-        await spendIds(transaction, undecided, this.group);
+      isFull &&= this.indexer !== undefined && tentativeIdSpends.length === 0;
+      if (!isFull) await part.createIndexes(transaction);
+      if (tentativeIdSpends.length > 0) {
+        await this.indexer?.waitUntilIdle();
+        await spendIds(transaction, tentativeIdSpends, this.group);
       }
     });
     this.reader = this.database;
-    await this.committed(records, following);
+    await this.committed(records, supplier);
     if (isFull) {
       // Index one part at a time, so that the server runs at most one load and one index build.
-      await this.indexer?.settled();
+      await this.indexer?.waitUntilIdle();
       this.indexer?.add(part.name);
     }
     return after;
   }
 
   /** Ends a change set, so that the next one can begin. */
-  private end(fold: TransactionFold): TransactionEnd {
-    const to = fold.end();
-    this.folded = to;
+  private end(changeSet: ChangeSet): TransactionEnd {
+    const to = changeSet.end();
+    this.accumulated = to;
     return to;
   }
 
-  private async committed(records: number, following: Following): Promise<void> {
+  private async committed(records: number, supplier: ChangeSetSupplier): Promise<void> {
     this.checkpoint = this.written;
-    following.committed(records);
+    supplier.committed(records);
     this.transactions++;
     if (this.transactions < MAINTAIN_AFTER_TRANSACTIONS && this.balances < MAINTAIN_AFTER_BALANCES) return;
     await this.database.maintain();
@@ -282,17 +286,17 @@ export class ProjectionSession {
       this.balances += balances.size;
       balances.clear();
     }
-    this.known.accounts.forgetUnused();
+    this.caches.accounts.evictUnused();
   }
 
   private async writeRows(
     transaction: Transaction,
-    fold: TransactionFold,
+    changeSet: ChangeSet,
     to: TransactionEnd,
-    filled?: TransferPart,
+    loadingPart?: TransferPart,
   ): Promise<void> {
     await advanceCheckpoint(transaction, this.group, this.epoch, this.written, to);
-    await writeFold(transaction, fold, this.group, filled);
+    await writeChangeSet(transaction, changeSet, this.group, loadingPart);
     this.written = to;
   }
 
@@ -303,9 +307,9 @@ export class ProjectionSession {
 }
 
 /** Runs `next` while the write is in progress, and waits for both even if one of them fails. */
-async function meanwhile<T>(writing: Promise<void>, next: () => Promise<T>): Promise<T> {
-  const [written, following] = await Promise.allSettled([writing, next()]);
+async function runDuringWrite<T>(writing: Promise<void>, next: () => Promise<T>): Promise<T> {
+  const [written, supplier] = await Promise.allSettled([writing, next()]);
   if (written.status === 'rejected') throw written.reason;
-  if (following.status === 'rejected') throw following.reason;
-  return following.value;
+  if (supplier.status === 'rejected') throw supplier.reason;
+  return supplier.value;
 }

@@ -7,7 +7,7 @@ export interface FetchedBatch {
   readonly outcomes: Buffer;
 }
 
-export interface Fetched {
+export interface FetchResult {
   /** Consecutive batches, starting with the requested one. Empty if none arrived while the source waited. */
   readonly batches: readonly FetchedBatch[];
   /** The node's commit index. */
@@ -21,7 +21,7 @@ export interface ProjectionSource {
    * Returns committed and applied batches totalling about `maxBytes`, but at least one. If none is available yet, it
    * waits for a while (a long poll). Rejects if neither this node nor a peer has the batches.
    */
-  fetch(fromIndex: number, maxBytes: number): Promise<Fetched>;
+  fetch(fromIndex: number, maxBytes: number): Promise<FetchResult>;
 }
 
 export interface ProjectionStatus {

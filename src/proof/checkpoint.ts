@@ -13,7 +13,7 @@ import { ProofError } from './transfer-proof';
 const ED25519 = Buffer.of(1);
 const KEY_ID_BYTES = 4;
 /** Maximum number of hashes that a witness accepts with a checkpoint. */
-const MAX_PATH = 63;
+const MAX_PATH_HASHES = 63;
 
 type CheckpointHead = Pick<Head, 'clusterId' | 'group' | 'size' | 'root'>;
 
@@ -55,7 +55,8 @@ export function checkpointSize(checkpoint: string): number {
  * @param path the consistency proof from that checkpoint to the new one
  */
 export function witnessRequest(knownSize: number, path: readonly Buffer[], checkpoint: string): string {
-  if (path.length > MAX_PATH) throw new ProofError(`A witness accepts at most ${MAX_PATH} hashes, not ${path.length}.`);
+  if (path.length > MAX_PATH_HASHES)
+    throw new ProofError(`A witness accepts at most ${MAX_PATH_HASHES} hashes, not ${path.length}.`);
   const lines = [`old ${knownSize}`, ...path.map((hash) => hash.toString('base64'))];
   return `${lines.join('\n')}\n\n${checkpoint}`;
 }

@@ -2,9 +2,9 @@
  * JSON format and verification of a consistency proof, which shows that the log of a newer head extends that of an
  * older head.
  */
-import { isContinued } from './merkle-tree';
+import { isConsistent } from './merkle-tree';
 import { type SignedHead } from './signed-head';
-import { headIn, headJson, objectOf, parsed, pathIn, ProofError } from './transfer-proof';
+import { readHead, headJson, requireObject, parseJson, readPath, ProofError } from './transfer-proof';
 import { checkSignature, type PublishedKeys } from './verify-proof';
 
 export interface ConsistencyProof {
@@ -38,18 +38,18 @@ export function continuationJson({ newer, path }: Continuation): object {
 
 /** Whether a document has this format. Throws ProofError if it is not JSON. */
 export function isConsistencyProof(text: string): boolean {
-  return objectOf(parsed(text), 'the proof')['format'] === FORMAT;
+  return requireObject(parseJson(text), 'the proof')['format'] === FORMAT;
 }
 
 /** Parses the output of `consistencyJson`. Throws ProofError if it is invalid. */
 export function parseConsistency(text: string): ConsistencyProof {
-  const proof = objectOf(parsed(text), 'the proof');
+  const proof = requireObject(parseJson(text), 'the proof');
   if (proof['format'] !== FORMAT)
     throw new ProofError(`This is not a proof of consistency: its format is not "${FORMAT}".`);
   return {
-    older: headIn(proof['older'], 'the older head'),
-    newer: headIn(proof['newer'], 'the newer head'),
-    path: pathIn(proof),
+    older: readHead(proof['older'], 'the older head'),
+    newer: readHead(proof['newer'], 'the newer head'),
+    path: readPath(proof),
   };
 }
 
@@ -60,7 +60,7 @@ export function verifyConsistency({ older, newer, path }: ConsistencyProof, publ
   if (older.size > newer.size) {
     throw new ProofError(`The older head covers ${older.size} entries, but the newer one only ${newer.size}.`);
   }
-  if (isContinued(older, newer, path)) return;
+  if (isConsistent(older, newer, path)) return;
   throw new ProofError(
     older.size === newer.size
       ? `Both heads cover ${newer.size} entries but have different roots: the history was changed.`

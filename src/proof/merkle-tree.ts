@@ -55,7 +55,7 @@ export function leafOf(header: Pick<BatchHeader, 'kind' | 'count' | 'hash'>, out
  * Returns where RFC 6962 splits a tree of `size` leaves: at the largest power of two below `size`. `size` must be at
  * least 2.
  */
-function splitOf(size: number): number {
+function splitPoint(size: number): number {
   let split = 1;
   while (split * 2 < size) split *= 2;
   return split;
@@ -68,26 +68,26 @@ const NO_BLOCKS: LeavesOfBlocks = new Map();
 
 export class MerkleTree {
   /** Level 0 has the roots of complete blocks, level n those of 2^n blocks. */
-  private readonly levels: HashColumn[] = [new HashColumn()];
+  private readonly levels: HashList[] = [new HashList()];
   /** Leaves of the last, incomplete block. */
-  private open: Buffer[] = [];
+  private openBlock: Buffer[] = [];
 
   /** Number of entries. */
   get size(): number {
-    return this.blocks * BLOCK_LEAVES + this.open.length;
+    return this.blocks * BLOCK_LEAVES + this.openBlock.length;
   }
 
   /** Number of complete blocks. */
   get blocks(): number {
-    return (this.levels[0] as HashColumn).length;
+    return (this.levels[0] as HashList).length;
   }
 
   /** @param leaf must not be changed afterwards */
   append(leaf: Buffer): void {
-    this.open.push(leaf);
-    if (this.open.length < BLOCK_LEAVES) return;
-    const root = rootOf(this.open);
-    this.open = [];
+    this.openBlock.push(leaf);
+    if (this.openBlock.length < BLOCK_LEAVES) return;
+    const root = rootOf(this.openBlock);
+    this.openBlock = [];
     this.addBlock(root);
   }
 
@@ -106,7 +106,7 @@ export class MerkleTree {
     const blocks: LeavesOfBlocks = new Map(block && [[Math.floor(leaf / BLOCK_LEAVES), block]]);
     this.leavesOf(Math.floor(leaf / BLOCK_LEAVES), blocks);
     const path: Buffer[] = [];
-    this.climb(leaf, 0, this.size, (lo, hi) => this.rangeRoot(lo, hi, blocks), path);
+    this.collectPath(leaf, 0, this.size, (lo, hi) => this.rangeRoot(lo, hi, blocks), path);
     return path;
   }
 
@@ -127,7 +127,7 @@ export class MerkleTree {
         if (lo > 0) path.push(this.rangeRoot(lo, hi, blocks));
         return;
       }
-      const middle = lo + splitOf(hi - lo);
+      const middle = lo + splitPoint(hi - lo);
       if (from <= middle) {
         descend(lo, middle);
         path.push(this.rangeRoot(middle, hi, blocks));
@@ -144,7 +144,7 @@ export class MerkleTree {
    * Returns the complete blocks that a tree of one of these sizes covers only partly. Proofs about such trees need the
    * leaves of those blocks.
    */
-  blocksCutBy(...sizes: readonly number[]): ReadonlySet<number> {
+  blocksSplitBy(...sizes: readonly number[]): ReadonlySet<number> {
     const cut = sizes.filter((size) => size % BLOCK_LEAVES !== 0).map((size) => Math.floor(size / BLOCK_LEAVES));
     return new Set(cut.filter((block) => block < this.blocks));
   }
@@ -158,7 +158,7 @@ export class MerkleTree {
 
   /** Whether these are the leaves of this complete block. */
   isBlock(number: number, leaves: readonly Buffer[]): boolean {
-    return leaves.length === BLOCK_LEAVES && rootOf(leaves).equals((this.levels[0] as HashColumn).at(number));
+    return leaves.length === BLOCK_LEAVES && rootOf(leaves).equals((this.levels[0] as HashList).at(number));
   }
 
   /**
@@ -167,23 +167,23 @@ export class MerkleTree {
    */
   capture(): { readonly size: number; readonly hashes: Iterable<Buffer> } {
     const { size, blocks } = this;
-    const column = this.levels[0] as HashColumn;
-    const open = this.open.slice();
+    const column = this.levels[0] as HashList;
+    const openBlock = this.openBlock.slice();
     function* hashes(): Generator<Buffer> {
       yield* column.read(blocks);
-      yield* open;
+      yield* openBlock;
     }
     return { size, hashes: hashes() };
   }
 
   /** The number of hashes that `capture` returns for a tree of this size. */
-  static hashesOf(size: number): number {
+  static capturedHashCount(size: number): number {
     return Math.floor(size / BLOCK_LEAVES) + (size % BLOCK_LEAVES);
   }
 
   /** @param hashes the concatenated hashes from `capture` */
   static restore(size: number, hashes: Buffer): MerkleTree {
-    if (hashes.length !== MerkleTree.hashesOf(size) * HASH_BYTES) {
+    if (hashes.length !== MerkleTree.capturedHashCount(size) * HASH_BYTES) {
       throw new RangeError(`A tree of ${size} leaves cannot be restored from ${hashes.length} bytes.`);
     }
     const tree = new MerkleTree();
@@ -191,7 +191,7 @@ export class MerkleTree {
     for (let at = 0; at * HASH_BYTES < hashes.length; at++) {
       const hash = Buffer.from(hashes.subarray(at * HASH_BYTES, (at + 1) * HASH_BYTES));
       if (at < blocks) tree.addBlock(hash);
-      else tree.open.push(hash);
+      else tree.openBlock.push(hash);
     }
     return tree;
   }
@@ -199,7 +199,7 @@ export class MerkleTree {
   private addBlock(root: Buffer): void {
     let hash = root;
     for (let level = 0; ; level++) {
-      const column = (this.levels[level] ??= new HashColumn());
+      const column = (this.levels[level] ??= new HashList());
       column.push(hash);
       // A hash that completes a pair also completes their parent, which is added on the next level.
       if (column.length % 2 === 1) return;
@@ -207,7 +207,7 @@ export class MerkleTree {
     }
   }
 
-  private climb(
+  private collectPath(
     leaf: number,
     lo: number,
     hi: number,
@@ -215,12 +215,12 @@ export class MerkleTree {
     path: Buffer[],
   ): void {
     if (hi - lo === 1) return;
-    const middle = lo + splitOf(hi - lo);
+    const middle = lo + splitPoint(hi - lo);
     if (leaf < middle) {
-      this.climb(leaf, lo, middle, rootOfRange, path);
+      this.collectPath(leaf, lo, middle, rootOfRange, path);
       path.push(rootOfRange(middle, hi));
     } else {
-      this.climb(leaf, middle, hi, rootOfRange, path);
+      this.collectPath(leaf, middle, hi, rootOfRange, path);
       path.push(rootOfRange(lo, middle));
     }
   }
@@ -234,13 +234,13 @@ export class MerkleTree {
       return rootOf(this.leavesOf(block, blocks).slice(lo - from, hi - from));
     }
     const level = Math.log2(size / BLOCK_LEAVES);
-    if (Number.isInteger(level)) return (this.levels[level] as HashColumn).at(lo / size);
-    const middle = lo + splitOf(size);
+    if (Number.isInteger(level)) return (this.levels[level] as HashList).at(lo / size);
+    const middle = lo + splitPoint(size);
     return nodeHash(this.rangeRoot(lo, middle), this.rangeRoot(middle, hi, blocks));
   }
 
   private leavesOf(block: number, blocks: LeavesOfBlocks): readonly Buffer[] {
-    const leaves = block === this.blocks ? this.open : blocks.get(block);
+    const leaves = block === this.blocks ? this.openBlock : blocks.get(block);
     if (leaves === undefined) throw new RangeError(`The leaves of block ${block} are needed for a proof.`);
     return leaves;
   }
@@ -249,7 +249,7 @@ export class MerkleTree {
 /** Computes the root of the given leaves. There must be at least one. */
 function rootOf(leaves: readonly Buffer[]): Buffer {
   if (leaves.length === 1) return leaves[0] as Buffer;
-  const split = splitOf(leaves.length);
+  const split = splitPoint(leaves.length);
   return nodeHash(rootOf(leaves.slice(0, split)), rootOf(leaves.slice(split)));
 }
 
@@ -258,7 +258,7 @@ const HASHES_PER_PAGE = 2048;
 const PAGE_BYTES = HASHES_PER_PAGE * HASH_BYTES;
 
 /** An append-only list of hashes in pages, so that growing never copies or changes existing ones. */
-class HashColumn {
+class HashList {
   private readonly pages: Buffer[] = [];
   private used = 0;
 
@@ -314,7 +314,7 @@ export function rootFromPath(leaf: Buffer, number: number, size: number, path: r
  * Whether the newer tree continues the older one according to this proof (RFC 9162, 2.1.4.2). Also returns false if the
  * proof has the wrong number of hashes.
  */
-export function isContinued(
+export function isConsistent(
   { size: from, root: older }: TreeHead,
   { size: to, root: newer }: TreeHead,
   path: readonly Buffer[],

@@ -25,7 +25,7 @@ const FORMATS: Readonly<Record<ProofKind, string>> = {
   excerpt: 'ledger-node/excerpt-proof/1',
 };
 /** Maximum number of hashes in a path. No real tree is this deep. */
-const MAX_PATH = 64;
+const MAX_PATH_HASHES = 64;
 
 /** A document is not a proof, or the proof is not valid. The message says why. */
 export class ProofError extends Error {
@@ -64,52 +64,52 @@ export function headJson(head: SignedHead): object {
 
 /** Parses the output of `proofJson`. Throws ProofError if it is invalid. */
 export function parseProof(text: string): TransferProof {
-  const proof = objectOf(parsed(text), 'the proof');
+  const proof = requireObject(parseJson(text), 'the proof');
   // Either format is accepted and the kind is derived from the bytes, because older clients label an excerpt as a batch
   // proof.
   if (proof['format'] !== FORMATS.batch && proof['format'] !== FORMATS.excerpt) {
     throw new ProofError(`This is not a proof: its format is not "${FORMATS.batch}" or "${FORMATS.excerpt}".`);
   }
   return {
-    id: textIn(proof, 'id'),
-    batch: base64In(proof, 'batch'),
-    record: numberIn(proof, 'record'),
-    outcomes: base64In(proof, 'outcomes'),
-    path: pathIn(proof),
-    head: headIn(proof['head'], 'the head'),
+    id: readString(proof, 'id'),
+    batch: readBase64(proof, 'batch'),
+    record: readInteger(proof, 'record'),
+    outcomes: readBase64(proof, 'outcomes'),
+    path: readPath(proof),
+    head: readHead(proof['head'], 'the head'),
   };
 }
 
-export function pathIn(proof: Fields): Buffer[] {
+export function readPath(proof: Fields): Buffer[] {
   const path = proof['path'];
-  if (!Array.isArray(path) || path.length > MAX_PATH) throw new ProofError('The proof has no path.');
-  return path.map((hash) => hexOf(hash, 32, 'a hash of the path'));
+  if (!Array.isArray(path) || path.length > MAX_PATH_HASHES) throw new ProofError('The proof has no path.');
+  return path.map((hash) => decodeHex(hash, 32, 'a hash of the path'));
 }
 
 /** Parses the output of `headJson`. Throws ProofError if it is invalid. */
 export function parseHead(text: string): SignedHead {
-  return headIn(parsed(text), 'the head');
+  return readHead(parseJson(text), 'the head');
 }
 
 /** @param description how error messages refer to the value, e.g. `the head` */
-export function headIn(value: unknown, what: string): SignedHead {
-  const head = objectOf(value, what);
+export function readHead(value: unknown, description: string): SignedHead {
+  const head = requireObject(value, description);
   return {
-    clusterId: hexOf(head['cluster'], 16, 'the cluster').toString('hex'),
-    group: numberIn(head, 'group'),
-    nodeId: hexOf(head['node'], 8, 'the node').toString('hex'),
-    size: numberIn(head, 'size'),
-    root: hexOf(head['root'], 32, 'the root'),
-    nextOffset: numberIn(head, 'offset'),
-    time: numberIn(head, 'time'),
-    publicKey: base64In(head, 'publicKey'),
-    signature: base64In(head, 'signature'),
+    clusterId: decodeHex(head['cluster'], 16, 'the cluster').toString('hex'),
+    group: readInteger(head, 'group'),
+    nodeId: decodeHex(head['node'], 8, 'the node').toString('hex'),
+    size: readInteger(head, 'size'),
+    root: decodeHex(head['root'], 32, 'the root'),
+    nextOffset: readInteger(head, 'offset'),
+    time: readInteger(head, 'time'),
+    publicKey: readBase64(head, 'publicKey'),
+    signature: readBase64(head, 'signature'),
   };
 }
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-export function parsed(text: string): unknown {
+export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
@@ -117,32 +117,32 @@ export function parsed(text: string): unknown {
   }
 }
 
-export function objectOf(value: unknown, what: string): Fields {
+export function requireObject(value: unknown, description: string): Fields {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields;
-  throw new ProofError(`${what} is missing or not a JSON object.`);
+  throw new ProofError(`${description} is missing or not a JSON object.`);
 }
 
-function textIn(fields: Fields, name: string): string {
+function readString(fields: Fields, name: string): string {
   const value = fields[name];
   if (typeof value === 'string') return value;
   throw new ProofError(`"${name}" is missing or not a string.`);
 }
 
-function numberIn(fields: Fields, name: string): number {
+function readInteger(fields: Fields, name: string): number {
   const value = fields[name];
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
   throw new ProofError(`"${name}" is missing or not a non-negative integer.`);
 }
 
-export function base64In(fields: Fields, name: string): Buffer {
-  const text = textIn(fields, name);
+export function readBase64(fields: Fields, name: string): Buffer {
+  const text = readString(fields, name);
   const bytes = Buffer.from(text, 'base64');
   if (bytes.toString('base64') === text) return bytes;
   throw new ProofError(`"${name}" is not base64.`);
 }
 
-export function hexOf(value: unknown, bytes: number, what: string): Buffer {
+export function decodeHex(value: unknown, bytes: number, description: string): Buffer {
   if (typeof value === 'string' && value.length === 2 * bytes && /^[0-9a-f]*$/.test(value))
     return Buffer.from(value, 'hex');
-  throw new ProofError(`${what} is not ${2 * bytes} hexadecimal digits.`);
+  throw new ProofError(`${description} is not ${2 * bytes} hexadecimal digits.`);
 }

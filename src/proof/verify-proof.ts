@@ -14,10 +14,10 @@ import { type LoggedRecord, openExcerpt } from './excerpt';
 import { rootFromPath, leafOf } from './merkle-tree';
 import { isSignedByItsKey, PUBLIC_KEY_BYTES, type SignedHead } from './signed-head';
 import {
-  base64In,
-  hexOf,
-  objectOf,
-  parsed,
+  readBase64,
+  decodeHex,
+  requireObject,
+  parseJson,
   ProofError,
   type ProofKind,
   proofKind,
@@ -54,23 +54,23 @@ export interface ProvenTransfer {
 
 /** Reads `{"cluster": …, "keys": [{"node": …, "publicKey": …}]}`. Throws ProofError. */
 export function parseKeys(text: string): PublishedKeys {
-  const document = objectOf(parsed(text), 'the keys');
+  const document = requireObject(parseJson(text), 'the keys');
   const list = document['keys'];
   if (!Array.isArray(list)) throw new ProofError('The file of keys has no list "keys".');
   const keys = new Map<string, Buffer>();
   for (const item of list as readonly unknown[]) {
-    const fields = objectOf(item, 'a key');
-    const key = base64In(fields, 'publicKey');
+    const fields = requireObject(item, 'a key');
+    const key = readBase64(fields, 'publicKey');
     if (key.length !== PUBLIC_KEY_BYTES) throw new ProofError(`A public key has ${PUBLIC_KEY_BYTES} bytes.`);
-    keys.set(hexOf(fields['node'], 8, 'the node of a key').toString('hex'), key);
+    keys.set(decodeHex(fields['node'], 8, 'the node of a key').toString('hex'), key);
   }
-  return { clusterId: hexOf(document['cluster'], 16, 'the cluster of the keys').toString('hex'), keys };
+  return { clusterId: decodeHex(document['cluster'], 16, 'the cluster of the keys').toString('hex'), keys };
 }
 
 /** Throws ProofError with the reason if the proof is not valid. */
 export function verifyProof(proof: TransferProof, published: PublishedKeys): ProvenTransfer {
   checkSignature(proof.head, published);
-  return provenBy(proof, proofKind(proof) === 'excerpt' ? recordOfExcerpt(proof) : recordOfBatch(proof));
+  return toProvenTransfer(proof, proofKind(proof) === 'excerpt' ? recordOfExcerpt(proof) : recordOfBatch(proof));
 }
 
 /**
@@ -90,7 +90,7 @@ export function recordOfBatch({ id, batch, record, outcomes, path, head }: Trans
     throw new ProofError(`The signed root does not cover batch ${header.index} with these outcomes.`);
   }
   const command = commandAt(batch, record);
-  if (command === undefined || transferIn(command, id) === undefined) throw notTheTransfer(record, id);
+  if (command === undefined || decodeTransferWithId(command, id) === undefined) throw wrongTransferError(record, id);
   const outcome = outcomes.subarray(record * OUTCOME_ROW_BYTES, (record + 1) * OUTCOME_ROW_BYTES);
   return { entry: header.index, offset: header.baseOffset + record, command, outcome };
 }
@@ -126,10 +126,10 @@ function batchHeader(batch: Buffer): BatchHeader {
   }
 }
 
-function provenBy(proof: TransferProof, logged: LoggedRecord): ProvenTransfer {
+function toProvenTransfer(proof: TransferProof, logged: LoggedRecord): ProvenTransfer {
   const { id, record, head } = proof;
-  const command = transferIn(logged.command, id);
-  if (command === undefined) throw notTheTransfer(record, id);
+  const command = decodeTransferWithId(logged.command, id);
+  if (command === undefined) throw wrongTransferError(record, id);
   if (!isOutcomeRowSet(logged.outcome)) throw new ProofError(`Record ${record} of the proof has no outcome.`);
   const row = decodeOutcomeRow(logged.outcome);
   const { timestamp, debitHandle, creditHandle } = row;
@@ -153,18 +153,18 @@ function provenBy(proof: TransferProof, logged: LoggedRecord): ProvenTransfer {
 /** Whether this record of the batch is the transfer with this id, which is required to build a proof for it. */
 export function isTransferAt(batch: Buffer, record: number, id: string): boolean {
   const command = commandAt(batch, record);
-  return command !== undefined && transferIn(command, id) !== undefined;
+  return command !== undefined && decodeTransferWithId(command, id) !== undefined;
 }
 
 /** Returns undefined unless the `ledger.v1.LogRecord` is the transfer with this id. */
-function transferIn(value: Buffer, id: string): Command | undefined {
+function decodeTransferWithId(value: Buffer, id: string): Command | undefined {
   const command = decodeLogRecord(value)?.command;
   return (command?.kind === 'transfer' || command?.kind === 'refer') && formatId(command.id) === id
     ? command
     : undefined;
 }
 
-function notTheTransfer(record: number, id: string): ProofError {
+function wrongTransferError(record: number, id: string): ProofError {
   return new ProofError(`Record ${record} of the proof is not the transfer ${JSON.stringify(id)}.`);
 }
 

@@ -21,9 +21,9 @@ export const MAX_WIRE_FIELDS = 500_000;
  * Messages that are items of a batch. An invalid field must refuse only its own item, so their sizes are not limited
  * here. The item's validator checks the sizes first.
  */
-const BATCH_ITEMS = new Set(['Transfer', 'AccountSpec', 'AccountUpdate', 'LedgerSpec']);
+const BATCH_ITEM_MESSAGES = new Set(['Transfer', 'AccountSpec', 'AccountUpdate', 'LedgerSpec']);
 
-const LARGER: Readonly<Record<string, number>> = {
+const LIMIT_OVERRIDES: Readonly<Record<string, number>> = {
   // The handlers check these three fields against their own limits before using them.
   'Record.value': Infinity,
   'Record.key': Infinity,
@@ -35,5 +35,5 @@ const LARGER: Readonly<Record<string, number>> = {
 
 /** The maximum size of a field of type string or bytes. */
 export function maxBytesOf(message: string, field: string): number {
-  return BATCH_ITEMS.has(message) ? Infinity : (LARGER[`${message}.${field}`] ?? MAX_TEXT_BYTES);
+  return BATCH_ITEM_MESSAGES.has(message) ? Infinity : (LIMIT_OVERRIDES[`${message}.${field}`] ?? MAX_TEXT_BYTES);
 }

@@ -78,14 +78,14 @@ function strictDecoder(method: LoadedMethod, definitions: PackageDefinition): (b
     return found === undefined ? undefined : (found as MessageTypeDefinition<object, object>).type;
   });
   const decodeRest = (bytes: Buffer, field: string): object | undefined => {
-    const kept = withoutLists(bytes, shape, field);
-    const rest = kept && decode(kept);
+    const remainingBytes = withoutLists(bytes, shape, field);
+    const rest = remainingBytes && decode(remainingBytes);
     return rest instanceof Malformed ? undefined : rest;
   };
   const decode = (bytes: Buffer): object => {
-    const fault = checkWire(bytes, shape);
-    if (typeof fault === 'string') return new Malformed(fault);
-    if (fault !== undefined) return new Oversized(fault, () => decodeRest(bytes, fault.field));
+    const violation = checkWire(bytes, shape);
+    if (typeof violation === 'string') return new Malformed(violation);
+    if (violation !== undefined) return new Oversized(violation, () => decodeRest(bytes, violation.field));
     try {
       return method.requestDeserialize(bytes);
     } catch (error) {

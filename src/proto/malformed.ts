@@ -2,6 +2,6 @@
 export class Malformed {
   constructor(
     /** A clause that says what is wrong and in which field. */
-    readonly why: string,
+    readonly reason: string,
   ) {}
 }

@@ -1,5 +1,5 @@
 import { Malformed } from './malformed';
-import { type Excess } from './wire-check';
+import { type ExceededLimit } from './wire-check';
 
 /** A request that was not decoded because one of its fields is too large. */
 export class Oversized extends Malformed {
@@ -8,8 +8,8 @@ export class Oversized extends Malformed {
    * that fails too
    */
   constructor(
-    readonly excess: Excess,
-    readonly rest: () => object | undefined,
+    readonly excess: ExceededLimit,
+    readonly decodeRest: () => object | undefined,
   ) {
     super(`${excess.field} has ${excess.size ?? 'too many'} ${excess.unit}; at most ${excess.limit} are allowed`);
   }

@@ -59,8 +59,11 @@ function encodeViolation(violation: FieldViolation): Buffer {
 
 /** Encodes the delay as a google.protobuf.Duration, which has seconds and nanoseconds. */
 function encodeRetryInfo(ms: number): Buffer {
-  const whole = Math.floor(ms / 1000);
-  return bytesField(1, Buffer.concat([numberField(1, whole), numberField(2, Math.round((ms - whole * 1000) * 1e6))]));
+  const seconds = Math.floor(ms / 1000);
+  return bytesField(
+    1,
+    Buffer.concat([numberField(1, seconds), numberField(2, Math.round((ms - seconds * 1000) * 1e6))]),
+  );
 }
 
 function anyField(typeUrl: string, value: Buffer): Buffer {

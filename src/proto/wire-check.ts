@@ -33,7 +33,7 @@ const FIXED32 = 5;
 const MAX_DEPTH = 16;
 
 /** Up to this length in bytes, a JavaScript loop checks text faster than a call into C++. */
-const SHORT_TEXT = 128;
+const SHORT_TEXT_BYTES = 128;
 
 interface FieldShape {
   /** Full path of the field, such as `transfers.id`. */
@@ -94,36 +94,36 @@ export function compileShape(
 }
 
 /** Describes a field that exceeds its size limit. */
-export interface Excess {
+export interface ExceededLimit {
   /** Path of the field, such as `filter.accounts`. */
   readonly field: string;
   readonly unit: 'items' | 'bytes';
   readonly limit: number;
   /** The number of its items or bytes; undefined if it is only known to exceed the limit. */
   readonly size: number | undefined;
-  readonly holdsMessages: boolean;
+  readonly containsMessages: boolean;
 }
 
 /**
  * Validates `bytes` against a message shape. Returns the error message or the exceeded limit, or undefined if valid.
  */
-export function checkWire(bytes: Buffer, shape: WireShape): string | Excess | undefined {
+export function checkWire(bytes: Buffer, shape: WireShape): string | ExceededLimit | undefined {
   try {
-    new Walker(bytes).message(shape, bytes.length, '');
+    new WireWalker(bytes).message(shape, bytes.length, '');
     return undefined;
   } catch (error) {
-    if (error instanceof WireFault) return error.message;
-    if (!(error instanceof TooLarge)) throw error;
+    if (error instanceof WireFormatError) return error.message;
+    if (!(error instanceof FieldTooLargeError)) throw error;
     const { name, maxBytes, message } = error.field;
-    const holdsMessages = message !== undefined;
+    const containsMessages = message !== undefined;
     if (error.bytes !== undefined)
-      return { field: name, unit: 'bytes', limit: maxBytes, size: error.bytes, holdsMessages };
+      return { field: name, unit: 'bytes', limit: maxBytes, size: error.bytes, containsMessages };
     return {
       field: name,
       unit: 'items',
       limit: MAX_LIST_ITEMS,
       size: countOf(bytes, shape, error.field),
-      holdsMessages,
+      containsMessages,
     };
   }
 }
@@ -134,24 +134,24 @@ export function checkWire(bytes: Buffer, shape: WireShape): string | Excess | un
  */
 export function withoutLists(bytes: Buffer, shape: WireShape, path: string): Buffer | undefined {
   const kept = new Map<FieldShape, [number, number]>();
-  const isWhole = new Walker(bytes).outline(shape, (field, start, end) => {
+  const isWellFormed = new WireWalker(bytes).visitTopLevel(shape, (field, start, end) => {
     if (!field.repeated && !`${path}.`.startsWith(field.path)) kept.set(field, [start, end]);
   });
-  return isWhole ? Buffer.concat([...kept.values()].map(([start, end]) => bytes.subarray(start, end))) : undefined;
+  return isWellFormed ? Buffer.concat([...kept.values()].map(([start, end]) => bytes.subarray(start, end))) : undefined;
 }
 
 /** Counts the items of a top-level list for an error message. Returns undefined for nested or packable lists. */
 function countOf(bytes: Buffer, shape: WireShape, list: FieldShape): number | undefined {
   let count = 0;
-  const isWhole = new Walker(bytes).outline(shape, (field) => {
+  const isWellFormed = new WireWalker(bytes).visitTopLevel(shape, (field) => {
     if (field === list) count++;
   });
-  return isWhole && count > MAX_LIST_ITEMS && !list.packable ? count : undefined;
+  return isWellFormed && count > MAX_LIST_ITEMS && !list.packable ? count : undefined;
 }
 
-class WireFault extends Error {}
+class WireFormatError extends Error {}
 
-class TooLarge extends Error {
+class FieldTooLargeError extends Error {
   /** @param bytes undefined if the field has too many items */
   constructor(
     readonly field: FieldShape,
@@ -161,7 +161,7 @@ class TooLarge extends Error {
   }
 }
 
-class Walker {
+class WireWalker {
   private at = 0;
   private fields = 0;
   /**
@@ -175,7 +175,7 @@ class Walker {
   constructor(private readonly bytes: Buffer) {}
 
   /** Visits the known top-level fields without descending into them. Returns false if the message is malformed. */
-  outline(shape: WireShape, visit: (field: FieldShape, start: number, end: number) => void): boolean {
+  visitTopLevel(shape: WireShape, visit: (field: FieldShape, start: number, end: number) => void): boolean {
     const end = this.bytes.length;
     try {
       while (this.at < end) {
@@ -187,7 +187,7 @@ class Walker {
       }
       return true;
     } catch (error) {
-      if (error instanceof WireFault) return false;
+      if (error instanceof WireFormatError) return false;
       throw error;
     }
   }
@@ -197,8 +197,10 @@ class Walker {
       const tag = this.varint(end, path);
       const number = Math.floor(tag / 8);
       const wire = tag % 8;
-      if (number === 0 || tag > 0xffffffff) throw new WireFault(`${where(path)} has a field number out of range`);
-      if (++this.fields > MAX_WIRE_FIELDS) throw new WireFault(`the message has more than ${MAX_WIRE_FIELDS} fields`);
+      if (number === 0 || tag > 0xffffffff)
+        throw new WireFormatError(`${describePath(path)} has a field number out of range`);
+      if (++this.fields > MAX_WIRE_FIELDS)
+        throw new WireFormatError(`the message has more than ${MAX_WIRE_FIELDS} fields`);
       const field = shape.get(number);
       const name = field === undefined ? `${path}field ${number}` : field.name;
       if (field?.packable === true && wire === LENGTH_DELIMITED) {
@@ -206,7 +208,7 @@ class Walker {
         continue;
       }
       if (field !== undefined && field.wire !== wire) {
-        throw new WireFault(`${name} has wire type ${wire}, expected ${field.wire}`);
+        throw new WireFormatError(`${name} has wire type ${wire}, expected ${field.wire}`);
       }
       if (field !== undefined && (field.repeated || field.message !== undefined)) this.countItem(field);
       this.value(wire, field, end, name);
@@ -222,7 +224,7 @@ class Walker {
       count = (this.otherCounts.get(field) ?? 0) + 1;
       this.otherCounts.set(field, count);
     }
-    if (count > MAX_LIST_ITEMS) throw new TooLarge(field);
+    if (count > MAX_LIST_ITEMS) throw new FieldTooLargeError(field);
   }
 
   private value(wire: number, field: FieldShape | undefined, end: number, name: string): void {
@@ -237,9 +239,9 @@ class Walker {
       } else {
         this.skip(length, end, name);
       }
-      if (field !== undefined && length > field.maxBytes) throw new TooLarge(field, length);
+      if (field !== undefined && length > field.maxBytes) throw new FieldTooLargeError(field, length);
       if (field?.text === true) this.text(start, this.at, name);
-    } else throw new WireFault(`${name} has wire type ${wire}, which proto3 does not use`);
+    } else throw new WireFormatError(`${name} has wire type ${wire}, which proto3 does not use`);
   }
 
   private packed(field: FieldShape, end: number, name: string): void {
@@ -252,15 +254,15 @@ class Walker {
   }
 
   private text(start: number, end: number, name: string): void {
-    if (end - start <= SHORT_TEXT && isPlainAscii(this.bytes, start, end)) return;
+    if (end - start <= SHORT_TEXT_BYTES && isPlainAscii(this.bytes, start, end)) return;
     const text = this.bytes.subarray(start, end);
-    if (!isUtf8(text)) throw new WireFault(`${name} is not valid UTF-8`);
-    if (text.includes(0)) throw new WireFault(`${name} contains U+0000`);
+    if (!isUtf8(text)) throw new WireFormatError(`${name} is not valid UTF-8`);
+    if (text.includes(0)) throw new WireFormatError(`${name} contains U+0000`);
   }
 
   private skip(length: number, end: number, name: string): void {
     if (length > end - this.at)
-      throw new WireFault(`${name} is cut off: ${length} bytes announced, ${end - this.at} left`);
+      throw new WireFormatError(`${name} is cut off: ${length} bytes announced, ${end - this.at} left`);
     this.at += length;
   }
 
@@ -272,13 +274,13 @@ class Walker {
     let value = 0;
     let scale = 1;
     for (let count = 0; count < 10; count++) {
-      if (this.at >= end) throw new WireFault(`${where(name)} is cut off inside a number`);
+      if (this.at >= end) throw new WireFormatError(`${describePath(name)} is cut off inside a number`);
       const byte = this.bytes[this.at++]!;
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) return value;
       scale *= 128;
     }
-    throw new WireFault(`${where(name)} has a number of more than ten bytes`);
+    throw new WireFormatError(`${describePath(name)} has a number of more than ten bytes`);
   }
 }
 
@@ -288,6 +290,6 @@ function isPlainAscii(bytes: Buffer, start: number, end: number): boolean {
   return true;
 }
 
-function where(path: string): string {
+function describePath(path: string): string {
   return path === '' ? 'the message' : path.replace(/\.$/, '');
 }

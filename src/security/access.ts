@@ -2,11 +2,11 @@
  * The permissions of the caller of one call. The call's handler uses them to authorize the objects that the request
  * names.
  */
-import { upkeepTimers } from '../platform/upkeep-timers';
-import { type Caller, NOBODY } from './caller';
+import { maintenanceTimers } from '../platform/upkeep-timers';
+import { type Caller, ANONYMOUS } from './caller';
 import { RefusedError } from './refused';
 import { type Action, EVERYTHING } from './rights/objects';
-import { ALL_GRANTS, type Grants, type JudgedAccount } from './rights/rights';
+import { ALL_GRANTS, type Grants, type AccountToAuthorize } from './rights/rights';
 
 /** Interval at which the permissions of an idle stream are checked again. */
 const IDLE_CHECK_MS = 500;
@@ -14,7 +14,7 @@ const IDLE_CHECK_MS = 500;
  * Maximum number of checks that are kept for revalidation. A stream's further objects are checked only when it names
  * them again.
  */
-const MAX_CONDITIONS = 1_000;
+const MAX_STORED_CHECKS = 1_000;
 
 export interface AccessOptions {
   /** Returns the caller's permissions under the current policy. */
@@ -25,7 +25,7 @@ export interface AccessOptions {
    * Throws a RefusedError if the call itself would now be refused. Permissions can be revoked, and credentials can
    * expire, while a stream is open.
    */
-  readonly renew: () => void;
+  readonly revalidate: () => void;
   /** See PolicySource.confirm. */
   readonly confirm: (timeoutMs: number) => Promise<void> | undefined;
   /** Whether the permission depends on the objects that the request names. */
@@ -37,12 +37,12 @@ export interface AccessOptions {
 }
 
 export class Access {
-  private judged = false;
+  private isAuthorized = false;
   /** The policy under which the handler first asked for permissions. */
-  private judgedBy: unknown;
+  private authorizedUnder: unknown;
   /** Checks that have passed and must pass again under a new policy, keyed by the action and object that they cover. */
-  private conditions: Map<string, () => void> | undefined;
-  private conditionsMetBy: unknown;
+  private checks: Map<string, () => void> | undefined;
+  private checksPassedUnder: unknown;
 
   constructor(
     readonly caller: Caller,
@@ -50,25 +50,25 @@ export class Access {
   ) {}
 
   /** Must be awaited before a response is sent. Rejects with a RefusedError. */
-  async conclude(): Promise<void> {
-    const { hasObjects, isRead, policy, renew } = this.options;
-    if (hasObjects && !this.judged) throw new Error('The handler did not check the permissions for its objects.');
+  async checkBeforeResponse(): Promise<void> {
+    const { hasObjects, isRead, policy, revalidate } = this.options;
+    if (hasObjects && !this.isAuthorized) throw new Error('The handler did not check the permissions for its objects.');
     if (!isRead) return;
-    renew();
-    if (!this.judged || this.judgedBy === policy()) return;
+    revalidate();
+    if (!this.isAuthorized || this.authorizedUnder === policy()) return;
     // The data that was read may be newer than the policy that permitted it.
     throw new RefusedError('UNAVAILABLE', 'POLICY_CHANGED', 'The policy changed during the call. Ask again.');
   }
 
   /** Marks the call as authorized. Handlers call this directly if the request names no object. */
-  judgeNothing(): void {
-    if (this.judged) return;
-    this.judged = true;
-    this.judgedBy = this.options.policy();
+  markAuthorized(): void {
+    if (this.isAuthorized) return;
+    this.isAuthorized = true;
+    this.authorizedUnder = this.options.policy();
   }
 
   get grants(): Grants {
-    this.judgeNothing();
+    this.markAuthorized();
     return this.options.grants();
   }
 
@@ -87,12 +87,12 @@ export class Access {
    * Checks the credentials, and all permissions required so far, against the current policy. Throws a RefusedError if
    * one fails.
    */
-  renew(): void {
-    this.options.renew();
-    const policy = this.conditions && this.options.policy();
-    if (!this.conditions || policy === this.conditionsMetBy) return;
-    for (const check of this.conditions.values()) check();
-    this.conditionsMetBy = policy;
+  revalidate(): void {
+    this.options.revalidate();
+    const policy = this.checks && this.options.policy();
+    if (!this.checks || policy === this.checksPassedUnder) return;
+    for (const check of this.checks.values()) check();
+    this.checksPassedUnder = policy;
   }
 
   /**
@@ -101,8 +101,8 @@ export class Access {
    */
   confirm(timeoutMs: number): Promise<void> | undefined {
     const confirming = this.options.confirm(timeoutMs);
-    if (confirming) return confirming.then(() => this.renew());
-    this.renew();
+    if (confirming) return confirming.then(() => this.revalidate());
+    this.revalidate();
     return undefined;
   }
 
@@ -112,9 +112,9 @@ export class Access {
    */
   watch(): { readonly lost: AbortSignal; readonly release: () => void } {
     const lost = new AbortController();
-    const release = upkeepTimers.every(IDLE_CHECK_MS, () => {
+    const release = maintenanceTimers.every(IDLE_CHECK_MS, () => {
       try {
-        this.renew();
+        this.revalidate();
       } catch (error) {
         release();
         lost.abort(error);
@@ -123,14 +123,14 @@ export class Access {
     return { lost: lost.signal, release };
   }
 
-  mayRead(account: JudgedAccount): boolean {
+  mayRead(account: AccountToAuthorize): boolean {
     return this.grants.allowsAccount('read', account);
   }
 
   /**
    * Throws a RefusedError if the caller lacks the permission. `revalidate` also throws once the permission is revoked.
    */
-  demand(action: Action, object = EVERYTHING): void {
+  authorize(action: Action, object = EVERYTHING): void {
     this.require(`${action} ${object}`, () => {
       if (!this.grants.allows(action, object)) throw this.refusal(action, object);
     });
@@ -142,8 +142,8 @@ export class Access {
    */
   require(key: string, check: () => void): void {
     check();
-    this.conditions ??= new Map();
-    if (this.conditions.size < MAX_CONDITIONS) this.conditions.set(key, check);
+    this.checks ??= new Map();
+    if (this.checks.size < MAX_STORED_CHECKS) this.checks.set(key, check);
   }
 
   /**
@@ -167,14 +167,14 @@ export function notPermitted({ subject }: Caller, action: Action, object: string
 }
 
 /** Returns an Access that allows everything, for a call that needs no permissions. */
-export function fullAccess(caller: Caller = NOBODY): Access {
+export function fullAccess(caller: Caller = ANONYMOUS): Access {
   return new Access(caller, {
     grants: () => ALL_GRANTS,
     policy: () => undefined,
     hasObjects: false,
     isRead: false,
     confirm: () => undefined,
-    renew: () => undefined,
+    revalidate: () => undefined,
     onRefused: () => undefined,
   });
 }

@@ -1,12 +1,12 @@
 /** Runs first for every call: authenticates the caller and checks that it may make this kind of call at all. */
 import { type Clock, type EventLog } from '../platform/environment';
-import { LogAllowance } from '../platform/log-allowance';
+import { LogRateLimiter } from '../platform/log-allowance';
 import { Access, fullAccess, notPermitted } from './access';
 import { type Authenticated, Authentication, type Credentials } from './authentication';
 import { type Caller } from './caller';
 import { RefusedError } from './refused';
 import { RESCUE_CALLER, RESCUE_GRANTS } from './rescue-key';
-import { CALL_RIGHTS, type CallRight } from './rights/call-rights';
+import { CALL_PERMISSIONS, type CallPermission } from './rights/call-rights';
 import { EVERYTHING } from './rights/objects';
 import { Policy, PolicyError } from './rights/policy';
 import { NO_POLICY, type PolicySource } from './rights/policy-source';
@@ -18,8 +18,8 @@ export interface AdmissionOptions {
   /** The file that the policy comes from, if this node does not use the cluster's policy. */
   readonly policyFile?: string | undefined;
   /** Whether callers can authenticate without an access key, by a client certificate or an issuer's token. */
-  readonly knowsCallers: boolean;
-  readonly clock: Pick<Clock, 'monotonicMillis'>;
+  readonly hasExternalAuth: boolean;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly log: Pick<EventLog, 'warn'>;
 }
 
@@ -28,17 +28,17 @@ export function openAdmission(options: Pick<AdmissionOptions, 'clock' | 'log'>):
   return new Admission({
     ...options,
     policy: NO_POLICY,
-    knowsCallers: false,
+    hasExternalAuth: false,
     authentication: new Authentication({ tls: false, isRequired: () => false }),
   });
 }
 
 export class Admission {
-  private readonly complaints: LogAllowance;
+  private readonly warnings: LogRateLimiter;
   private readonly refusals = new Map<string, number>();
 
   constructor(private readonly options: AdmissionOptions) {
-    this.complaints = new LogAllowance(options.clock, options.log);
+    this.warnings = new LogRateLimiter(options.clock, options.log);
   }
 
   /**
@@ -48,16 +48,18 @@ export class Admission {
    * @param hasKey whether the cluster has an access key with this name
    */
   checkPolicy(text: string, hasKey: (name: string) => boolean): void {
-    const { knowsCallers, policyFile } = this.options;
+    const { hasExternalAuth, policyFile } = this.options;
     if (policyFile !== undefined) {
       throw new PolicyError(`This node uses the policy in ${policyFile} (--acl-policy-file); edit that file instead.`);
     }
     if (text === '') return;
     const admins = Policy.parse(text).admins();
     if (admins.length === 0) {
-      throw new PolicyError('This policy would lock out all admins: it gives no one "admin" on *, as "p, NAME, *, admin" does.');
+      throw new PolicyError(
+        'This policy would lock out all admins: it gives no one "admin" on *, as "p, NAME, *, admin" does.',
+      );
     }
-    if (knowsCallers || admins.some(hasKey)) return;
+    if (hasExternalAuth || admins.some(hasKey)) return;
     throw new PolicyError(
       `This policy would lock out all admins: it gives "admin" to ${admins.join(', ')}, and none of them has an access key. ` +
         `Make one first: ledger token create ${admins[0]}.`,
@@ -66,9 +68,9 @@ export class Admission {
 
   /** Whether an admin can still authenticate under the current policy if the cluster has only access keys with these names. */
   hasAdmin(keyNames: readonly string[]): boolean {
-    const rights = this.options.policy.rights();
-    if (!rights || this.options.knowsCallers) return true;
-    return keyNames.some((name) => rights.of(name).allows('admin', EVERYTHING));
+    const permissions = this.options.policy.permissions();
+    if (!permissions || this.options.hasExternalAuth) return true;
+    return keyNames.some((name) => permissions.of(name).allows('admin', EVERYTHING));
   }
 
   /** How many calls were refused, by reason. */
@@ -82,8 +84,8 @@ export class Admission {
    * @returns the caller's permissions. Throws or rejects with a RefusedError.
    */
   admit(call: string, credentials: Credentials): Access | Promise<Access> {
-    const right = Object.hasOwn(CALL_RIGHTS, call) ? CALL_RIGHTS[call] : undefined;
-    if (!right) {
+    const permission = Object.hasOwn(CALL_PERMISSIONS, call) ? CALL_PERMISSIONS[call] : undefined;
+    if (!permission) {
       throw new RefusedError(
         'PERMISSION_DENIED',
         'NOT_PERMITTED',
@@ -91,13 +93,13 @@ export class Admission {
       );
     }
     const refuse = (error: unknown): never => {
-      if (error instanceof RefusedError) this.note(call, credentials.connection, error);
+      if (error instanceof RefusedError) this.recordRefusal(call, credentials.connection, error);
       throw error;
     };
     try {
       this.options.authentication.checkConnection(credentials.connection);
-      if (right.needs === 'nothing') return fullAccess();
-      const access = this.admitWhenSettled(call, right, credentials);
+      if (permission.needs === 'nothing') return fullAccess();
+      const access = this.admitWhenCaughtUp(call, permission, credentials);
       return access instanceof Promise ? access.catch(refuse) : access;
     } catch (error) {
       return refuse(error);
@@ -105,67 +107,72 @@ export class Admission {
   }
 
   /** Waits until this node knows the cluster's policy and access keys, since it cannot authorize a call before that. */
-  private admitWhenSettled(call: string, right: CallRight, credentials: Credentials): Access | Promise<Access> {
+  private admitWhenCaughtUp(
+    call: string,
+    permission: CallPermission,
+    credentials: Credentials,
+  ): Access | Promise<Access> {
     const { authentication, policy, policyFile } = this.options;
     const authenticate = (): Access | Promise<Access> => {
       const authenticated = authentication.authenticate(credentials);
       return authenticated instanceof Promise
-        ? authenticated.then((result) => this.enter(call, right, result))
-        : this.enter(call, right, authenticated);
+        ? authenticated.then((result) => this.createAccess(call, permission, result))
+        : this.createAccess(call, permission, authenticated);
     };
     // These calls don't depend on the cluster's policy, so they skip the wait. An operator with a certificate can then
     // still find out why a node does not catch up.
-    const needsNoPolicy = right.needs === 'credentials' || policyFile !== undefined;
+    const needsNoPolicy = permission.needs === 'credentials' || policyFile !== undefined;
     const isCertified = credentials.authorization === undefined && credentials.connection.by === 'certificate';
-    const settled = needsNoPolicy && isCertified ? undefined : policy.settle();
+    const settled = needsNoPolicy && isCertified ? undefined : policy.ensureCaughtUp();
     return settled ? settled.then(authenticate) : authenticate();
   }
 
-  private enter(call: string, right: CallRight, { caller, renew }: Authenticated): Access {
+  private createAccess(call: string, permission: CallPermission, { caller, revalidate: renew }: Authenticated): Access {
     const { policy } = this.options;
     // The rescue key works even while the policy is unusable.
     const isRescue = caller === RESCUE_CALLER;
-    const grants = (): Grants => (isRescue ? RESCUE_GRANTS : (policy.rights()?.ofCaller(caller) ?? ALL_GRANTS));
-    const check = (): void => (right.needs === 'credentials' ? undefined : checkCall(right, caller, grants()));
+    const grants = (): Grants => (isRescue ? RESCUE_GRANTS : (policy.permissions()?.ofCaller(caller) ?? ALL_GRANTS));
+    const check = (): void =>
+      permission.needs === 'credentials' ? undefined : checkCall(permission, caller, grants());
     check();
     return new Access(caller, {
       grants,
-      policy: () => (isRescue ? undefined : policy.rights()?.policy),
-      hasObjects: right.needs === 'objects',
-      isRead: isRead(right),
+      policy: () => (isRescue ? undefined : policy.permissions()?.policy),
+      hasObjects: permission.needs === 'objects',
+      isRead: isRead(permission),
       confirm: (timeoutMs) => policy.confirm?.(timeoutMs),
-      renew: () => {
+      revalidate: () => {
         try {
           renew();
           check();
         } catch (error) {
-          if (error instanceof RefusedError) this.note(call, caller, error);
+          if (error instanceof RefusedError) this.recordRefusal(call, caller, error);
           throw error;
         }
       },
-      onRefused: (refusal) => this.note(call, caller, refusal),
+      onRefused: (refusal) => this.recordRefusal(call, caller, refusal),
     });
   }
 
-  private note(call: string, { subject, by }: Caller, { reason, message }: RefusedError): void {
+  private recordRefusal(call: string, { subject, by }: Caller, { reason, message }: RefusedError): void {
     this.refusals.set(reason, (this.refusals.get(reason) ?? 0) + 1);
-    this.complaints.warn({ call, subject, by, reason }, `a call was refused: ${message}`);
+    this.warnings.warn({ call, subject, by, reason }, `a call was refused: ${message}`);
   }
 }
 
 /** Whether the call is read-only. */
-function isRead(right: CallRight): boolean {
-  return !('actions' in right) || right.actions.every((action) => action === 'read' || action === 'consume');
+function isRead(permission: CallPermission): boolean {
+  return !('actions' in permission) || permission.actions.every((action) => action === 'read' || action === 'consume');
 }
 
-function checkCall(right: CallRight, caller: Caller, grants: Grants): void {
-  if (right.needs === 'everything') {
-    for (const action of right.actions) {
+function checkCall(permission: CallPermission, caller: Caller, grants: Grants): void {
+  if (permission.needs === 'everything') {
+    for (const action of permission.actions) {
       if (!grants.allows(action, EVERYTHING)) throw notPermitted(caller, action, EVERYTHING);
     }
   }
   // The call's handler checks the specific objects. Here the caller only needs one of the actions on some object.
-  const [first, ...others] = right.needs === 'objects' ? right.actions : [];
+  const [first, ...others] = permission.needs === 'objects' ? permission.actions : [];
   if (first === undefined || grants.allowsAny(first) || others.some((action) => grants.allowsAny(action))) return;
   throw notPermitted(caller, first, EVERYTHING);
 }

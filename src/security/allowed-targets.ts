@@ -41,8 +41,8 @@ const notPublic = new BlockList();
 for (const [address, prefix] of NOT_PUBLIC) notPublic.addSubnet(address, prefix, 'ipv4');
 const tunnels = new BlockList();
 for (const [address, prefix] of TUNNELS) tunnels.addSubnet(address, prefix, 'ipv6');
-const global = new BlockList();
-global.addSubnet('2000::', 3, 'ipv6');
+const globalUnicast = new BlockList();
+globalUnicast.addSubnet('2000::', 3, 'ipv6');
 
 /**
  * Guards against server-side request forgery: requests to targets that the operator did not allow, such as internal
@@ -59,7 +59,7 @@ export class AllowedTargets {
   mayAllow(host: string): boolean {
     const { names, networks, isPublicAllowed } = this.rules;
     if (isIP(host) !== 0) return this.allows(host, host);
-    return isPublicAllowed || networks.length > 0 || names.includes(host) || this.isBelowName(host);
+    return isPublicAllowed || networks.length > 0 || names.includes(host) || this.matchesWildcard(host);
   }
 
   /**
@@ -69,17 +69,17 @@ export class AllowedTargets {
   allows(host: string, address: string): boolean {
     const { names, isPublicAllowed } = this.rules;
     if (names.includes(host) || this.networks.check(address, familyOf(address))) return true;
-    return (isPublicAllowed || this.isBelowName(host)) && isPublic(address);
+    return (isPublicAllowed || this.matchesWildcard(host)) && isPublic(address);
   }
 
-  private isBelowName(host: string): boolean {
+  private matchesWildcard(host: string): boolean {
     return this.rules.names.some((name) => name.startsWith('*.') && host.endsWith(name.slice(1)));
   }
 }
 
 function isPublic(address: string): boolean {
   if (isIP(address) === 4) return !notPublic.check(address, 'ipv4');
-  return global.check(address, 'ipv6') && !tunnels.check(address, 'ipv6');
+  return globalUnicast.check(address, 'ipv6') && !tunnels.check(address, 'ipv6');
 }
 
 function familyOf(address: string): 'ipv4' | 'ipv6' {

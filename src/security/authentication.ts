@@ -1,6 +1,6 @@
 /** Identifies the caller from the credentials of a call. */
 import { type AccessKeys } from './access-keys';
-import { type Caller, NOBODY } from './caller';
+import { type Caller, ANONYMOUS } from './caller';
 import { type ConnectionCaller } from './connection-caller';
 import { type IssuerTokens } from './issuer-tokens';
 import { RefusedError } from './refused';
@@ -15,7 +15,7 @@ export interface Credentials {
 export interface Authenticated {
   readonly caller: Caller;
   /** Throws a RefusedError once the credentials are no longer valid. */
-  readonly renew: () => unknown;
+  readonly revalidate: () => unknown;
 }
 
 export interface AuthenticationOptions {
@@ -51,22 +51,22 @@ export class Authentication {
     // Authorization schemes other than Bearer are ignored, because they are meant for an intermediate proxy.
     if (token === undefined) {
       const { by, subject } = connection;
-      const renew = (): void => this.demandCredentials(connection);
-      renew();
-      return { caller: { by, subject }, renew };
+      const revalidate = (): void => this.requireCredentials(connection);
+      revalidate();
+      return { caller: { by, subject }, revalidate };
     }
     const { tokens, keys, isRequired } = this.options;
-    if (tokens && JWT.test(token)) return ofIssuer(tokens, token);
+    if (tokens && JWT.test(token)) return authenticateJwt(tokens, token);
     const find = (): Caller => {
       const caller = keys?.find(token);
       if (caller) return caller;
       throw new RefusedError('UNAUTHENTICATED', 'CREDENTIALS_INVALID', 'The token is unknown here, or was revoked.');
     };
-    if (!isRequired() && !keys?.find(token)) return { caller: NOBODY, renew: () => isRequired() && find() };
-    return { caller: find(), renew: find };
+    if (!isRequired() && !keys?.find(token)) return { caller: ANONYMOUS, revalidate: () => isRequired() && find() };
+    return { caller: find(), revalidate: find };
   }
 
-  private demandCredentials({ by, fault }: ConnectionCaller): void {
+  private requireCredentials({ by, fault }: ConnectionCaller): void {
     if (by !== 'none' || !this.options.isRequired()) return;
     if (fault !== undefined) {
       const message = `The certificate of the client is refused: ${fault}.`;
@@ -79,14 +79,14 @@ export class Authentication {
   }
 }
 
-function ofIssuer(tokens: IssuerTokens, token: string): Authenticated | Promise<Authenticated> {
+function authenticateJwt(tokens: IssuerTokens, token: string): Authenticated | Promise<Authenticated> {
   const finish = ({ caller, expiresAt }: Awaited<ReturnType<IssuerTokens['verify']>>): Authenticated => ({
     caller,
-    renew: () => {
+    revalidate: () => {
       if (Date.now() < expiresAt) return;
       throw new RefusedError('UNAUTHENTICATED', 'CREDENTIALS_INVALID', 'The token is not accepted: it has expired.');
     },
   });
-  const known = tokens.remembered(token);
-  return known ? finish(known) : tokens.verify(token).then(finish);
+  const cached = tokens.findCached(token);
+  return cached ? finish(cached) : tokens.verify(token).then(finish);
 }

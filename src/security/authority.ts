@@ -4,8 +4,8 @@ import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
 
 /** Every client accepts P-256 keys, whereas some refuse Ed25519 server certificates. */
-const KEYS = { name: 'ECDSA', namedCurve: 'P-256' };
-const SIGNATURE = { name: 'ECDSA', hash: 'SHA-256' };
+const KEY_ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256' };
+const SIGNATURE_ALGORITHM = { name: 'ECDSA', hash: 'SHA-256' };
 const DAY_MS = 86_400_000;
 /** Certificates are backdated, because the clocks of other machines may be behind this one. */
 const BACKDATED_MS = 3_600_000;
@@ -43,7 +43,7 @@ export class Authority {
         serialNumber: newSerial(),
         name: nameOf(name),
         ...validity(days),
-        signingAlgorithm: SIGNATURE,
+        signingAlgorithm: SIGNATURE_ALGORITHM,
         keys,
         extensions: [
           new x509.BasicConstraintsExtension(true, 0, true),
@@ -59,7 +59,7 @@ export class Authority {
   /** Throws if the certificate or the key is malformed. */
   static async load(pair: KeyPair): Promise<Authority> {
     const der = x509.PemConverter.decodeFirst(pair.key);
-    const key = await webcrypto.subtle.importKey('pkcs8', der, KEYS, true, ['sign']);
+    const key = await webcrypto.subtle.importKey('pkcs8', der, KEY_ALGORITHM, true, ['sign']);
     return new Authority(pair, new x509.X509Certificate(pair.cert), key);
   }
 
@@ -74,7 +74,7 @@ export class Authority {
         // Copy the name byte for byte, because Go does not find an issuer whose name is encoded differently.
         issuer: this.certificate.subjectName,
         ...validity(days, from),
-        signingAlgorithm: SIGNATURE,
+        signingAlgorithm: SIGNATURE_ALGORITHM,
         publicKey: keys.publicKey,
         signingKey: this.signingKey,
         extensions: [
@@ -101,7 +101,7 @@ function validity(days: number, from = Date.now()): { readonly notBefore: Date; 
 }
 
 function newKeys(): Promise<webcrypto.CryptoKeyPair> {
-  return webcrypto.subtle.generateKey(KEYS, true, ['sign', 'verify']);
+  return webcrypto.subtle.generateKey(KEY_ALGORITHM, true, ['sign', 'verify']);
 }
 
 function newSerial(): string {

@@ -8,4 +8,4 @@ export interface Caller {
 }
 
 /** A caller without credentials. */
-export const NOBODY: Caller = { subject: '', by: 'none' };
+export const ANONYMOUS: Caller = { subject: '', by: 'none' };

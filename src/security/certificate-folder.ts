@@ -39,8 +39,12 @@ export class CertificateFolder {
     await mkdir(path, { recursive: true, mode: 0o700 });
     const gossip = join(path, 'gossip.key');
     if (!existsSync(gossip)) await save(gossip, `${randomBytes(GOSSIP_KEY_BYTES).toString('base64')}\n`);
-    const clients = await authority(join(path, 'ca'), 'ledger-node clients and servers');
-    return new CertificateFolder(path, clients, await authority(join(path, 'peer-ca'), 'ledger-node peers'));
+    const clients = await loadOrCreateAuthority(join(path, 'ca'), 'ledger-node clients and servers');
+    return new CertificateFolder(
+      path,
+      clients,
+      await loadOrCreateAuthority(join(path, 'peer-ca'), 'ledger-node peers'),
+    );
   }
 
   /**
@@ -50,7 +54,7 @@ export class CertificateFolder {
   async addNode(name: string, hosts: readonly string[], days: number): Promise<NodeFiles> {
     const folder = join(this.path, 'nodes', name);
     await mkdir(folder, { recursive: true, mode: 0o700 });
-    const file = (short: string): string => join(folder, short);
+    const file = (fileName: string): string => join(folder, fileName);
     const known = hosts.length > 0 ? hosts : await hostsOf(file('server.crt'));
     const names = [...new Set([name, ...LOOPBACK, ...known])];
     const server = await this.clients.issue({ commonName: name, uses: ['serverAuth'], hosts: names, days });
@@ -89,13 +93,13 @@ export class CertificateFolder {
   }
 }
 
-async function authority(path: string, name: string): Promise<Authority> {
+async function loadOrCreateAuthority(path: string, name: string): Promise<Authority> {
   if (existsSync(`${path}.crt`)) {
     return Authority.load({ cert: await readFile(`${path}.crt`, 'utf8'), key: await readFile(`${path}.key`, 'utf8') });
   }
-  const made = await Authority.create(name, AUTHORITY_DAYS);
-  await savePair(path, made.pair);
-  return made;
+  const created = await Authority.create(name, AUTHORITY_DAYS);
+  await savePair(path, created.pair);
+  return created;
 }
 
 /** Writes the key first, so that a process that sees the new certificate also finds its key. */

@@ -27,7 +27,7 @@ export function uriOf({ subjectaltname = '' }: PeerCertificate): string | undefi
  * that issues URIs usually signs for many services, so the rest of the URI must be the same as in this node's own
  * certificate.
  */
-export function namesNode(certificate: PeerCertificate, nodeName: string, own: PeerCertificate): boolean {
+export function identifiesNode(certificate: PeerCertificate, nodeName: string, own: PeerCertificate): boolean {
   if (commonNameOf(certificate) === nodeName) return true;
   const prefix = uriOf(own)?.match(/^[^/]+\/\/[^/]+\/(?:.*\/)?/)?.[0];
   return prefix !== undefined && uriOf(certificate) === `${prefix}${nodeName}`;

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { SUBJECT_MAX_BYTES } from '../log/chunk';
-import { NOBODY, type Caller } from './caller';
+import { ANONYMOUS, type Caller } from './caller';
 import { commonNameOf, uriOf } from './certificate-names';
 import { describeTlsError } from './tls-errors';
 
@@ -14,21 +14,21 @@ export interface ConnectionCaller extends Caller {
 
 /** Returns the caller that a connection's client certificate identifies. Call it after the TLS handshake. */
 export function callerOfCertificate(socket: Duplex): ConnectionCaller {
-  if (!(socket instanceof TLSSocket)) return { ...NOBODY, encrypted: false };
+  if (!(socket instanceof TLSSocket)) return { ...ANONYMOUS, encrypted: false };
   const certificate = socket.getPeerCertificate();
   // Node.js returns an empty object if the client presented no certificate.
-  if (Object.keys(certificate).length === 0) return { ...NOBODY, encrypted: true };
+  if (Object.keys(certificate).length === 0) return { ...ANONYMOUS, encrypted: true };
   if (!socket.authorized) {
     const fault = describeTlsError(socket.authorizationError);
-    return { ...NOBODY, encrypted: true, fault };
+    return { ...ANONYMOUS, encrypted: true, fault };
   }
   const subject = commonNameOf(certificate) ?? uriOf(certificate);
   if (subject === undefined) {
     const fault = 'it has neither exactly one common name nor exactly one URI as subject alternative name';
-    return { ...NOBODY, encrypted: true, fault };
+    return { ...ANONYMOUS, encrypted: true, fault };
   }
   if (Buffer.byteLength(subject) > SUBJECT_MAX_BYTES) {
-    return { ...NOBODY, encrypted: true, fault: `its name is longer than ${SUBJECT_MAX_BYTES} bytes` };
+    return { ...ANONYMOUS, encrypted: true, fault: `its name is longer than ${SUBJECT_MAX_BYTES} bytes` };
   }
   return { subject, by: 'certificate', encrypted: true };
 }

@@ -18,7 +18,7 @@ interface Verified {
   readonly keys: KeySet;
 }
 
-interface KnownToken {
+interface CachedToken {
   readonly holder: TokenHolder;
   readonly keys: KeySet;
   readonly until: number;
@@ -27,17 +27,17 @@ interface KnownToken {
 /** Only asymmetric algorithms are allowed, so that the key that verifies a token cannot be used to forge one. */
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA'];
 /** Allowed difference between the clocks of the issuer and this node. */
-const CLOCK_TOLERANCE = 10;
+const CLOCK_TOLERANCE_SECONDS = 10;
 /**
  * How long a verified token is cached. Verifying a signature takes 0.2 ms, and is repeated periodically because the
  * issuer may have withdrawn its key.
  */
-const REMEMBERED_MS = 60_000;
-const MAX_REMEMBERED = 4096;
+const CACHE_TTL_MS = 60_000;
+const MAX_CACHED_TOKENS = 4096;
 const MAX_ROLES = 1_000;
 
 export class IssuerTokens {
-  private readonly known = new Map<string, KnownToken>();
+  private readonly known = new Map<string, CachedToken>();
   private readonly keys: IssuerKeys;
   private readonly requirements: JWTVerifyOptions;
 
@@ -51,7 +51,13 @@ export class IssuerTokens {
     const isFile = keys !== undefined && !isUrl(keys);
     this.keys = isFile ? new FileKeys(keys) : new RemoteKeys({ issuer, url: keys, log, now });
     const requiredClaims = ['exp', 'sub'];
-    this.requirements = { issuer, audience, algorithms: ALGORITHMS, clockTolerance: CLOCK_TOLERANCE, requiredClaims };
+    this.requirements = {
+      issuer,
+      audience,
+      algorithms: ALGORITHMS,
+      clockTolerance: CLOCK_TOLERANCE_SECONDS,
+      requiredClaims,
+    };
   }
 
   /**
@@ -65,7 +71,7 @@ export class IssuerTokens {
   }
 
   /** Returns the cached result of verifying this token, if that result is still valid. */
-  remembered(token: string): TokenHolder | undefined {
+  findCached(token: string): TokenHolder | undefined {
     const known = this.known.get(digestOf(token));
     return known && known.until > Date.now() && known.keys === this.keys.cached ? known.holder : undefined;
   }
@@ -75,9 +81,9 @@ export class IssuerTokens {
     const { payload, keys } = await this.verifyWithNewestKeys(token).catch((error: unknown) => {
       throw refusalOf(error);
     });
-    const holder = { caller: this.callerOf(payload), expiresAt: ((payload.exp ?? 0) + CLOCK_TOLERANCE) * 1000 };
-    if (this.known.size >= MAX_REMEMBERED) this.known.clear();
-    this.known.set(digestOf(token), { holder, keys, until: Math.min(holder.expiresAt, Date.now() + REMEMBERED_MS) });
+    const holder = { caller: this.callerOf(payload), expiresAt: ((payload.exp ?? 0) + CLOCK_TOLERANCE_SECONDS) * 1000 };
+    if (this.known.size >= MAX_CACHED_TOKENS) this.known.clear();
+    this.known.set(digestOf(token), { holder, keys, until: Math.min(holder.expiresAt, Date.now() + CACHE_TTL_MS) });
     return holder;
   }
 
@@ -161,17 +167,17 @@ function refusalOf(error: unknown): RefusedError {
   }
   if (error instanceof errors.JWKSNoMatchingKey)
     return invalidToken('it is not signed with any key of the issuer', error);
-  const isOfToken =
+  const isTokenError =
     error instanceof errors.JWTInvalid ||
     error instanceof errors.JWSInvalid ||
     error instanceof errors.JWSSignatureVerificationFailed ||
     error instanceof errors.JOSEAlgNotAllowed ||
     error instanceof errors.JOSENotSupported;
-  if (isOfToken) return invalidToken('it is not a valid JWT of the issuer', error);
+  if (isTokenError) return invalidToken('it is not a valid JWT of the issuer', error);
   const message = 'The keys of the issuer cannot be read now, so the token cannot be checked.';
   return new RefusedError('UNAVAILABLE', 'ISSUER_KEYS_UNAVAILABLE', message, { cause: error });
 }
 
-function invalidToken(why: string, cause?: unknown): RefusedError {
-  return new RefusedError('UNAUTHENTICATED', 'CREDENTIALS_INVALID', `The token is not accepted: ${why}.`, { cause });
+function invalidToken(reason: string, cause?: unknown): RefusedError {
+  return new RefusedError('UNAUTHENTICATED', 'CREDENTIALS_INVALID', `The token is not accepted: ${reason}.`, { cause });
 }

@@ -16,10 +16,10 @@ export interface LiveCertificatesOptions {
 }
 
 /** The earliest expiry time of the certificates in a file. */
-export interface CertificateEnd {
+export interface CertificateExpiry {
   readonly file: string;
   /** Milliseconds since the Unix epoch. */
-  readonly endsAt: number;
+  readonly expiresAt: number;
 }
 
 /**
@@ -27,11 +27,11 @@ export interface CertificateEnd {
  * certificates stay in use.
  */
 export class LiveCertificates {
-  private readonly followers: ((material: TlsMaterial) => void)[] = [];
+  private readonly listeners: ((material: TlsMaterial) => void)[] = [];
   /** An error seen only once. It is not logged yet, because the file may still be in the middle of being written. */
-  private suspected = '';
-  private told = '';
-  private warnedOn = -1;
+  private unconfirmedError = '';
+  private loggedError = '';
+  private lastWarningDay = -1;
   private nextAuthorityExpiry = Infinity;
 
   private constructor(
@@ -46,7 +46,7 @@ export class LiveCertificates {
     const material = await readTlsFiles(options.use, options.files);
     checkTlsMaterial(material, { ...options, now: options.now() });
     const certificates = new LiveCertificates(options, material);
-    certificates.warnOfEnds();
+    certificates.warnOfExpiry();
     return certificates;
   }
 
@@ -59,82 +59,82 @@ export class LiveCertificates {
   }
 
   /** Registers a listener that is called whenever the certificates are replaced. */
-  follow(follower: (material: TlsMaterial) => void): void {
-    this.followers.push(follower);
+  onChange(listener: (material: TlsMaterial) => void): void {
+    this.listeners.push(listener);
   }
 
   /** Reads the files again and applies any changes. Never rejects. */
   async refresh(): Promise<void> {
     const { events, files, now, use } = this.options;
-    this.warnOfEnds();
+    this.warnOfExpiry();
     // An expired intermediate authority stays trusted until the TLS options are rebuilt, so force a rebuild.
     if (now() >= this.nextAuthorityExpiry) this.use({ ...this.current });
     let material: TlsMaterial;
     try {
       material = await readTlsFiles(use, files);
-      if (isSame(material, this.current)) return this.settle();
+      if (isSame(material, this.current)) return this.clearErrors();
       checkTlsMaterial(material, { ...this.options, now: now() });
     } catch (error) {
-      this.complain((error as Error).message);
+      this.reportError((error as Error).message);
       return;
     }
-    this.settle();
+    this.clearErrors();
     this.use(material);
     const ends = new X509Certificate(this.current.cert).validTo;
     events.info({ file: files.cert, ends }, `loaded new ${use} certificates; open connections are not affected`);
-    this.warnedOn = -1;
-    this.warnOfEnds();
+    this.lastWarningDay = -1;
+    this.warnOfExpiry();
   }
 
-  ends(): CertificateEnd[] {
+  ends(): CertificateExpiry[] {
     const { files } = this.options;
     const { ca, cert } = this.current;
-    const endOf = (file: string, pem: Buffer): CertificateEnd => ({
+    const expiryOf = (file: string, pem: Buffer): CertificateExpiry => ({
       file,
-      endsAt: Math.min(...certificatesIn(pem).map((one) => Date.parse(one.validTo))),
+      expiresAt: Math.min(...certificatesIn(pem).map((one) => Date.parse(one.validTo))),
     });
-    return [endOf(files.cert, cert), ...(ca && files.ca !== undefined ? [endOf(files.ca, ca)] : [])];
+    return [expiryOf(files.cert, cert), ...(ca && files.ca !== undefined ? [expiryOf(files.ca, ca)] : [])];
   }
 
   private use(material: TlsMaterial): void {
     this.current = material;
     this.noteAuthorityExpiry();
-    for (const follower of this.followers) follower(material);
+    for (const listener of this.listeners) listener(material);
   }
 
   private noteAuthorityExpiry(): void {
     const now = this.options.now();
-    const times = certificatesIn(this.current.ca ?? NONE).map((one) => Date.parse(one.validTo));
+    const times = certificatesIn(this.current.ca ?? EMPTY_BUFFER).map((one) => Date.parse(one.validTo));
     this.nextAuthorityExpiry = Math.min(...times.filter((time) => time > now));
   }
 
-  private settle(): void {
-    this.suspected = '';
-    this.told = '';
+  private clearErrors(): void {
+    this.unconfirmedError = '';
+    this.loggedError = '';
   }
 
-  private complain(message: string): void {
-    if (message === this.told) return;
-    if (message !== this.suspected) {
-      this.suspected = message;
+  private reportError(message: string): void {
+    if (message === this.loggedError) return;
+    if (message !== this.unconfirmedError) {
+      this.unconfirmedError = message;
       return;
     }
-    this.told = message;
+    this.loggedError = message;
     this.options.events.warn({}, `could not load the new certificates, so the old ones stay in use: ${message}`);
   }
 
   /** Warns about certificates that have expired or will expire soon, at most once a day. */
-  private warnOfEnds(): void {
+  private warnOfExpiry(): void {
     const now = this.options.now();
     const today = Math.floor(now / DAY_MS);
-    if (today === this.warnedOn) return;
-    this.warnedOn = today;
-    for (const { endsAt, file } of this.ends()) {
-      const days = Math.floor((endsAt - now) / DAY_MS);
+    if (today === this.lastWarningDay) return;
+    this.lastWarningDay = today;
+    for (const { expiresAt, file } of this.ends()) {
+      const days = Math.floor((expiresAt - now) / DAY_MS);
       if (days >= WARN_DAYS) continue;
-      const when = endsAt <= now ? 'has expired' : `expires in ${days} days`;
+      const when = expiresAt <= now ? 'has expired' : `expires in ${days} days`;
       this.options.events.warn(
-        { file, ends: new Date(endsAt).toISOString() },
+        { file, ends: new Date(expiresAt).toISOString() },
         `a certificate ${when}: replace the file; the node loads it without a restart`,
       );
     }
@@ -142,7 +142,7 @@ export class LiveCertificates {
 }
 
 function isSame(a: TlsMaterial, b: TlsMaterial): boolean {
-  return a.cert.equals(b.cert) && a.key.equals(b.key) && (a.ca ?? NONE).equals(b.ca ?? NONE);
+  return a.cert.equals(b.cert) && a.key.equals(b.key) && (a.ca ?? EMPTY_BUFFER).equals(b.ca ?? EMPTY_BUFFER);
 }
 
-const NONE = Buffer.alloc(0);
+const EMPTY_BUFFER = Buffer.alloc(0);

@@ -2,7 +2,7 @@ import { connect, type PeerCertificate, TLSSocket } from 'node:tls';
 import type { Duplex } from 'node:stream';
 import type { Admission } from '../raft/transport';
 import { describeTlsError, isCertificateError } from './tls-errors';
-import { tlsOptionsOf, whyNotPeer, type TlsMaterial } from './tls-material';
+import { tlsOptionsOf, peerCertificateProblem, type TlsMaterial } from './tls-material';
 
 /**
  * The dialing side of TLS between nodes. Resolves after the handshake, once the other end has presented a certificate
@@ -20,12 +20,12 @@ export function securePeer(socket: Duplex, material: TlsMaterial): Promise<Duple
       checkServerIdentity: () => undefined,
     });
     secured.once('secureConnect', () => resolve(secured));
-    secured.once('error', (error: Error) => reject(new Error(explain(error), { cause: error })));
+    secured.once('error', (error: Error) => reject(new Error(describeHandshakeError(error), { cause: error })));
     secured.once('close', () => reject(new Error('the peer closed the connection during the TLS handshake')));
   });
 }
 
-function explain(error: Error): string {
+function describeHandshakeError(error: Error): string {
   if (isCertificateError(error)) return `the peer's certificate is refused: ${describeTlsError(error)}`;
   return `no TLS with the peer: ${error.message}. It may run without --peer-tls-cert-file`;
 }
@@ -40,8 +40,8 @@ export function admitPeer(nodeName: string, connection: Duplex): Admission {
   }
   const certificate = connection.getPeerCertificate();
   if (Object.keys(certificate).length === 0) return refused(`"${nodeName}" presented no certificate`);
-  const why = connection.authorized
-    ? whyNotPeer(certificate, nodeName, connection.getCertificate() as PeerCertificate)
+  const problem = connection.authorized
+    ? peerCertificateProblem(certificate, nodeName, connection.getCertificate() as PeerCertificate)
     : describeTlsError(connection.authorizationError);
-  return why === undefined ? { ok: true } : refused(`the certificate of "${nodeName}" is refused: ${why}`);
+  return problem === undefined ? { ok: true } : refused(`the certificate of "${nodeName}" is refused: ${problem}`);
 }

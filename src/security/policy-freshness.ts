@@ -22,7 +22,7 @@ const UNSECURED_LEASE_MS = 1_000;
 export class PolicyFreshness {
   /** The identities of the states that have caught up at least once. */
   private readonly caughtUp = new WeakSet<object>();
-  private settling: Promise<void> | undefined;
+  private catchingUp: Promise<void> | undefined;
   private confirmedTerm = 0;
   private confirmedAt = -Infinity;
   /** The confirmation that the newest write is waiting for. */
@@ -35,17 +35,17 @@ export class PolicyFreshness {
   ) {}
 
   /** See PolicySource.ensureCaughtUp. */
-  settle(): Promise<void> | undefined {
+  ensureCaughtUp(): Promise<void> | undefined {
     const identity = this.state.identity();
     if (this.caughtUp.has(identity)) return undefined;
     if (this.state.hasCaughtUp()) {
       this.caughtUp.add(identity);
       return undefined;
     }
-    this.settling ??= this.catchUp(CATCH_UP_TIMEOUT_MS).finally(() => {
-      this.settling = undefined;
+    this.catchingUp ??= this.catchUp(CATCH_UP_TIMEOUT_MS).finally(() => {
+      this.catchingUp = undefined;
     });
-    return this.settling;
+    return this.catchingUp;
   }
 
   /** See PolicySource.confirm. Confirmations resolve in the order of the calls, so that a stream's batches keep their order. */

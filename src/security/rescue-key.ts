@@ -17,7 +17,7 @@ export const RESCUE_GRANTS: Grants = {
   allowsAny: (action) => action === 'admin',
   allowsAccount: () => false,
   mayOpenByPaying: () => false,
-  remembered: () => false,
+  cachedDecision: () => false,
 };
 
 /** A valid rescue key consists of the characters that are allowed in a bearer token. */
@@ -26,8 +26,11 @@ const BAD_USAGE = 2;
 
 /** Returns the cluster's keys together with the one in the file. Rejects with a StartupError if the file cannot be used. */
 export async function withRescueKey(keys: AccessKeys, file: string): Promise<AccessKeys> {
-  const refuse = (why: string): never => {
-    throw new StartupError(`--rescue-key-file ${file}: ${why}. Make a key with: ledger-node keygen > FILE`, BAD_USAGE);
+  const refuse = (reason: string): never => {
+    throw new StartupError(
+      `--rescue-key-file ${file}: ${reason}. Make a key with: ledger-node keygen > FILE`,
+      BAD_USAGE,
+    );
   };
   const bytes = await readFile(file).catch((error: Error) => refuse(error.message));
   // Windows PowerShell redirects output as UTF-16.

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { createServer, type Server } from 'node:tls';
 import { systemClock } from '../platform/environment';
-import { LogAllowance } from '../platform/log-allowance';
+import { LogRateLimiter } from '../platform/log-allowance';
 import type { LiveCertificates } from './live-certificates';
 import { describeTlsError } from './tls-errors';
 import { tlsOptionsOf } from './tls-material';
@@ -36,12 +36,12 @@ export class TlsAcceptor {
    * entry.
    */
   private readonly pending = new Map<string, { readonly socket: Socket; readonly settle: () => void }>();
-  private readonly complaints: LogAllowance;
+  private readonly warnings: LogRateLimiter;
 
   constructor(private readonly options: TlsAcceptorOptions) {
     const { certificates, protocols } = options;
     const { material } = certificates;
-    this.complaints = new LogAllowance(systemClock, certificates.events);
+    this.warnings = new LogRateLimiter(systemClock, certificates.events);
     this.server = createServer({
       ...tlsOptionsOf(material),
       minVersion: 'TLSv1.2',
@@ -49,7 +49,7 @@ export class TlsAcceptor {
       rejectUnauthorized: false,
       ...(protocols && { ALPNProtocols: protocols }),
     });
-    certificates.follow((replaced) =>
+    certificates.onChange((replaced) =>
       this.server.setSecureContext({ ...tlsOptionsOf(replaced), minVersion: 'TLSv1.2' }),
     );
     this.server.on('secureConnection', (socket) => {
@@ -57,7 +57,7 @@ export class TlsAcceptor {
       options.onConnection(socket);
     });
     this.server.on('tlsClientError', (error, socket) => {
-      this.complaints.warn({ remote: remoteOf(socket) }, `a TLS handshake failed: ${describeTlsError(error)}`);
+      this.warnings.warn({ remote: remoteOf(socket) }, `a TLS handshake failed: ${describeTlsError(error)}`);
       socket.destroy();
     });
   }
@@ -103,7 +103,7 @@ export class TlsAcceptor {
   private dropOldest(): void {
     const [oldest] = this.pending.values();
     if (oldest === undefined) return;
-    this.complaints.warn({}, `${this.pending.size} TLS handshakes are in progress: gave up the oldest`);
+    this.warnings.warn({}, `${this.pending.size} TLS handshakes are in progress: gave up the oldest`);
     oldest.settle();
     oldest.socket.destroy();
   }

@@ -1,7 +1,7 @@
 const UNKNOWN_ISSUER = 'another authority signed it, or its intermediate certificate was not sent';
 
 /** Explanations of OpenSSL's error codes for operators. */
-const MEANINGS: Readonly<Record<string, string>> = {
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'it has expired',
   CERT_NOT_YET_VALID: 'it is not valid yet',
   CERT_REVOKED: 'it was revoked',
@@ -17,10 +17,10 @@ const MEANINGS: Readonly<Record<string, string>> = {
 /** Returns a clause such as "it has expired". `error` is an error code, or an Error that has one. */
 export function describeTlsError(error: unknown): string {
   const code = error instanceof Error ? ((error as NodeJS.ErrnoException).code ?? error.message) : String(error);
-  return MEANINGS[code] ?? (error instanceof Error ? error.message : code);
+  return DESCRIPTIONS[code] ?? (error instanceof Error ? error.message : code);
 }
 
 /** Whether the code says that the certificate of the other end was not accepted. */
 export function isCertificateError(error: Error): boolean {
-  return ((error as NodeJS.ErrnoException).code ?? '') in MEANINGS;
+  return ((error as NodeJS.ErrnoException).code ?? '') in DESCRIPTIONS;
 }

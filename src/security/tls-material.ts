@@ -2,7 +2,7 @@ import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:cry
 import { readFile } from 'node:fs/promises';
 import { createSecureContext, type PeerCertificate } from 'node:tls';
 import { StartupError } from '../platform/startup-error';
-import { commonNameOf, namesNode, uriOf } from './certificate-names';
+import { commonNameOf, identifiesNode, uriOf } from './certificate-names';
 import { certificatesIn, CLIENT_AUTH, isIssuedBy, SERVER_AUTH, withTrustAnchors } from './trust-anchors';
 
 /**
@@ -76,42 +76,42 @@ export function checkTlsMaterial(material: TlsMaterial, expected: TlsExpectation
   const fail = (part: keyof TlsFiles, message: string): never => {
     throw new TlsFileError(use, part, files[part] ?? '', message);
   };
-  const renew = `Make a new one, for example with "ledger-node certs node ${nodeName}"`;
-  const chain = parsed(material.cert, (why) => fail('cert', why));
+  const renewalAdvice = `Make a new one, for example with "ledger-node certs node ${nodeName}"`;
+  const chain = parseCertificates(material.cert, (reason) => fail('cert', reason));
   const leaf = chain[0]!;
-  if (Date.parse(leaf.validTo) <= now) fail('cert', `it expired on ${leaf.validTo}. ${renew}`);
+  if (Date.parse(leaf.validTo) <= now) fail('cert', `it expired on ${leaf.validTo}. ${renewalAdvice}`);
   if (Date.parse(leaf.validFrom) > now) {
     fail('cert', `it is not valid before ${leaf.validFrom}. Check the clock of this machine`);
   }
-  checkKey(leaf, material.key, (why) => fail('key', why));
+  checkKey(leaf, material.key, (reason) => fail('key', reason));
   try {
     createSecureContext(material);
   } catch (error) {
     fail('cert', `OpenSSL rejects it: ${(error as Error).message}`);
   }
   if (material.ca === undefined) return;
-  const authorities = parsed(material.ca, (why) => fail('ca', why));
-  if (authorities.every((one) => Date.parse(one.validTo) <= now)) {
+  const authorities = parseCertificates(material.ca, (reason) => fail('ca', reason));
+  if (authorities.every((certificate) => Date.parse(certificate.validTo) <= now)) {
     fail('ca', `every authority in it has expired, the last one on ${authorities.at(-1)!.validTo}`);
   }
-  if (!authorities.some((one) => one.ca || one.subject === one.issuer)) {
+  if (!authorities.some((certificate) => certificate.ca || certificate.subject === certificate.issuer)) {
     fail('ca', 'it contains no authority (CA:TRUE). Give the certificate of the issuer, not one that it has issued');
   }
   if (use !== 'peer') return;
   const own = leaf.toLegacyObject();
-  const problem = whyNotPeer(own, nodeName, own);
-  if (problem !== undefined) fail('cert', `${problem}. ${renew}`);
+  const problem = peerCertificateProblem(own, nodeName, own);
+  if (problem !== undefined) fail('cert', `${problem}. ${renewalAdvice}`);
   if (!isSignedBy(leaf, chain.slice(1), authorities)) {
     const advice = 'If an intermediate authority signed it, append its certificate to this file';
     fail('cert', `no authority in ${files.ca} has signed it, so the other nodes would refuse it. ${advice}`);
   }
-  const isCurrent = (one: X509Certificate): boolean => Date.parse(one.validTo) > now;
+  const isCurrent = (certificate: X509Certificate): boolean => Date.parse(certificate.validTo) > now;
   if (!isSignedBy(leaf, chain.slice(1).filter(isCurrent), authorities.filter(isCurrent))) {
     fail('cert', 'an authority in its chain has expired, so the other nodes would refuse it');
   }
 }
 
-function parsed(pem: Buffer, fail: (why: string) => never): readonly X509Certificate[] {
+function parseCertificates(pem: Buffer, fail: (reason: string) => never): readonly X509Certificate[] {
   let found: X509Certificate[] = [];
   try {
     found = certificatesIn(pem);
@@ -121,7 +121,7 @@ function parsed(pem: Buffer, fail: (why: string) => never): readonly X509Certifi
   return found.length > 0 ? found : fail('there is no certificate in PEM format in it ("-----BEGIN CERTIFICATE-----")');
 }
 
-function checkKey(leaf: X509Certificate, pem: Buffer, fail: (why: string) => never): void {
+function checkKey(leaf: X509Certificate, pem: Buffer, fail: (reason: string) => never): void {
   let key: KeyObject;
   try {
     key = createPrivateKey(pem);
@@ -138,8 +138,12 @@ function checkKey(leaf: X509Certificate, pem: Buffer, fail: (why: string) => nev
  * latter, so it is never accepted from a peer, even if one authority signs both kinds.
  * @param own this node's own certificate
  */
-export function whyNotPeer(certificate: PeerCertificate, nodeName: string, own: PeerCertificate): string | undefined {
-  if (!namesNode(certificate, nodeName, own)) {
+export function peerCertificateProblem(
+  certificate: PeerCertificate,
+  nodeName: string,
+  own: PeerCertificate,
+): string | undefined {
+  if (!identifiesNode(certificate, nodeName, own)) {
     const name = commonNameOf(certificate);
     const uri = name === undefined ? uriOf(certificate) : undefined;
     const rule = uri === undefined ? '' : ' (the URIs of nodes differ only in their last segment, which is the name)';
@@ -156,12 +160,12 @@ function isSignedBy(
   intermediates: readonly X509Certificate[],
   authorities: readonly X509Certificate[],
 ): boolean {
-  let at = leaf;
+  let current = leaf;
   for (let depth = 0; depth <= intermediates.length; depth += 1) {
-    if (authorities.some((one) => isIssuedBy(at, one))) return true;
-    const next = intermediates.find((one) => isIssuedBy(at, one));
+    if (authorities.some((certificate) => isIssuedBy(current, certificate))) return true;
+    const next = intermediates.find((certificate) => isIssuedBy(current, certificate));
     if (next === undefined) return false;
-    at = next;
+    current = next;
   }
   return false;
 }

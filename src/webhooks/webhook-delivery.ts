@@ -9,11 +9,11 @@ import { errorText } from '../platform/error-text';
 import { backoffMs, retryAfterMs } from './retry-delay';
 import { signedHeaders } from './signature';
 import { eventOf, type WebhookEvent } from './webhook-event';
-import { type Post, type PostAnswer } from './webhook-post';
+import { type Post, type PostResponse } from './webhook-post';
 
 /** Standard Webhooks recommends 15 to 30 seconds. */
-const ANSWER_TIMEOUT_MS = 15_000;
-const BUDGET: Budget = { workMs: 5_000, patienceMs: 6_000 };
+const RESPONSE_TIMEOUT_MS = 15_000;
+const BUDGET: Budget = { workMs: 5_000, timeoutMs: 6_000 };
 /**
  * Number of consecutive failures before the webhook is reported as failing. A single failure is not worth a log record.
  */
@@ -25,11 +25,11 @@ const GONE = 410;
 
 export interface DeliveryOptions {
   readonly port: Pick<NodePort, 'joinConsumer' | 'group' | 'partitions' | 'info'>;
-  readonly post: (post: Post) => Promise<PostAnswer>;
+  readonly post: (post: Post) => Promise<PostResponse>;
   /** Creates a record filter. Each partition needs its own instance. */
   readonly filter: () => RecordFilter | undefined;
   /** How long a receiver may keep failing before its webhook is paused, in milliseconds. */
-  readonly giveUpMillis: number;
+  readonly giveUpMs: number;
   /** Returns the log time, in microseconds since the Unix epoch. */
   readonly now: () => number;
   /** Returns the webhook's current replicated state, or undefined if it was deleted. */
@@ -51,10 +51,10 @@ interface Feed {
  */
 export class WebhookDelivery {
   /** Aborting this stops all feeds. */
-  private readonly over = new AbortController();
+  private readonly stopAll = new AbortController();
   private failure: Error | undefined;
   /** Partitions whose current record has failed to be delivered. */
-  private readonly troubled = new Set<number>();
+  private readonly failingPartitions = new Set<number>();
   /** The end of the receiver's `Retry-After`, on the monotonic clock. It applies to all partitions. */
   private notBefore = 0;
 
@@ -69,15 +69,15 @@ export class WebhookDelivery {
    */
   async run(signal: AbortSignal): Promise<void> {
     const member = await this.options.port.joinConsumer!(consumerOfWebhook(this.webhook.name), '', BUDGET.workMs);
-    const end = (): void => this.over.abort();
+    const end = (): void => this.stopAll.abort();
     signal.addEventListener('abort', end, { once: true });
     if (signal.aborted) end();
     const feeds = new Map<AssignedPartition, Feed>();
     try {
-      await this.follow(member, feeds);
+      await this.followAssignments(member, feeds);
     } catch (error) {
       signal.throwIfAborted();
-      if (!this.over.signal.aborted) throw error;
+      if (!this.stopAll.signal.aborted) throw error;
       if (this.failure !== undefined) throw this.failure;
     } finally {
       signal.removeEventListener('abort', end);
@@ -88,30 +88,31 @@ export class WebhookDelivery {
   }
 
   /** Runs one feed for each partition that is assigned to the member, until the delivery is stopped. */
-  private async follow(member: ConsumerMembership, feeds: Map<AssignedPartition, Feed>): Promise<never> {
+  private async followAssignments(member: ConsumerMembership, feeds: Map<AssignedPartition, Feed>): Promise<never> {
     let assigned: readonly AssignedPartition[] | undefined;
     for (;;) {
-      assigned = await member.assigned(assigned, this.over.signal);
-      for (const [one, { stop, ended }] of feeds) {
-        if (assigned.includes(one)) continue;
+      assigned = await member.assigned(assigned, this.stopAll.signal);
+      for (const [assignment, { stop, ended }] of feeds) {
+        if (assigned.includes(assignment)) continue;
         stop.abort();
         await ended;
-        feeds.delete(one);
+        feeds.delete(assignment);
       }
-      for (const one of assigned) if (!feeds.has(one)) feeds.set(one, this.begin(member, one));
+      for (const assignment of assigned)
+        if (!feeds.has(assignment)) feeds.set(assignment, this.startFeed(member, assignment));
     }
   }
 
-  private begin(member: ConsumerMembership, assigned: AssignedPartition): Feed {
+  private startFeed(member: ConsumerMembership, assigned: AssignedPartition): Feed {
     const stop = new AbortController();
-    const signal = AbortSignal.any([stop.signal, this.over.signal]);
+    const signal = AbortSignal.any([stop.signal, this.stopAll.signal]);
     const ended = this.send(member, assigned, signal)
       .catch((error: unknown) => {
         if (!signal.aborted) this.failure = error instanceof Error ? error : new Error(String(error));
       })
       .finally(() => {
-        this.troubled.delete(assigned.partition);
-        if (!stop.signal.aborted) this.over.abort();
+        this.failingPartitions.delete(assigned.partition);
+        if (!stop.signal.aborted) this.stopAll.abort();
       });
     return { stop, ended };
   }
@@ -136,18 +137,18 @@ export class WebhookDelivery {
   private async deliver(partition: number, event: WebhookEvent, signal: AbortSignal): Promise<'done' | 'paused'> {
     for (let failures = 1; ; failures++) {
       while (this.retryAfterLeftMs() > 0) await pause(this.retryAfterLeftMs(), undefined, { signal });
-      const trouble = await this.attempt(event, signal);
-      this.options.onPost(trouble === undefined);
-      if (trouble === undefined) {
-        this.troubled.delete(partition);
+      const problem = await this.attempt(event, signal);
+      this.options.onPost(problem === undefined);
+      if (problem === undefined) {
+        this.failingPartitions.delete(partition);
         const isFailing = this.options.current()?.state === WebhookState.FAILING;
-        if (isFailing && this.troubled.size === 0) await this.options.report(WebhookState.ACTIVE, '');
+        if (isFailing && this.failingPartitions.size === 0) await this.options.report(WebhookState.ACTIVE, '');
         return 'done';
       }
-      this.troubled.add(partition);
-      if (trouble === 'gone') return this.pause('The receiver answered 410: it does not want further deliveries.');
+      this.failingPartitions.add(partition);
+      if (problem === 'gone') return this.pause('The receiver answered 410: it does not want further deliveries.');
       const isReported = failures >= FAILURES_TO_REPORT || this.retryAfterLeftMs() > RETRY_AFTER_TO_REPORT_MS;
-      if (isReported && (await this.failed(trouble)) === 'paused') return 'paused';
+      if (isReported && (await this.handleFailure(problem)) === 'paused') return 'paused';
       await pause(this.retryAfterLeftMs() + backoffMs(failures, Math.random()), undefined, { signal });
     }
   }
@@ -171,7 +172,7 @@ export class WebhookDelivery {
         url: new URL(this.webhook.url),
         body,
         headers,
-        timeoutMs: ANSWER_TIMEOUT_MS,
+        timeoutMs: RESPONSE_TIMEOUT_MS,
         signal,
       });
       if (status >= 200 && status < 300) return undefined;
@@ -193,16 +194,16 @@ export class WebhookDelivery {
     return [secret, ...oldSecrets.filter(({ expiresAt }) => expiresAt > now).map((old) => old.secret)];
   }
 
-  private async failed(trouble: string): Promise<'failing' | 'paused'> {
-    const { current, giveUpMillis, now, report } = this.options;
-    const known = current();
+  private async handleFailure(problem: string): Promise<'failing' | 'paused'> {
+    const { current, giveUpMs, now, report } = this.options;
+    const latest = current();
     // An operator paused the webhook during this attempt. Reporting it as failing would undo the pause.
-    if (known?.state === WebhookState.PAUSED) return 'paused';
-    const isFailing = known?.state === WebhookState.FAILING;
-    if (isFailing && now() - known.since > giveUpMillis * 1000) {
-      return this.pause(`Failed for ${Math.round(giveUpMillis / 3_600_000)} hours. ${trouble}`);
+    if (latest?.state === WebhookState.PAUSED) return 'paused';
+    const isFailing = latest?.state === WebhookState.FAILING;
+    if (isFailing && now() - latest.since > giveUpMs * 1000) {
+      return this.pause(`Failed for ${Math.round(giveUpMs / 3_600_000)} hours. ${problem}`);
     }
-    if (!isFailing || known.reason !== trouble) await report(WebhookState.FAILING, trouble);
+    if (!isFailing || latest.reason !== problem) await report(WebhookState.FAILING, problem);
     return 'failing';
   }
 

@@ -6,21 +6,21 @@ import { NodeError, type NodePort } from '../group/node-port';
 import { WEBHOOK_REASON_MAX_BYTES } from '../ledger/rules/webhook-rules';
 import { type Webhook, WebhookState } from '../ledger/tables/webhook-table';
 import { type EventLog } from '../platform/environment';
-import { upkeepTimers } from '../platform/upkeep-timers';
+import { maintenanceTimers } from '../platform/upkeep-timers';
 import { publishedPackage } from '../proto/load';
 import { type RecordFilter as FilterMessage } from '../proto/log-v1';
-import { NOBODY } from '../security/caller';
+import { ANONYMOUS } from '../security/caller';
 import { AllowedTargets, type TargetRules } from '../security/allowed-targets';
 import { WebhookDelivery } from './webhook-delivery';
 import { WebhookPoster } from './webhook-post';
 
-const STEP_MILLIS = 250;
+const RECONCILE_INTERVAL_MS = 250;
 /** Delay before a delivery that failed with an error is restarted. */
-const RESTART_MILLIS = 1_000;
-const GIVE_UP_MILLIS = 3 * 24 * 3_600_000;
-const BUDGET = { workMs: 5_000, patienceMs: 6_000 };
+const RESTART_DELAY_MS = 1_000;
+const GIVE_UP_MS = 3 * 24 * 3_600_000;
+const BUDGET = { workMs: 5_000, timeoutMs: 6_000 };
 
-export interface WebhookDeskOptions {
+export interface WebhookDispatcherOptions {
   readonly port: NodePort;
   /** Whether this node leads group 0. */
   readonly isLeader: () => boolean;
@@ -29,10 +29,10 @@ export interface WebhookDeskOptions {
   /** Returns the log time, in microseconds since the Unix epoch. */
   readonly now: () => number;
   /** How long a receiver may keep failing before its webhook is paused, in milliseconds. The default is three days. */
-  readonly giveUpMillis?: number;
+  readonly giveUpMs?: number;
 }
 
-interface Sending {
+interface RunningDelivery {
   readonly createdAt: number;
   readonly stop: AbortController;
   readonly ended: Promise<void>;
@@ -45,53 +45,53 @@ export interface PostCounts {
 }
 
 /** Runs a delivery for every webhook that is not paused, as long as this node leads group 0. */
-export class WebhookDesk {
+export class WebhookDispatcher {
   private readonly poster: WebhookPoster;
-  private readonly sending = new Map<string, Sending>();
-  private stopStepping: (() => void) | undefined;
+  private readonly deliveries = new Map<string, RunningDelivery>();
+  private stopTimer: (() => void) | undefined;
   /** Request counts, keyed by webhook name. */
   readonly posts = new Map<string, PostCounts>();
 
-  constructor(private readonly options: WebhookDeskOptions) {
+  constructor(private readonly options: WebhookDispatcherOptions) {
     this.poster = new WebhookPoster(new AllowedTargets(options.targets));
   }
 
   start(): void {
-    this.stopStepping = upkeepTimers.every(STEP_MILLIS, () => this.step());
+    this.stopTimer = maintenanceTimers.every(RECONCILE_INTERVAL_MS, () => this.reconcile());
   }
 
   /** Resolves when all deliveries have stopped. */
   async stop(): Promise<void> {
-    this.stopStepping?.();
-    const all = [...this.sending.values()];
+    this.stopTimer?.();
+    const all = [...this.deliveries.values()];
     for (const { stop } of all) stop.abort();
     await Promise.all(all.map(({ ended }) => ended));
     this.poster.close();
   }
 
-  private step(): void {
+  private reconcile(): void {
     const { isLeader, port } = this.options;
     const { catalog } = port.ledger;
     const due = isLeader() ? catalog.webhooks().filter(({ state }) => state !== WebhookState.PAUSED) : [];
     const wanted = new Map(due.map((webhook) => [webhook.name, webhook]));
-    for (const [name, { createdAt, stop }] of this.sending) {
+    for (const [name, { createdAt, stop }] of this.deliveries) {
       if (wanted.get(name)?.createdAt !== createdAt) stop.abort();
     }
     for (const [name, webhook] of wanted) {
-      if (!this.sending.has(name)) this.sending.set(name, this.begin(webhook));
+      if (!this.deliveries.has(name)) this.deliveries.set(name, this.startDelivery(webhook));
     }
     for (const name of this.posts.keys()) if (!catalog.webhook(name)) this.posts.delete(name);
   }
 
-  private begin(webhook: Webhook): Sending {
+  private startDelivery(webhook: Webhook): RunningDelivery {
     const stop = new AbortController();
-    const ended = this.deliver(webhook, stop.signal).finally(() => this.sending.delete(webhook.name));
+    const ended = this.deliver(webhook, stop.signal).finally(() => this.deliveries.delete(webhook.name));
     return { createdAt: webhook.createdAt, stop, ended };
   }
 
   /** Never rejects. After an error, the next `reconcile` starts the delivery again. */
   private async deliver(webhook: Webhook, signal: AbortSignal): Promise<void> {
-    const { port, events, now, giveUpMillis = GIVE_UP_MILLIS } = this.options;
+    const { port, events, now, giveUpMs = GIVE_UP_MS } = this.options;
     const { name } = webhook;
     const counts = this.posts.get(name) ?? { done: 0, failed: 0 };
     this.posts.set(name, counts);
@@ -99,7 +99,7 @@ export class WebhookDesk {
       port,
       post: (post) => this.poster.post(post),
       filter: () => filterOf(webhook),
-      giveUpMillis,
+      giveUpMs,
       now,
       current: () => port.ledger.catalog.webhook(name),
       report: (state, reason) => this.report(name, state, reason),
@@ -113,15 +113,15 @@ export class WebhookDesk {
       const level = error instanceof NodeError ? 'debug' : 'error';
       events[level]({ err: error, webhook: name }, 'a webhook is interrupted; trying again');
       await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, RESTART_MILLIS);
+        const timer = setTimeout(resolve, RESTART_DELAY_MS);
         signal.addEventListener('abort', () => (clearTimeout(timer), resolve()), { once: true });
       });
     }
   }
 
   private async report(name: string, state: WebhookState, reason: string): Promise<void> {
-    const command = { kind: 'report_webhook', name, state, reason: cut(reason) } as const;
-    await changeSystem(this.options.port, command, { caller: NOBODY, budget: BUDGET });
+    const command = { kind: 'report_webhook', name, state, reason: truncateReason(reason) } as const;
+    await changeSystem(this.options.port, command, { caller: ANONYMOUS, budget: BUDGET });
   }
 }
 
@@ -132,7 +132,7 @@ function filterOf({ filter }: Webhook): RecordFilter | undefined {
   return new RecordFilter(type.deserialize(filter), DEFAULT_LIMITS);
 }
 
-function cut(text: string): string {
+function truncateReason(text: string): string {
   return Buffer.from(text)
     .subarray(0, WEBHOOK_REASON_MAX_BYTES - 3)
     .toString('utf8');

@@ -23,11 +23,11 @@ export async function eventOf(port: Port, partition: number, record: LogRecordVi
   const content = record.type === RecordType.Ledger ? decodeLogRecord(record.value) : undefined;
   if (content?.outcome?.replayed) return undefined;
   const isPartitioned = port.partitions !== undefined;
-  const start = content && (await startOf(port, partition, content));
-  const place = isPartitioned ? `${partition}-${record.offset}` : record.offset;
+  const start = content && (await findStartRecord(port, partition, content));
+  const position = isPartitioned ? `${partition}-${record.offset}` : record.offset;
   return {
     // The time is part of the id, because a cluster that was restored may have other records at later offsets.
-    id: `record-${place}-${record.timestamp}`,
+    id: `record-${position}-${record.timestamp}`,
     body: JSON.stringify({ ...(isPartitioned && { partition }), ...recordJson(record, start) }),
   };
 }
@@ -36,7 +36,7 @@ export async function eventOf(port: Port, partition: number, record: LogRecordVi
  * The decide and settle steps of a cross-partition transfer move money, but refer to the transfer only by the offset of
  * its first record. Resolves to that record, or to undefined if retention has dropped it.
  */
-async function startOf(
+async function findStartRecord(
   port: Port,
   partition: number,
   { command, outcome }: LogRecord,

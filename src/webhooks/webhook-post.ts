@@ -5,8 +5,8 @@ import { isIP, type LookupFunction } from 'node:net';
 import { type AllowedTargets } from '../security/allowed-targets';
 
 /** A response body is read up to this size, so that its connection can be reused. */
-const MOST_ANSWER_BYTES = 64 << 10;
-const IDLE_MILLIS = 30_000;
+const MAX_RESPONSE_BYTES = 64 << 10;
+const IDLE_TIMEOUT_MS = 30_000;
 
 export interface Post {
   readonly url: URL;
@@ -17,7 +17,7 @@ export interface Post {
   readonly signal: AbortSignal;
 }
 
-export interface PostAnswer {
+export interface PostResponse {
   readonly status: number;
   /** The `Retry-After` header. */
   readonly retryAfter: string | undefined;
@@ -26,8 +26,8 @@ export interface PostAnswer {
 /** Sends requests to allowed addresses only. It follows no redirects, and connections stay open for the next request. */
 export class WebhookPoster {
   private readonly agents = {
-    'http:': new HttpAgent({ keepAlive: true, timeout: IDLE_MILLIS }),
-    'https:': new HttpsAgent({ keepAlive: true, timeout: IDLE_MILLIS }),
+    'http:': new HttpAgent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS }),
+    'https:': new HttpsAgent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS }),
   };
   private readonly resolve: LookupFunction;
 
@@ -45,7 +45,7 @@ export class WebhookPoster {
   }
 
   /** Rejects if there is no response within the timeout. */
-  post({ url, body, headers, timeoutMs, signal }: Post): Promise<PostAnswer> {
+  post({ url, body, headers, timeoutMs, signal }: Post): Promise<PostResponse> {
     const host = hostOf(url);
     // An IP address bypasses the lookup function, so it has to be checked here.
     if (isIP(host) !== 0 && !this.targets.allows(host, host)) return Promise.reject(notAllowed(host));
@@ -61,7 +61,7 @@ export class WebhookPoster {
         let bytes = 0;
         response.on('data', (part: Buffer) => {
           bytes += part.length;
-          if (bytes > MOST_ANSWER_BYTES) response.destroy();
+          if (bytes > MAX_RESPONSE_BYTES) response.destroy();
         });
         // Only the status matters, even if the body is cut off.
         response.on('error', () => undefined);
@@ -69,9 +69,9 @@ export class WebhookPoster {
           end(() => resolve({ status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'] })),
         );
       });
-      const give = (error: Error): void => void request.destroy(error);
-      const timer = setTimeout(() => give(new Error(`no answer within ${timeoutMs / 1000} seconds`)), timeoutMs);
-      const abort = (): void => give(new Error('the node stopped sending'));
+      const fail = (error: Error): void => void request.destroy(error);
+      const timer = setTimeout(() => fail(new Error(`no answer within ${timeoutMs / 1000} seconds`)), timeoutMs);
+      const abort = (): void => fail(new Error('the node stopped sending'));
       const end = (settle: () => void): void => {
         clearTimeout(timer);
         signal.removeEventListener('abort', abort);

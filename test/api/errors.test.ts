@@ -1,7 +1,12 @@
 import { status } from '@grpc/grpc-js';
-import { Fault, faultOf, faultOfResult, HTTP_STATUS, invalid, refusalInfo } from '../../src/api/errors';
+import { ApiError, toApiError, errorForResult, HTTP_STATUS, invalid, refusalInfo } from '../../src/api/errors';
 import { NodeError, type NodeErrorCode } from '../../src/group/node-port';
-import { ResultCode, resultInfo, SHAPE_ERRORS, type ShapeError } from '../../src/ledger/commands/result-codes';
+import {
+  ResultCode,
+  resultInfo,
+  VALIDATION_ERRORS,
+  type ValidationErrorName,
+} from '../../src/ledger/commands/result-codes';
 
 const unexpected = (): never => {
   throw new Error('Nothing here is unforeseen.');
@@ -24,13 +29,13 @@ describe('one name for one fault on every door', () => {
     [ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER, status.FAILED_PRECONDITION, 422],
     [ResultCode.OVERFLOW, status.FAILED_PRECONDITION, 422],
   ])('result %i', (code, grpc, http) => {
-    const fault = faultOfResult(resultInfo(code));
+    const fault = errorForResult(resultInfo(code));
     expect([fault.grpcStatus, fault.httpStatus, fault.reason]).toEqual([grpc, http, ResultCode[code]]);
   });
 
   test('every fault of shape is the caller’s', () => {
-    for (const error of Object.keys(SHAPE_ERRORS) as ShapeError[]) {
-      const fault = faultOfResult(refusalInfo(error), 'field');
+    for (const error of Object.keys(VALIDATION_ERRORS) as ValidationErrorName[]) {
+      const fault = errorForResult(refusalInfo(error), 'field');
       expect([fault.grpcStatus, fault.httpStatus]).toEqual([status.INVALID_ARGUMENT, 400]);
       expect(fault.fieldViolations).toEqual([{ field: 'field', description: fault.message }]);
     }
@@ -45,25 +50,25 @@ describe('one name for one fault on every door', () => {
     ['OUT_OF_RANGE', 400, false],
     ['NOT_FOUND', 404, false],
   ])('the node’s %s is HTTP %i; waiting helps: %s', (code, http, retry) => {
-    const fault = faultOf(new NodeError(code, 'WHY', 'Because.'), 'here', unexpected);
+    const fault = toApiError(new NodeError(code, 'WHY', 'Because.'), 'here', unexpected);
     expect([fault.grpcStatus, fault.httpStatus, fault.retryAfterMs !== undefined]).toEqual([status[code], http, retry]);
   });
 });
 
 test('the node’s refusal names the field that is to blame, where one is', () => {
   const refused = new NodeError('INVALID_ARGUMENT', 'WHY', 'Because.', { field: 'consistency.token' });
-  expect(faultOf(refused, 'here', unexpected).fieldViolations).toEqual([
+  expect(toApiError(refused, 'here', unexpected).fieldViolations).toEqual([
     { field: 'consistency.token', description: 'Because.' },
   ]);
 });
 
 test('ok is no fault', () => {
-  expect(() => faultOfResult(resultInfo(ResultCode.OK))).toThrow('must not be returned as an error');
+  expect(() => errorForResult(resultInfo(ResultCode.OK))).toThrow('must not be returned as an error');
 });
 
 test('what nobody foresaw is INTERNAL, says nothing of itself, and is reported', () => {
   const reported: unknown[] = [];
-  const fault = faultOf(new TypeError('secret'), 'Produce', (error, where) => reported.push(error, where));
+  const fault = toApiError(new TypeError('secret'), 'Produce', (error, where) => reported.push(error, where));
   expect([fault.code, fault.httpStatus, fault.message]).toEqual([
     'INTERNAL',
     HTTP_STATUS.INTERNAL,
@@ -73,7 +78,7 @@ test('what nobody foresaw is INTERNAL, says nothing of itself, and is reported',
 });
 
 test('a message fits a header: bounded, and without unpaired surrogates', () => {
-  const fault = new Fault('NOT_FOUND', 'X', `\ud800${'x'.repeat(10_000)}`);
+  const fault = new ApiError('NOT_FOUND', 'X', `\ud800${'x'.repeat(10_000)}`);
   expect(fault.message).toHaveLength(513);
   expect(() => encodeURI(fault.message)).not.toThrow();
   expect(invalid('f', 'X', 'why')).toMatchObject({ fieldViolations: [{ field: 'f', description: 'why' }] });

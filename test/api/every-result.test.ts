@@ -110,7 +110,11 @@ const NEVER = ['malformed_record', 'transfer_under_way', 'partition_unavailable'
 function member(transfer: TransferOut): object {
   const { id, debit_account, credit_account, kind = 0, metadata, user_data, group: _, ...rest } = transfer;
   return {
-    ...{ request_id: id, from: debit_account, to: credit_account, kind: KINDS[kind], ...rest },
+    request_id: id,
+    from: debit_account,
+    to: credit_account,
+    kind: KINDS[kind],
+    ...rest,
     ...(metadata === undefined ? {} : { metadata: metadata.toString('base64') }),
     ...(user_data === undefined ? {} : { user_data: String(user_data) }),
   };

@@ -80,7 +80,13 @@ test('packed rows are asked the same', async () => {
   const rows = (...ids: string[]): Buffer =>
     encodePackedRows(
       ids.map((id) => ({
-        ...{ id: parseUuid(id)!, debitHandle: 1, creditHandle: 2, amount: 1n, userData: 0n, code: 0, flags: 0 },
+        id: parseUuid(id)!,
+        debitHandle: 1,
+        creditHandle: 2,
+        amount: 1n,
+        userData: 0n,
+        code: 0,
+        flags: 0,
       })),
     );
   const stream = openStream(ledger, SubmitBatches);

@@ -1,7 +1,7 @@
 import { status, type Client } from '@grpc/grpc-js';
-import { Fault } from '../../src/api/errors';
+import { ApiError } from '../../src/api/errors';
 import { quotaOwner, RefusalQuota } from '../../src/api/refusal-quota';
-import { NOBODY } from '../../src/security/caller';
+import { ANONYMOUS } from '../../src/security/caller';
 import { clientDefinition } from '../../src/proto/load';
 import { call, failureOf, GrpcDoor, HttpDoorUnderTest } from '../support/doors';
 import { SingleNodePort } from '../support/single-node-port';
@@ -11,12 +11,12 @@ import { encodePackedRows } from '../support/record-bytes';
 const { OpenAccounts, CreateTransfers, SubmitBatches, GetBalance } = clientDefinition('ledger.v1.Ledger');
 const HOUR = 3_600_000;
 
-function fault(quota: RefusalQuota, subject: string): Fault | undefined {
+function fault(quota: RefusalQuota, subject: string): ApiError | undefined {
   try {
     quota.admit(subject);
     return undefined;
   } catch (error) {
-    if (error instanceof Fault) return error;
+    if (error instanceof ApiError) return error;
     throw error;
   }
 }
@@ -70,7 +70,7 @@ describe('the quota of refusals', () => {
     ['', 'nobody'],
     [undefined, 'nobody'],
   ])('knows a caller without credentials by its address: %s', (address, owner) => {
-    expect(quotaOwner(NOBODY, address)).toBe(owner);
+    expect(quotaOwner(ANONYMOUS, address)).toBe(owner);
   });
 
   test('counts all addresses of one subject together', () => {
@@ -138,7 +138,13 @@ describe('at the doors', () => {
   test('packed rows and messages of a stream are refused batch by batch', async () => {
     const rows = encodePackedRows(
       [1, 2, 3].map((n) => ({
-        ...{ id: Buffer.alloc(16, n), debitHandle: 1, creditHandle: 2, amount: 1n, userData: 0n, code: 0, flags: 0 },
+        id: Buffer.alloc(16, n),
+        debitHandle: 1,
+        creditHandle: 2,
+        amount: 1n,
+        userData: 0n,
+        code: 0,
+        flags: 0,
       })),
     );
     const stream = openStream(ledger, SubmitBatches);

@@ -12,10 +12,10 @@ import { Admission } from '../../src/security/admission';
 import { Authentication } from '../../src/security/authentication';
 import { Authority, type KeyPair } from '../../src/security/authority';
 import { LiveCertificates } from '../../src/security/live-certificates';
-import { CALL_RIGHTS } from '../../src/security/rights/call-rights';
+import { CALL_PERMISSIONS } from '../../src/security/rights/call-rights';
 import { ACTIONS } from '../../src/security/rights/objects';
 import { Policy } from '../../src/security/rights/policy';
-import { Rights } from '../../src/security/rights/rights';
+import { Permissions } from '../../src/security/rights/rights';
 import { TlsAcceptor } from '../../src/security/tls-acceptor';
 import { HttpDoorUnderTest } from '../support/doors';
 import { SingleNodePort } from '../support/single-node-port';
@@ -24,7 +24,7 @@ const METHODS = Object.values(publishedPackage())
   .filter((definition) => !('format' in definition))
   .flatMap((service) => Object.values(service as Record<string, MethodDefinition<object, object>>))
   .map((method) => [method.path.slice(1), method] as const);
-const ROUTES = Object.keys(CALL_RIGHTS).filter((call) => call.includes(' /'));
+const ROUTES = Object.keys(CALL_PERMISSIONS).filter((call) => call.includes(' /'));
 const DAY_MS = 86_400_000;
 const REFUSED: readonly number[] = [status.UNAUTHENTICATED, status.PERMISSION_DENIED, 401, 403];
 
@@ -47,17 +47,17 @@ beforeAll(async () => {
   writeFileSync(files.ca, authority.pair.cert);
   const events = { info: () => undefined, warn: () => undefined };
   const certificates = await LiveCertificates.open({ use: 'server', files, nodeName: 'n1', events, now: Date.now });
-  const rights = new Rights(await Policy.read(ACTIONS.map((action) => `p, root, *, ${action}`).join('\n')));
+  const rights = new Permissions(await Policy.read(ACTIONS.map((action) => `p, root, *, ${action}`).join('\n')));
   const admission = new Admission({
     authentication: new Authentication({ tls: true, isRequired: () => true }),
-    policy: { rights: () => rights, settle: () => undefined },
-    knowsCallers: true,
+    policy: { permissions: () => rights, ensureCaughtUp: () => undefined },
+    hasExternalAuth: true,
     clock: systemClock,
     log: events,
   });
   const port = new SingleNodePort();
   port.createUsd();
-  grpc = createGrpcServer(port, { admission, onUnforeseen: () => undefined });
+  grpc = createGrpcServer(port, { admission, onUnexpectedError: () => undefined });
   const onConnection = (socket: Parameters<GrpcServer['injectConnection']>[0]) => grpc.injectConnection(socket);
   const acceptor = new TlsAcceptor({ certificates, protocols: ['h2'], onConnection });
   listener = createServer((socket) => acceptor.accept(socket));
@@ -120,7 +120,7 @@ function httpStatusOf(call: string, who: string): Promise<number> {
 
 /** @param codes the expected codes for an unauthenticated caller and for one without the permission */
 function check(call: string, who: string, code: number, [unknown, denied]: readonly [number, number]): void {
-  const needs = CALL_RIGHTS[call]?.needs;
+  const needs = CALL_PERMISSIONS[call]?.needs;
   const isAllowed = needs === 'nothing' || who === 'root' || (who === 'nobody' && needs === 'credentials');
   if (isAllowed) expect([who, REFUSED.includes(code)]).toEqual([who, false]);
   else expect([who, code]).toEqual([who, who === 'nobody' ? denied : unknown]);

@@ -3,14 +3,14 @@
  * published API definitions.
  */
 import { type Client, Metadata, type MethodDefinition, type ServiceError, status } from '@grpc/grpc-js';
-import { type CallRight, CALL_RIGHTS } from '../../src/security/rights/call-rights';
+import { type CallPermission, CALL_PERMISSIONS } from '../../src/security/rights/call-rights';
 import { ACTIONS } from '../../src/security/rights/objects';
 import { Admission } from '../../src/security/admission';
 import { Authentication } from '../../src/security/authentication';
 import { IssuedKeys } from '../../src/security/issued-keys';
 import { IssuerTokens } from '../../src/security/issuer-tokens';
 import { Policy } from '../../src/security/rights/policy';
-import { Rights } from '../../src/security/rights/rights';
+import { Permissions } from '../../src/security/rights/rights';
 import { systemClock } from '../../src/platform/environment';
 import { clientDefinition, publishedPackage } from '../../src/proto/load';
 import { call, GrpcDoor, HttpDoorUnderTest } from '../support/doors';
@@ -21,8 +21,8 @@ const METHODS: MethodDefinition<object, object>[] = Object.values(publishedPacka
   .filter((definition) => !('format' in definition))
   .flatMap((service) => Object.values(service as Record<string, MethodDefinition<object, object>>));
 const GRPC_CALLS = METHODS.map((method) => [method.path.slice(1), method] as const);
-const HTTP_CALLS = Object.keys(CALL_RIGHTS).filter((call) => / \//.test(call));
-const FOR_ALL: CallRight = { needs: 'nothing' };
+const HTTP_CALLS = Object.keys(CALL_PERMISSIONS).filter((call) => / \//.test(call));
+const FOR_ALL: CallPermission = { needs: 'nothing' };
 
 let issuer: TokenIssuer;
 let admission: Admission;
@@ -35,7 +35,7 @@ const tokens = new Map<string, string>();
 beforeAll(async () => {
   issuer = await TokenIssuer.create();
   const lines = ['root', 'leaver'].flatMap((name) => ACTIONS.map((action) => `p, ${name}, *, ${action}`));
-  const rights = new Rights(await Policy.read(lines.join('\n')));
+  const rights = new Permissions(await Policy.read(lines.join('\n')));
   const port = new SingleNodePort();
   port.createUsd();
   admission = new Admission({
@@ -45,8 +45,8 @@ beforeAll(async () => {
       tokens: new IssuerTokens({ issuer: ISSUER, audience: AUDIENCE, keys: issuer.keys }),
       keys: new IssuedKeys(() => port.ledger),
     }),
-    policy: { rights: () => rights, settle: () => undefined },
-    knowsCallers: true,
+    policy: { permissions: () => rights, ensureCaughtUp: () => undefined },
+    hasExternalAuth: true,
     clock: systemClock,
     log: { warn: (fields) => warnings.push(fields) },
   });
@@ -121,7 +121,7 @@ async function httpStatus(call: string, who: string): Promise<number> {
 const REFUSED: readonly number[] = [status.UNAUTHENTICATED, status.PERMISSION_DENIED, 401, 403];
 
 function expected(call: string, who: string, [unknown, denied]: readonly [number, number]): number | undefined {
-  const { needs } = CALL_RIGHTS[call] ?? FOR_ALL;
+  const { needs } = CALL_PERMISSIONS[call] ?? FOR_ALL;
   if (needs === 'nothing' || who === 'root') return undefined;
   if (who === 'nobody') return needs === 'credentials' ? undefined : denied;
   return unknown;
@@ -134,10 +134,10 @@ test('every call has a right, and every right a call', async () => {
   const routes = Object.entries(described.paths).flatMap(([path, methods]) =>
     Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
   );
-  const standard = Object.keys(CALL_RIGHTS).filter((call) => call.startsWith('grpc.'));
+  const standard = Object.keys(CALL_PERMISSIONS).filter((call) => call.startsWith('grpc.'));
   const pages = ['GET /', 'GET /assets/{file}', 'GET /reach', 'GET /openapi.json'];
   const there = [...GRPC_CALLS.map(([call]) => call), ...standard, ...routes, ...pages];
-  expect(Object.keys(CALL_RIGHTS).sort()).toEqual([...new Set(there)].sort());
+  expect(Object.keys(CALL_PERMISSIONS).sort()).toEqual([...new Set(there)].sort());
 });
 
 test.each(GRPC_CALLS)('%s', async (call, method) => {

@@ -9,7 +9,7 @@ import { systemClock } from '../../src/platform/environment';
 import { Admission } from '../../src/security/admission';
 import { Authentication } from '../../src/security/authentication';
 import { Policy } from '../../src/security/rights/policy';
-import { Rights } from '../../src/security/rights/rights';
+import { Permissions } from '../../src/security/rights/rights';
 import { encodePackedRows } from '../support/record-bytes';
 import { call, failureOf, GrpcDoor, HttpDoorUnderTest } from '../support/doors';
 import { SingleNodePort } from '../support/single-node-port';
@@ -29,7 +29,7 @@ const KEYS = new Map(['shop', 'root'].map((subject) => [subject, { subject, by: 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 
 let port: SingleNodePort;
-let rights: Rights;
+let rights: Permissions;
 let grpc: GrpcDoor;
 let http: HttpDoorUnderTest;
 const clients: Partial<Record<'shop' | 'root', Client>> = {};
@@ -39,7 +39,7 @@ const [SHOP_1, SHOP_2, BANK, ALICE] = [1, 2, 3, 4];
 beforeEach(async () => {
   port = new SingleNodePort();
   port.createUsd({ noMinimum: true });
-  rights = new Rights(await Policy.read(POLICY));
+  rights = new Permissions(await Policy.read(POLICY));
   const authentication = new Authentication({
     tls: false,
     isRequired: () => true,
@@ -47,8 +47,8 @@ beforeEach(async () => {
   });
   const admission = new Admission({
     authentication,
-    policy: { rights: () => rights, settle: () => undefined },
-    knowsCallers: false,
+    policy: { permissions: () => rights, ensureCaughtUp: () => undefined },
+    hasExternalAuth: false,
     clock: systemClock,
     log: { warn: () => undefined },
   });
@@ -170,7 +170,13 @@ describe('transfers', () => {
   test('packed in batches are refused as a whole, and the stream goes on', async () => {
     const stream = openStream(clients.shop!, LEDGER.SubmitBatches);
     const row = (id: number, debitHandle: number) => ({
-      ...{ id: Buffer.alloc(16, id), debitHandle, creditHandle: ALICE, amount: 1n, userData: 0n, code: 0, flags: 0 },
+      id: Buffer.alloc(16, id),
+      debitHandle,
+      creditHandle: ALICE,
+      amount: 1n,
+      userData: 0n,
+      code: 0,
+      flags: 0,
     });
     stream.call.write({ sequence: '1', rows: encodePackedRows([row(1, SHOP_1), row(2, BANK)]) });
     stream.call.write({ sequence: '2', rows: encodePackedRows([row(1, SHOP_1), row(2, SHOP_2)]) });

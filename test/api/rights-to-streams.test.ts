@@ -7,7 +7,7 @@ import { systemClock } from '../../src/platform/environment';
 import { Admission } from '../../src/security/admission';
 import { Authentication } from '../../src/security/authentication';
 import { Policy } from '../../src/security/rights/policy';
-import { Rights } from '../../src/security/rights/rights';
+import { Permissions } from '../../src/security/rights/rights';
 import { call, failureOf, GrpcDoor, HttpDoorUnderTest } from '../support/doors';
 import { SingleNodePort } from '../support/single-node-port';
 import { follow, openStream } from './grpc/streams';
@@ -25,19 +25,19 @@ type Subject = (typeof SUBJECTS)[number];
 const LOG = clientDefinition('log.v1.Log');
 const record = { value: Buffer.from('paid') };
 
-let rights: Rights;
+let rights: Permissions;
 let grpc: GrpcDoor;
 let http: HttpDoorUnderTest;
 const clients = new Map<Subject, Client>();
 
 beforeEach(async () => {
   const port = new SingleNodePort();
-  rights = new Rights(await Policy.read(POLICY));
+  rights = new Permissions(await Policy.read(POLICY));
   const keys = new Map(SUBJECTS.map((subject) => [subject as string, { subject, by: 'key' } as const]));
   const admission = new Admission({
     authentication: new Authentication({ tls: false, isRequired: () => true, keys: { find: (key) => keys.get(key) } }),
-    policy: { rights: () => rights, settle: () => undefined },
-    knowsCallers: false,
+    policy: { permissions: () => rights, ensureCaughtUp: () => undefined },
+    hasExternalAuth: false,
     clock: systemClock,
     log: { warn: () => undefined },
   });

@@ -1,11 +1,11 @@
 import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
 import { encodeValues } from '../../src/log/chunk';
 import { ledger } from '../cli/ledger/run-command';
-import { ClusterOfDoors } from '../client/cluster-of-doors';
+import { InMemoryCluster } from '../client/cluster-of-doors';
 import { openAccount, transfer, uuid } from '../ledger/ledger-under-test';
 import { HttpDoorUnderTest } from '../support/doors';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let http: HttpDoorUnderTest;
 
 /**
@@ -13,7 +13,7 @@ let http: HttpDoorUnderTest;
  * undecided, and one incoming.
  */
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(1);
+  cluster = await InMemoryCluster.start(1);
   http = await new HttpDoorUnderTest(cluster.shared).listen();
   if (!cluster.shared.ledger.ledger('USD')) cluster.shared.createUsd();
   const start = (id: string, to: string): Command => {
@@ -22,7 +22,7 @@ beforeEach(async () => {
   };
   await submit('root', openAccount('alice', { min: 'none' }));
   await submit('shop', start('rent', 'bob'), start(uuid(1), 'dora'));
-  const [first = 0] = cluster.shared.ledger.crossingStarts();
+  const [first = 0] = cluster.shared.ledger.crossTransferStarts();
   await submit('', { kind: 'decide_crossing', start: first, result: 0 });
   const arriving = { from: 1, start: 9, oldest: 9, to: 0, ledger: 'USD', scale: 2, amount: 7n, subject: '' };
   const received = transfer({ id: 'gift', from: 'erin', to: 'alice', amount: '0.07' }) as TransferCommand;
@@ -76,7 +76,7 @@ test('the command lists them, and shows one', async () => {
   expect((await run('--output json saga list')).json()).toMatchObject([{ sagas: [{ id: 'rent' }, {}, {}, {}] }]);
   expect((await run('--output json saga show gift')).json()).toMatchObject([{ side: 'payee', from: 1, start: 9 }]);
   expect((await run('saga show rent')).stdout).toMatch(/status +posting/);
-  const [start = 0] = cluster.shared.ledger.crossingStarts();
+  const [start = 0] = cluster.shared.ledger.crossTransferStarts();
   await submit('', { kind: 'finish_crossings', starts: [start] });
   expect((await run('--output json saga show rent')).json()).toMatchObject([
     { side: 'payer', start, status: 'posted' },

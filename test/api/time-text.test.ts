@@ -1,5 +1,5 @@
-import { readPoint, readTime, timeInDigits, timeInsteadOfOffset } from '../../src/api/time-text';
-import { EARLIEST_TIME, isTimeNumber } from '../../src/ledger/commands/time-numbers';
+import { readPoint, readTime, guessTimeFromDigits, timeInsteadOfOffset } from '../../src/api/time-text';
+import { EARLIEST_TIME, isPlausibleMicros } from '../../src/ledger/commands/time-numbers';
 
 const NOON = Date.UTC(2024, 4, 31, 12) * 1000;
 const DAY = Date.UTC(2024, 4, 31) * 1000;
@@ -104,15 +104,17 @@ describe('a place in the history', () => {
 describe('microseconds as a number', () => {
   test('are refused where they are another unit, now or in fifty years', () => {
     for (const millis of [Date.UTC(1990, 0, 1), Date.UTC(2024, 4, 31, 12, 4, 56), Date.UTC(2076, 0, 1)]) {
-      expect([millis, Math.floor(millis / 1000)].map(isTimeNumber)).toEqual([false, false]);
-      expect(isTimeNumber(millis * 1000)).toBe(true);
-      expect(timeInDigits(String(millis))).toBe(timeInDigits(String(millis * 1000)));
+      expect([millis, Math.floor(millis / 1000)].map(isPlausibleMicros)).toEqual([false, false]);
+      expect(isPlausibleMicros(millis * 1000)).toBe(true);
+      expect(guessTimeFromDigits(String(millis))).toBe(guessTimeFromDigits(String(millis * 1000)));
     }
     const others = [20_240_531, 20_240_531_120_000, 45_443, -1, 0.5, 2 ** 53, Number.NaN];
-    expect(others.filter(isTimeNumber)).toEqual([]);
+    expect(others.filter(isPlausibleMicros)).toEqual([]);
   });
 
   test('are taken from March 1970 on, and as small numbers that only give an order', () => {
-    expect([0, 1, 999, EARLIEST_TIME, 20_240_532_000_000, 2 ** 53 - 1].filter((n) => !isTimeNumber(n))).toEqual([]);
+    expect([0, 1, 999, EARLIEST_TIME, 20_240_532_000_000, 2 ** 53 - 1].filter((n) => !isPlausibleMicros(n))).toEqual(
+      [],
+    );
   });
 });

@@ -1,5 +1,5 @@
 import { largeStateText } from '../../src/bench/large-state';
-import { medianRatio, runByTurns } from '../../src/bench/load/by-turns';
+import { medianRatio, runAlternating } from '../../src/bench/load/by-turns';
 
 // Don't wait for a quiet machine, because other tests keep it busy.
 jest.mock('../../src/bench/load/quiet-machine', () => ({ untilQuiet: async () => undefined }));
@@ -9,7 +9,11 @@ const result = (perSecond: number) => ({ items: 1, calls: 1, seconds: 1, perSeco
 test('loads take turns in changing order, and each gets its own results', async () => {
   let turn = 0;
   const load = async () => result(++turn);
-  const results = await runByTurns([load, load, load], { rounds: 2, seconds: 1, signal: new AbortController().signal });
+  const results = await runAlternating([load, load, load], {
+    rounds: 2,
+    seconds: 1,
+    signal: new AbortController().signal,
+  });
   expect(results.map((rounds) => rounds.map(({ perSecond }) => perSecond))).toEqual([
     [1, 6],
     [2, 5],

@@ -5,7 +5,7 @@ import { Latencies } from '../../src/bench/load/latencies';
 import { runSuite, STEP_NAMES } from '../../src/bench/load/suite';
 import { countersIn } from '../../src/bench/metrics-text';
 import { shareOfCeiling } from '../../src/bench/report';
-import { ClusterOfDoors } from '../client/cluster-of-doors';
+import { InMemoryCluster } from '../client/cluster-of-doors';
 import { testSeed } from '../support/test-seed';
 
 const SEED = testSeed('LATENCIES_SEED');
@@ -64,12 +64,16 @@ describe('runClosedLoop', () => {
 
 describe('the suite', () => {
   test('does every step on its own ledger, each id once, and reads the counters around it', async () => {
-    const cluster = await ClusterOfDoors.start(2);
+    const cluster = await InMemoryCluster.start(2);
     const steps: string[] = [];
     let reads = 0;
     const counted = { fsyncs: 1, batches: 10, serverCpuSeconds: 1 };
     const done = await runSuite({
-      ...{ addresses: cluster.addresses, seconds: 0.2, accounts: 50, signal: never, timeoutMs: 60_000 },
+      addresses: cluster.addresses,
+      seconds: 0.2,
+      accounts: 50,
+      signal: never,
+      timeoutMs: 60_000,
       onStep: (name) => steps.push(name),
       readCounters: async () => ({ fsyncs: ++reads, batches: 10 * reads, serverCpuSeconds: reads }),
     });

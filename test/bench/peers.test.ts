@@ -1,6 +1,6 @@
 import { comparisonText } from '../../src/bench/peers/comparison';
 import { PeerProcess } from '../../src/bench/peers/peer-process';
-import { resultIn } from '../../src/bench/peers/tigerbeetle';
+import { parseBenchmarkOutput } from '../../src/bench/peers/tigerbeetle';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,8 +18,8 @@ test('the median round of each side counts', () => {
 test('the report of TigerBeetle is read, and one without figures is an error', () => {
   const text =
     '123 batches in 2.00 s\nload accepted = 500000 tx/s\nbatch latency p50  = 15 ms\nbatch latency p99  = 40 ms\n';
-  expect(resultIn(text, 1_000_000)).toMatchObject({ perSecond: 500_000, seconds: 2, p50Ms: 15, p99Ms: 40 });
-  expect(() => resultIn('error: no space', 1)).toThrow('error: no space');
+  expect(parseBenchmarkOutput(text, 1_000_000)).toMatchObject({ perSecond: 500_000, seconds: 2, p50Ms: 15, p99Ms: 40 });
+  expect(() => parseBenchmarkOutput('error: no space', 1)).toThrow('error: no space');
 });
 
 test('a peer that does not start is named with what it said', async () => {

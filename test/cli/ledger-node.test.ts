@@ -48,27 +48,27 @@ describe('a ledger-node in the foreground', () => {
 
   test('SIGTERM and SIGINT stop it with status 0; --bootstrap on its own data is ignored with a line', async () => {
     const first = start('--bootstrap', '--node-name', 'n1');
-    const { cluster } = await first.saying('a new cluster begins here');
-    const serving = await first.saying('serving');
+    const { cluster } = await first.waitForLog('a new cluster begins here');
+    const serving = await first.waitForLog('serving');
     expect(serving).toMatchObject({ cluster, http, dataDir: join(folder, 'data', 'n1') });
     expect(await stopped(first)).toBe(0);
     expect(first.lines().at(-1)).toMatchObject({ msg: 'stopped' });
 
     const second = start('--bootstrap', '--node-name', 'n1');
-    expect(await second.saying('serving')).toMatchObject({ cluster, nodeId: serving['nodeId'] });
+    expect(await second.waitForLog('serving')).toMatchObject({ cluster, nodeId: serving['nodeId'] });
     const ignored = 'this data directory belongs to a cluster already: --bootstrap is ignored';
     expect(second.lines().map((line) => line['msg'])).toContain(ignored);
     expect(second.lines().map((line) => line['msg'])).not.toContain('a new cluster begins here');
     expect(await stopped(second, 'SIGINT')).toBe(0);
 
     const third = start('--node-name', 'n1');
-    expect(await third.saying('serving')).toMatchObject({ cluster });
+    expect(await third.waitForLog('serving')).toMatchObject({ cluster });
     expect(await stopped(third)).toBe(0);
   });
 
   test('one process at a time uses a data directory; after a kill the next may', async () => {
     const first = start('--bootstrap', '--node-name', 'n1');
-    await first.saying('serving');
+    await first.waitForLog('serving');
     const args = ['--node-name', 'n1', '--rpc-addr', '127.0.0.1:0', '--bind-addr', '127.0.0.1:0', '--http-addr', 'off'];
     const second = await runCommand(args, { cwd: folder });
     expect(second).toMatchObject({ code: 1, stdout: '' });
@@ -76,13 +76,13 @@ describe('a ledger-node in the foreground', () => {
     first.signal('SIGKILL');
     await first.ended;
     const third = start('--node-name', 'n1');
-    await third.saying('serving');
+    await third.waitForLog('serving');
     expect(await stopped(third)).toBe(0);
   });
 
   test('a name is for ever: another one on the same data is refused', async () => {
     const first = start('--bootstrap', '--node-name', 'n1', '--data-dir', 'mine');
-    await first.saying('serving');
+    await first.waitForLog('serving');
     await stopped(first);
     const { code, stderr } = await start('--node-name', 'n2', '--data-dir', 'mine').ended;
     expect(code).toBe(2);
@@ -91,7 +91,7 @@ describe('a ledger-node in the foreground', () => {
 
   test('--dev leaves nothing behind, neither after a stop nor after a start that failed', async () => {
     const dev = start('--dev');
-    const { dataDir } = await dev.saying('serving');
+    const { dataDir } = await dev.waitForLog('serving');
     expect(existsSync(dataDir as string)).toBe(true);
     const second = start('--dev');
     expect(await second.ended).toMatchObject({ code: 1 });
@@ -103,17 +103,17 @@ describe('a ledger-node in the foreground', () => {
 
   test('a stop is heard while it starts, and while it looks for a cluster', async () => {
     const joining = start('--start-join-addrs', '127.0.0.1:9', '--node-name', 'n1');
-    await joining.saying('looking for the cluster');
+    await joining.waitForLog('looking for the cluster');
     const health = await fetch(`http://${http}/healthz`);
     expect([health.status, await health.json()]).toEqual([200, { status: 'ok' }]);
     expect((await fetch(`http://${http}/readyz`)).status).toBe(503);
     expect(await stopped(joining)).toBe(0);
 
     const early = start('--bootstrap', '--node-name', 'n2');
-    await early.saying('a new cluster begins here');
+    await early.waitForLog('a new cluster begins here');
     expect(await stopped(early)).toBe(0);
     const again = start('--bootstrap', '--node-name', 'n2');
-    await again.saying('serving');
+    await again.waitForLog('serving');
     expect(await stopped(again)).toBe(0);
   });
 
@@ -137,7 +137,10 @@ describe('a ledger-node in the foreground', () => {
     const env = { LEDGER_NODE_CONFIG_FILE: 'node.yaml', LEDGER_NODE_NODE_NAME: 'from-environment' };
     const node = new NodeCommand([...addresses, '--data-dir', 'in-flag'], { cwd: folder, env });
     started.push(node);
-    expect(await node.saying('serving')).toMatchObject({ node: 'from-environment', dataDir: join(folder, 'in-flag') });
+    expect(await node.waitForLog('serving')).toMatchObject({
+      node: 'from-environment',
+      dataDir: join(folder, 'in-flag'),
+    });
     expect(await stopped(node)).toBe(0);
   });
 });

@@ -48,7 +48,7 @@ export class NodeCommand {
   }
 
   /** Resolves when the node logs this message. Rejects if the process exits or the timeout expires first. */
-  async saying(message: string, timeoutMs = 60_000): Promise<Record<string, unknown>> {
+  async waitForLog(message: string, timeoutMs = 60_000): Promise<Record<string, unknown>> {
     const until = performance.now() + timeoutMs;
     for (;;) {
       const found = this.lines().find((line) => line['msg'] === message);

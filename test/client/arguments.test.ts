@@ -1,11 +1,11 @@
 import { LedgerClient, packTransfers } from '../../src/client';
-import { ClusterOfDoors } from './cluster-of-doors';
+import { InMemoryCluster } from './cluster-of-doors';
 
 let cluster;
 let client;
 
 beforeAll(async () => {
-  cluster = await ClusterOfDoors.start(1);
+  cluster = await InMemoryCluster.start(1);
   client = await cluster.connect();
   await client.openAccounts([
     { name: 'Alice', ledger: 'USD', minBalance: null },

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { type MessageTypeDefinition } from '@grpc/proto-loader';
-import { appendTransfer, beginTransferBatch, decodeBatchAnswer, encodeRowsBatch } from '../../src/client/batch-codec';
+import { appendTransfer, beginTransferBatch, decodeBatchResponse, encodeRowsBatch } from '../../src/client/batch-codec';
 import { ProtobufWriter } from '../../src/client/protobuf-writer';
 import { u128ToBytes } from '../../src/ledger/commands/amounts';
 import { publishedPackage } from '../../src/proto/load';
-import { isTimeNumber } from '../../src/ledger/commands/time-numbers';
+import { isPlausibleMicros } from '../../src/ledger/commands/time-numbers';
 import { testSeed } from '../support/test-seed';
 
 const SEED = testSeed('CODEC_SEED');
@@ -29,7 +29,7 @@ function encode(
 
 const u64 = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n });
 const text = fc.string({ unit: 'binary', maxLength: 150 });
-const moment = fc.maxSafeNat().filter(isTimeNumber);
+const moment = fc.maxSafeNat().filter(isPlausibleMicros);
 const transfer = fc.record({
   id: text,
   debitAccount: text,
@@ -58,18 +58,23 @@ describe('the request of a batch of transfers', () => {
         expect(decoded['sequence']).toBe(String(sequence));
         expect(decoded['transfers']).toEqual(
           transfers.map((one) => ({
-            ...{ id: one.id, debit_account: one.debitAccount, credit_account: one.creditAccount },
-            ...{
-              amount: one.kind === 'void' && one.reverses === '' ? '' : one.amount,
-              ledger: one.ledger,
-              code: one.code,
-              user_data: String(one.userData),
-            },
-            ...{ metadata: Buffer.from(one.metadata), debit_handle: String(one.debitHandle) },
+            id: one.id,
+            debit_account: one.debitAccount,
+            credit_account: one.creditAccount,
+            amount: one.kind === 'void' && one.reverses === '' ? '' : one.amount,
+            ledger: one.ledger,
+            code: one.code,
+            user_data: String(one.userData),
+            metadata: Buffer.from(one.metadata),
+            debit_handle: String(one.debitHandle),
             credit_handle: String(one.creditHandle),
-            ...{ kind: ['plain', 'pending', 'post', 'void'].indexOf(one.kind), pending_id: one.pendingId },
-            ...{ timeout_ms: String(one.timeoutMs), balancing: one.balancing, reverses: one.reverses },
-            ...{ effective_time: String(one.effectiveTime), imported_time: String(one.importedTime) },
+            kind: ['plain', 'pending', 'post', 'void'].indexOf(one.kind),
+            pending_id: one.pendingId,
+            timeout_ms: String(one.timeoutMs),
+            balancing: one.balancing,
+            reverses: one.reverses,
+            effective_time: String(one.effectiveTime),
+            imported_time: String(one.importedTime),
             // Transactions are sent in a separate call, so transfers in a batch never belong to one.
             group: '',
           })),
@@ -101,15 +106,22 @@ const item = fc.record({
 const amount = fc.record({ row: fc.nat({ max: 8189 }), amountMinor: fc.bigInt({ min: 0n, max: 2n ** 128n - 1n }) });
 
 const wireError = ({ retryAfterMs, ...rest }: { retryAfterMs: number }): Message => ({
-  ...{ ...rest, retry_after_ms: retryAfterMs },
+  ...rest,
+  retry_after_ms: retryAfterMs,
 });
 
 describe('the answer to a batch', () => {
   test(`is read as the published proto says (${REPEAT})`, () => {
     const answer = fc.record({
-      ...{ sequence: time, count: fc.nat(), baseOffset: offset, timestamp: time, token: ascii },
-      ...{ refused: fc.array(row, { maxLength: 5 }), repeats: fc.array(row, { maxLength: 5 }) },
-      ...{ items: fc.array(item, { maxLength: 20 }), amounts: fc.array(amount, { maxLength: 5 }) },
+      sequence: time,
+      count: fc.nat(),
+      baseOffset: offset,
+      timestamp: time,
+      token: ascii,
+      refused: fc.array(row, { maxLength: 5 }),
+      repeats: fc.array(row, { maxLength: 5 }),
+      items: fc.array(item, { maxLength: 20 }),
+      amounts: fc.array(amount, { maxLength: 5 }),
       error: fc.option(fc.record({ code: fc.nat({ max: 16 }), reason: ascii, message: text, retryAfterMs: fc.nat() }), {
         nil: undefined,
       }),
@@ -118,7 +130,9 @@ describe('the answer to a batch', () => {
       fc.property(answer, (expected) => {
         const { sequence, count, timestamp, token, refused, repeats, items, error, baseOffset } = expected;
         const results = items.map(({ amountMoved, amountHeld, ...result }) => ({
-          ...{ result, amount_moved: amountMoved, amount_held: amountHeld },
+          result,
+          amount_moved: amountMoved,
+          amount_held: amountHeld,
         }));
         const amounts = expected.amounts.map((one) => ({ row: one.row, amount: u128ToBytes(one.amountMinor) }));
         const message = {
@@ -132,7 +146,7 @@ describe('the answer to a batch', () => {
           amounts,
           base_offset: baseOffset,
         };
-        expect(decodeBatchAnswer(answerBytes(error ? { ...message, error: wireError(error) } : message))).toEqual(
+        expect(decodeBatchResponse(answerBytes(error ? { ...message, error: wireError(error) } : message))).toEqual(
           expected,
         );
       }),
@@ -147,14 +161,14 @@ describe('the answer to a batch', () => {
       ...[0xfa, 0x01, 0x02, 1, 2], // field 31, a text
       ...[0xfd, 0x01, 1, 2, 3, 4], // field 31, four bytes
     ]);
-    expect(decodeBatchAnswer(Buffer.concat([unknown, answerBytes({ count: 3 }), unknown])).count).toBe(3);
+    expect(decodeBatchResponse(Buffer.concat([unknown, answerBytes({ count: 3 }), unknown])).count).toBe(3);
   });
 
   test(`never reads beyond its bytes, whatever they are (${REPEAT})`, () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {
-          decodeBatchAnswer(Buffer.from(bytes));
+          decodeBatchResponse(Buffer.from(bytes));
         } catch (error) {
           expect((error as Error).name).toBe('ProtobufFormatError');
         }

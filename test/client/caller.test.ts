@@ -3,19 +3,19 @@ import { Caller } from '../../src/client/caller';
 import { Directory } from '../../src/client/directory';
 import { systemEnvironment } from '../../src/client/environment';
 import { ClientReason, LedgerError as ErrorOfCalls } from '../../src/client/errors';
-import { ClusterOfDoors } from './cluster-of-doors';
+import { InMemoryCluster } from './cluster-of-doors';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let directory: Directory;
 let caller: Caller;
 /** The caller's clock, in milliseconds. It advances only while an attempt is waiting for a response. */
 let time = 0;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(2);
+  cluster = await InMemoryCluster.start(2);
   const environment = systemEnvironment;
   const { addresses } = cluster;
-  directory = new Directory({ addresses, refreshIntervalMs: 60_000, environment, onNews: () => undefined });
+  directory = new Directory({ addresses, refreshIntervalMs: 60_000, environment, onRefresh: () => undefined });
   const { random, timers } = environment;
   caller = new Caller({ directory, attemptTimeoutMs: 60_000, now: () => time, random, timers });
 });

@@ -9,13 +9,13 @@ import { freePorts } from '../../src/bench/free-ports';
 import { type ClientOptions, LedgerClient } from '../../src/client';
 import { NodeError, type NodePort, type ServerView } from '../../src/group/node-port';
 import { type Admission } from '../../src/security/admission';
-import { withoutRights } from '../support/doors';
+import { withoutAccessControl } from '../support/doors';
 import { SingleNodePort } from '../support/single-node-port';
 
 /**
  * One server of the cluster. It has its own name and failure hooks, and takes everything else from the shared state.
  */
-export class DoorOfMany {
+export class InMemoryServer {
   /** Called before a write is accepted. Throw to reject the write, or return a promise to delay it. */
   beforeWrite: () => Promise<void> | void = () => undefined;
   /** Called after a write is in the log and before its response is sent. */
@@ -30,13 +30,13 @@ export class DoorOfMany {
 
   constructor(
     readonly name: string,
-    private readonly cluster: ClusterOfDoors,
+    private readonly cluster: InMemoryCluster,
   ) {}
 
   async listen(): Promise<void> {
     this.grpc = createGrpcServer(this.port(), {
       admission: this.cluster.admission,
-      onUnforeseen: (error) => this.cluster.unforeseen.push(error),
+      onUnexpectedError: (error) => this.cluster.unforeseen.push(error),
     });
     const listener = createServer((socket) => {
       this.sockets.add(socket);
@@ -114,9 +114,9 @@ export class DoorOfMany {
   }
 }
 
-export class ClusterOfDoors {
+export class InMemoryCluster {
   readonly shared = new SingleNodePort();
-  readonly doors: DoorOfMany[] = [];
+  readonly doors: InMemoryServer[] = [];
   readonly unforeseen: unknown[] = [];
   leader: string | undefined = 'node-1';
   /**
@@ -127,14 +127,14 @@ export class ClusterOfDoors {
   readonly hidden = new Set<string>();
 
   /** Authenticates and authorizes every call on every server. */
-  admission: Admission = withoutRights();
+  admission: Admission = withoutAccessControl();
 
-  static async start(count: number, admissionTo?: (shared: SingleNodePort) => Admission): Promise<ClusterOfDoors> {
-    const cluster = new ClusterOfDoors();
+  static async start(count: number, admissionTo?: (shared: SingleNodePort) => Admission): Promise<InMemoryCluster> {
+    const cluster = new InMemoryCluster();
     if (admissionTo) cluster.admission = admissionTo(cluster.shared);
     cluster.shared.createUsd({ autoOpen: true, noMinimum: true });
     for (let i = 1; i <= count; i++) {
-      const door = new DoorOfMany(`node-${i}`, cluster);
+      const door = new InMemoryServer(`node-${i}`, cluster);
       cluster.doors.push(door);
       await door.listen();
     }
@@ -145,7 +145,7 @@ export class ClusterOfDoors {
     return this.doors.map((door) => door.address);
   }
 
-  door(i: number): DoorOfMany {
+  door(i: number): InMemoryServer {
     return this.doors[i]!;
   }
 

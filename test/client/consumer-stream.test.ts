@@ -1,5 +1,5 @@
 import { type AssignedPartition, type ConsumedRecord, type LedgerClient, type LogStream } from '../../src/client';
-import { ClusterOfDoors, eventually } from './cluster-of-doors';
+import { InMemoryCluster, eventually } from './cluster-of-doors';
 
 /**
  * The session timeout of consumers. After it has passed, a consumer without members is assigned its partitions
@@ -7,12 +7,12 @@ import { ClusterOfDoors, eventually } from './cluster-of-doors';
  */
 const SESSION = 10_000;
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let client: LedgerClient;
 let orders: LogStream;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(2);
+  cluster = await InMemoryCluster.start(2);
   client = await cluster.connect();
   await client.createStream('orders', 2);
   orders = client.stream('orders');

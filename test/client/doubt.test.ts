@@ -3,7 +3,7 @@
  */
 import { packTransfers } from '../../src/client';
 import { NodeError } from '../../src/group/node-port';
-import { ClusterOfDoors, eventually } from './cluster-of-doors';
+import { InMemoryCluster, eventually } from './cluster-of-doors';
 
 const pay = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
 
@@ -11,7 +11,7 @@ let cluster;
 let client;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(2);
+  cluster = await InMemoryCluster.start(2);
   client = await cluster.connect({ refreshIntervalMs: 50 });
 });
 

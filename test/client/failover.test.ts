@@ -1,14 +1,14 @@
 import { type LedgerClient, type LedgerError } from '../../src/client';
 import { NodeError } from '../../src/group/node-port';
-import { ClusterOfDoors, eventually, noLeader } from './cluster-of-doors';
+import { InMemoryCluster, eventually, noLeader } from './cluster-of-doors';
 
 const TRANSFER = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let client: LedgerClient;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(3);
+  cluster = await InMemoryCluster.start(3);
   client = await cluster.connect({ refreshIntervalMs: 50 });
 });
 

@@ -1,11 +1,11 @@
 import { type BalanceChanges, type LedgerClient, type RecordView } from '../../src/client';
-import { ClusterOfDoors, eventually } from './cluster-of-doors';
+import { InMemoryCluster, eventually } from './cluster-of-doors';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let client: LedgerClient;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(3);
+  cluster = await InMemoryCluster.start(3);
   client = await cluster.connect({ refreshIntervalMs: 50 });
 });
 

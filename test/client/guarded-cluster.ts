@@ -4,14 +4,14 @@ import { Authentication } from '../../src/security/authentication';
 import { IssuedKeys } from '../../src/security/issued-keys';
 import { ACTIONS } from '../../src/security/rights/objects';
 import { Policy } from '../../src/security/rights/policy';
-import { Rights } from '../../src/security/rights/rights';
-import { ClusterOfDoors } from './cluster-of-doors';
+import { Permissions } from '../../src/security/rights/rights';
+import { InMemoryCluster } from './cluster-of-doors';
 
 /** `root` and `leaver` have all permissions, and `nobody` has none. */
 export type Subject = 'root' | 'leaver' | 'nobody';
 
 export interface GuardedCluster {
-  readonly doors: ClusterOfDoors;
+  readonly doors: InMemoryCluster;
   /** Access keys. */
   readonly keys: Readonly<Record<Subject, string>>;
 }
@@ -20,13 +20,13 @@ export interface GuardedCluster {
  * Starts servers that require an access key. The keys are created in the same way as the first keys of a real cluster.
  */
 export async function guardedCluster(moreLines: readonly string[] = []): Promise<GuardedCluster> {
-  const policy: { rights?: Rights } = {};
-  const doors = await ClusterOfDoors.start(1, (shared) => {
+  const policy: { rights?: Permissions } = {};
+  const doors = await InMemoryCluster.start(1, (shared) => {
     const keys = new IssuedKeys(() => shared.ledger);
     return new Admission({
       authentication: new Authentication({ tls: false, isRequired: () => policy.rights !== undefined, keys }),
-      policy: { rights: () => policy.rights, settle: () => undefined },
-      knowsCallers: false,
+      policy: { permissions: () => policy.rights, ensureCaughtUp: () => undefined },
+      hasExternalAuth: false,
       clock: systemClock,
       log: { warn: () => undefined },
     });
@@ -39,6 +39,6 @@ export async function guardedCluster(moreLines: readonly string[] = []): Promise
   };
   await client.close();
   const lines = ['root', 'leaver'].flatMap((name) => ACTIONS.map((action) => `p, ${name}, *, ${action}`));
-  policy.rights = new Rights(await Policy.read([...lines, ...moreLines].join('\n')));
+  policy.rights = new Permissions(await Policy.read([...lines, ...moreLines].join('\n')));
   return { doors, keys };
 }

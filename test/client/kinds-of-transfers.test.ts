@@ -1,11 +1,11 @@
 import { decodeLedgerRecord, type LedgerClient, packTransfers } from '../../src/client';
-import { ClusterOfDoors, noLeader } from './cluster-of-doors';
+import { InMemoryCluster, noLeader } from './cluster-of-doors';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let client: LedgerClient;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(3);
+  cluster = await InMemoryCluster.start(3);
   client = await cluster.connect();
   await client.openAccounts([
     { name: 'funds', ledger: 'USD', minBalance: null, importedTime: 1_400_000_000_000_000 },

@@ -1,11 +1,11 @@
 import { type LedgerClient, LedgerError, packTransfers } from '../../src/client';
-import { ClusterOfDoors } from './cluster-of-doors';
+import { InMemoryCluster } from './cluster-of-doors';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let client: LedgerClient;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(3);
+  cluster = await InMemoryCluster.start(3);
   client = await cluster.connect({ addresses: [cluster.addresses[2]!], attemptTimeoutMs: 60_000 });
 });
 
@@ -98,7 +98,11 @@ describe('many transfers', () => {
 
   test('given as a list keep their order, beyond the size of one batch', async () => {
     const list = Array.from({ length: 10_000 }, (_, i) => ({
-      ...{ id: `t${i}`, debitAccount: 'A', creditAccount: 'B', amount: '0.01', ledger: 'USD' },
+      id: `t${i}`,
+      debitAccount: 'A',
+      creditAccount: 'B',
+      amount: '0.01',
+      ledger: 'USD',
     }));
     const outcomes = await client.transfers(list);
     expect(outcomes.map((outcome) => outcome.offset)).toEqual(list.map((_, i) => i));

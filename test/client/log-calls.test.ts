@@ -1,12 +1,12 @@
 import { decodeLedgerRecord, type LedgerClient, type RecordView } from '../../src/client';
 import { NodeError } from '../../src/group/node-port';
-import { ClusterOfDoors, eventually, noLeader } from './cluster-of-doors';
+import { InMemoryCluster, eventually, noLeader } from './cluster-of-doors';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let client: LedgerClient;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(3);
+  cluster = await InMemoryCluster.start(3);
   client = await cluster.connect({ refreshIntervalMs: 50 });
 });
 

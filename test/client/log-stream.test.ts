@@ -1,11 +1,11 @@
 import { type LedgerClient, partitionOfKey, type RecordPlace } from '../../src/client';
-import { ClusterOfDoors } from './cluster-of-doors';
+import { InMemoryCluster } from './cluster-of-doors';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let client: LedgerClient;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(3);
+  cluster = await InMemoryCluster.start(3);
   client = await cluster.connect();
 });
 

@@ -1,6 +1,6 @@
 /** Tests addresses at which a node of a different cluster responds. */
 import { LedgerClient } from '../../src/client';
-import { ClusterOfDoors, eventually } from './cluster-of-doors';
+import { InMemoryCluster, eventually } from './cluster-of-doors';
 
 const pay = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
 
@@ -10,8 +10,8 @@ let warned;
 
 beforeEach(async () => {
   warned = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-  home = await ClusterOfDoors.start(3);
-  other = await ClusterOfDoors.start(1);
+  home = await InMemoryCluster.start(3);
+  other = await InMemoryCluster.start(1);
   other.shared.info.clusterId = 'f'.repeat(32);
   await other.door(0).die();
   await other.door(0).listen();

@@ -1,12 +1,12 @@
 import { type LedgerClient } from '../../src/client';
 import { NodeError } from '../../src/group/node-port';
-import { ClusterOfDoors, eventually, noLeader } from './cluster-of-doors';
+import { InMemoryCluster, eventually, noLeader } from './cluster-of-doors';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let client: LedgerClient;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(3);
+  cluster = await InMemoryCluster.start(3);
   // These tests count reads, so a slow response must not cause a retry on another server.
   client = await cluster.connect({ refreshIntervalMs: 50, attemptTimeoutMs: 60_000 });
   await client.transfer({ id: 't1', debitAccount: 'Alice', creditAccount: 'Bob', amount: '5', ledger: 'USD' });

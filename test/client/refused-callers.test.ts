@@ -23,7 +23,8 @@ const connect = (accessToken?: string) => cluster.doors.connect({ ...(accessToke
 test('a client without credentials, or with unknown ones, does not connect', async () => {
   await expect(connect()).rejects.toMatchObject({ code: 'UNAUTHENTICATED', reason: 'CREDENTIALS_REQUIRED' });
   await expect(connect('lnkey_unknown')).rejects.toMatchObject({
-    ...{ code: 'UNAUTHENTICATED', reason: 'CREDENTIALS_INVALID' },
+    code: 'UNAUTHENTICATED',
+    reason: 'CREDENTIALS_INVALID',
   });
 });
 

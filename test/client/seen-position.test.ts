@@ -10,7 +10,7 @@ const token = (...positions: (readonly [group: number, index: number])[]): strin
 
 function seenAfter(...answers: (readonly [token: string, offset: number])[]): string {
   const seen = new SeenPosition();
-  for (const [one, offset] of answers) seen.see(one, offset);
+  for (const [one, offset] of answers) seen.observe(one, offset);
   return seen.token;
 }
 

@@ -7,7 +7,7 @@ const FLAGS = [
   ...['--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-extensions'],
 ];
 
-const START_MILLIS = 120_000;
+const START_MS = 120_000;
 
 export const CHROMIUM = ['chromium', 'google-chrome', 'chromium-browser'].find(
   (name) => spawnSync(name, ['--version'], { stdio: 'ignore' }).error === undefined,
@@ -16,5 +16,5 @@ export const CHROMIUM = ['chromium', 'google-chrome', 'chromium-browser'].find(
 /** Launches the locally installed Chromium. */
 export function openBrowser(): Promise<Browser> {
   const found = spawnSync('which', [CHROMIUM ?? 'chromium'], { encoding: 'utf8' }).stdout.trim();
-  return chromium.launch({ executablePath: found, args: FLAGS, timeout: START_MILLIS });
+  return chromium.launch({ executablePath: found, args: FLAGS, timeout: START_MS });
 }

@@ -23,7 +23,10 @@ const say = (text) => process.stderr.write(`${text}\n`);
 
 async function fill(node, signal) {
   const workload = await Workload.prepare({
-    ...{ addresses: [node.addresses.rpc], accounts: ACCOUNTS, signal, timeoutMs: PATIENCE },
+    addresses: [node.addresses.rpc],
+    accounts: ACCOUNTS,
+    signal,
+    timeoutMs: PATIENCE,
   });
   try {
     for (let done = 0; done < TRANSFERS;) {
@@ -135,7 +138,8 @@ export async function main() {
   const [rpc, gossip, http] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const nodeWith = (database) =>
     new NodeProcess('node-1', { rpc, gossip, http }, folder, ['--database-url', database], {
-      ...{ first: ['--bootstrap'], again: [] },
+      first: ['--bootstrap'],
+      again: [],
     });
   // Fill the ledger without a database first, because the projection catches up much faster in bulk.
   const filling = nodeWith('off');

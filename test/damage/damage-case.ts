@@ -8,8 +8,8 @@ import { NODES, until, type DamagedCluster } from './damaged-cluster';
 import { damageOneFile, type Damage } from './damage-file';
 import type { Template } from './template';
 
-const SETTLE_MILLIS = 90_000;
-const HEAD_START_MILLIS = 1_500;
+const SETTLE_TIMEOUT_MS = 90_000;
+const HEAD_START_MS = 1_500;
 const STALE = { consistency: 'stale' } as const;
 
 /** The final state of the damaged node. */
@@ -39,7 +39,7 @@ export async function runCase(
   templates: readonly Template[],
   seed: number,
   folder: string,
-  again: string,
+  reproduceCommand: string,
   only?: string,
 ): Promise<CaseResult> {
   const random = new SeededRandom(seed);
@@ -61,7 +61,7 @@ export async function runCase(
     return { seed, template: name, victim, damage, outcome };
   } catch (error) {
     throw new DamageFailure(
-      `seed ${seed} (${name}): ${damage.file} of node-${victim + 1}, ${damage.what}: ${messageOf(error)}\nAgain: ${again}\n${run.logs()}`,
+      `seed ${seed} (${name}): ${damage.file} of node-${victim + 1}, ${damage.what}: ${messageOf(error)}\nAgain: ${reproduceCommand}\n${run.logs()}`,
       { cause: error },
     );
   } finally {
@@ -88,7 +88,7 @@ class DamageCase {
     const last = together ? undefined : [0, 1].find((n) => n !== victim);
     for (let n = 0; n < NODES; n++) if (n !== last) void cluster.start(n);
     if (last === undefined) return;
-    await new Promise((resolve) => setTimeout(resolve, HEAD_START_MILLIS));
+    await new Promise((resolve) => setTimeout(resolve, HEAD_START_MS));
     void cluster.start(last);
   }
 
@@ -104,12 +104,12 @@ class DamageCase {
       await this.until('one state on all nodes', () => this.agree(client, serving.length));
       const wanted = template.records.length;
       for (const n of serving) this.compare(n, await cluster.recordsOf(n, 0, wanted));
-      await this.askAgain(client, refusal === undefined);
+      await this.requeryAndResend(client, refusal === undefined);
       if (refusal !== undefined) return 'refused';
       const isNew = cluster.members[victim]!.events.all.some(({ message }) => message.includes('as a new'));
       if (isNew) await this.until('the new node to vote', () => votes(client, victim));
       await cluster.stopAll();
-      await this.expectSound();
+      await this.expectOfflineCheckPasses();
       const [ended] = cluster.fatal;
       if (ended) throw new Error(`node-${ended.n + 1} ended itself: ${messageOf(ended.error)}`);
       if (isNew) return 'new node';
@@ -123,7 +123,7 @@ class DamageCase {
    * Queries and resends every transfer, so that each node looks up all of their ids. Run files are not read before this
    * point. The damaged node may exit once, naming the file and the byte position, and is then restarted.
    */
-  private async askAgain(client: LedgerClient, isServing: boolean): Promise<void> {
+  private async requeryAndResend(client: LedgerClient, isServing: boolean): Promise<void> {
     const { cluster, victim, template } = this;
     const inputs = template.transfers.map(({ input }) => input);
     if (isServing) {
@@ -146,13 +146,13 @@ class DamageCase {
    * Polls until the condition holds. Meanwhile, restarts the damaged node if it has exited, as a service manager would.
    */
   private until(what: string, condition: () => Promise<boolean>): Promise<void> {
-    return until(what, SETTLE_MILLIS, async () => {
-      await this.startAgainWhoEnded();
+    return until(what, SETTLE_TIMEOUT_MS, async () => {
+      await this.restartVictimIfExited();
       return condition();
     });
   }
 
-  private async startAgainWhoEnded(): Promise<void> {
+  private async restartVictimIfExited(): Promise<void> {
     const { cluster, victim } = this;
     const ended = cluster.fatal.find(({ n }) => n === victim);
     if (!ended || this.endedOnce) return;
@@ -189,7 +189,7 @@ class DamageCase {
 
   private async refusalOf(): Promise<unknown> {
     const { cluster, victim } = this;
-    const failure = await withDeadline(cluster.members[victim]!.started, SETTLE_MILLIS);
+    const failure = await withDeadline(cluster.members[victim]!.started, SETTLE_TIMEOUT_MS);
     if (failure === undefined) return undefined;
     const message = messageOf(failure);
     if (!message.includes(cluster.dataDir(victim)) || !/from byte \d+ on|byte \d+/.test(message)) {
@@ -213,7 +213,7 @@ class DamageCase {
   }
 
   /** Runs the offline check on the data directory of a node that claims to have recovered. */
-  private async expectSound(): Promise<void> {
+  private async expectOfflineCheckPasses(): Promise<void> {
     const damage: Finding[] = [];
     await verifyDirectory({
       dataDir: this.cluster.dataDir(this.victim),

@@ -13,7 +13,7 @@ export const NODES = 3;
 const PORTS_PER_NODE = 2;
 /** Tiny runs, because with the default size a case would need far too many transfers to produce one. */
 const FEW_IDS = { runRows: 64, keptRows: 64 };
-const READ_MILLIS = 60_000;
+const READ_TIMEOUT_MS = 60_000;
 const LogClient = makeClientConstructor(clientDefinition('log.v1.Log'), 'log.v1.Log');
 
 interface Member {
@@ -130,7 +130,7 @@ export class DamagedCluster {
 
 async function readRecords(client: Client, from: number, to: number): Promise<Buffer[]> {
   const { path, requestSerialize, responseDeserialize } = clientDefinition('log.v1.Log').ConsumeStream;
-  const deadline = Date.now() + READ_MILLIS;
+  const deadline = Date.now() + READ_TIMEOUT_MS;
   const request = { offset: from };
   const call = client.makeServerStreamRequest(path, requestSerialize, responseDeserialize, request, { deadline });
   const values: Buffer[] = [];
@@ -146,8 +146,8 @@ async function readRecords(client: Client, from: number, to: number): Promise<Bu
 }
 
 /** Polls until the condition holds, ignoring errors that it throws. On timeout, rejects with the last error. */
-export async function until(what: string, millis: number, condition: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + millis;
+export async function until(what: string, timeoutMs: number, condition: () => Promise<boolean>): Promise<void> {
+  const deadline = performance.now() + timeoutMs;
   let reason: unknown;
   for (;;) {
     try {
@@ -156,7 +156,7 @@ export async function until(what: string, millis: number, condition: () => Promi
     } catch (error) {
       reason = error;
     }
-    if (performance.now() > deadline) throw new Error(`Waited ${millis} ms in vain for ${what}.`, { cause: reason });
+    if (performance.now() > deadline) throw new Error(`Waited ${timeoutMs} ms in vain for ${what}.`, { cause: reason });
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }

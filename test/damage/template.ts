@@ -4,16 +4,16 @@ import type { LedgerClient, TransferInput } from '../../src/client';
 import { DamagedCluster, NODES, until } from './damaged-cluster';
 
 const KIB = 1024;
-const START_MILLIS = 120_000;
+const START_TIMEOUT_MS = 120_000;
 const ROUNDS = 11;
 /** Number of transfers per round, chosen so that a few runs of ids exist at the end. */
 const TRANSFERS = 40;
-const NOBODY = 0x7fffffff;
+const NONEXISTENT_PID = 0x7fffffff;
 /**
  * A value whose outcome is unknown after an election is resent. Duplicates are fine, because the test compares against
  * the resulting log.
  */
-const ANYHOW = { atLeastOnce: true } as const;
+const AT_LEAST_ONCE = { atLeastOnce: true } as const;
 
 export interface TemplateKind {
   /** Whether the nodes were stopped cleanly. Otherwise their files were copied while they ran, as if after SIGKILL. */
@@ -55,7 +55,7 @@ export async function makeTemplate(folder: string, kind: TemplateKind): Promise<
     const { records, transfers } = await life(running, kind);
     if (kind.stopped) await running.stopAll();
     running.copyTo(kept.folder);
-    if (!kind.stopped) for (let n = 0; n < NODES; n++) leaveLock(kept.dataDir(n));
+    if (!kind.stopped) for (let n = 0; n < NODES; n++) writeStaleLock(kept.dataDir(n));
     return { kind, cluster: kept, records, transfers };
   } finally {
     await running.stopAll();
@@ -69,9 +69,9 @@ async function life(
 ): Promise<Pick<Template, 'records' | 'transfers'>> {
   await started(cluster, 0, true);
   for (let n = 1; n < NODES; n++) await started(cluster, n);
-  const client = await cluster.client([0], START_MILLIS);
+  const client = await cluster.client([0], START_TIMEOUT_MS);
   try {
-    await until('three voters', START_MILLIS, async () => {
+    await until('three voters', START_TIMEOUT_MS, async () => {
       const members = await client.members();
       return members.filter(({ suffrage }) => suffrage === 'voter').length === NODES;
     });
@@ -101,7 +101,7 @@ async function started(cluster: DamagedCluster, n: number, bootstrap = false): P
 }
 
 async function write(client: LedgerClient, round: number): Promise<MadeTransfer[]> {
-  for (let i = 0; i < 5; i++) await client.produce(Buffer.alloc(60 * KIB, `${round} ${i} `), ANYHOW);
+  for (let i = 0; i < 5; i++) await client.produce(Buffer.alloc(60 * KIB, `${round} ${i} `), AT_LEAST_ONCE);
   const transfers = Array.from({ length: TRANSFERS }, (_, i) => ({
     id: `00000000-0000-7000-8000-${String(round * 100 + i).padStart(12, '0')}`,
     debitAccount: 'bank',
@@ -113,6 +113,6 @@ async function write(client: LedgerClient, round: number): Promise<MadeTransfer[
 }
 
 /** Writes a stale lock file. The real one names this process, which is still alive. */
-function leaveLock(dataDir: string): void {
-  writeFileSync(join(dataDir, 'lock'), JSON.stringify({ pid: NOBODY, start: '1' }));
+function writeStaleLock(dataDir: string): void {
+  writeFileSync(join(dataDir, 'lock'), JSON.stringify({ pid: NONEXISTENT_PID, start: '1' }));
 }

@@ -53,7 +53,7 @@ export class Pods {
       (_, pod) => new NodeCommand([...args.map((arg) => pods.onThisMachine(arg, pod)), '--database-url=off']),
     );
     try {
-      await Promise.all(pods.nodes.map((node) => node.saying('serving', 120_000)));
+      await Promise.all(pods.nodes.map((node) => node.waitForLog('serving', 120_000)));
       return pods;
     } catch (error) {
       await pods.stop();

@@ -1,4 +1,4 @@
-import { openEnvelope, Sealer } from '../../src/discovery/envelope';
+import { openEnvelope, EnvelopeSealer } from '../../src/discovery/envelope';
 import { Network } from './network';
 import { allSee, clock, CLUSTER, eventually, FOREIGN, Lines, member, startCluster, startNode, stopAll } from './nodes';
 
@@ -35,7 +35,7 @@ test.each([
 test('nodes of one name find each other, and speak a format that says it', async () => {
   const network = new Network();
   const formats = new Set<number>();
-  network.watches = ({ datagram }) => formats.add(datagram.readUInt8(0));
+  network.onArrival = ({ datagram }) => formats.add(datagram.readUInt8(0));
   await startCluster(['a', 'b', 'c'], { clusterName: 'prod', openSocket: network.open });
   expect([...formats]).toEqual([2]);
 });
@@ -46,7 +46,7 @@ test('a cluster is given a name node by node: programs that know of no names go 
   await renamed!.stop();
   // Simulate nodes of a version without cluster names, which drop datagrams in any format other than 1.
   const old = [a!.gossipAddr, b!.gossipAddr];
-  network.loses = ({ datagram, to }) => old.includes(to) && datagram.readUInt8(0) !== 1;
+  network.shouldDrop = ({ datagram, to }) => old.includes(to) && datagram.readUInt8(0) !== 1;
   const named = await startNode('c', {
     clusterName: 'prod',
     bindAddr: renamed!.gossipAddr,
@@ -99,8 +99,8 @@ test('a node that is told its own address notices, also under another name', asy
 
 test('a datagram without a name is the one that programs of before cluster names write', () => {
   const message = Buffer.from('message');
-  const plain = new Sealer('127.0.0.1:1', undefined, clock).seal(CLUSTER, message);
-  const named = new Sealer('127.0.0.1:1', undefined, clock, 'prod');
+  const plain = new EnvelopeSealer('127.0.0.1:1', undefined, clock).seal(CLUSTER, message);
+  const named = new EnvelopeSealer('127.0.0.1:1', undefined, clock, 'prod');
   expect(plain.readUInt8(0)).toBe(1);
   expect(openEnvelope(named.seal(CLUSTER, message), undefined)).toMatchObject({ clusterName: 'prod', message });
   const nameless = named.seal(CLUSTER, message, 'nameless');

@@ -1,28 +1,28 @@
-import { Contact, pickAtRandom, type ContactOptions } from '../../src/discovery/contact';
+import { ClusterContact, pickAtRandom, type ClusterContactOptions } from '../../src/discovery/contact';
 import { Lines } from './nodes';
 import { seededRandom } from './seeded-random';
 
 const random = seededRandom('test/discovery/contact.test.ts');
 
-function contact(more: Partial<ContactOptions>): { contact: Contact; asked: string[][]; log: Lines } {
+function contact(more: Partial<ClusterContactOptions>): { contact: ClusterContact; asked: string[][]; log: Lines } {
   const asked: string[][] = [];
   const log = new Lines();
-  const options: ContactOptions = {
+  const options: ClusterContactOptions = {
     self: 'self:1',
     seeds: [],
     retryMinMs: 100,
     retryMaxMs: 1_000,
     resyncMs: 500,
     sync: (hosts) => asked.push([...hosts].sort()),
-    askAddresses: () => undefined,
+    pingJoinAddresses: () => undefined,
     liveHosts: () => [],
     failedHosts: () => [],
-    clock: { wallMicros: () => 0, monotonicMillis: () => 0 },
+    clock: { wallMicros: () => 0, monotonicMs: () => 0 },
     random: { next: () => 0.5 },
     log,
     ...more,
   };
-  return { contact: new Contact(options), asked, log };
+  return { contact: new ClusterContact(options), asked, log };
 }
 
 test('the seeds are asked with growing pauses until a member of a cluster answers, each time with a line', () => {

@@ -1,10 +1,10 @@
-import { Drops } from '../../src/discovery/drops';
+import { DropCounter } from '../../src/discovery/drops';
 import { Lines } from './nodes';
 
 test('everything is counted; each reason is logged once in ten seconds, with how many lines were left out', () => {
   let now = 0;
   const log = new Lines();
-  const drops = new Drops(log, { wallMicros: () => 0, monotonicMillis: () => now });
+  const drops = new DropCounter(log, { wallMicros: () => 0, monotonicMs: () => now });
   for (; now < 20_000; now += 1_000) {
     drops.count('malformed', { from: 'a:1' });
     drops.count('repeated', { from: 'a:1' });

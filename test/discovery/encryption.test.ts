@@ -3,7 +3,7 @@ import { openEnvelope } from '../../src/discovery/envelope';
 import { type Gossip } from '../../src/discovery/gossip';
 import { Keyring } from '../../src/discovery/keyring';
 import { allSee, eventually, Lines, member, startCluster, startNode, stateOf, stopAll } from './nodes';
-import { Network, type Carried } from './network';
+import { Network, type CapturedDatagram } from './network';
 import { RawSender } from './raw-sender';
 
 const K1 = randomBytes(32).toString('base64');
@@ -18,7 +18,7 @@ afterEach(stopAll);
 test('with a keyring nothing readable leaves a node, and it works as without', async () => {
   const network = new Network();
   const seen: Buffer[] = [];
-  network.watches = ({ datagram }) => seen.push(Buffer.from(datagram));
+  network.onArrival = ({ datagram }) => seen.push(Buffer.from(datagram));
   const [a, b, c] = await startCluster(['secret-a', 'secret-b', 'secret-c'], {
     openSocket: network.open,
     keyring: keys(K1),
@@ -71,23 +71,23 @@ test('a key is replaced node by node, without a moment in which they do not unde
 });
 
 /** Resends the datagrams to the node in small groups, from an address other than the original sender's. */
-async function replay(network: Network, carried: readonly Carried[], to: Gossip): Promise<void> {
+async function replay(network: Network, carried: readonly CapturedDatagram[], to: Gossip): Promise<void> {
   const raw = await RawSender.open();
   let arrived = 0;
-  network.watches = ({ from }) => (arrived += from === raw.address ? 1 : 0);
+  network.onArrival = ({ from }) => (arrived += from === raw.address ? 1 : 0);
   for (const [at, { datagram }] of carried.entries()) {
     await raw.send(datagram, to.gossipAddr);
     if (at % 50 === 49) await eventually(() => arrived > at, 'the replayed datagrams arrived');
   }
   await eventually(() => arrived === carried.length, 'all replayed datagrams arrived');
-  network.watches = () => undefined;
+  network.onArrival = () => undefined;
   raw.close();
 }
 
 test('what was recorded and is sent again changes nothing', async () => {
   const network = new Network();
-  const recorded: Carried[] = [];
-  network.watches = ({ datagram, from, to }) => recorded.push({ datagram: Buffer.from(datagram), from, to });
+  const recorded: CapturedDatagram[] = [];
+  network.onArrival = ({ datagram, from, to }) => recorded.push({ datagram: Buffer.from(datagram), from, to });
   const options = { openSocket: network.open, keyring: keys(K1) };
   const [a, b, c] = await startCluster(['a', 'b', 'c'], options);
   const heard: string[] = [];
@@ -115,8 +115,8 @@ test('what was recorded and is sent again changes nothing', async () => {
 
 test('datagrams of an earlier run of a node are refused after it came back', async () => {
   const network = new Network();
-  const recorded: Carried[] = [];
-  network.watches = ({ datagram, from, to }) => recorded.push({ datagram: Buffer.from(datagram), from, to });
+  const recorded: CapturedDatagram[] = [];
+  network.onArrival = ({ datagram, from, to }) => recorded.push({ datagram: Buffer.from(datagram), from, to });
   const options = { openSocket: network.open, keyring: keys(K1) };
   const [a, b] = await startCluster(['a', 'b'], options);
   await b!.stop();

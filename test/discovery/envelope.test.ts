@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { MAX_ADDRESS_BYTES } from '../../src/discovery/address';
-import { MAX_DATAGRAM_BYTES, openEnvelope, Sealer } from '../../src/discovery/envelope';
+import { MAX_DATAGRAM_BYTES, openEnvelope, EnvelopeSealer } from '../../src/discovery/envelope';
 import { Keyring } from '../../src/discovery/keyring';
 import { encodeRecord } from '../../src/discovery/messages';
 import { writeUserEvent } from '../../src/discovery/user-event';
@@ -14,7 +14,7 @@ test.each([
   ['plain', undefined],
   ['sealed', keyring],
 ])('a %s datagram opens to what was put in, and each has its own number', (_title, ring) => {
-  const sealer = new Sealer(SENDER, ring, clock);
+  const sealer = new EnvelopeSealer(SENDER, ring, clock);
   for (const counter of [0, 1, 2]) {
     const datagram = sealer.seal(CLUSTER, Buffer.from('message'));
     expect(openEnvelope(datagram, ring)).toMatchObject({
@@ -33,7 +33,7 @@ test.each([
 });
 
 test('no two datagrams share a nonce, within a node and between two runs', () => {
-  const sealers = [new Sealer(SENDER, keyring, clock), new Sealer(SENDER, keyring, clock)];
+  const sealers = [new EnvelopeSealer(SENDER, keyring, clock), new EnvelopeSealer(SENDER, keyring, clock)];
   const nonces = sealers.flatMap((sealer) =>
     Array.from({ length: 100 }, () => sealer.seal(CLUSTER, Buffer.alloc(0)).toString('hex', 2, 14)),
   );
@@ -41,7 +41,7 @@ test('no two datagrams share a nonce, within a node and between two runs', () =>
 });
 
 test('every cut and every changed bit of a sealed datagram is refused', () => {
-  const datagram = new Sealer(SENDER, keyring, clock).seal(CLUSTER, Buffer.from('message'));
+  const datagram = new EnvelopeSealer(SENDER, keyring, clock).seal(CLUSTER, Buffer.from('message'));
   for (let length = 0; length < datagram.length; length++) {
     expect(typeof openEnvelope(datagram.subarray(0, length), keyring)).toBe('string');
   }
@@ -53,21 +53,21 @@ test('every cut and every changed bit of a sealed datagram is refused', () => {
 });
 
 test('says why a datagram is not opened', () => {
-  const plain = new Sealer(SENDER, undefined, clock).seal(CLUSTER, Buffer.from('message'));
-  const sealed = new Sealer(SENDER, keyring, clock).seal(CLUSTER, Buffer.from('message'));
+  const plain = new EnvelopeSealer(SENDER, undefined, clock).seal(CLUSTER, Buffer.from('message'));
+  const sealed = new EnvelopeSealer(SENDER, keyring, clock).seal(CLUSTER, Buffer.from('message'));
   const other = Keyring.parse(randomBytes(32).toString('base64'));
   expect(openEnvelope(plain, keyring)).toBe('plaintext_refused');
   expect(openEnvelope(sealed, undefined)).toBe('encrypted_refused');
   expect(openEnvelope(sealed, other)).toBe('undecryptable');
   expect(openEnvelope(Buffer.alloc(0), undefined)).toBe('malformed');
   expect(openEnvelope(Buffer.concat([plain, Buffer.alloc(MAX_DATAGRAM_BYTES)]), undefined)).toBe('malformed');
-  expect(openEnvelope(new Sealer('no address', undefined, clock).seal(CLUSTER, Buffer.alloc(0)), undefined)).toBe(
-    'malformed',
-  );
+  expect(
+    openEnvelope(new EnvelopeSealer('no address', undefined, clock).seal(CLUSTER, Buffer.alloc(0)), undefined),
+  ).toBe('malformed');
 });
 
 test('the longest record and the longest event fit one datagram, from the longest address', () => {
-  const sealer = new Sealer(LONGEST, keyring, clock);
+  const sealer = new EnvelopeSealer(LONGEST, keyring, clock);
   const tags = tagsOf('n'.repeat(63), { rpcAddr: LONGEST, formatVersion: 65_535, partitions: 65_536, nonVoter: true });
   const record = encodeRecord({ gossipAddr: LONGEST, tags, state: 'left', incarnation: 2 ** 50, goneForMs: 2 ** 50 });
   const event = writeUserEvent({

@@ -1,14 +1,14 @@
 import { openEnvelope } from '../../src/discovery/envelope';
 import { USER_EVENT } from '../../src/discovery/user-event';
 import { eventually, startCluster, startNode, stopAll } from './nodes';
-import { Network, type Carried } from './network';
+import { Network, type CapturedDatagram } from './network';
 import { seededRandom } from './seeded-random';
 
 const random = seededRandom('test/discovery/events.test.ts');
 
 afterEach(stopAll);
 
-function carriesEvent({ datagram }: Carried): boolean {
+function carriesEvent({ datagram }: CapturedDatagram): boolean {
   const opened = openEnvelope(datagram, undefined);
   return typeof opened !== 'string' && opened.message[0] === USER_EVENT;
 }
@@ -25,8 +25,8 @@ test('an event reaches every node exactly once, the sender included, though many
     });
   }
   let othersSince = 0;
-  network.watches = (carried) => (othersSince = carriesEvent(carried) ? 0 : othersSince + 1);
-  network.loses = (carried) => carriesEvent(carried) && random.next() < 0.3;
+  network.onArrival = (carried) => (othersSince = carriesEvent(carried) ? 0 : othersSince + 1);
+  network.shouldDrop = (carried) => carriesEvent(carried) && random.next() < 0.3;
   const sent: string[] = [];
   for (let number = 0; number < 10; number++) {
     for (const node of nodes) {

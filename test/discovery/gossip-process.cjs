@@ -44,7 +44,7 @@ async function run({ name, nodeId, bindAddr, joinAddrs, key, suspectMs }) {
       formatVersion: 1,
     },
     intervals: { suspectMs },
-    clock: { wallMicros: () => Date.now() * 1_000, monotonicMillis: () => performance.now() },
+    clock: { wallMicros: () => Date.now() * 1_000, monotonicMs: () => performance.now() },
     random: { next: () => Math.random() },
     log: { debug: nothing, info: nothing, warn: nothing },
   });

@@ -80,7 +80,7 @@ describe('failure', () => {
     network.cutOff(c!.gossipAddr);
     await eventually(() => allSee([a!, b!], 'failed', ['c']), 'the two others list it as failed');
     expect(states).toEqual(['suspect', 'failed']);
-    network.loses = ({ from, to }) => from !== to;
+    network.shouldDrop = ({ from, to }) => from !== to;
     await eventually(() => stateOf(a!, 'b') === 'failed', 'the last one lists the second as failed');
   });
 
@@ -93,7 +93,7 @@ describe('failure', () => {
     const changes: GossipMember[] = [];
     for (const node of [a, b, c]) node!.on('change', (changed) => changes.push(changed));
     let lost = 0;
-    network.loses = ({ from, to }) => {
+    network.shouldDrop = ({ from, to }) => {
       const between = pair.includes(from) && pair.includes(to);
       if (between) lost += 1;
       return between;
@@ -108,7 +108,7 @@ describe('failure', () => {
     let looksAtClock = 0;
     const clock = {
       wallMicros: () => Date.now() * 1_000,
-      monotonicMillis: () => {
+      monotonicMs: () => {
         looksAtClock += 1;
         return performance.now() + stoodStillMs;
       },
@@ -158,7 +158,7 @@ describe('failure', () => {
     await eventually(isForgotten, 'it failed and is forgotten');
     const back = states.map(({ length }) => length);
     let exchanged = 0;
-    network.watches = () => (exchanged += 1);
+    network.onArrival = () => (exchanged += 1);
     await eventually(() => exchanged > 100, 'they went on gossiping');
     expect(states.map(({ length }) => length)).toEqual(back);
   });
@@ -235,7 +235,7 @@ describe('going and coming back', () => {
     const [a, b, c] = await startCluster(['a', 'b', 'c']);
     await c!.stop();
     await eventually(() => allSee([a!, b!], 'failed', ['c']), 'it stopped');
-    const hourBack = { wallMicros: () => (Date.now() - 3_600_000) * 1_000, monotonicMillis: () => performance.now() };
+    const hourBack = { wallMicros: () => (Date.now() - 3_600_000) * 1_000, monotonicMs: () => performance.now() };
     const tags = { nodeId: '00000000000000c2' };
     const back = await startNode('c', { bindAddr: c!.gossipAddr, joinAddrs: [a!.gossipAddr], tags, clock: hourBack });
     await eventually(() => allSee([a!, b!, back], 'alive', ['c']), 'it is alive again');

@@ -25,8 +25,8 @@ async function start(self: string): Promise<HardenedSwim> {
     indirectProbeTimeoutMs: 1_000,
     maxMessageBytes: 1_200,
     send: (message, to) => post.push({ message: Buffer.from(message), from: self, to }),
-    onNews: (record) => heard.push(record),
-    onOwnNews: () => undefined,
+    onMemberUpdate: (record) => heard.push(record),
+    onOwnRecordChange: () => undefined,
     goneForMs: () => 5,
   });
   swims.set(self, swim);
@@ -42,9 +42,9 @@ function deliverAll(): void {
   for (let letter = post.shift(); letter; letter = post.shift()) {
     const swim = swims.get(letter.to);
     for (const message of parseMessages(letter.message) ?? []) {
-      if (message.type === 'sync') swim?.synced(message.record);
-      if (message.type === 'update') swim?.updated(message.record);
-      if (message.type === 'ping') swim?.pinged(message.seq, letter.from, letter.from);
+      if (message.type === 'sync') swim?.handleSync(message.record);
+      if (message.type === 'update') swim?.handleUpdate(message.record);
+      if (message.type === 'ping') swim?.handlePing(message.seq, letter.from, letter.from);
     }
   }
 }
@@ -65,8 +65,8 @@ afterEach(() => {
 test('one exchange is enough for two who hold each other for dead', async () => {
   const a = await start('a:1');
   const b = await start('b:1');
-  a.updated(record('b:1', 'failed'));
-  b.updated(record('a:1', 'failed'));
+  a.handleUpdate(record('b:1', 'failed'));
+  b.handleUpdate(record('a:1', 'failed'));
   a.sync(['b:1']);
   deliverAll();
   expect(news.get('a:1')?.map(({ state }) => state)).toEqual(['failed', 'alive']);
@@ -79,20 +79,20 @@ test('one exchange is enough for two who hold each other for dead', async () => 
 test('who is probed by a member that it holds for dead tells it so', async () => {
   const a = await start('a:1');
   const b = await start('b:1');
-  b.updated(record('a:1', 'left'));
-  b.pinged(1, 'a:1', 'a:1');
+  b.handleUpdate(record('a:1', 'left'));
+  b.handlePing(1, 'a:1', 'a:1');
   deliverAll();
   expect(a.incarnation).toBe(INCARNATION + 1);
 });
 
 test('news of the dead is taken from whoever has it, and only when it is newer', async () => {
   const a = await start('a:1');
-  a.updated({ ...record('c:1', 'failed', 5), goneForMs: 77 });
-  a.updated(record('c:1', 'left', 5));
-  a.updated(record('c:1', 'left', 4));
-  a.updated(record('c:1', 'left', 6));
-  a.updated(record('c:1', 'alive', 6));
-  a.updated(record('c:1', 'alive', 7));
+  a.handleUpdate({ ...record('c:1', 'failed', 5), goneForMs: 77 });
+  a.handleUpdate(record('c:1', 'left', 5));
+  a.handleUpdate(record('c:1', 'left', 4));
+  a.handleUpdate(record('c:1', 'left', 6));
+  a.handleUpdate(record('c:1', 'alive', 6));
+  a.handleUpdate(record('c:1', 'alive', 7));
   const heard = news.get('a:1')?.map(({ state, incarnation, goneForMs }) => [state, incarnation, goneForMs]);
   expect(heard).toEqual([
     ['failed', 5, 77],
@@ -103,9 +103,9 @@ test('news of the dead is taken from whoever has it, and only when it is newer',
 
 test('a member is declared failed only in the incarnation that was suspected', async () => {
   const a = await start('a:1');
-  a.updated(record('b:1', 'alive'));
+  a.handleUpdate(record('b:1', 'alive'));
   a.declareFailed('b:1', INCARNATION);
-  a.updated(record('b:1', 'suspect'));
+  a.handleUpdate(record('b:1', 'suspect'));
   a.declareFailed('b:1', INCARNATION - 1);
   expect(news.get('a:1')?.map(({ state }) => state)).toEqual(['alive', 'suspect']);
   a.declareFailed('b:1', INCARNATION);
@@ -116,7 +116,7 @@ test('a member is declared failed only in the incarnation that was suspected', a
 test('a forgotten member is neither known nor spoken of', async () => {
   const a = await start('a:1');
   await start('b:1');
-  for (const host of ['b:1', 'c:1']) a.updated(record(host, 'alive'));
+  for (const host of ['b:1', 'c:1']) a.handleUpdate(record(host, 'alive'));
   a.forget('c:1');
   expect([a.isKnown('b:1'), a.isKnown('c:1')]).toEqual([true, false]);
   a.sync(['b:1']);
@@ -133,7 +133,7 @@ test('tags are replaced in a new incarnation, and a goodbye is in a later one st
   a.setTags(tags);
   a.announce(['b:1']);
   a.stop();
-  a.sayGoodbye(['b:1'], true);
+  a.announceDeparture(['b:1'], true);
   a.announce(['b:1']);
   deliverAll();
   expect(news.get('b:1')?.map(({ tags: { name }, state, incarnation }) => [name, state, incarnation])).toEqual([

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { Sealer } from '../../src/discovery/envelope';
+import { EnvelopeSealer } from '../../src/discovery/envelope';
 import { type Gossip } from '../../src/discovery/gossip';
 import { Keyring } from '../../src/discovery/keyring';
 import { allSee, clock, CLUSTER, eventually, member, startCluster, startNode, stopAll } from './nodes';
@@ -41,13 +41,13 @@ function mutated(datagram: Buffer, source: SeededRandom): Buffer {
  */
 async function flood(network: Network, to: Gossip, datagrams: readonly Buffer[]): Promise<void> {
   let arrived = 0;
-  const watched = network.watches;
-  network.watches = ({ from }) => (arrived += from === raw.address ? 1 : 0);
+  const watched = network.onArrival;
+  network.onArrival = ({ from }) => (arrived += from === raw.address ? 1 : 0);
   for (const [at, datagram] of datagrams.entries()) {
     await raw.send(datagram, to.gossipAddr);
     if (at % 50 === 49) await eventually(() => arrived > at, `${at + 1} datagrams arrived`);
   }
-  network.watches = watched;
+  network.onArrival = watched;
 }
 
 async function stillWorks(network: Network, [a, b, c]: Gossip[], keyring?: Keyring): Promise<void> {
@@ -65,7 +65,7 @@ describe.each([
   test(`${DATAGRAMS} random and mutated datagrams do no harm`, async () => {
     const network = new Network();
     const captured: Buffer[] = [];
-    network.watches = ({ datagram }) => captured.push(Buffer.from(datagram));
+    network.onArrival = ({ datagram }) => captured.push(Buffer.from(datagram));
     const nodes = await startCluster(['a', 'b', 'c'], { openSocket: network.open, keyring });
     nodes[1]!.broadcast('some-event', Buffer.from('with a payload'));
     await eventually(() => captured.length > 100, 'enough real datagrams to mutate');
@@ -144,7 +144,7 @@ test('well sealed messages of the wrong shape are dropped and counted, every one
   const network = new Network();
   const keyring = Keyring.parse(randomBytes(32).toString('base64'));
   const nodes = await startCluster(['a', 'b', 'c'], { openSocket: network.open, keyring });
-  const sealer = new Sealer(raw.address, keyring, clock);
+  const sealer = new EnvelopeSealer(raw.address, keyring, clock);
   const sealed = HOSTILE.map((hostile) => sealer.seal(CLUSTER, hostile));
   await flood(network, nodes[0]!, sealed);
   await eventually(
@@ -159,7 +159,7 @@ test('nobody is made to probe an address that is not a member, or to answer one 
   const network = new Network();
   const victim = await RawSender.open();
   const [a] = await startCluster(['a', 'b'], { openSocket: network.open });
-  const sealer = new Sealer(raw.address, undefined, clock);
+  const sealer = new EnvelopeSealer(raw.address, undefined, clock);
   await raw.send(sealer.seal(CLUSTER, message(11, { seq: 1, destination: victim.address })), a!.gossipAddr);
   await raw.send(sealer.seal(CLUSTER, message(12, { ...RECORD, h: victim.address })), a!.gossipAddr);
   await eventually(

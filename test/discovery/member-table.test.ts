@@ -5,7 +5,7 @@ import { tagsOf } from './nodes';
 
 let now = 0;
 let changes: string[] = [];
-const clock = { wallMicros: () => (1_000_000 + now) * 1_000, monotonicMillis: () => now };
+const clock = { wallMicros: () => (1_000_000 + now) * 1_000, monotonicMs: () => now };
 
 function table(maxMembers = 8): MemberTable {
   now = 0;
@@ -60,11 +60,11 @@ test('room is made by forgetting who has been gone for longest, and never who is
   const members = table(3);
   members.observe(record('a:1', 'alive'));
   members.observe(record('b:1', 'failed', { goneForMs: 5 }));
-  expect(members.makeRoom()).toEqual([]);
+  expect(members.hostsToEvict()).toEqual([]);
   members.observe(record('c:1', 'left', { goneForMs: 50 }));
-  expect(members.makeRoom()).toEqual(['c:1']);
+  expect(members.hostsToEvict()).toEqual(['c:1']);
   for (const host of ['b:1', 'c:1']) members.observe(record(host, 'alive', { incarnation: 2 }));
-  expect(members.makeRoom()).toBeUndefined();
+  expect(members.hostsToEvict()).toBeUndefined();
   expect(members.hosts('alive')).toEqual(['a:1', 'b:1', 'c:1']);
 });
 

@@ -1,4 +1,4 @@
-import { mayGossip, sameTags, tagsFault, type Tags } from '../../src/discovery/member';
+import { mayGossip, sameTags, tagsValidationError, type Tags } from '../../src/discovery/member';
 import { tagsOf } from './nodes';
 
 const CLUSTER = 'c1'.repeat(16);
@@ -17,8 +17,8 @@ test.each<[Partial<Tags>, RegExp]>([
   [{ formatVersion: 1.5 }, /format version/],
   [{ partitions: 0 }, /partitions/],
 ])('%j is refused with a sentence', (change, expected) => {
-  expect(tagsFault(good)).toBeUndefined();
-  expect(tagsFault({ ...good, ...change })).toMatch(expected);
+  expect(tagsValidationError(good)).toBeUndefined();
+  expect(tagsValidationError({ ...good, ...change })).toMatch(expected);
 });
 
 test.each<Partial<Tags>>([

@@ -1,7 +1,7 @@
 import { formatAddress } from '../../src/discovery/address';
 import { openUdpSocket, type DatagramSocket, type OpenSocket } from '../../src/discovery/udp-socket';
 
-export interface Carried {
+export interface CapturedDatagram {
   readonly datagram: Buffer;
   readonly from: string;
   readonly to: string;
@@ -10,9 +10,9 @@ export interface Carried {
 /** Real UDP on loopback with fault injection: it can partition nodes, drop datagrams and observe the traffic. */
 export class Network {
   /** Decides which arriving datagrams are dropped. */
-  loses: (carried: Carried) => boolean = () => false;
+  shouldDrop: (carried: CapturedDatagram) => boolean = () => false;
   /** Called for every arriving datagram, whether it is dropped or not. */
-  watches: (carried: Carried) => void = () => undefined;
+  onArrival: (carried: CapturedDatagram) => void = () => undefined;
 
   readonly open: OpenSocket = async (...options) => {
     const socket = await openUdpSocket(...options);
@@ -23,8 +23,8 @@ export class Network {
       close: () => socket.close(),
       onDatagram: (handler) => {
         socket.onDatagram((datagram, from) => {
-          this.watches({ datagram, from, to });
-          if (!this.loses({ datagram, from, to })) handler(datagram, from);
+          this.onArrival({ datagram, from, to });
+          if (!this.shouldDrop({ datagram, from, to })) handler(datagram, from);
         });
       },
     };
@@ -33,10 +33,10 @@ export class Network {
 
   /** Partitions the given nodes from all other nodes. */
   cutOff(...group: string[]): void {
-    this.loses = ({ from, to }) => group.includes(from) !== group.includes(to);
+    this.shouldDrop = ({ from, to }) => group.includes(from) !== group.includes(to);
   }
 
   heal(): void {
-    this.loses = () => false;
+    this.shouldDrop = () => false;
   }
 }

@@ -13,7 +13,7 @@ export const FOREIGN = `f0${randomBytes(15).toString('hex')}`;
 
 export const clock: Clock = {
   wallMicros: () => Math.floor((performance.timeOrigin + performance.now()) * 1_000),
-  monotonicMillis: () => performance.now(),
+  monotonicMs: () => performance.now(),
 };
 
 export const random: Random = { next: () => Math.random() };

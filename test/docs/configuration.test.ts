@@ -22,7 +22,7 @@ describe('docs/configuration.md', () => {
 
   test('names a flag as refused when it is, and only then', () => {
     const refused = /^## Refused today$([\s\S]*?)^## /m.exec(CONFIGURATION)?.[1] ?? '';
-    for (const { name, notBuilt } of OPTIONS) {
+    for (const { name, notImplemented: notBuilt } of OPTIONS) {
       expect([name, rowOf(name, refused) !== undefined]).toEqual([name, notBuilt !== undefined]);
     }
   });

@@ -21,7 +21,7 @@ const ORIGINAL = { request_id: 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', from: 'Al
  * The timeout is long because the server and a majority of the cluster may be down when a request starts, repeatedly so
  * on a slow machine.
  */
-const PATIENCE = 300_000;
+const REQUEST_TIMEOUT_MS = 300_000;
 
 describe('the distributed payment', () => {
   const folder = mkdtempSync(join(tmpdir(), 'distributed-payment-'));
@@ -50,13 +50,13 @@ describe('the distributed payment', () => {
 
   /** Retries a request until it gets a response. */
   async function send(request) {
-    for (const end = performance.now() + PATIENCE; ; await pause(50)) {
+    for (const end = performance.now() + REQUEST_TIMEOUT_MS; ; await pause(50)) {
       // Restart the server if it has exited because it could not reach the cluster in time.
       programs.keep('server');
       const response = await post(request).catch(() => undefined);
       if (response && response.status < 500) return response;
       if (performance.now() > end)
-        throw new Error(`No answer within ${PATIENCE} ms, the last one was ${response?.status}.`);
+        throw new Error(`No answer within ${REQUEST_TIMEOUT_MS} ms, the last one was ${response?.status}.`);
     }
   }
 

@@ -12,7 +12,7 @@ const PATIENCE = 900_000;
 const NAMES = ['a', 'b', 'c'];
 
 /** Private fields of a node. No API or flag exposes them, so the test accesses them directly. */
-interface Insides {
+interface NodeInternals {
   readonly service: NodeService;
   readonly group: {
     readonly machine: { readonly state: { readonly tables: Tables } };
@@ -41,7 +41,7 @@ afterEach(async () => {
   await nodes.close();
 }, PATIENCE);
 
-const insides = (name: string): Insides => nodes.node(name) as unknown as Insides;
+const insides = (name: string): NodeInternals => nodes.node(name) as unknown as NodeInternals;
 const leader = (): string => NAMES.find((name) => insides(name).group.replica.isLeader) ?? '';
 
 /** Writes enough entries to reach the next state check. */

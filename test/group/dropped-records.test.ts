@@ -1,6 +1,6 @@
 import { ChangeSignal } from '../../src/group/change-signal';
 import { LedgerMachine } from '../../src/group/ledger-machine';
-import { OutcomeKeeper, type OutcomeDamageError } from '../../src/group/outcome-keeper';
+import { OutcomeManager, type OutcomeDamageError } from '../../src/group/outcome-keeper';
 import { ProjectionFeed } from '../../src/group/projection-feed';
 import { RecordReader } from '../../src/group/record-reader';
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
@@ -43,7 +43,7 @@ async function nodeThatDrops() {
     askedPeers.push(fromIndex);
     return [];
   };
-  const keeper = new OutcomeKeeper({ log, outcomes, fromPeers: batchesFromPeers, events });
+  const keeper = new OutcomeManager({ log, outcomes, fromPeers: batchesFromPeers, events });
   const shared = {
     log,
     readOutcomes: async (offset: number, count: number, batches: readonly Buffer[]) => {
@@ -67,10 +67,10 @@ async function nodeThatDrops() {
 
 test('records that are dropped while they are read are answered like those that were dropped earlier', async () => {
   const { log, records, events } = await nodeThatDrops();
-  const during = await records.own(0, ALL);
+  const during = await records.readLocal(0, ALL);
   expect(during.firstOffset).toBeGreaterThan(0);
   expect(during).toEqual({ records: [], firstOffset: log.firstOffset, nextOffset: log.nextOffset });
-  expect(await records.own(0, ALL)).toEqual(during);
+  expect(await records.readLocal(0, ALL)).toEqual(during);
   expect(events.of('warn')).toEqual([]);
 });
 
@@ -82,7 +82,7 @@ test('a caller is told where the log begins now', async () => {
 
 test('batches that are dropped while they are read are asked of the peers', async () => {
   const { log, feed, events, askedPeers } = await nodeThatDrops();
-  expect(await feed.own(1, ALL)).toEqual([]);
+  expect(await feed.localBatches(1, ALL)).toEqual([]);
   expect(log.firstIndex).toBeGreaterThan(1);
   const other = await nodeThatDrops();
   expect(await other.feed.fetch(1, ALL)).toMatchObject({ batches: [] });

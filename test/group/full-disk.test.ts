@@ -1,4 +1,4 @@
-import { FullDisk } from '../../src/group/full-disk';
+import { FullDiskHandover } from '../../src/group/full-disk';
 import { PEER_CALLS, decodeJson, encodeJson } from '../../src/group/peer-calls';
 import type { CoreStatus, NodeId } from '../../src/raft/core';
 import { CallError } from '../../src/raft/transport';
@@ -17,7 +17,7 @@ class World {
   onAsked: () => void = () => undefined;
   readonly events = recordedEvents();
 
-  readonly disk = new FullDisk({
+  readonly disk = new FullDiskHandover({
     space: this,
     replica: this,
     call: async (to, method) => {

@@ -3,7 +3,7 @@ import { formatted, StorageKit } from './storage-kit';
 import { losePowerEverywhere, refusedRecords, SMALL, type Reference, type Scenario } from './storage-crash-kit';
 
 const PATIENCE = 300_000;
-const AGE_MILLIS = 10_000;
+const AGE_MS = 10_000;
 const SMALL_BATCH = refusedRecords(1);
 const LARGE_BATCH = refusedRecords(2, 1_500);
 
@@ -91,7 +91,7 @@ const scenarios: Record<string, Scenario> = {
     },
     run: async (kit, reference) => {
       const { log, snapshots, snapshotter } = kit.storage;
-      snapshotter.upkeep();
+      snapshotter.runMaintenance();
       await snapshotter.take();
       expect(snapshots.list().map(({ meta }) => meta.index)).toEqual([12]);
       expect(log.firstIndex).toBeGreaterThan(10);
@@ -110,16 +110,18 @@ const scenarios: Record<string, Scenario> = {
       run: async (kit, reference) => {
         const { log, snapshots: store, snapshotter } = kit.storage;
         const age = new AgeRetention({
-          ...{ log, store, age: AGE_MILLIS * 1_000 },
+          log,
+          store,
+          age: AGE_MS * 1_000,
           takeSnapshot: () => snapshotter.take(),
           appliedIndex: () => kit.applied,
           isHeld: () => snapshotter.isLogHeld,
         });
-        await age.enforce(log.lastTime + 2 * AGE_MILLIS * 1_000);
+        await age.enforce(log.lastTime + 2 * AGE_MS * 1_000);
         expect([log.firstIndex, log.lastIndex, store.list().map(({ meta }) => meta.index)]).toEqual([9, 8, [8]]);
         await committed(kit, reference, 2);
       },
-      flags: { segmentBytes: 4_096, retentionAge: AGE_MILLIS },
+      flags: { segmentBytes: 4_096, retentionAge: AGE_MS },
     },
 
   'installing a leader’s snapshot over a log that it continues': installation(async (kit, reference, snapshot) => {

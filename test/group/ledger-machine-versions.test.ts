@@ -33,7 +33,7 @@ async function* streamed(chunks: Iterable<Buffer>): AsyncIterable<Buffer> {
 describe('versions of the rules in the state machine', () => {
   test('the real table is numbered from 1 on, and each version says what it brings', () => {
     expect(RULES_VERSIONS.map(({ version }) => version)).toEqual(RULES_VERSIONS.map((_, at) => at + 1));
-    for (const { brings } of RULES_VERSIONS) expect(brings).not.toBe('');
+    for (const { description: brings } of RULES_VERSIONS) expect(brings).not.toBe('');
     expect(() => new Rules(RULES_VERSIONS.map((rules) => ({ ...rules, version: rules.version + 1 })))).toThrow(
       'without gaps',
     );

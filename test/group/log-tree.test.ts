@@ -8,8 +8,13 @@ import { LedgerMachine } from '../../src/group/ledger-machine';
 import { BatchChain } from '../support/batch-chain';
 
 const usd = encodeCommand({
-  ...{ kind: 'create_ledger', code: 'USD', scale: 2, autoOpen: false, rounding: 0 },
-  ...{ defaultMinBalance: 0n, defaultMaxBalance: undefined },
+  kind: 'create_ledger',
+  code: 'USD',
+  scale: 2,
+  autoOpen: false,
+  rounding: 0,
+  defaultMinBalance: 0n,
+  defaultMaxBalance: undefined,
 });
 
 const EMPTY = Buffer.alloc(0);

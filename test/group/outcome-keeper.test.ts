@@ -7,7 +7,7 @@ import { OutcomeStore } from '../../src/log/outcomes';
 import { SegmentedLog } from '../../src/log/segmented-log';
 import { readHeader } from '../../src/log/batch';
 import { LedgerMachine } from '../../src/group/ledger-machine';
-import { firstMissingOutcome, OutcomeDamageError, OutcomeKeeper } from '../../src/group/outcome-keeper';
+import { firstMissingOutcome, OutcomeDamageError, OutcomeManager } from '../../src/group/outcome-keeper';
 import { openAccount } from '../ledger/ledger-under-test';
 import { BatchChain } from '../support/batch-chain';
 import { FaultyFiles } from '../support/faulty-files';
@@ -47,7 +47,7 @@ class Node {
     return new Node(files, log, outcomes, batch, rows);
   }
 
-  readonly keeper = new OutcomeKeeper({
+  readonly keeper = new OutcomeManager({
     log: {
       firstOffset: 0,
       indexOfOffset: (offset) => this.log.indexOfOffset(offset),
@@ -80,7 +80,7 @@ class Node {
   }
 }
 
-describe('OutcomeKeeper', () => {
+describe('OutcomeManager', () => {
   test('gives what apply has decided', async () => {
     const node = await Node.make();
     expect(await node.keeper.read(0, RECORDS, [node.batch])).toEqual(node.rows);

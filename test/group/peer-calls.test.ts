@@ -56,7 +56,11 @@ const pages: fc.Arbitrary<RecordPage> = fc.record({
   records: fc.array(
     fc.record(
       {
-        ...{ offset: safe, term: safe, timestamp: safe, type: fc.nat(255), value: bytes() },
+        offset: safe,
+        term: safe,
+        timestamp: safe,
+        type: fc.nat(255),
+        value: bytes(),
         subject: fc.string({ unit: 'grapheme', minLength: 1, maxLength: 30 }),
         key: fc.uint8Array({ minLength: 1, maxLength: 20 }).map((key) => Buffer.from(key)),
       },

@@ -1,4 +1,4 @@
-import { OutcomeKeeper, OutcomeDamageError, firstMissingOutcome } from '../../src/group/outcome-keeper';
+import { OutcomeManager, OutcomeDamageError, firstMissingOutcome } from '../../src/group/outcome-keeper';
 import { LedgerMachine } from '../../src/group/ledger-machine';
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import { isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
@@ -47,9 +47,9 @@ class Node {
 
   fromPeers: readonly FetchedBatch[] = [];
 
-  get keeper(): OutcomeKeeper {
+  get keeper(): OutcomeManager {
     const { log, outcomes } = this;
-    return new OutcomeKeeper({ log, outcomes, fromPeers: async () => this.fromPeers, events: recordedEvents() });
+    return new OutcomeManager({ log, outcomes, fromPeers: async () => this.fromPeers, events: recordedEvents() });
   }
 
   take(batch: Buffer): Applied {
@@ -66,7 +66,7 @@ class Node {
 }
 
 /** Generates batches of chunks in which most packed transfers are plain. */
-class Life {
+class BatchGenerator {
   private readonly chain = new BatchChain();
   private next = 1;
 
@@ -173,7 +173,7 @@ async function damageIn(node: Node, batch: Buffer, offset: number, count: number
 
 test('what is read is what was decided, over segments, restarts and torn writes', async () => {
   const random = new SeededRandom(SEED);
-  const life = new Life(random);
+  const life = new BatchGenerator(random);
   let node = await Node.start();
   const applied = [node.take(life.begin())];
   for (let round = 0; round < 4; round++) {
@@ -195,7 +195,7 @@ describe('a chunk of plain transfers', () => {
   const COUNT = 1_000;
 
   async function withPlain(rules?: number) {
-    const life = new Life(new SeededRandom(1));
+    const life = new BatchGenerator(new SeededRandom(1));
     const node = await Node.start(undefined, rules);
     node.take(life.begin());
     const { batch, rows } = node.take(life.plain(COUNT));

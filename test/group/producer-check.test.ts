@@ -1,9 +1,9 @@
-import { MOST_PRODUCERS, ProducerCheck } from '../../src/group/producer-check';
+import { MAX_PRODUCERS, ProducerCheck } from '../../src/group/producer-check';
 import { LedgerState } from '../../src/ledger/state';
-import { PRODUCER_MEMORY_MICROS } from '../../src/ledger/tables/producer-table';
+import { PRODUCER_RETENTION_MICROS } from '../../src/ledger/tables/producer-table';
 import { payloadOf, type BatchHeader } from '../../src/log/batch';
 import { encodeProducedChunk, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
-import type { Judgement } from '../../src/raft/replica/append-check';
+import type { AppendDecision } from '../../src/raft/replica/append-check';
 import { ListMachine } from '../support/list-machine';
 import { type Member, ReplicaCluster } from '../raft/replica/cluster';
 
@@ -37,8 +37,8 @@ class Leader {
     this.state.switchRules(3);
   }
 
-  judge(...records: ProducedRecord[]): Judgement {
-    return this.check.judge(encodeProducedChunk(records), this);
+  judge(...records: ProducedRecord[]): AppendDecision {
+    return this.check.decide(encodeProducedChunk(records), this);
   }
 
   /** Appends the records if the check allows it. Otherwise returns why they were not appended. */
@@ -93,7 +93,7 @@ test('a key of the caller is known for a day', () => {
   expect(leader.append(keyed('b'))).toBe('wait');
   leader.apply();
   expect([leader.append(keyed('b')), leader.append(keyed('b'), keyed('c'))]).toEqual([1, 'PARTLY_REPEATED']);
-  leader.time += PRODUCER_MEMORY_MICROS;
+  leader.time += PRODUCER_RETENTION_MICROS;
   expect(leader.append(keyed('b'))).toBe(1);
   leader.time += 10;
   expect(leader.append(keyed('b'))).toBe('append');
@@ -151,10 +151,10 @@ test('what was not appended after all can come again', () => {
 
 test('there is a limit on producers', () => {
   const leader = new Leader();
-  const producers = Array.from({ length: MOST_PRODUCERS }, (_, n) => numbered(0, 1, BigInt(n + 1)));
+  const producers = Array.from({ length: MAX_PRODUCERS }, (_, n) => numbered(0, 1, BigInt(n + 1)));
   expect(leader.append(...producers)).toBe('append');
   leader.apply();
-  expect(leader.append(numbered(0, 1, BigInt(MOST_PRODUCERS + 1)))).toBe('TOO_MANY_PRODUCERS');
+  expect(leader.append(numbered(0, 1, BigInt(MAX_PRODUCERS + 1)))).toBe('TOO_MANY_PRODUCERS');
   expect(leader.append(numbered(1, 1, 1n))).toBe('append');
 });
 
@@ -223,7 +223,7 @@ test('an idempotency key with another value or key is a conflict, and nothing of
   expect(leader.append(keyed('b'), keyed('b'), other)).toBe('IDEMPOTENCY_KEY_REUSED');
   expect(leader.append({ ...keyed('a'), key: value })).toBe('IDEMPOTENCY_KEY_REUSED');
   expect(leader.append(keyed('a'))).toBe(0);
-  leader.time += PRODUCER_MEMORY_MICROS + 1;
+  leader.time += PRODUCER_RETENTION_MICROS + 1;
   expect(leader.append(other)).toBe('append');
 });
 
@@ -237,8 +237,12 @@ test.each([
   state.apply({ time: 1, baseOffset: 0, kind: 'records' }, encodeProducedChunk(records));
   const restored = LedgerState.restore(state.snapshot());
   expect(restored.hash()).toBe(state.hash());
-  const judge = (some: readonly ProducedRecord[]): Judgement =>
-    new ProducerCheck(restored, () => 2).judge(encodeProducedChunk(some), { term: 1, appliedTerm: 1, appliedIndex: 1 });
+  const judge = (some: readonly ProducedRecord[]): AppendDecision =>
+    new ProducerCheck(restored, () => 2).decide(encodeProducedChunk(some), {
+      term: 1,
+      appliedTerm: 1,
+      appliedIndex: 1,
+    });
   expect(judge(records)).toEqual({ replayed: 0 });
   expect(judge([{ ...keyed('key 4999'), value: Buffer.from('w') }])).toMatchObject(expected);
 });

@@ -83,9 +83,9 @@ describe('ProjectionFeed', () => {
   test('a peer that asks gets only what is here and applied', async () => {
     await world.log.sync();
     await world.log.truncatePrefix(1);
-    expect(await world.feed.own(1, ALL)).toEqual([]);
-    expect(await world.feed.own(2, ALL)).toHaveLength(2);
-    expect(await world.feed.own(4, ALL)).toEqual([]);
+    expect(await world.feed.localBatches(1, ALL)).toEqual([]);
+    expect(await world.feed.localBatches(2, ALL)).toHaveLength(2);
+    expect(await world.feed.localBatches(4, ALL)).toEqual([]);
     expect(world.askedPeers).toEqual([]);
   });
 

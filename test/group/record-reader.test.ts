@@ -188,8 +188,8 @@ describe('RecordReader', () => {
     });
 
     test('a peer that asks is told only what is here: nobody passes on what he does not have', async () => {
-      expect(await world.reader.own(0, ALL)).toEqual({ records: [], firstOffset: 2, nextOffset: 3 });
-      expect(await world.reader.own(-5, ALL)).toMatchObject({ records: [] });
+      expect(await world.reader.readLocal(0, ALL)).toEqual({ records: [], firstOffset: 2, nextOffset: 3 });
+      expect(await world.reader.readLocal(-5, ALL)).toMatchObject({ records: [] });
       expect(world.askedPeers).toEqual([]);
     });
   });
@@ -220,7 +220,9 @@ describe('RecordReader', () => {
     world.outcomes = [Buffer.alloc(OUTCOME_ROW_BYTES)];
     await expect(page(0)).rejects.toMatchObject({ reason: 'NOT_READY' });
     expect(world.askedPeers).toEqual([[0, ALL, 1_000]]);
-    await expect(world.reader.own(0, ALL)).rejects.toThrow('outcome of the record at offset 0 is damaged or missing');
+    await expect(world.reader.readLocal(0, ALL)).rejects.toThrow(
+      'outcome of the record at offset 0 is damaged or missing',
+    );
   });
 
   test('a disk that fails is not hidden by asking the peers', async () => {

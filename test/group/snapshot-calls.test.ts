@@ -1,7 +1,7 @@
 import { snapshotTransfer } from '../../src/group/snapshot-calls';
 import type { Replica } from '../../src/raft/replica/replica';
 import { UnreadLog } from '../../src/raft/replica/unread-log';
-import { CatchUpPace } from '../../src/raft/replica/catch-up-pace';
+import { CatchUpThrottle } from '../../src/raft/replica/catch-up-pace';
 import { systemClock, systemScheduler } from '../../src/platform/environment';
 import type { CoreStatus } from '../../src/raft/core';
 import { CallError } from '../../src/raft/transport';
@@ -25,14 +25,18 @@ describe('a peer that is sent a snapshot', () => {
     const unread = new UnreadLog();
     let status = { commit: 20, peers: [{ id: PEER, match: 0 }] } as unknown as CoreStatus;
     const storage = {
-      ...{ snapshots: group.store, snapshotter: group.snapshotter, unread },
+      snapshots: group.store,
+      snapshotter: group.snapshotter,
+      unread,
       ids: { receiver: new RunReceiver(new NodeFiles(), folder) },
     } as unknown as Parameters<typeof snapshotTransfer>[0];
     const replica = { receive: () => undefined, status: () => status, snapshotArriving: () => undefined };
     const transfer = snapshotTransfer(storage, () => replica, {
-      ...{ id: '00000000000000a1', group: 0, events: recordedEvents() },
+      id: '00000000000000a1',
+      group: 0,
+      events: recordedEvents(),
       call: () => Promise.reject(new CallError('UNAVAILABLE', 'CONNECTION_LOST', 'gone', { sent: true })),
-      pace: new CatchUpPace(systemClock, systemScheduler, 1 << 20),
+      throttle: new CatchUpThrottle(systemClock, systemScheduler, 1 << 20),
     });
     const needs = (): readonly boolean[] => [10, 11, 15, 21].map((index) => unread.has(index));
     expect(needs()).toEqual([false, false, false, false]);
@@ -55,8 +59,11 @@ test('the replica is told of each chunk of a snapshot that arrives', async () =>
   const storage = { snapshots: end.store, ids: {} } as unknown as Parameters<typeof snapshotTransfer>[0];
   const replica = { snapshotArriving } as unknown as Replica;
   const transfer = snapshotTransfer(storage, () => replica, {
-    ...{ id: '00000000000000a1', group: 0, events: recordedEvents(), call: jest.fn() },
-    pace: new CatchUpPace(systemClock, systemScheduler, 1 << 20),
+    id: '00000000000000a1',
+    group: 0,
+    events: recordedEvents(),
+    call: jest.fn(),
+    throttle: new CatchUpThrottle(systemClock, systemScheduler, 1 << 20),
   });
   const numbers = (...values: bigint[]): Buffer => Buffer.from(BigUint64Array.from(values).buffer);
   const [index, term, bytes] = [40n, 2n, 1_000n];

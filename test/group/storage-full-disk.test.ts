@@ -18,7 +18,7 @@ function fill(files: FaultyFiles, left = 0): void {
 
 async function lookUntil(kit: StorageKit, done: () => boolean): Promise<void> {
   for (let looks = 0; looks < 64 && !done(); looks++) {
-    await kit.space?.look();
+    await kit.space?.refresh();
     await quiet();
   }
 }
@@ -35,13 +35,13 @@ describe('the storage of a group on a full disk', () => {
     const said = events.of('error').filter(({ message }) => message.includes('not enough disk space for a snapshot'));
     expect(said).toHaveLength(1);
     for (let calls = 0; calls < 8; calls++) {
-      storage.snapshotter.upkeep();
+      storage.snapshotter.runMaintenance();
       await quiet();
     }
     expect(files.namesIn(SNAPSHOTS)).toEqual([]);
     files.capacityBytes = Infinity;
     for (let calls = 0; calls < 40 && storage.snapshotter.newestIndex === 0; calls++) {
-      storage.snapshotter.upkeep();
+      storage.snapshotter.runMaintenance();
       await quiet();
     }
     expect(storage.snapshotter.newestIndex).toBe(1);
@@ -62,7 +62,7 @@ describe('the storage of a group on a full disk', () => {
     for (let n = 0; n < 4; n++) kit.append(BULKY);
     await quiet();
     expect(log.durableIndex).toBeLessThan(log.lastIndex);
-    snapshotter.upkeep();
+    snapshotter.runMaintenance();
     await lookUntil(kit, () => log.durableIndex === log.lastIndex);
     expect(log.durableIndex).toBe(log.lastIndex);
     expect(log.firstIndex).toBeGreaterThan(30);
@@ -96,7 +96,7 @@ describe('the storage of a group on a full disk', () => {
   test('a snapshot that would leave no room to install it is not received', async () => {
     const kit = await StorageKit.open(await formatted(), { reserveBytes: 0 });
     fill(kit.files, 6 << 20);
-    await kit.space?.look();
+    await kit.space?.refresh();
     const wanted = { index: 9, term: 1 };
     await expect(kit.storage.snapshots.beginReceive(wanted, 3 << 20)).rejects.toMatchObject({ code: 'DISK_FULL' });
     await (await kit.storage.snapshots.beginReceive(wanted, 1 << 20)).abort();

@@ -1,4 +1,4 @@
-import { StorageUpkeep } from '../../src/group/storage-upkeep';
+import { StorageMaintenance } from '../../src/group/storage-upkeep';
 import { AgeRetention } from '../../src/raft/replica/age-retention';
 import { formatted, StorageKit, type StorageFlags } from './storage-kit';
 
@@ -36,7 +36,7 @@ class Clock {
 interface Kept {
   readonly kit: StorageKit;
   readonly clock: Clock;
-  readonly upkeep: StorageUpkeep;
+  readonly upkeep: StorageMaintenance;
   /** Commits this many records at the clock's current time. */
   write(records: number): Promise<void>;
 }
@@ -45,8 +45,13 @@ async function keep(flags: StorageFlags): Promise<Kept> {
   const clock = new Clock();
   const kit = await StorageKit.open(await formatted(), { segmentBytes: 1 << 20, ...flags });
   const { log, snapshots, snapshotter, unread } = kit.storage;
-  const upkeep = new StorageUpkeep({
-    ...{ log, snapshots, snapshotter, unread, scheduler: clock, events: kit.events },
+  const upkeep = new StorageMaintenance({
+    log,
+    snapshots,
+    snapshotter,
+    unread,
+    scheduler: clock,
+    events: kit.events,
     logMicros: () => clock.wallMicros(),
     appliedIndex: () => kit.applied,
     retentionAge: flags.retentionAge,

@@ -4,7 +4,7 @@ import {
   encodePositions,
   encodeToken,
   MAX_TOKEN_LENGTH,
-  MOST_POSITIONS,
+  MAX_TOKEN_POSITIONS,
 } from '../../src/group/token';
 import { CLUSTER } from '../node/membership/members';
 
@@ -66,9 +66,9 @@ describe('the token of an answer from several partitions', () => {
   });
 
   test('has room for all partitions that a ledger can have', () => {
-    const token = encodePositions(CLUSTER, positions(MOST_POSITIONS));
+    const token = encodePositions(CLUSTER, positions(MAX_TOKEN_POSITIONS));
     expect(token).toHaveLength(MAX_TOKEN_LENGTH);
-    expect(decodePositions(CLUSTER, token)).toEqual(positions(MOST_POSITIONS));
-    expect(() => encodePositions(CLUSTER, positions(MOST_POSITIONS + 1))).toThrow('1 to 64 positions, not 65');
+    expect(decodePositions(CLUSTER, token)).toEqual(positions(MAX_TOKEN_POSITIONS));
+    expect(() => encodePositions(CLUSTER, positions(MAX_TOKEN_POSITIONS + 1))).toThrow('1 to 64 positions, not 65');
   });
 });

@@ -1,15 +1,15 @@
 import { verifyProof } from '../../src/proof/verify-proof';
-import { payment, ProofWorld } from '../proof/proof-world';
+import { payment, ProofFixture } from '../proof/proof-world';
 
-let world: ProofWorld;
+let world: ProofFixture;
 beforeEach(() => {
-  world = new ProofWorld();
+  world = new ProofFixture();
 });
 
 describe('making proofs', () => {
   test('reads the block that the entry is in, and no more of the log', async () => {
     const offset = world.add([payment('a', '1')]);
-    world.pass(2000);
+    world.addNoOps(2000);
     world.loads = 0;
     await world.proofs.prove('a', offset);
     // One load for the batch itself, plus 128 leaves in loads of at most 41.
@@ -17,11 +17,11 @@ describe('making proofs', () => {
   });
 
   test('holds also where the block becomes whole while the batch is read', async () => {
-    world.pass(120);
+    world.addNoOps(120);
     const offset = world.add([payment('a', '1')]);
     world.beforeLoad = () => {
       world.beforeLoad = () => undefined;
-      world.pass(50);
+      world.addNoOps(50);
     };
     const proof = await world.proofs.prove('a', offset);
     expect(verifyProof(proof, world.keys)).toMatchObject({ id: 'a', entry: 122, size: 172 });
@@ -29,7 +29,7 @@ describe('making proofs', () => {
 
   test('says that it cannot where nobody holds that part of the log any more', async () => {
     const offset = world.add([payment('a', '1')]);
-    world.pass(300);
+    world.addNoOps(300);
     world.firstIndex = 3;
     await expect(world.proofs.prove('a', offset)).rejects.toMatchObject({ reason: 'PROOF_NOT_AVAILABLE' });
     await expect(world.proofs.prove('a', 99)).rejects.toMatchObject({ reason: 'PROOF_NOT_AVAILABLE' });
@@ -37,13 +37,13 @@ describe('making proofs', () => {
     const later = world.add([payment('b', '1')]);
     world.firstIndex = 302;
     expect((await world.proofs.prove('b', later)).id).toBe('b');
-    world.pass(200);
+    world.addNoOps(200);
     await expect(world.proofs.prove('b', later)).rejects.toMatchObject({ reason: 'PROOF_NOT_AVAILABLE' });
   });
 
   test('proves nothing from a log that is not the one of the state', async () => {
     const offset = world.add([payment('a', '1')]);
-    world.pass(300);
+    world.addNoOps(300);
     const wrong = world.batches[5]!;
     world.batches[5] = { ...wrong, batch: Buffer.from(wrong.batch) };
     world.batches[5].batch[140]! ^= 1;
@@ -51,7 +51,7 @@ describe('making proofs', () => {
   });
 
   test('connects heads without the log where they end with a block, and says how long the log is', async () => {
-    world.pass(300);
+    world.addNoOps(300);
     world.firstIndex = 302;
     await world.proofs.continuation(128, 256);
     await expect(world.proofs.continuation(127, 0)).rejects.toMatchObject({ reason: 'PROOF_NOT_AVAILABLE' });

@@ -18,7 +18,7 @@ const REQUEST: SubmitRequest = {
 const SIGNED: SubmitRequest = { ...REQUEST, chunk: withSubject(REQUEST.chunk, 'anna') };
 const APPLIED: Applied = { index: 9, term: 2, baseOffset: 4, time: 77, outcomes: Buffer.alloc(64, 1) };
 const ANSWER: Committed = { ...APPLIED, leader: nameOf(2) };
-const STEP_MILLIS = 10;
+const STEP_MS = 10;
 
 type Outcome<T> = T | Error;
 
@@ -50,7 +50,7 @@ class World {
     rulesVersion: () => this.rulesVersion,
     tracing: { group: 5, committedAt: () => this.now, resume: (parents) => this.traces.get(parents.join()) },
     leaderChange: async (millis) => {
-      this.now += Math.min(millis, STEP_MILLIS);
+      this.now += Math.min(millis, STEP_MS);
       this.onWait();
     },
   });
@@ -119,7 +119,7 @@ describe('WriteForwarding', () => {
       async (reason) => {
         world.own.push(refused(reason), APPLIED);
         expect(await submit()).toMatchObject({ index: 9 });
-        expect(world.submitted.map(({ deadline }) => deadline)).toEqual([1_000, 1_000 - STEP_MILLIS]);
+        expect(world.submitted.map(({ deadline }) => deadline)).toEqual([1_000, 1_000 - STEP_MS]);
       },
     );
 
@@ -230,7 +230,7 @@ describe('WriteForwarding', () => {
 
   describe('in a trace', () => {
     const wrote: [group: number, index: number][] = [];
-    const trace: WriteTrace = { parents: ['p', 'q'], wrote: (group, index) => void wrote.push([group, index]) };
+    const trace: WriteTrace = { parents: ['p', 'q'], onApplied: (group, index) => void wrote.push([group, index]) };
 
     test('a leader that runs an older program gets the write without it', async () => {
       world.leaderId = idOf(2);

@@ -6,8 +6,8 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { LedgerClient, TransferInput } from '../../src/client';
-import { IDS } from '../../src/ids/id-store';
-import { runOf } from '../../src/ids/run-format';
+import { IDS_DIRECTORY } from '../../src/ids/id-store';
+import { parseRunFileName } from '../../src/ids/run-format';
 import { DamagedCluster, NODES, until } from '../damage/damaged-cluster';
 
 const PATIENCE = 120_000;
@@ -93,11 +93,13 @@ test(
     expect(server?.status?.groups[0]?.firstIndex).toBeGreaterThan(left + 1);
     let runs: string[] = [];
     await until('some runs', PATIENCE, async () => {
-      runs = readdirSync(join(cluster.dataDir(away), 'groups', '0', IDS)).filter((file) => file.endsWith('.rows'));
+      runs = readdirSync(join(cluster.dataDir(away), 'groups', '0', IDS_DIRECTORY)).filter((file) =>
+        file.endsWith('.rows'),
+      );
       return runs.length > 3;
     });
     // Text ids and metadata were written to the runs together with their rows.
-    expect(runs.every((file) => (runOf(file)?.extras ?? 0) > 64 * 200)).toBe(true);
+    expect(runs.every((file) => (parseRunFileName(file)?.extras ?? 0) > 64 * 200)).toBe(true);
     for (const [id, offset] of done) {
       expect(await returned.getTransfer(id, { consistency: 'stale' })).toMatchObject({ id, offset, result: 'ok' });
     }

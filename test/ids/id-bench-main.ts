@@ -2,12 +2,12 @@ import { parseArgs } from 'node:util';
 import { IdBench, type IdFigures } from './id-bench';
 
 const DEFAULT_IDS = 10_000_000;
-const MOST_IDS = 1_000_000_000;
+const MAX_IDS = 1_000_000_000;
 /** With longer texts, a run would reach its limit for extras before it has all its rows. */
-const MOST_TEXT_BYTES = 48;
+const MAX_TEXT_BYTES = 48;
 const EXIT_USAGE = 2;
 
-interface Asked {
+interface BenchArguments {
   readonly ids: number;
   readonly textBytes: number;
 }
@@ -20,7 +20,7 @@ export async function main(args: readonly string[], write: (text: string) => voi
   const asked = askedIn(args);
   if (asked === undefined) {
     write(
-      `Usage: scripts/bench ids [--ids N] [--text-bytes N]: 1 to ${MOST_IDS} ids, with 0 to ${MOST_TEXT_BYTES} bytes of extras each ` +
+      `Usage: scripts/bench ids [--ids N] [--text-bytes N]: 1 to ${MAX_IDS} ids, with 0 to ${MAX_TEXT_BYTES} bytes of extras each ` +
         '(what a text id has beside its row); the runs are in TMPDIR, or in LEDGER_BENCH_DIR.\n',
     );
     return EXIT_USAGE;
@@ -30,7 +30,7 @@ export async function main(args: readonly string[], write: (text: string) => voi
   return 0;
 }
 
-function askedIn(args: readonly string[]): Asked | undefined {
+function askedIn(args: readonly string[]): BenchArguments | undefined {
   try {
     const { values } = parseArgs({
       args: [...args],
@@ -39,7 +39,7 @@ function askedIn(args: readonly string[]): Asked | undefined {
     const ids = Number(values.ids ?? DEFAULT_IDS);
     const textBytes = Number(values['text-bytes'] ?? 0);
     const isRight = (n: number, least: number, most: number): boolean => Number.isInteger(n) && n >= least && n <= most;
-    return isRight(ids, 1, MOST_IDS) && isRight(textBytes, 0, MOST_TEXT_BYTES) ? { ids, textBytes } : undefined;
+    return isRight(ids, 1, MAX_IDS) && isRight(textBytes, 0, MAX_TEXT_BYTES) ? { ids, textBytes } : undefined;
   } catch (error) {
     if (error instanceof TypeError) return undefined;
     throw error;

@@ -6,7 +6,7 @@ import {
   extrasPosition,
   IdFileDamageError,
   RUN_HEADER_BYTES,
-  runOf,
+  parseRunFileName,
   sealBlock,
 } from '../../src/ids/run-format';
 import { SnapshotError } from '../../src/raft/snapshot';
@@ -20,7 +20,7 @@ function flip(written: WrittenRuns, name: string, position: number): void {
 }
 
 function indexOf(written: WrittenRuns, at: number): string {
-  return indexFile(runOf(written.attachments[at]!.name)!);
+  return indexFile(parseRunFileName(written.attachments[at]!.name)!);
 }
 
 const everything = (written: WrittenRuns): Uint32Array => written.idsOf(written.rows.map((_, row) => row));
@@ -161,10 +161,10 @@ describe('damage to ids', () => {
     const [run] = written.attachments;
     flip(written, run!.name, RUN_HEADER_BYTES + BLOCK_BYTES + 77);
     const store = await written.open();
-    expect(await store.lookUpToRead(written.idsOf([0, 130]))).toHaveLength(2);
-    expect(await store.lookUpToRead(new Uint32Array(0))).toEqual([]);
+    expect(await store.lookUpForQuery(written.idsOf([0, 130]))).toHaveLength(2);
+    expect(await store.lookUpForQuery(new Uint32Array(0))).toEqual([]);
     const refusal = { reason: 'IDS_DAMAGED', message: expect.stringContaining(run!.name) as string };
-    await expect(store.lookUpToRead(written.idsOf([100]))).rejects.toMatchObject(refusal);
+    await expect(store.lookUpForQuery(written.idsOf([100]))).rejects.toMatchObject(refusal);
     expect(written.fatal).toEqual([expect.objectContaining({ file: written.path(run!.name) })]);
     await store.stop();
   });

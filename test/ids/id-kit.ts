@@ -32,7 +32,7 @@ export class WrittenRuns {
 
   private constructor(
     private readonly random: SeededRandom,
-    private readonly twins: ReadonlyMap<number, number>,
+    private readonly duplicateIds: ReadonlyMap<number, number>,
   ) {}
 
   /**
@@ -43,9 +43,9 @@ export class WrittenRuns {
   static async make(
     seed: number,
     sizes: readonly number[],
-    twins: ReadonlyMap<number, number> = new Map(),
+    duplicateIds: ReadonlyMap<number, number> = new Map(),
   ): Promise<WrittenRuns> {
-    const made = new WrittenRuns(new SeededRandom(seed), twins);
+    const made = new WrittenRuns(new SeededRandom(seed), duplicateIds);
     await made.files.makeDirectory(DIRECTORY);
     let chain = chainStart();
     for (const size of sizes) chain = await made.write(size * CHAIN_ROWS, chain);
@@ -88,7 +88,7 @@ export class WrittenRuns {
     const first = this.rows.length;
     for (let i = 0; i < count; i++) {
       const row = Uint32Array.from({ length: TRANSFER_WORDS }, () => this.random.below(2 ** 32));
-      const twin = this.twins.get(this.rows.length);
+      const twin = this.duplicateIds.get(this.rows.length);
       if (twin !== undefined) row.set(this.idOf(twin));
       const isOld = this.rows.length < LENGTHS_FROM;
       const pattern = Buffer.from(Array.from({ length: 5 }, () => this.random.below(256)));
@@ -99,7 +99,10 @@ export class WrittenRuns {
     }
     const unit = new Uint32Array(CHAIN_ROWS * TRANSFER_WORDS);
     const { name, hashes } = await writeRun(folder, {
-      ...{ first, count, chainBefore, lengthsFrom: LENGTHS_FROM },
+      first,
+      count,
+      chainBefore,
+      lengthsFrom: LENGTHS_FROM,
       unit: (row) => {
         for (let i = 0; i < CHAIN_ROWS; i++) unit.set(this.rows[row + i] as Uint32Array, i * TRANSFER_WORDS);
         return { words: unit, extras: Buffer.concat(this.extras.slice(row, row + CHAIN_ROWS)) };

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { MOST_INDEXED_ROWS, nextMerge } from '../../src/ids/index-merge';
+import { MAX_INDEXED_ROWS, nextMerge } from '../../src/ids/index-merge';
 import type { RunName } from '../../src/ids/run-format';
 import { testSeed } from '../support/test-seed';
 
@@ -15,7 +15,7 @@ function indexOf(first: number, count: number): Index {
  * Adds runs of these sizes one by one, merging after each. Returns the remaining indexes and the number of rows
  * rewritten.
  */
-function settled(counts: readonly number[]): { readonly indexes: readonly Index[]; readonly rewritten: number } {
+function simulateMerges(counts: readonly number[]): { readonly indexes: readonly Index[]; readonly rewritten: number } {
   let indexes: Index[] = [];
   let [next, rewritten] = [0, 0];
   for (const count of counts) {
@@ -24,7 +24,7 @@ function settled(counts: readonly number[]): { readonly indexes: readonly Index[
     for (let some = nextMerge(indexes); some; some = nextMerge(indexes)) {
       const at = indexes.indexOf(some[0]!);
       const rows = some.reduce((sum, { name }) => sum + name.count, 0);
-      expect(rows).toBeLessThanOrEqual(MOST_INDEXED_ROWS);
+      expect(rows).toBeLessThanOrEqual(MAX_INDEXED_ROWS);
       rewritten += rows;
       indexes = [...indexes.slice(0, at), indexOf(some[0]!.name.first, rows), ...indexes.slice(at + some.length)];
     }
@@ -33,11 +33,11 @@ function settled(counts: readonly number[]): { readonly indexes: readonly Index[
 }
 
 /** Upper bound for the number of indexes, far below the number of runs. */
-const MOST = 60;
+const MAX_INDEXES = 60;
 
 describe('which indexes are merged', () => {
   test('of runs of one size, four by four', () => {
-    const { indexes } = settled(Array.from({ length: 64 + 16 + 3 }, () => 1 << 20));
+    const { indexes } = simulateMerges(Array.from({ length: 64 + 16 + 3 }, () => 1 << 20));
     expect(indexes.map(({ name }) => name.count >>> 20)).toEqual([64, 16, 1, 1, 1]);
   });
 
@@ -51,11 +51,11 @@ describe('which indexes are merged', () => {
       },
     );
     const property = fc.property(counts, (list) => {
-      const { indexes, rewritten } = settled(list);
+      const { indexes, rewritten } = simulateMerges(list);
       const rows = list.reduce((sum, count) => sum + count, 0);
-      const full = Math.ceil(rows / (MOST_INDEXED_ROWS / 4));
+      const full = Math.ceil(rows / (MAX_INDEXED_ROWS / 4));
       // Runs of equal size leave about ten indexes. The worst of 5,000 random lists reached a third of this bound.
-      expect(indexes.length).toBeLessThan(MOST + full);
+      expect(indexes.length).toBeLessThan(MAX_INDEXES + full);
       expect(rewritten / rows).toBeLessThan(8);
     });
     fc.assert(property, { seed: testSeed('PROPERTY_SEED'), numRuns: 50 });
@@ -63,7 +63,7 @@ describe('which indexes are merged', () => {
 
   test('a large one among small ones is left alone, and small ones between large ones go with them', () => {
     const counts = [4_096, 64, 64, 64, 4_096, 64, 4_096, 4_096];
-    expect(settled(counts.slice(0, 7)).indexes).toHaveLength(7);
-    expect(settled(counts).indexes).toHaveLength(1);
+    expect(simulateMerges(counts.slice(0, 7)).indexes).toHaveLength(7);
+    expect(simulateMerges(counts).indexes).toHaveLength(1);
   });
 });

@@ -11,7 +11,7 @@ import { notFatal, recordedEvents } from '../node/recorded-events';
 const FOLDER = '/ids';
 const NOWHERE = { write: () => undefined, sync: async () => undefined };
 /** Runs have the minimum number of rows, and no archived row stays in memory. */
-export const SMALLEST = { runRows: 64, keptRows: 0 };
+export const MIN_RUN_OPTIONS = { runRows: 64, keptRows: 0 };
 
 /** A ledger whose oldest rows are stored in runs on an in-memory disk. */
 export class MachineWithRuns {
@@ -25,7 +25,7 @@ export class MachineWithRuns {
 
   static async open(
     files = new FaultyFiles(),
-    options: Pick<IdStoreOptions, 'runRows' | 'keptRows' | 'runExtras' | 'keptExtras'> = SMALLEST,
+    options: Pick<IdStoreOptions, 'runRows' | 'keptRows' | 'runExtras' | 'keptExtras'> = MIN_RUN_OPTIONS,
     seed = 7,
   ): Promise<MachineWithRuns> {
     const events = recordedEvents();
@@ -44,7 +44,7 @@ export class MachineWithRuns {
   async settle(batches: BatchChain): Promise<Buffer[]> {
     const empty: Buffer[] = [];
     await this.ids.idle();
-    while (this.machine.rowsInMemory >= SMALLEST.runRows) {
+    while (this.machine.rowsInMemory >= MIN_RUN_OPTIONS.runRows) {
       const batch = batches.next({ count: 0, payload: Buffer.alloc(0) });
       empty.push(batch);
       await this.apply(batch);
@@ -55,7 +55,7 @@ export class MachineWithRuns {
 
   /** A machine that was restored from a snapshot of this one, on the same disk. */
   async restored(nextOffset: number, seed = 8): Promise<MachineWithRuns> {
-    const other = await MachineWithRuns.open(this.files, SMALLEST, seed);
+    const other = await MachineWithRuns.open(this.files, MIN_RUN_OPTIONS, seed);
     const attachments = this.machine.attachments();
     const chunks = [...this.machine.snapshot()].map((chunk) => Buffer.from(chunk));
     await other.machine.restore(streamed(chunks), { nextOffset, attachments });

@@ -4,11 +4,11 @@ import { join, resolve } from 'node:path';
 import { CHAIN_ROWS, chainStart } from '../../src/ledger/tables/row-chain';
 import { extrasBytes, Row, TRANSFER_WORDS } from '../../src/ledger/tables/transfer-row';
 import { NodeFiles } from '../../src/platform/node-files';
-import { FiledIndex } from '../../src/ids/id-index';
+import { FileIndex } from '../../src/ids/id-index';
 import { IdHashes } from '../../src/ids/id-hashes';
 import { indexFile } from '../../src/ids/index-format';
 import { IdFileDamageError, runFile, type RunName } from '../../src/ids/run-format';
-import { type MadeIndex, type RunMaker, RunsInPlace } from '../../src/ids/run-maker';
+import { type WrittenIndex, type RunMaker, InThreadRunMaker } from '../../src/ids/run-maker';
 import { RunThread } from '../../src/ids/run-thread';
 import type { RunSource, RunUnit } from '../../src/ids/run-writer';
 import { SeededRandom } from '../support/seeded-random';
@@ -39,7 +39,10 @@ afterAll(() => {
 
 function source(first: number, chainBefore: Buffer): RunSource {
   return {
-    ...{ first, count: ROWS, chainBefore, lengthsFrom: 0 },
+    first,
+    count: ROWS,
+    chainBefore,
+    lengthsFrom: 0,
     unit: unitOf,
   };
 }
@@ -50,8 +53,8 @@ function unitOf(row: number): RunUnit {
   return { words: unit, extras: anyBytes.subarray(from, from + extrasBytes(unit, 0, row, CHAIN_ROWS, 0)) };
 }
 
-async function fourRuns(maker: RunMaker): Promise<MadeIndex[]> {
-  const made: MadeIndex[] = [];
+async function fourRuns(maker: RunMaker): Promise<WrittenIndex[]> {
+  const made: WrittenIndex[] = [];
   let chain = chainStart();
   for (let run = 0; run < 4; run++) {
     made.push(await maker.write(source(run * ROWS, chain)));
@@ -60,12 +63,12 @@ async function fourRuns(maker: RunMaker): Promise<MadeIndex[]> {
   return made;
 }
 
-async function opened(at: ReturnType<typeof folder>, names: readonly RunName[]): Promise<FiledIndex[]> {
-  return Promise.all(names.map(async (name) => (await FiledIndex.open(at, name))!));
+async function opened(at: ReturnType<typeof folder>, names: readonly RunName[]): Promise<FileIndex[]> {
+  return Promise.all(names.map(async (name) => (await FileIndex.open(at, name))!));
 }
 
 /** Probes the filter with 1,000 ids from across the runs and 1,000 other ids, and returns the candidates as text. */
-function answers({ filter }: MadeIndex): string {
+function probeResults({ filter }: WrittenIndex): string {
   const hashes = new IdHashes(2_000, SEED);
   for (let i = 0; i < 1_000; i++) hashes.add(words, i * 76 * TRANSFER_WORDS);
   for (let i = 0; i < 1_000; i++) hashes.add(words, i * 76 * TRANSFER_WORDS + 5);
@@ -74,13 +77,13 @@ function answers({ filter }: MadeIndex): string {
   return maybe.join(' ');
 }
 
-async function close(indexes: readonly FiledIndex[]): Promise<void> {
+async function close(indexes: readonly FileIndex[]): Promise<void> {
   for (const index of indexes) await index.close();
 }
 
 test('a thread writes the bytes that this one would, and its filters answer the same', async () => {
   const [here, there] = [folder(), folder()];
-  const makers = [new RunsInPlace(here), new RunThread(there, ENTRY)];
+  const makers = [new InThreadRunMaker(here), new RunThread(there, ENTRY)];
   const [own, theirs] = [await fourRuns(makers[0]!), await fourRuns(makers[1]!)];
   expect(theirs.map(({ name }) => name)).toEqual(own.map(({ name }) => name));
   const names = own.map(({ name }) => name);
@@ -96,8 +99,8 @@ test('a thread writes the bytes that this one would, and its filters answer the 
     expect(readFileSync(join(there.directory, file)).equals(readFileSync(join(here.directory, file)))).toBe(true);
   }
   for (const [a, b] of [...own, merged[0]!].map((made, i) => [made, [...theirs, merged[1]!][i]!] as const)) {
-    expect(answers(a).split(' ').length).toBeGreaterThan(400);
-    expect(answers(b)).toBe(answers(a));
+    expect(probeResults(a).split(' ').length).toBeGreaterThan(400);
+    expect(probeResults(b)).toBe(probeResults(a));
   }
   await makers[1]!.close();
 }, 120_000);
@@ -107,7 +110,8 @@ test('what fails in the thread fails as it would here, and the thread goes on', 
   const thread = new RunThread(at, ENTRY);
   const nowhere = new RunThread({ directory: join(at.directory, 'missing'), seed: SEED }, ENTRY);
   await expect(nowhere.write(source(0, chainStart()))).rejects.toMatchObject({
-    ...{ name: 'FileSystemError', code: 'ENOENT' },
+    name: 'FileSystemError',
+    code: 'ENOENT',
   });
   await nowhere.close();
   const made = await fourRuns(thread);

@@ -5,11 +5,11 @@ import { encodeRows, encodeValues } from '../../src/log/chunk';
 import { createLedger, openAccount, packed, transfer } from '../ledger/ledger-under-test';
 import type { NextBatch } from '../support/batch-chain';
 import { type StorageFlags, type StorageKit } from '../group/storage-kit';
-import { SMALLEST } from './machine-with-runs';
+import { MIN_RUN_OPTIONS } from './machine-with-runs';
 import { encodePackedRows } from '../support/record-bytes';
 
 /** Runs have the minimum number of rows, and every archived row is evicted from memory. */
-export const WITH_RUNS: StorageFlags = { segmentBytes: 64 * 1024, retentionBytes: 0, ids: SMALLEST };
+export const WITH_RUNS: StorageFlags = { segmentBytes: 64 * 1024, retentionBytes: 0, ids: MIN_RUN_OPTIONS };
 
 export function commands(list: readonly Command[]): NextBatch {
   return { count: list.length, payload: encodeValues(1, list.map(encodeCommand)) };
@@ -42,7 +42,7 @@ export function texts(from: number, count: number): NextBatch {
 }
 
 /** Applies the batches one by one, and waits after each until all possible writes are done. */
-export async function settled(kit: StorageKit, ...batches: readonly NextBatch[]): Promise<void> {
+export async function applyAndSettle(kit: StorageKit, ...batches: readonly NextBatch[]): Promise<void> {
   for (const batch of batches) {
     kit.append(batch);
     await kit.commit();
@@ -51,7 +51,7 @@ export async function settled(kit: StorageKit, ...batches: readonly NextBatch[])
 }
 
 /** Copies the runs that one node's newest snapshot refers to onto another node, in chunks of `pieceBytes`. */
-export async function handOverRuns(from: StorageKit, to: StorageKit, pieceBytes: number): Promise<void> {
+export async function copyRuns(from: StorageKit, to: StorageKit, pieceBytes: number): Promise<void> {
   const { receiver } = to.storage.ids;
   for (const run of from.storage.snapshots.newest?.meta.attachments ?? []) {
     for (let at = await receiver.beginReceive(run); at < run.bytes;) {

@@ -1,6 +1,6 @@
 import { Operations } from '../ledger/long-history/operations';
 import { BatchChain } from '../support/batch-chain';
-import { batchOf, MachineWithRuns, SMALLEST, streamed } from './machine-with-runs';
+import { batchOf, MachineWithRuns, MIN_RUN_OPTIONS, streamed } from './machine-with-runs';
 
 test('who could restore no snapshot names no runs in its next one, which can be read', async () => {
   const operations = new Operations(3);
@@ -16,7 +16,7 @@ test('who could restore no snapshot names no runs in its next one, which can be 
   const chunks = [...first.machine.snapshot()].map((chunk) => Buffer.from(chunk));
   const { nextOffset } = first.machine;
 
-  const second = await MachineWithRuns.open(first.files, SMALLEST, 8);
+  const second = await MachineWithRuns.open(first.files, MIN_RUN_OPTIONS, 8);
   const cut = streamed(chunks.slice(0, -1));
   await expect(second.machine.restore(cut, { nextOffset, attachments })).rejects.toThrow('not complete');
   expect(second.machine.attachments()).toEqual([]);

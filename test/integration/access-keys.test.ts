@@ -9,7 +9,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  expect(node.complaints()).toEqual([]);
+  expect(node.unexpectedErrors()).toEqual([]);
   expect(await node.stop()).toBe(0);
 });
 

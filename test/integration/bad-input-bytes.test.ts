@@ -20,7 +20,7 @@ afterAll(() => {
 });
 
 /** Sends bytes, and waits until the server closes the connection or has sent nothing for `silenceMs`. */
-function throwAt(port: number, bytes: Buffer, silenceMs = 200): Promise<void> {
+function sendRawBytes(port: number, bytes: Buffer, silenceMs = 200): Promise<void> {
   return new Promise((resolve) => {
     const socket = connect(port, '127.0.0.1', () => socket.write(bytes));
     socket.setTimeout(silenceMs, () => socket.destroy());
@@ -71,7 +71,7 @@ describe('bytes that are no request', () => {
       Buffer.from([0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01, 0xfc, 0x03, 0x03]),
       Buffer.alloc(1 << 20, 0x01),
     ];
-    await Promise.all(junk.map((bytes) => throwAt(attacked.node.rpcPort, bytes)));
+    await Promise.all(junk.map((bytes) => sendRawBytes(attacked.node.rpcPort, bytes)));
   });
 
   test('on the HTTP port', async () => {
@@ -88,7 +88,7 @@ describe('bytes that are no request', () => {
       Buffer.from('GET / HTTP/9.9\r\n\r\n'),
       PREFACE,
     ];
-    await Promise.all(junk.map((bytes) => throwAt(attacked.node.httpPort, bytes)));
+    await Promise.all(junk.map((bytes) => sendRawBytes(attacked.node.httpPort, bytes)));
   });
 
   test('on the gossip port', async () => {

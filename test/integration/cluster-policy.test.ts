@@ -15,7 +15,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   rmSync(folder, { recursive: true });
-  expect(node.complaints()).toEqual([]);
+  expect(node.unexpectedErrors()).toEqual([]);
   expect(await node.stop()).toBe(0);
 });
 

@@ -28,7 +28,7 @@ export class DevNode {
     const process = new NodeCommand(['--dev', '--database-url', 'off', ...flags], { env: { TMPDIR: folder, ...env } });
     const grpc = new Client(`127.0.0.1:${rpc}`, credentials.createInsecure(), { 'grpc.max_send_message_length': -1 });
     const node = new DevNode(rpc, gossip, http, process, folder, grpc);
-    await process.saying('serving');
+    await process.waitForLog('serving');
     return node;
   }
 
@@ -64,7 +64,7 @@ export class DevNode {
   }
 
   /** Returns the log lines that report unexpected errors. */
-  complaints(): unknown[] {
+  unexpectedErrors(): unknown[] {
     return this.process.lines().filter((line) => Number(line['level']) >= 50);
   }
 
@@ -103,9 +103,9 @@ export function attackedNode(): { readonly node: DevNode; logged(records: number
     expect(is).toBe(was);
   });
   afterAll(async () => {
-    const complaints = theNode().complaints();
+    const unexpectedErrors = theNode().unexpectedErrors();
     expect(await theNode().stop()).toBe(0);
-    expect(complaints).toEqual([]);
+    expect(unexpectedErrors).toEqual([]);
   });
   return {
     get node() {

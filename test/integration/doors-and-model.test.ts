@@ -1,6 +1,6 @@
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { type TestPostgres, start } from '../support/postgres';
-import { DoorsHistory } from './doors-and-model/history';
+import { ApiHistory } from './doors-and-model/history';
 import { expectEverywhere } from './doors-and-model/read-back';
 import { testSeed } from '../support/test-seed';
 
@@ -23,7 +23,7 @@ afterAll(async () => {
 });
 
 test('random transfers through every door of three nodes are decided, and shown, as the model says', async () => {
-  const history = new DoorsHistory(cluster, SEED);
+  const history = new ApiHistory(cluster, SEED);
   try {
     await history.run(CALLS);
     await expectEverywhere(history);

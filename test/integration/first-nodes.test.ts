@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { SeededRandom } from '../support/seeded-random';
-import { Founders } from './founders';
+import { BootstrapMembers } from './founders';
 import { testSeed } from '../support/test-seed';
 
 const READY = 120_000;
@@ -18,13 +18,13 @@ const together = (expected: number) => (addresses: string) => [
 ];
 
 describe('nodes that are started with the same flags', () => {
-  let founders: Founders;
+  let founders: BootstrapMembers;
   afterEach(() => founders.close());
 
   test(
     'begin a cluster once so many are there, of which all are members from the start; who comes later joins',
     async () => {
-      founders = await Founders.layOut({ count: 4, flags: together(3) });
+      founders = await BootstrapMembers.createNodes({ count: 4, flags: together(3) });
       const [a, b, c, late] = founders.nodes;
       for (const node of [a!, b!]) node.start();
       await founders.untilSaid(a!, /"2 of 3 nodes are ready to begin a cluster"/);
@@ -50,7 +50,10 @@ describe('nodes that are started with the same flags', () => {
       for (let seed = SEED; seed < SEED + RUNS; seed += 1) {
         const random = new SeededRandom(seed);
         const count = 3 + (RUNS > 1 ? random.below(3) : 0);
-        founders = await Founders.layOut({ count, flags: together(Math.floor(count / 2) + 1 + random.below(2)) });
+        founders = await BootstrapMembers.createNodes({
+          count,
+          flags: together(Math.floor(count / 2) + 1 + random.below(2)),
+        });
         try {
           await founders.startSomehow(random);
           await Promise.all(founders.nodes.map((node) => node.untilReady(READY)));
@@ -71,7 +74,7 @@ describe('nodes that are started with the same flags', () => {
       for (let seed = SEED; seed < SEED + RUNS; seed += 1) {
         const random = new SeededRandom(seed);
         const count = 2 + random.below(2);
-        founders = await Founders.layOut({
+        founders = await BootstrapMembers.createNodes({
           count,
           flags: (addresses) => ['--bootstrap', '--start-join-addrs', addresses],
         });

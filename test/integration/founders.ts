@@ -16,13 +16,13 @@ export interface FoundersOptions {
 }
 
 /** Nodes that are all started with the same flags, as the pods of a StatefulSet are. */
-export class Founders {
+export class BootstrapMembers {
   private constructor(
     private readonly folder: string,
     readonly nodes: readonly NodeProcess[],
   ) {}
 
-  static async layOut({ count, flags }: FoundersOptions): Promise<Founders> {
+  static async createNodes({ count, flags }: FoundersOptions): Promise<BootstrapMembers> {
     const folder = mkdtempSync(join(tmpdir(), 'ledger-founders-'));
     const ports = (await freePorts(3 * count)).map((port) => `127.0.0.1:${port}`);
     const addresses = Array.from({ length: count }, (_, i) => {
@@ -34,7 +34,7 @@ export class Founders {
     const nodes = addresses.map(
       (own, i) => new NodeProcess(`node-${i + 1}`, own, folder, ['--database-url', 'off'], joining),
     );
-    return new Founders(folder, nodes);
+    return new BootstrapMembers(folder, nodes);
   }
 
   node(i: number): NodeProcess {

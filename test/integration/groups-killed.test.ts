@@ -56,7 +56,8 @@ describe('streams on three nodes that are killed in turn, and then all at once',
     const { partitions } = await client.describeStream('orders');
     const expected = ['0', ...partitions.map(({ group }) => String(group))].sort();
     for (const { dataDir, name, until } of cluster.nodes.map((node) => ({
-      ...{ dataDir: node.dataDir, name: node.name },
+      dataDir: node.dataDir,
+      name: node.name,
       until: node.until.bind(node),
     }))) {
       const folders = (): string[] => readdirSync(join(dataDir, 'groups')).sort();

@@ -11,7 +11,7 @@ type Answered = GetBalanceResponse;
 
 const MINUTES = 600_000;
 /** Response timeout in milliseconds. It allows for a busy machine that first has to create an embedded database. */
-const PATIENCE = 240_000;
+const TIMEOUT_MS = 240_000;
 const ID = (n: number): string => `a0eebc99-9c0b-4ef8-bb6d-6bb9bd3800${String(n).padStart(2, '0')}`;
 const JANUARY = Date.UTC(2024, 0, 1) * 1000;
 const FEBRUARY = Date.UTC(2024, 1, 1) * 1000;
@@ -30,7 +30,7 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
     const { GetBalance } = clientDefinition('ledger.v1.Ledger');
     const connection = new Client(cluster.addresses[node]!, credentials.createInsecure());
     const { path, requestSerialize, responseDeserialize } = GetBalance;
-    const deadline = Date.now() + PATIENCE;
+    const deadline = Date.now() + TIMEOUT_MS;
     try {
       return await new Promise<Answered>((resolve, reject) =>
         connection.makeUnaryRequest(
@@ -50,7 +50,7 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
   beforeAll(async () => {
     postgres = await start();
     cluster = await ClusterProcess.start({ nodes: 3, databases: [postgres.url, 'embedded', 'off'], flags: STEADY });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: PATIENCE });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
     await client.openAccounts([
       { name: 'funding', ledger: 'USD', minBalance: null },
       { name: 'Alice', ledger: 'USD' },
@@ -58,7 +58,12 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
     for (let n = 1; n < 10; n++) {
       const back = n === 8 ? { effectiveTime: JANUARY + HOUR } : {};
       const paid = await client.transfer({
-        ...{ id: ID(n), debitAccount: 'funding', creditAccount: 'Alice', amount: `${n}.00`, code: n % 2, ...back },
+        id: ID(n),
+        debitAccount: 'funding',
+        creditAccount: 'Alice',
+        amount: `${n}.00`,
+        code: n % 2,
+        ...back,
       });
       offsets.push(paid.offset);
       if (n === 5) middle = paid.timestamp;
@@ -145,7 +150,10 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
       expect(lines.map((line) => line.split(',')[9])).toEqual(['balance', '1.00', '3.00', '6.00', '6.00']);
       const { body } = await get(0, `/api/v1/accounts/Alice/statement?${range}`);
       expect(body).toMatchObject({
-        ...{ account: 'Alice', ledger: 'USD', opening: { posted: '1.00' }, closing: { posted: '6.00' } },
+        account: 'Alice',
+        ledger: 'USD',
+        opening: { posted: '1.00' },
+        closing: { posted: '6.00' },
         entries: [
           { request_id: ID(2), change: '2.00' },
           { other_account: 'funding', balance: '6.00' },
@@ -219,7 +227,8 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
     async () => {
       const statement = '/api/v1/accounts/Alice/statement';
       expect(await get(0, `${statement}?from=20240501`)).toMatchObject({
-        ...{ status: 400, body: { code: 'moment_invalid', message: expect.stringContaining('2024-05-01') as string } },
+        status: 400,
+        body: { code: 'moment_invalid', message: expect.stringContaining('2024-05-01') as string },
       });
       const args = ['--addr', cluster.addresses[0]!, 'statement', 'Alice'];
       const refused = await ledger([...args, '--from', '20240501', '--to', '21240501', '--output', 'csv']);
@@ -268,7 +277,7 @@ describe('the past, in a cluster of three: one node with a Postgres, one with it
       expect(['projection_failed', 'projection_paused', 'projection_behind']).toContain(await reason(0));
       await postgres.restart();
       const { offset } = await client.transfer({ debitAccount: 'funding', creditAccount: 'Alice', amount: '0.01' });
-      const until = Date.now() + PATIENCE;
+      const until = Date.now() + TIMEOUT_MS;
       for (let answered = false; !answered;) {
         const answer = await balanceOf(0, { offset }).catch((error: unknown) => error);
         answered = !(answer instanceof Error);

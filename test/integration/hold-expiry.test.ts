@@ -2,7 +2,7 @@ import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { WallClock } from '../support/wall-clock';
 import { decodeLedgerRecord, LedgerClient } from '../../src/client';
 import { HoldStatus, TransferKind } from '../../src/proto/ledger-v1';
-import { NodeDoors } from './node-doors';
+import { NodeConnections } from './node-doors';
 
 const HOLDS = 20;
 /** Long enough that no hold expires before the test advances the nodes' clocks, however long the setup takes. */
@@ -12,13 +12,13 @@ const PATIENCE = 120_000;
 describe('holds that expire while their leader is dead', () => {
   const clock = new WallClock();
   let cluster: ClusterProcess;
-  let doors: NodeDoors;
+  let doors: NodeConnections;
   let client: LedgerClient;
 
   beforeAll(async () => {
     Object.assign(process.env, clock.environment);
     cluster = await ClusterProcess.start({ nodes: 3, flags: STEADY });
-    doors = new NodeDoors(cluster);
+    doors = new NodeConnections(cluster);
     client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: PATIENCE });
     await client.openAccounts([
       { name: 'funding', ledger: 'USD', minBalance: null },

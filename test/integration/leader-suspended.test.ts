@@ -10,7 +10,7 @@ const ROUNDS = 3;
 const READS = 20;
 const PATIENCE = 120_000;
 /** How long the old leader gets requests while it is isolated. This exceeds its maximum election timeout. */
-const ALONE_MILLIS = 3_000;
+const ISOLATED_MS = 3_000;
 const REFUSALS: readonly unknown[] = ['UNAVAILABLE', 'DEADLINE_EXCEEDED'];
 
 /**
@@ -43,8 +43,11 @@ describe('a leader that was stopped while another was elected', () => {
     async (round) => {
       const old = await leader();
       // Connect directly, bypassing the proxy, because clients can reach the node at all times.
-      const door = new Connection(old.process.addresses.rpc, { leaderNamed: () => undefined, admit: () => undefined });
-      await door.unary(LEDGER.GetBalance, { account: 'Alice' }, PATIENCE);
+      const connection = new Connection(old.process.addresses.rpc, {
+        leaderNamed: () => undefined,
+        admit: () => undefined,
+      });
+      await connection.unary(LEDGER.GetBalance, { account: 'Alice' }, PATIENCE);
       old.suspend();
       const others = cluster.nodes.filter((node) => node !== old).map(({ name }) => name);
       const cut = others.flatMap((name) => [
@@ -57,16 +60,18 @@ describe('a leader that was stopped while another was elected', () => {
         const done = await client.transfer({ debitAccount: 'funding', creditAccount: 'Alice', amount: '0.01' });
         expect(done.result).toBe('ok');
         const asked = Array.from({ length: READS }, () =>
-          settled(door.unary(LEDGER.GetBalance, { account: 'Alice' }, ALONE_MILLIS)),
+          settled(connection.unary(LEDGER.GetBalance, { account: 'Alice' }, ISOLATED_MS)),
         );
         const id = `50000000-0000-4000-8000-${String(round).padStart(12, '0')}`;
         const transfer = { id, debitAccount: 'funding', creditAccount: 'Alice', amount: '1000.00' };
-        const written = settled(door.unary(LEDGER.CreateTransfers, { transfers: [wireOf(transfer)] }, ALONE_MILLIS));
+        const written = settled(
+          connection.unary(LEDGER.CreateTransfers, { transfers: [wireOf(transfer)] }, ISOLATED_MS),
+        );
         old.resume();
         // While isolated, the old leader must refuse both reads and writes: a read would be stale, and a write could
         // not be committed.
         for (const answer of await Promise.all([...asked, written])) expect(REFUSALS).toContain(answer);
-        for (const link of cut) link.mend();
+        for (const link of cut) link.repair();
         const { posted } = await client.balance('Alice');
         // The write that only the old leader had may be lost or committed later. A retry with the same id executes it
         // exactly once.
@@ -75,8 +80,8 @@ describe('a leader that was stopped while another was elected', () => {
         expect([(round - 1) * 1_000 + round / 100, round * 1_000 + round / 100]).toContain(Number(posted));
       } finally {
         old.resume();
-        for (const link of cut) link.mend();
-        door.close();
+        for (const link of cut) link.repair();
+        connection.close();
       }
     },
     600_000,

@@ -110,7 +110,10 @@ describe('a ledger of two partitions on three nodes', () => {
     const payment = await client.post(posted.id, { id: randomUUID(), amount: '3.00' });
     expect(payment).toMatchObject({ result: 'ok', amountMoved: '3.00' });
     expect(await client.post(posted.id, { id: payment.id, amount: '3.00' })).toMatchObject({
-      ...{ result: 'ok', replayed: true, amountMoved: '3.00', offset: payment.offset },
+      result: 'ok',
+      replayed: true,
+      amountMoved: '3.00',
+      offset: payment.offset,
     });
     expect(await client.post(posted.id)).toMatchObject({ result: 'pending_transfer_already_posted' });
     expect(await client.void(voided.id)).toMatchObject({ result: 'ok', amountMoved: '0.00' });

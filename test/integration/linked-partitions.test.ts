@@ -47,7 +47,10 @@ describe('linked groups with payers in several partitions, on three nodes', () =
   /** Sends a transaction in which each account pays the next one. */
   function round(id: string, amount: string, last = amount): Promise<TransactionOutcome> {
     const pay = (from: string, to: string, much: string) => ({
-      ...{ id: `${id} ${from}`, debitAccount: from, creditAccount: to, amount: much },
+      id: `${id} ${from}`,
+      debitAccount: from,
+      creditAccount: to,
+      amount: much,
     });
     return client.transaction({ id, transfers: [pay(a, b, amount), pay(b, c, amount), pay(c, a, last)] });
   }

@@ -88,12 +88,12 @@ describe('the members of a cluster', () => {
 
   test('a node of another cluster that gossips here is ignored, and named in the log', async () => {
     const stranger = await cluster.startAlone('stranger', 'other', ['--bootstrap']);
-    await stranger.saying('serving');
+    await stranger.waitForLog('serving');
     stranger.signal('SIGTERM');
     await stranger.ended;
     const gossip = cluster.node('node-1').addresses.gossip;
     const back = await cluster.startAlone('stranger', 'other', ['--start-join-addrs', gossip]);
-    await back.saying('serving');
+    await back.waitForLog('serving');
     const dropped =
       'dropped gossip from a node of another cluster; remove its address from this cluster, or ours from it';
     await cluster

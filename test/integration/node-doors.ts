@@ -19,7 +19,7 @@ export interface Outcome {
 }
 
 /** A direct connection to each node of a cluster. Requests go to the chosen node, whichever node is the leader. */
-export class NodeDoors {
+export class NodeConnections {
   private readonly connections = new Map<string, Connection>();
 
   constructor(readonly cluster: ClusterProcess) {}
@@ -86,16 +86,19 @@ export function outcomesOf(response: CreateTransfersResponse): Outcome[] {
   return response.results.map(({ result, amount_moved }) => {
     if (!result) throw new Error('A transfer was answered without a result.');
     return {
-      ...{ result: result.result, replayed: result.replayed, offset: result.offset, timestamp: result.timestamp },
+      result: result.result,
+      replayed: result.replayed,
+      offset: result.offset,
+      timestamp: result.timestamp,
       moved: amount_moved,
     };
   });
 }
 
 /** A proxy in front of a node that forwards requests, and can drop the responses. */
-export class ForgetfulDoor {
+export class ResponseDroppingProxy {
   /** While true, no response from the node reaches its callers. */
-  keepsAnswers = false;
+  dropsResponses = false;
   readonly connection: Connection;
   private readonly sockets = new Set<Socket>();
 
@@ -106,12 +109,12 @@ export class ForgetfulDoor {
     this.connection = new Connection(`127.0.0.1:${port}`, { leaderNamed: () => undefined, admit: () => undefined });
   }
 
-  static async before(address: string): Promise<ForgetfulDoor> {
+  static async before(address: string): Promise<ResponseDroppingProxy> {
     const target = Number(address.split(':')[1]);
     const server = createServer((near) => door.pass(near, connect({ port: target, host: '127.0.0.1' })));
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
-    const door = new ForgetfulDoor(server, (server.address() as AddressInfo).port);
+    const door = new ResponseDroppingProxy(server, (server.address() as AddressInfo).port);
     return door;
   }
 
@@ -123,7 +126,7 @@ export class ForgetfulDoor {
     }
     near.on('data', (bytes: Buffer) => far.write(bytes));
     far.on('data', (bytes: Buffer) => {
-      if (!this.keepsAnswers) near.write(bytes);
+      if (!this.dropsResponses) near.write(bytes);
     });
   }
 

@@ -6,7 +6,7 @@ import { ChangingCluster } from './changing-cluster';
 import { documents, READY, startAll } from './new-clusters';
 
 const PARTITIONS = 2;
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 const FLAGS = ['--partitions', String(PARTITIONS)];
 
 /** An account in each partition. */
@@ -33,7 +33,7 @@ describe('members of a ledger with several partitions', () => {
   async function pay(...nodes: readonly [string, ...string[]]): Promise<void> {
     const client = await LedgerClient.connect({
       addresses: [cluster.node(nodes[0]).addresses.rpc],
-      timeoutMs: PATIENCE,
+      timeoutMs: TIMEOUT_MS,
     });
     try {
       for (const [i, debitAccount] of NAMES.entries()) {
@@ -41,7 +41,10 @@ describe('members of a ledger with several partitions', () => {
         const transfer = { id: randomUUID(), debitAccount, creditAccount: NAMES[to]!, amount: `0.0${i + 1}` };
         let { result } = await client.transfer(transfer);
         // Retry while a partition has no leader.
-        for (const until = performance.now() + PATIENCE; result === 'transfer_under_way' && performance.now() < until;)
+        for (
+          const until = performance.now() + TIMEOUT_MS;
+          result === 'transfer_under_way' && performance.now() < until;
+        )
           ({ result } = await client.transfer(transfer));
         expect(result).toBe('ok');
         cents[i]! -= i + 1;
@@ -74,7 +77,7 @@ describe('members of a ledger with several partitions', () => {
       const found = made();
       return wanted.every((change) => found.has(change));
     };
-    await cluster.node(asked).until(`${wanted.join(', ')} of ${node}`, PATIENCE, done);
+    await cluster.node(asked).until(`${wanted.join(', ')} of ${node}`, TIMEOUT_MS, done);
   }
 
   const now = (): string => new Date().toISOString();
@@ -83,7 +86,7 @@ describe('members of a ledger with several partitions', () => {
     ledger(['--addr', cluster.node(through).addresses.rpc, '--timeout', '60s', 'member', 'remove', name]);
 
   async function untilEnded(name: string): Promise<void> {
-    const until = performance.now() + PATIENCE;
+    const until = performance.now() + TIMEOUT_MS;
     while (cluster.node(name).isRunning && performance.now() < until) await new Promise((next) => setTimeout(next, 25));
     expect(cluster.node(name).isRunning).toBe(false);
   }

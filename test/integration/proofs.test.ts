@@ -16,7 +16,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
-  expect(node.complaints()).toEqual([]);
+  expect(node.unexpectedErrors()).toEqual([]);
   expect(await node.stop()).toBe(0);
 }, PATIENCE);
 

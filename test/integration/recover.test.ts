@@ -47,7 +47,7 @@ describe('a majority that is lost', () => {
     // A dead node returns with its old disk. It belongs to the old cluster, so it must not join or affect the new one.
     const gossip = cluster.node('node-3').addresses.gossip;
     const ghost = await cluster.startAlone('node-2', 'old-node-2', ['--start-join-addrs', gossip]);
-    await ghost.saying('serving');
+    await ghost.waitForLog('serving');
     await cluster.ask('node-4', (client) =>
       client.transfer({ debitAccount: 'funding', creditAccount: 'Alice', amount: '0.25' }),
     );

@@ -2,7 +2,7 @@ import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { LedgerClient, LedgerError } from '../../src/client';
 import { TransferKind, type TransferOut } from '../../src/proto/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
-import { ForgetfulDoor, NodeDoors, type Outcome } from './node-doors';
+import { ResponseDroppingProxy, NodeConnections, type Outcome } from './node-doors';
 
 const { CreateTransfers } = clientDefinition('ledger.v1.Ledger');
 const { PENDING, POST, VOID } = TransferKind;
@@ -10,11 +10,11 @@ const NODES = [0, 1, 2];
 const RACES = 30;
 
 let cluster: ClusterProcess;
-let doors: NodeDoors;
+let doors: NodeConnections;
 
 beforeAll(async () => {
   cluster = await ClusterProcess.start({ nodes: 3, flags: STEADY });
-  doors = new NodeDoors(cluster);
+  doors = new NodeConnections(cluster);
   const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
   const wallet = (name: string): { name: string; ledger: string } => ({ name, ledger: 'USD' });
   const wallets = ['lost', 'whole', 'poor', 'holder', 'racer', 'payer', 'shop', 'other'].map(wallet);
@@ -50,10 +50,10 @@ test('the answer is lost, and the transfer asked again on every other node: it i
   const transfer = { id: 'lost-1', debit_account: 'lost', credit_account: 'shop', amount: '4' };
   for (const node of NODES) {
     const one = { ...transfer, id: `lost-${node}`, amount: '2' };
-    const forgetful = await ForgetfulDoor.before(cluster.node(node).addresses.rpc);
+    const forgetful = await ResponseDroppingProxy.before(cluster.node(node).addresses.rpc);
     // Establish the connection first, so that only the response is lost.
     await forgetful.connection.unary(CreateTransfers, { transfers: [{ ...one, amount: '0' }] }, 60_000);
-    forgetful.keepsAnswers = true;
+    forgetful.dropsResponses = true;
     const asked = forgetful.connection.unary(CreateTransfers, { transfers: [one] }, 60_000);
     const lost = expect(asked).rejects.toBeInstanceOf(LedgerError);
     await cluster.node(node).until('the transfer to be done', 60_000, async () => {

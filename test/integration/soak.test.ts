@@ -2,7 +2,7 @@ import { soak, type SoakReport } from '../soak/soak';
 
 const SECONDS = 15;
 /** Upper limit of the run time. On a slow machine the run is extended until enough has happened. */
-const MOST_SECONDS = 4 * SECONDS;
+const MAX_SECONDS = 4 * SECONDS;
 
 /** A run in which nothing happens would prove nothing. */
 function isEnough({ checkedOperations, reads, records }: SoakReport, faults: readonly string[]): boolean {
@@ -13,7 +13,7 @@ function isEnough({ checkedOperations, reads, records }: SoakReport, faults: rea
 test('a quarter of a minute of real faults between real processes: nothing lost, doubled, or from the past', async () => {
   const { signal } = new AbortController();
   let runs: readonly boolean[] = [];
-  for (let seconds = SECONDS; seconds <= MOST_SECONDS && runs.at(-1) !== true; seconds *= 2) {
+  for (let seconds = SECONDS; seconds <= MAX_SECONDS && runs.at(-1) !== true; seconds *= 2) {
     const faults: string[] = [];
     const report = await soak({ seed: 5, nodes: 3, seconds, signal, onFault: (text) => faults.push(text) });
     if (report.findings.length > 0) throw new Error([...faults, JSON.stringify(report.findings, null, 2)].join('\n'));

@@ -1,6 +1,6 @@
 import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
 import { resultName } from '../../src/ledger/commands/result-codes';
-import { MOST_ACCESS_KEYS, POLICY_MAX_BYTES } from '../../src/ledger/rules/access-rules';
+import { MAX_ACCESS_KEYS, POLICY_MAX_BYTES } from '../../src/ledger/rules/access-rules';
 import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';
@@ -43,7 +43,7 @@ test('a name and a key are taken once; the same command again changes nothing', 
 
 test('there is a limit on keys, on names and on the policy', () => {
   const ledger = new LedgerUnderTest();
-  const many = Array.from({ length: MOST_ACCESS_KEYS + 1 }, (_, n) => create(`key ${n}`, n));
+  const many = Array.from({ length: MAX_ACCESS_KEYS + 1 }, (_, n) => create(`key ${n}`, n));
   expect(results(ledger, ...many).slice(-2)).toEqual(['ok', 'limit_violated']);
   expect(results(ledger, create(''), create('x'.repeat(129)))).toEqual(['malformed_record', 'malformed_record']);
   expect(results(ledger, policy('x'.repeat(POLICY_MAX_BYTES)), policy('x'.repeat(POLICY_MAX_BYTES + 1)))).toEqual([

@@ -1,6 +1,11 @@
 import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
 import { resultName } from '../../src/ledger/commands/result-codes';
-import { MOST_GROUP_MEMBERS, MOST_GROUPS, MOST_PARTITIONS, MOST_STREAMS } from '../../src/ledger/rules/catalog-rules';
+import {
+  MAX_GROUP_MEMBERS,
+  MAX_GROUPS,
+  MAX_STREAM_PARTITIONS,
+  MAX_STREAMS,
+} from '../../src/ledger/rules/catalog-rules';
 import { LedgerState } from '../../src/ledger/state';
 import { FIRST_STREAM_GROUP } from '../../src/ledger/tables/catalog-table';
 import { Tables } from '../../src/ledger/tables/tables';
@@ -26,7 +31,11 @@ test('a stream has groups of its own, whose numbers are never used again', () =>
     name: 'orders',
     createdAt: ledger.time,
     partitions: [0, 1].map((n) => ({
-      ...{ group: FIRST + n, stream: 'orders', partition: n, members: [], isBootstrap: false },
+      group: FIRST + n,
+      stream: 'orders',
+      partition: n,
+      members: [],
+      isBootstrap: false,
     })),
   });
   expect(catalog.streams().map(({ name }) => name)).toEqual(['orders', 'mail']);
@@ -76,18 +85,20 @@ test('a partition of the ledger comes into the catalog when it is placed', () =>
 test('names, partitions, groups and members have limits', () => {
   const ledger = new LedgerUnderTest();
   const names = ['', 'a/b', 'é', 'x'.repeat(129)].map((name) => create(name));
-  const sizes = [create('a', 0), create('a', MOST_PARTITIONS + 1)];
-  const members = Array.from({ length: MOST_GROUP_MEMBERS + 1 }, (_, n) => `n${n}`);
+  const sizes = [create('a', 0), create('a', MAX_STREAM_PARTITIONS + 1)];
+  const members = Array.from({ length: MAX_GROUP_MEMBERS + 1 }, (_, n) => `n${n}`);
   const places = [place(1), place(1, ''), place(1, 'x'.repeat(129)), place(1, ...members)];
   const refused = [...names, ...sizes, ...places];
   expect(results(ledger, ...refused)).toEqual(refused.map(() => 'malformed_record'));
-  const full = Array.from({ length: MOST_GROUPS / MOST_PARTITIONS }, (_, n) => create(`s${n}`, MOST_PARTITIONS));
+  const full = Array.from({ length: MAX_GROUPS / MAX_STREAM_PARTITIONS }, (_, n) =>
+    create(`s${n}`, MAX_STREAM_PARTITIONS),
+  );
   expect(results(ledger, ...full, create('one more'), create('more')).slice(-3)).toEqual([
     ...['ok', 'malformed_record', 'limit_violated'],
   ]);
   expect(results(ledger, place(1, 'a'), remove('s0'), place(1, 'a'))).toEqual(['limit_violated', 'ok', 'ok']);
   const many = new LedgerUnderTest();
-  const streams = Array.from({ length: MOST_STREAMS + 1 }, (_, n) => create(`s${n}`));
+  const streams = Array.from({ length: MAX_STREAMS + 1 }, (_, n) => create(`s${n}`));
   expect(results(many, ...streams).slice(-2)).toEqual(['ok', 'limit_violated']);
 });
 

@@ -7,7 +7,7 @@ import {
 } from '../../src/ledger/commands/command-codec';
 import {
   createLedger,
-  crossingCommands,
+  crossTransferCommands,
   EXPIRE,
   linked,
   openAccount,
@@ -69,12 +69,23 @@ describe('commands in the log', () => {
     { kind: 'place_group', group: 1, members: [] },
     { kind: 'commit_positions', consumer: 'billing', stream: '', positions: [] },
     {
-      ...{ kind: 'create_webhook', name: 'shop', url: 'https://shop.example/naïve', secret: Buffer.alloc(32, 7) },
-      ...{ filter: Buffer.of(8, 1), from: 0, createdBy: 'root' },
+      kind: 'create_webhook',
+      name: 'shop',
+      url: 'https://shop.example/naïve',
+      secret: Buffer.alloc(32, 7),
+      filter: Buffer.of(8, 1),
+      from: 0,
+      createdBy: 'root',
     },
     {
-      ...{ kind: 'create_webhook', name: 'shop', url: 'https://shop.example', secret: Buffer.alloc(32, 7) },
-      ...{ filter: Buffer.alloc(0), from: undefined, others: [0, 2 ** 40], createdBy: '' },
+      kind: 'create_webhook',
+      name: 'shop',
+      url: 'https://shop.example',
+      secret: Buffer.alloc(32, 7),
+      filter: Buffer.alloc(0),
+      from: undefined,
+      others: [0, 2 ** 40],
+      createdBy: '',
     },
     { kind: 'delete_webhook', name: 'shop' },
     { kind: 'rotate_webhook_secret', name: 'shop', secret: Buffer.alloc(32, 8), overlapMs: 2_592_000_000 },
@@ -89,7 +100,7 @@ describe('commands in the log', () => {
         { partition: 7, epoch: 3, nextOffset: 2 ** 40 },
       ],
     },
-    ...crossingCommands(transfer({ id: uuid(1), from: 'a', to: 'b', amount: '0.5', flags: 8 }) as TransferCommand),
+    ...crossTransferCommands(transfer({ id: uuid(1), from: 'a', to: 'b', amount: '0.5', flags: 8 }) as TransferCommand),
   ];
 
   test.each(samples)('case %# is written and read as the published proto says', (command) => {

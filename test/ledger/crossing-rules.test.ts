@@ -1,4 +1,4 @@
-import { type Command, type CrossingTransfer, type TransferCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, type CrossTransferRequest, type TransferCommand } from '../../src/ledger/commands/command-codec';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
 import { type Outcome, decodeLogRecord, recordValue } from '../../src/ledger/commands/record-value';
 import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
@@ -8,7 +8,7 @@ import { encodeValues, iterateChunks } from '../../src/log/chunk';
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import {
   createLedger,
-  crossingCommands,
+  crossTransferCommands,
   LedgerUnderTest,
   linked,
   openAccount,
@@ -41,8 +41,8 @@ class TwoPartitions {
 
   /** Reserves the amount in the payee's partition. If `settles` is true, also settles it immediately. */
   reserve(start = this.newest, settles = false): string {
-    const { transfer: command, ledger, scale, amount } = this.payers.state.reader.crossing(start) ?? fail(start);
-    const place = { from: PAYERS, start, oldest: this.payers.state.reader.oldestCrossing() ?? 0 };
+    const { transfer: command, ledger, scale, amount } = this.payers.state.reader.crossTransfer(start) ?? fail(start);
+    const place = { from: PAYERS, start, oldest: this.payers.state.reader.oldestCrossTransfer() ?? 0 };
     const payer = { ledger, scale, amount, subject: '' };
     return this.payees.results({
       kind: 'reserve_crossing',
@@ -67,7 +67,7 @@ class TwoPartitions {
   }
 
   get newest(): number {
-    return this.payers.state.reader.crossingStarts().at(-1) as number;
+    return this.payers.state.reader.crossTransferStarts().at(-1) as number;
   }
 
   check(): void {
@@ -128,7 +128,7 @@ test.each([
   expect(both.decide(ResultCode.OK, start, true)).toBe('ok');
   both.check();
   expect(payers.balance('alice')).toMatchObject(atPayer);
-  expect(payers.state.reader.crossings()).toEqual([]);
+  expect(payers.state.reader.crossTransfers()).toEqual([]);
   expect(both.decide(ResultCode.OK, start, true)).toBe('pending_transfer_not_found');
   expect(both.start({ flags })).toBe('ok');
   expect(payees.balance('bob')).toMatchObject(atPayee);
@@ -164,7 +164,7 @@ test("the payer's faults are answered at once, and use up the id as always", () 
   expect(both.start({ id: 'z', amount: '0.001' })).toBe('amount_precision');
   both.payers.do(update('alice', { closed: true }));
   expect(both.start({ id: 'z' })).toBe('debit_account_closed');
-  expect(both.payers.state.reader.crossings()).toEqual([]);
+  expect(both.payers.state.reader.crossTransfers()).toEqual([]);
   both.check();
 });
 
@@ -196,7 +196,7 @@ test('a transfer that was cancelled because the other partition was silent frees
   const first = both.newest;
   expect(both.decide(ResultCode.PARTITION_UNAVAILABLE)).toBe('partition_unavailable');
   expect(both.settle(false)).toBe('ok');
-  expect(both.payees.state.reader.arrivals()).toMatchObject([
+  expect(both.payees.state.reader.incomingTransfers()).toMatchObject([
     { start: first, status: 'cancelled', isOutOfOrder: true },
   ]);
   expect(both.reserve(first)).toBe('pending_transfer_already_voided');
@@ -213,7 +213,7 @@ test('late and repeated records change nothing', () => {
   both.reserve();
   both.decide();
   expect(both.decide(ResultCode.PARTITION_UNAVAILABLE, start)).toBe('ok');
-  const late = both.payers.state.reader.crossing(start) ?? fail(start);
+  const late = both.payers.state.reader.crossTransfer(start) ?? fail(start);
   expect([both.settle(), both.settle(), both.reserve()]).toEqual(['ok', 'ok', 'ok']);
   expect(both.settle(false)).toBe('pending_transfer_already_posted');
   both.finish(start);
@@ -221,7 +221,7 @@ test('late and repeated records change nothing', () => {
   // The next transfer tells the payee's partition that this one is finished.
   both.start({ id: 'next' });
   both.reserve();
-  expect(both.payees.state.reader.arrivals()).toHaveLength(1);
+  expect(both.payees.state.reader.incomingTransfers()).toHaveLength(1);
   expect(both.settle(true, start)).toBe('ok');
   const { transfer: command, ledger, scale, amount } = late;
   const place = { from: PAYERS, start, oldest: start, to: PAYEES };
@@ -285,7 +285,7 @@ test('what is not built is malformed: linked holds, handles, one partition; and 
   expect(both.payers.results({ kind: 'start_crossing', transfer: command, from: 3, to: 3 })).toEqual([
     ...['malformed_record'],
   ]);
-  const all = crossingCommands(command);
+  const all = crossTransferCommands(command);
   const bySystem = both.payers.apply(encodeValues(1, all.map(encodeCommand)), 'system');
   expect(new Set(bySystem.map(({ result }) => result))).toEqual(new Set([ResultCode.MALFORMED_RECORD]));
   const older = new LedgerUnderTest(new Tables(0), 2);
@@ -303,7 +303,7 @@ test('who reads the log can add up the balances, what is held included', () => {
   const { payers } = both;
   both.start({ id: 'pending', amount: '3', flags: TransferFlag.PENDING });
   both.decide();
-  const part = post({ id: 'part', to: 'pending', from: 'alice', payee: 'bob', amount: '1' }) as CrossingTransfer;
+  const part = post({ id: 'part', to: 'pending', from: 'alice', payee: 'bob', amount: '1' }) as CrossTransferRequest;
   payers.do({ kind: 'start_crossing', transfer: part, from: PAYERS, to: PAYEES });
   expect(both.decide()).toBe('ok');
   const { reader } = payers.state;
@@ -335,7 +335,10 @@ describe('linked groups', () => {
       transfer({ id: `g${n}`, from: 'alice', to: 'bob', amount: '4', ...member }),
     );
     return linked('group', ...transfers).map((command) => ({
-      ...{ kind: 'start_crossing', transfer: command as TransferCommand, from: PAYERS, to: PAYEES },
+      kind: 'start_crossing',
+      transfer: command as TransferCommand,
+      from: PAYERS,
+      to: PAYEES,
     }));
   };
   const decide = (start: number, result: ResultCode): Command => ({ kind: 'decide_crossing', start, result });
@@ -343,7 +346,7 @@ describe('linked groups', () => {
   test('the first decision is that about all of them', () => {
     const { payers } = new TwoPartitions();
     expect(payers.results(...group({}, {}))).toEqual(['transfer_under_way', 'transfer_under_way']);
-    const [a, b] = payers.state.reader.crossingStarts() as [number, number];
+    const [a, b] = payers.state.reader.crossTransferStarts() as [number, number];
     expect(payers.results(decide(a, 0), decide(b, ResultCode.CREDIT_ACCOUNT_CLOSED))).toEqual(['ok', 'ok']);
     const other = new TwoPartitions().payers;
     other.do(...group({}, {}));
@@ -358,9 +361,9 @@ describe('linked groups', () => {
     expect(payers.results(...group({}, { amount: '7' }, { amount: '1' }))).toEqual([
       ...['transfer_under_way', 'insufficient_funds', 'linked_transfer_failed'],
     ]);
-    const [start] = payers.state.reader.crossingStarts();
+    const [start] = payers.state.reader.crossTransferStarts();
     const restored = LedgerState.restore(payers.state.snapshot());
-    expect(restored.reader.crossing(start as number)?.group).toEqual({ first: start, size: 3 });
+    expect(restored.reader.crossTransfer(start as number)?.group).toEqual({ first: start, size: 3 });
     expect(payers.results(decide(start as number, 0))).toEqual(['linked_transfer_failed']);
     expect(payers.balance('alice')).toMatchObject({ posted: 1000n, available: 1000n });
     expect(payers.results(...group({}))).toEqual(['transfer_under_way']);

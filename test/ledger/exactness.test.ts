@@ -2,7 +2,7 @@
  * Checks amounts of up to 38 digits and scales of up to 18 against bigint arithmetic, from text to balance and back.
  */
 import fc from 'fast-check';
-import { minorOf } from '../../src/cli/ledger/import/packable-rows';
+import { toMinorUnits } from '../../src/cli/ledger/import/packable-rows';
 import { formatMinor, MAX_MINOR, minorFromText } from '../../src/ledger/commands/amounts';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { createLedger, LedgerUnderTest, openAccount, packed, transfer, uuid } from './ledger-under-test';
@@ -74,13 +74,13 @@ test('text becomes minor units as integers of any length say, at the doors, in t
       expect(result).toBe('ok');
       expect([ledger.posted('a'), ledger.posted('b')]).toEqual([-expected, expected]);
       // An import packs only amounts that need no rounding, and packing must preserve the value.
-      const packable = minorOf(text, scale);
+      const packable = toMinorUnits(text, scale);
       if (packable !== undefined) expect(packable).toBe(expected);
       const shown = formatMinor(expected, scale);
       expect(shown.replace('.', '').replace(/^0+(?=.)/, '')).toBe(expected.toString());
       expect(shown.length - 1 - shown.indexOf('.')).toBe(scale === 0 ? shown.length : scale);
       expect(minorFromText(shown, scale, 'reject')).toEqual({ minor: expected });
-      expect(minorOf(shown, scale)).toBe(expected);
+      expect(toMinorUnits(shown, scale)).toBe(expected);
     }
   });
   check(FILE, testSize(400, 1_500), property);

@@ -44,10 +44,10 @@ function expectSame(table: ExtrasTable, model: Model): void {
   for (const row of rows) {
     const bytes = model.entries.get(row)!;
     expect(table.mayHave(row)).toBe(true);
-    expect(Buffer.from(table.from(row, bytes.length)).equals(bytes)).toBe(true);
+    expect(Buffer.from(table.readFrom(row, bytes.length)).equals(bytes)).toBe(true);
   }
   expect(Buffer.concat(table.capture(model.first)).equals(all)).toBe(true);
-  if (rows.length > 0) expect(Buffer.from(table.from(rows[0]!, all.length)).equals(all)).toBe(true);
+  if (rows.length > 0) expect(Buffer.from(table.readFrom(rows[0]!, all.length)).equals(all)).toBe(true);
   expect(table.bytes).toBeGreaterThanOrEqual(all.length);
   // Entries are dropped only in whole pages.
   expect(table.bytes).toBeLessThan(all.length + EXTRAS_PAGE_BYTES + 1);
@@ -97,7 +97,7 @@ describe('extras in memory', () => {
     expect(table.firstToKeep(3_000_000)).toBe(14);
     table.dropBefore(table.firstToKeep(3_000_000));
     expect(table.bytes).toBe(3_000_000);
-    expect(() => table.from(13, 500_000)).toThrow();
+    expect(() => table.readFrom(13, 500_000)).toThrow();
     expect(table.firstToKeep(0)).toBe(20);
   });
 

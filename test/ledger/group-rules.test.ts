@@ -70,8 +70,8 @@ describe('a linked group', () => {
     ledger.state.assertInvariants();
     expect(LedgerState.restore(ledger.state.snapshot()).hash()).toBe(ledger.state.hash());
     // This kind of refusal does not use up any id, so the corrected transaction succeeds under the same id.
-    const mended = linked(uuid(1), ...group.slice(0, 6), pay('late', 'bob', 'carol', '0.01'));
-    expect(new Set(ledger.results(...mended))).toEqual(new Set(['ok']));
+    const corrected = linked(uuid(1), ...group.slice(0, 6), pay('late', 'bob', 'carol', '0.01'));
+    expect(new Set(ledger.results(...corrected))).toEqual(new Set(['ok']));
     ledger.state.assertInvariants();
     expect(ledger.replayed(4).hash()).toBe(ledger.state.hash());
   });

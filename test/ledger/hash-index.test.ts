@@ -1,7 +1,7 @@
 import { HashIndex, hashBytes, hashWords } from '../../src/ledger/tables/hash-index';
 
 /** Returns all numbers stored under a hash, probing the slots in the same way as the tables do. */
-function under(index: HashIndex, hash: number): number[] {
+function numbersWithHash(index: HashIndex, hash: number): number[] {
   const slots = index.slotsOf(hash);
   const mask = slots.length / 2 - 1;
   const found: number[] = [];
@@ -24,10 +24,10 @@ describe('the hash index', () => {
     for (let n = 1; n <= count; n++) index.insert(hashWords(n, n >>> 3, 7, 0, 42), n);
     let wrong = 0;
     for (let n = 1; n <= count; n++) {
-      if (!under(index, hashWords(n, n >>> 3, 7, 0, 42)).includes(n)) wrong++;
+      if (!numbersWithHash(index, hashWords(n, n >>> 3, 7, 0, 42)).includes(n)) wrong++;
     }
     expect(wrong).toBe(0);
-    expect(under(index, hashWords(count + 1, 0, 7, 0, 42))).toEqual([]);
+    expect(numbersWithHash(index, hashWords(count + 1, 0, 7, 0, 42))).toEqual([]);
   });
 
   test.each([10, 20_000, 300_000])('finds everything again where room was made for %i', (count) => {
@@ -36,7 +36,8 @@ describe('the hash index', () => {
     // Insert more than was reserved, so that full segments are split as usual.
     for (let n = 1; n <= count * 2; n++) index.insert(hashWords(n, n >>> 3, 7, 0, 42), n);
     let wrong = 0;
-    for (let n = 1; n <= count * 2; n++) if (!under(index, hashWords(n, n >>> 3, 7, 0, 42)).includes(n)) wrong++;
+    for (let n = 1; n <= count * 2; n++)
+      if (!numbersWithHash(index, hashWords(n, n >>> 3, 7, 0, 42)).includes(n)) wrong++;
     expect(wrong).toBe(0);
     expect(index.slotsOf(0).length).toBeLessThanOrEqual(65_536);
   });
@@ -56,9 +57,9 @@ describe('the hash index', () => {
   test('survives hashes that do not spread at all', () => {
     const index = new HashIndex();
     for (let n = 1; n <= 3000; n++) index.insert(n % 2 === 0 ? -1 : 0x7fff_ffff, n);
-    expect(under(index, -1)).toHaveLength(1500);
-    expect(under(index, 0x7fff_ffff)).toHaveLength(1500);
-    expect(under(index, 0)).toEqual([]);
+    expect(numbersWithHash(index, -1)).toHaveLength(1500);
+    expect(numbersWithHash(index, 0x7fff_ffff)).toHaveLength(1500);
+    expect(numbersWithHash(index, 0)).toEqual([]);
   });
 
   test('keeps what was not forgotten, and does not grow while as much is forgotten as is added', () => {
@@ -73,7 +74,7 @@ describe('the hash index', () => {
       if (n === 4 * live) segments = segmentsOf(index);
     }
     let lost = 0;
-    for (let n = total - live + 1; n <= total; n++) if (!under(index, hashOf(n)).includes(n)) lost++;
+    for (let n = total - live + 1; n <= total; n++) if (!numbersWithHash(index, hashOf(n)).includes(n)) lost++;
     expect(lost).toBe(0);
     expect(segmentsOf(index)).toBeLessThanOrEqual(2 * segments);
     expect(segmentsOf(index) * 32_768).toBeLessThan(8 * live);
@@ -88,15 +89,15 @@ describe('the hash index', () => {
     }
     let lost = 0;
     for (let n = first + 50_000; n < first + 60_000; n++)
-      if (!under(index, hashWords(n, 0, 0, 0, 1)).includes(n)) lost++;
+      if (!numbersWithHash(index, hashWords(n, 0, 0, 0, 1)).includes(n)) lost++;
     expect(lost).toBe(0);
-    expect(under(index, hashWords(first, 0, 0, 0, 1))).toEqual([]);
+    expect(numbersWithHash(index, hashWords(first, 0, 0, 0, 1))).toEqual([]);
   });
 
   test('holds numbers up to 2^32 - 1', () => {
     const index = new HashIndex();
     index.insert(5, 0xffff_ffff);
-    expect(under(index, 5)).toEqual([0xffff_ffff]);
+    expect(numbersWithHash(index, 5)).toEqual([0xffff_ffff]);
   });
 });
 
@@ -132,8 +133,8 @@ test('what is taken out is gone, and everything else is still found, however the
     const number = ((i * 7919) % 600) + 1;
     if (!kept.delete(number)) continue;
     index.remove(hashOf(number), number);
-    expect([...kept].every((one) => under(index, hashOf(one)).includes(one))).toBe(true);
-    expect(under(index, hashOf(number)).includes(number)).toBe(false);
+    expect([...kept].every((one) => numbersWithHash(index, hashOf(one)).includes(one))).toBe(true);
+    expect(numbersWithHash(index, hashOf(number)).includes(number)).toBe(false);
   }
   expect(() => index.remove(hashOf(1), 601)).toThrow('an index that contains it');
 });

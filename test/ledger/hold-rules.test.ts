@@ -178,7 +178,7 @@ describe('a timeout', () => {
     const ledger = held(1);
     const expiresAt = ledger.time + 1000;
     expect(ledger.state.reader.nextExpiry()).toBe(expiresAt);
-    expect([expiresAt - 1, expiresAt].map((time) => ledger.state.reader.holdsDue(time, 9))).toEqual([0, 1]);
+    expect([expiresAt - 1, expiresAt].map((time) => ledger.state.reader.countExpiredHolds(time, 9))).toEqual([0, 1]);
     // The next batch has exactly the expiry time.
     expect(ledger.results(post({ id: 'p', to: 'hold' }), voids({ id: 'v', to: 'hold' }))).toEqual([
       'pending_transfer_expired',
@@ -223,9 +223,9 @@ describe('a timeout', () => {
         pending({ id: `l${i}`, from: 'bank', to: 'a', amount: 1n, timeoutMs: 1 }),
       ),
     );
-    expect(ledger.state.reader.holdsDue(ledger.time + 1000, 5000)).toBe(200);
-    expect(ledger.state.reader.holdsDue(ledger.time + 2_000_000, 5000)).toBe(1200);
-    expect(ledger.state.reader.holdsDue(ledger.time + 2_000_000, 7)).toBe(7);
+    expect(ledger.state.reader.countExpiredHolds(ledger.time + 1000, 5000)).toBe(200);
+    expect(ledger.state.reader.countExpiredHolds(ledger.time + 2_000_000, 5000)).toBe(1200);
+    expect(ledger.state.reader.countExpiredHolds(ledger.time + 2_000_000, 7)).toBe(7);
     ledger.wait(2_000_000);
     const rows = ledger.do(...Array.from({ length: 1201 }, () => EXPIRE));
     const numbers = rows.slice(0, -1).map((row) => row.hold);

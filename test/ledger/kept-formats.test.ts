@@ -9,7 +9,7 @@ import { encodeProducedRecord, NO_KEY } from '../../src/log/produced-record';
 /**
  * A fixture written by an earlier version. Fixtures are never regenerated, because every later version must read them.
  */
-interface Kept {
+interface FormatFixture {
   /** The rules version under which the fixture was written. Defaults to 3. */
   readonly rules?: number;
   readonly batches: readonly {
@@ -80,23 +80,23 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
     expect(producers.keys.digestOf('order-7')).toBe(recordDigest(encodeProducedRecord(record)));
   },
   'crossings-payers': ({ reader }) => {
-    expect(reader.crossings().map(({ decision }) => decision?.result)).toEqual([0, 2, undefined]);
+    expect(reader.crossTransfers().map(({ decision }) => decision?.result)).toEqual([0, 2, undefined]);
     expect(reader.transferById({ kind: 'text', text: 'finished' })).toMatchObject({ creditAccount: 'bob', result: 0 });
   },
   'crossings-payees': ({ reader }) => {
-    expect(reader.arrivals().map(({ status }) => status)).toEqual(['posted', 'refused', 'held', 'cancelled']);
+    expect(reader.incomingTransfers().map(({ status }) => status)).toEqual(['posted', 'refused', 'held', 'cancelled']);
   },
   'spread-groups-decider': ({ reader }) => {
-    const open = reader.crossingStarts().map((start) => reader.crossing(start));
+    const open = reader.crossTransferStarts().map((start) => reader.crossTransfer(start));
     const proposals = open.filter((crossing) => crossing?.kind === 'proposal');
     const failed = ResultCode.LINKED_TRANSFER_FAILED;
     const results = [failed, ResultCode.INSUFFICIENT_FUNDS, 0, 0, undefined, undefined];
     expect(proposals.map((proposal) => proposal?.decision?.result)).toEqual(results);
-    expect(reader.crossings().map(({ decision }) => decision?.result)).toEqual([failed, 0, undefined]);
+    expect(reader.crossTransfers().map(({ decision }) => decision?.result)).toEqual([failed, 0, undefined]);
     expect(reader.balance(1)).toMatchObject({ posted: -200n, debitsPending: 100n });
   },
   'spread-groups-payers': ({ reader }) => {
-    expect(reader.crossings()).toMatchObject([
+    expect(reader.crossTransfers()).toMatchObject([
       { amount: 200n, group: undefined, multiPayer: { id: 'decided', from: 1 }, decision: { result: 0 } },
       { amount: 300n, group: undefined, multiPayer: { id: 'open', from: 1 }, decision: undefined },
     ]);
@@ -110,7 +110,7 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
       [800n, 'expired', undefined],
       [1_600n, 'posted', 'late'],
     ]);
-    expect(state.reader.crossings()).toMatchObject([{ kind: 'post', decision: { result: 0 }, amount: 1_600n }]);
+    expect(state.reader.crossTransfers()).toMatchObject([{ kind: 'post', decision: { result: 0 }, amount: 1_600n }]);
     expect(state.reader.balance(1)).toMatchObject({ posted: 8_250n, debitsPending: 100n });
   },
   'crossing-holds-payees': (state) => {
@@ -127,8 +127,8 @@ const holdEnds = ({ reader }: LedgerState): unknown[] =>
     return [hold?.amount, hold?.status, hold?.resolvedBy];
   });
 
-const readKept = (name: string): Kept =>
-  JSON.parse(readFileSync(join(__dirname, 'kept-formats', `${name}.json`), 'utf8')) as Kept;
+const readKept = (name: string): FormatFixture =>
+  JSON.parse(readFileSync(join(__dirname, 'kept-formats', `${name}.json`), 'utf8')) as FormatFixture;
 
 describe.each(Object.entries(STATES))('%s, as it was written', (name, expectState) => {
   const kept = readKept(name);

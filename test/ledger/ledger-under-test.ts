@@ -2,7 +2,7 @@ import {
   type AccountRef,
   type Command,
   encodeCommand,
-  type GroupPlace,
+  type TransactionPosition,
   type LimitSpec,
   type ReferringCommand,
   type TransferCommand,
@@ -34,7 +34,7 @@ export interface TransferOptions {
   readonly timeoutMs?: number;
   readonly effectiveTime?: number;
   readonly importedTime?: number;
-  readonly group?: GroupPlace;
+  readonly group?: TransactionPosition;
 }
 
 export interface ReferringOptions {
@@ -45,7 +45,7 @@ export interface ReferringOptions {
   readonly amount?: string | bigint;
   readonly ledger?: string;
   readonly code?: number;
-  readonly group?: GroupPlace;
+  readonly group?: TransactionPosition;
 }
 
 function accountRef(account: string | number): AccountRef {
@@ -113,15 +113,15 @@ export function linked(id: string, ...members: Command[]): Command[] {
 }
 
 /** Returns one command of each kind that cross-partition transfers use. */
-export function crossingCommands(command: TransferCommand): Command[] {
+export function crossTransferCommands(command: TransferCommand): Command[] {
   const place = { from: 0, start: 2 ** 40, oldest: 7 };
   const payer = { ledger: 'USD', scale: 2, amount: 50n, subject: 'zoë' };
   const digest = Buffer.alloc(32, 7);
   const proposal = { partition: 2, start: 2 ** 40, oldest: 7, subject: 'zoë' };
   return [
     { kind: 'start_crossing', transfer: command, from: 0, to: 3 },
-    { kind: 'start_crossing', transfer: command, from: 0, to: 3, spread: { digest } },
-    { kind: 'start_crossing', transfer: command, from: 0, to: 3, spread: { digest, proposal } },
+    { kind: 'start_crossing', transfer: command, from: 0, to: 3, multiPayer: { digest } },
+    { kind: 'start_crossing', transfer: command, from: 0, to: 3, multiPayer: { digest, proposal } },
     { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer },
     { kind: 'reserve_crossing', ...place, to: 3, transfer: command, ...payer, settles: true },
     { kind: 'decide_crossing', start: 2 ** 40, result: 6 },
@@ -266,12 +266,12 @@ export class LedgerUnderTest {
   replayed(hashSeed = 0): LedgerState {
     const state = new LedgerState(new Tables(hashSeed));
     state.switchRules(this.rules);
-    this.repeatOn(state, 0);
+    this.replayOn(state, 0);
     return state;
   }
 
   /** Applies the batches from index `first` on to another state machine, and expects identical outcomes. */
-  repeatOn(state: LedgerState, first: number): void {
+  replayOn(state: LedgerState, first: number): void {
     for (const { payload, outcomes, ...batch } of this.batches.slice(first)) {
       expect(state.apply(batch, payload).equals(outcomes)).toBe(true);
     }

@@ -1,8 +1,8 @@
 import {
   decodeOutcomeRow,
-  firstUnsoundOutcome,
+  firstCorruptOutcome,
   isOutcomeRowSet,
-  sealOutcomes,
+  writeOutcomeChecksums,
   type OutcomeRow,
 } from '../../src/ledger/commands/outcome-row';
 import { encodeOutcomeRow } from '../support/record-bytes';
@@ -54,25 +54,25 @@ describe('sealed outcomes', () => {
 
   test('show every single flipped bit, and a row in the place of another; a gap is none', () => {
     const sealed = Buffer.from(Uint8Array.from(rows()).buffer);
-    sealOutcomes(sealed, 2 ** 40);
-    expect(firstUnsoundOutcome(sealed, 2 ** 40)).toBe(-1);
+    writeOutcomeChecksums(sealed, 2 ** 40);
+    expect(firstCorruptOutcome(sealed, 2 ** 40)).toBe(-1);
     expect(decodeOutcomeRow(sealed, 64)).toEqual(row);
     for (let bit = 0; bit < 64 * 8; bit++) {
       const at = 64 + (bit >> 3);
       sealed[at] = sealed[at]! ^ (1 << (bit & 7));
-      expect(firstUnsoundOutcome(sealed, 2 ** 40)).toBe(1);
+      expect(firstCorruptOutcome(sealed, 2 ** 40)).toBe(1);
       sealed[at] = sealed[at] ^ (1 << (bit & 7));
     }
-    expect(firstUnsoundOutcome(sealed, 2 ** 40 + 1)).toBe(1);
-    expect(firstUnsoundOutcome(sealed.subarray(64), 2 ** 40 + 1)).toBe(-1);
+    expect(firstCorruptOutcome(sealed, 2 ** 40 + 1)).toBe(1);
+    expect(firstCorruptOutcome(sealed.subarray(64), 2 ** 40 + 1)).toBe(-1);
   });
 
   test('wherever they lie in memory', () => {
     const sealed = Buffer.from(Uint8Array.from(rows()).buffer);
-    sealOutcomes(sealed, 5);
+    writeOutcomeChecksums(sealed, 5);
     const odd = Buffer.concat([Buffer.alloc(1), sealed]).subarray(1);
-    expect(firstUnsoundOutcome(odd, 5)).toBe(-1);
-    expect(() => sealOutcomes(Buffer.from(new ArrayBuffer(65), 1, 64), 0)).toThrow('aligned to four bytes');
+    expect(firstCorruptOutcome(odd, 5)).toBe(-1);
+    expect(() => writeOutcomeChecksums(Buffer.from(new ArrayBuffer(65), 1, 64), 0)).toThrow('aligned to four bytes');
   });
 });
 

@@ -14,7 +14,7 @@ test('27: a retry at the next leader is answered from the state, also from a sna
   const [answer] = ledger.do(command);
   expect(answer).toMatchObject({ result: 0, replayed: true });
   for (const next of [follower, joined]) {
-    ledger.repeatOn(next, 2);
+    ledger.replayOn(next, 2);
     expect(next.reader.balance(2)?.posted).toBe(100n);
     expect(next.hash()).toBe(ledger.state.hash());
   }

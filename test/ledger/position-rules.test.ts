@@ -1,16 +1,21 @@
 import { type Command, encodeCommand, type PartitionPosition } from '../../src/ledger/commands/command-codec';
 import { resultName } from '../../src/ledger/commands/result-codes';
-import { MOST_POSITIONS } from '../../src/ledger/rules/position-rules';
+import { MAX_POSITIONS } from '../../src/ledger/rules/position-rules';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeValues } from '../../src/log/chunk';
 import { LedgerUnderTest } from './ledger-under-test';
 
 const create = (name: string, partitions: number): Command => ({ kind: 'create_stream', name, partitions });
 const commit = (consumer: string, stream: string, ...positions: PartitionPosition[]): Command => ({
-  ...{ kind: 'commit_positions', consumer, stream, positions },
+  kind: 'commit_positions',
+  consumer,
+  stream,
+  positions,
 });
 const at = (partition: number, epoch: number, nextOffset: number): PartitionPosition => ({
-  ...{ partition, epoch, nextOffset },
+  partition,
+  epoch,
+  nextOffset,
 });
 
 /** Applies the commands as one system batch and returns the result names. */
@@ -68,7 +73,7 @@ test('unknown streams and partitions, odd names and too many positions are refus
   ]);
   expect(ledger.state.reader.catalog.consumers('orders')).toEqual([]);
   results(ledger, create('wide', 1_000));
-  const many = Array.from({ length: MOST_POSITIONS / 1_000 }, (_, n) => commit(`c${n}`, 'wide'));
+  const many = Array.from({ length: MAX_POSITIONS / 1_000 }, (_, n) => commit(`c${n}`, 'wide'));
   expect(results(ledger, ...many, commit('one-more', 'orders')).slice(-2)).toEqual(['ok', 'limit_violated']);
   expect(results(ledger, { kind: 'delete_stream', name: 'wide' }, commit('one-more', 'orders'))).toEqual(['ok', 'ok']);
 });

@@ -1,5 +1,5 @@
 import { LedgerState } from '../../src/ledger/state';
-import { PRODUCER_MEMORY_MICROS } from '../../src/ledger/tables/producer-table';
+import { PRODUCER_RETENTION_MICROS } from '../../src/ledger/tables/producer-table';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeProducedChunk, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
 import { LedgerUnderTest } from './ledger-under-test';
@@ -34,11 +34,11 @@ test('producers and keys are forgotten after a day', () => {
   const { producers } = ledger.state.reader;
   const keys = Array.from({ length: 5_000 }, (_, n) => record({ idempotencyKey: `key ${n}` }));
   write(ledger, from(1n, 0), from(2n, 0), ...keys);
-  ledger.wait(PRODUCER_MEMORY_MICROS / 2);
+  ledger.wait(PRODUCER_RETENTION_MICROS / 2);
   write(ledger, from(1n, 1), record({ idempotencyKey: 'key 7' }));
   expect([producers.count, producers.keys.count]).toEqual([2, 5_000]);
   expect(producers.keys.find('key 7', ledger.time)).toBe(5_003);
-  ledger.wait(PRODUCER_MEMORY_MICROS / 2);
+  ledger.wait(PRODUCER_RETENTION_MICROS / 2);
   write(ledger, from(3n, 0), record({ idempotencyKey: 'new' }));
   expect([producers.find(1n)?.next, producers.find(2n)]).toEqual([2, undefined]);
   expect(['key 6', 'key 7', 'new'].map((key) => producers.keys.find(key, ledger.time))).toEqual([
@@ -58,9 +58,9 @@ test('they are in snapshots and in the hash, and go on as on other nodes', () =>
   expect(restored.reader.producers.find(9n)).toEqual(ledger.state.reader.producers.find(9n));
   expect(restored.reader.producers.keys.find('naïve 9', ledger.time)).toBe(19);
   const before = ledger.batches.length;
-  ledger.wait(PRODUCER_MEMORY_MICROS + 1);
+  ledger.wait(PRODUCER_RETENTION_MICROS + 1);
   write(ledger, from(1n, 1), record({ idempotencyKey: 'later' }));
-  ledger.repeatOn(restored, before);
+  ledger.replayOn(restored, before);
   expect(restored.hash()).toBe(ledger.state.hash());
   expect(restored.sliceHash(0)).toEqual(ledger.state.sliceHash(0));
   expect(ledger.replayed().hash()).toBe(ledger.state.hash());

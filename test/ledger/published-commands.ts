@@ -3,7 +3,7 @@ import {
   type AccountRef,
   type AmountSpec,
   type Command,
-  type CrossingCommand,
+  type CrossTransferCommand,
   type DeleteConsumerCommand,
   type WebhookCommand,
 } from '../../src/ledger/commands/command-codec';
@@ -68,7 +68,9 @@ export function published(command: Command): object {
   if (command.kind === 'commit_positions') {
     const { consumer, stream } = command;
     const positions = command.positions.map(({ partition, epoch, nextOffset }) => ({
-      ...{ partition, epoch, next_offset: nextOffset },
+      partition,
+      epoch,
+      next_offset: nextOffset,
     }));
     return { commit_positions: { consumer, stream, positions } };
   }
@@ -81,7 +83,7 @@ export function published(command: Command): object {
 }
 
 /** Converts the commands whose field names nearly match those in the .proto file. */
-function publishedByName(command: CrossingCommand | WebhookCommand | DeleteConsumerCommand): object {
+function publishedByName(command: CrossTransferCommand | WebhookCommand | DeleteConsumerCommand): object {
   if (command.kind === 'create_webhook') {
     const { kind, createdBy: created_by, from, ...fields } = command;
     return { [kind]: { ...fields, created_by, from: from === undefined ? 0 : from + 1 } };
@@ -94,14 +96,17 @@ function publishedByName(command: CrossingCommand | WebhookCommand | DeleteConsu
     const { kind, overlapMs: overlap_ms, ...fields } = command;
     return { [kind]: { ...fields, overlap_ms } };
   }
-  return publishedCrossing(command);
+  return publishedCrossTransfer(command);
 }
 
-function publishedCrossing(command: CrossingCommand): object {
+function publishedCrossTransfer(command: CrossTransferCommand): object {
   switch (command.kind) {
     case 'start_crossing': {
-      const { from, to, transfer, reversed = 0, spread } = command;
-      const group = spread && { group_digest: spread.digest, ...(spread.proposal && { proposal: spread.proposal }) };
+      const { from, to, transfer, reversed = 0, multiPayer } = command;
+      const group = multiPayer && {
+        group_digest: multiPayer.digest,
+        ...(multiPayer.proposal && { proposal: multiPayer.proposal }),
+      };
       return { start_crossing: { ...publishedTransfer(transfer), from, to, reversed, ...group } };
     }
     case 'reserve_crossing': {

@@ -19,7 +19,7 @@ import {
 const names = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'naïve ☃');
 const account = fc.oneof({ weight: 3, arbitrary: names }, { weight: 2, arbitrary: fc.integer({ min: 1, max: 7 }) });
 const codes = fc.constantFrom('USD', 'JPY', 'WEI');
-const LARGEST = 10n ** 38n - 1n;
+const MAX_AMOUNT = 10n ** 38n - 1n;
 
 const limitText = fc.constantFrom('0', '1', '2.5', '1000000', '0.000000001', '9'.repeat(38));
 
@@ -29,8 +29,8 @@ const ledgers: fc.Arbitrary<Command> = fc
     scale: fc.constantFrom(0, 2, 2, 18),
     autoOpen: fc.boolean(),
     rounding: fc.constantFrom(0, 1),
-    min: fc.constantFrom(0n, undefined, -5n, -LARGEST),
-    max: fc.constantFrom(undefined, undefined, 300n, LARGEST),
+    min: fc.constantFrom(0n, undefined, -5n, -MAX_AMOUNT),
+    max: fc.constantFrom(undefined, undefined, 300n, MAX_AMOUNT),
   })
   .map(({ code, ...options }) => createLedger(code, options));
 
@@ -55,7 +55,7 @@ const amounts = fc.oneof(
   fc.constantFrom('0.5', '1', '1', '2.50', '0.005', '1.009', '12345678901234567890', '0', '9'.repeat(38)),
   fc.bigInt({ min: 0n, max: 400n }),
   fc.bigInt({ min: 2n ** 52n - 3n, max: 2n ** 52n + 3n }),
-  fc.constantFrom(LARGEST, LARGEST - 1n, LARGEST + 1n, 10n ** 37n),
+  fc.constantFrom(MAX_AMOUNT, MAX_AMOUNT - 1n, MAX_AMOUNT + 1n, 10n ** 37n),
 );
 
 const ids = fc.oneof(

@@ -6,7 +6,7 @@ import {
   resultInfo,
   resultInfoByName,
   resultName,
-  SHAPE_ERRORS,
+  VALIDATION_ERRORS,
 } from '../../src/ledger/commands/result-codes';
 import { publishedResultCodes } from './published-codec';
 
@@ -74,7 +74,7 @@ function different(field: string): unknown[] {
 }
 
 test('faults of shape are INVALID_ARGUMENT and 400, and every name has a sentence', () => {
-  for (const [name, info] of Object.entries(SHAPE_ERRORS)) {
+  for (const [name, info] of Object.entries(VALIDATION_ERRORS)) {
     expect(info).toMatchObject({ name, grpc: 'INVALID_ARGUMENT', http: 400, burns: false });
     expect(info.message).not.toBe('');
     expect(resultInfoByName(name)).toBeDefined();

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import { FrameKind, SnapshotFormatError } from '../../src/ledger/snapshot/snapshot-format';
 import { LedgerState } from '../../src/ledger/state';
-import { EXTRAS_GO_WITH_ROWS, Tables } from '../../src/ledger/tables/tables';
+import { ROW_EXTRAS_VERSION, Tables } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';
 import { createLedger, LedgerUnderTest, linked, openAccount, transfer, uuid } from './ledger-under-test';
 import { Operations } from './long-history/operations';
@@ -18,7 +18,7 @@ function history(seed: number, switchAt: number): LedgerUnderTest {
   const operations = new Operations(seed);
   ledger.do(...operations.start());
   for (let i = 0; i < BATCHES; i++) {
-    if (i === switchAt) ledger.state.switchRules(EXTRAS_GO_WITH_ROWS);
+    if (i === switchAt) ledger.state.switchRules(ROW_EXTRAS_VERSION);
     ledger.do(...operations.batch(100));
   }
   return ledger;
@@ -74,8 +74,8 @@ describe('what transfers have beyond their rows', () => {
       restored.assertInvariants();
       // A state that is restored from a snapshot and then switched must equal the original state after the same switch.
       const late = LedgerState.restore(before.state.snapshot());
-      late.switchRules(EXTRAS_GO_WITH_ROWS);
-      before.state.switchRules(EXTRAS_GO_WITH_ROWS);
+      late.switchRules(ROW_EXTRAS_VERSION);
+      before.state.switchRules(ROW_EXTRAS_VERSION);
       expect(late.hash()).toBe(before.state.hash());
     });
     fc.assert(property, { seed: testSeed('PROPERTY_SEED'), numRuns: 6 });
@@ -151,7 +151,7 @@ describe('what transfers have beyond their rows', () => {
 
   test('is not in the snapshot of an empty state', () => {
     const state = new LedgerState(new Tables(0));
-    state.switchRules(EXTRAS_GO_WITH_ROWS);
+    state.switchRules(ROW_EXTRAS_VERSION);
     expect(LedgerState.restore(state.snapshot()).hash()).toBe(state.hash());
     expect(LedgerState.restore(state.snapshot()).rulesVersion).toBe(2);
   });

@@ -81,7 +81,10 @@ function expectSameState(ledger: LedgerUnderTest, model: Model): void {
     accounts: facts.accounts.length,
     transfers: facts.transfers.size,
   });
-  expect([ledger.tables.holds.count, ledger.tables.groups.count]).toEqual([facts.holds.length, facts.groups.size]);
+  expect([ledger.tables.holds.count, ledger.tables.transactions.count]).toEqual([
+    facts.holds.length,
+    facts.groups.size,
+  ]);
   facts.accounts.forEach((account, i) => expectSameAccount(ledger, account, i + 1));
   facts.holds.forEach((hold, i) => {
     const expiresAt = hold.expiresAt === Infinity ? undefined : hold.expiresAt;
@@ -177,7 +180,7 @@ describe('random histories', () => {
       expect(restored.hash()).toBe(ledger.state.hash());
       restored.assertInvariants();
       for (const batch of all.slice(cut)) ledger.do(...batch);
-      ledger.repeatOn(restored, cut);
+      ledger.replayOn(restored, cut);
       expect(restored.hash()).toBe(ledger.state.hash());
     });
     check(FILE, testSize(20, 60), property);

@@ -1,14 +1,19 @@
 import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
 import { resultName } from '../../src/ledger/commands/result-codes';
-import { consumerOfWebhook, MOST_WEBHOOKS } from '../../src/ledger/rules/webhook-rules';
+import { consumerOfWebhook, MAX_WEBHOOKS } from '../../src/ledger/rules/webhook-rules';
 import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';
 import { LedgerUnderTest } from './ledger-under-test';
 
 const SHOP = {
-  ...{ kind: 'create_webhook', name: 'shop', url: 'https://shop.example/in', secret: Buffer.alloc(32, 1) },
-  ...{ filter: Buffer.of(8, 1), from: undefined, createdBy: 'root' },
+  kind: 'create_webhook',
+  name: 'shop',
+  url: 'https://shop.example/in',
+  secret: Buffer.alloc(32, 1),
+  filter: Buffer.of(8, 1),
+  from: undefined,
+  createdBy: 'root',
 } as const;
 const REMOVE: Command = { kind: 'delete_webhook', name: 'shop' };
 const report = (state: number, reason = ''): Command => ({ kind: 'report_webhook', name: 'shop', state, reason });
@@ -41,7 +46,9 @@ test('it begins in each partition of the ledger where it is told to, and each ha
   expect([...positions()!.offsets]).toEqual([0, 7, 0]);
   const [epoch = 0] = positions()!.epochs;
   const commit = (partition: number, nextOffset: number): Command => ({
-    ...{ kind: 'commit_positions', consumer: consumerOfWebhook('shop'), stream: '' },
+    kind: 'commit_positions',
+    consumer: consumerOfWebhook('shop'),
+    stream: '',
     positions: [{ partition, epoch, nextOffset }],
   });
   expect(results(ledger, commit(2, 5))).toEqual(['ok']);
@@ -80,7 +87,7 @@ test('a state is kept with its reason, and since when', () => {
 
 test('there are limits', () => {
   const ledger = new LedgerUnderTest();
-  const many = Array.from({ length: MOST_WEBHOOKS + 1 }, (_, n): Command => ({ ...SHOP, name: `shop-${n}` }));
+  const many = Array.from({ length: MAX_WEBHOOKS + 1 }, (_, n): Command => ({ ...SHOP, name: `shop-${n}` }));
   expect(results(ledger, ...many).slice(-2)).toEqual(['ok', 'limit_violated']);
   const odd = [{ name: 'a b' }, { name: 'x'.repeat(101) }, { url: '' }, { secret: Buffer.alloc(31) }];
   for (const fields of odd) expect(results(ledger, { ...SHOP, ...fields })).toEqual(['malformed_record']);

@@ -116,7 +116,7 @@ export function survivals(seed: number): Survival[] {
  * must be in a state no older than the last acknowledged one, report neither corruption nor lost entries, and accept
  * further writes.
  */
-export async function losePowerEverywhere(scenario: Scenario): Promise<number> {
+export async function testPowerLossAtEveryOperation(scenario: Scenario): Promise<number> {
   for (let operations = 0; ; operations++) {
     const { files, history, ended } = await runUntilPowerLoss(scenario, operations);
     for (const [i, survival] of survivals(operations).entries()) {

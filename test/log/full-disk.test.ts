@@ -44,7 +44,7 @@ function quiet(): Promise<void> {
 
 async function looking(space: DiskSpace, until: () => boolean): Promise<void> {
   for (let looks = 0; looks < 100 && !until(); looks++) {
-    await space.look();
+    await space.refresh();
     await quiet();
   }
   expect(until()).toBe(true);
@@ -58,7 +58,7 @@ describe('a log on a full disk', () => {
     let synced = false;
     const sync = log.sync().then(() => (synced = true));
     await quiet();
-    await space.look();
+    await space.refresh();
     await quiet();
     expect({ synced, full: space.full, durable: log.durableIndex, last: log.lastIndex }).toEqual({
       synced: false,
@@ -72,7 +72,7 @@ describe('a log on a full disk', () => {
 
     files.capacityBytes = 100_000;
     for (let looks = 0; looks < 8 && !synced; looks++) {
-      await space.look();
+      await space.refresh();
       await quiet();
     }
     await sync;
@@ -80,7 +80,7 @@ describe('a log on a full disk', () => {
     expect(fatal).toEqual([]);
     const again = await openLog(files.afterPowerLoss('nothing'));
     expect((await readWholeLog(again)).slice(1)).toEqual(batches);
-    await space.look();
+    await space.refresh();
     expect(space.full).toBe(false);
     await log.close();
     expect(files.openFiles).toBe(0);
@@ -117,7 +117,7 @@ describe('a log on a full disk', () => {
   ])('a %s that finds it full while a segment is made is tried again with a new file', async (wanted, suffix) => {
     const { files, space, log, fatal, chain } = await fill();
     files.capacityBytes = 100_000;
-    await space.look();
+    await space.refresh();
     let left = 2;
     files.intercept = (operation, path) => {
       if (operation !== wanted || !path.endsWith(suffix) || left === 0) return;
@@ -129,7 +129,7 @@ describe('a log on a full disk', () => {
     const sync = log.sync();
     for (let looks = 0; looks < 8; looks++) {
       await quiet();
-      await space.look();
+      await space.refresh();
     }
     expect(await sync).toBe(2);
     expect({ left, fatal }).toEqual({ left: 0, fatal: [] });
@@ -166,7 +166,7 @@ describe('a log on a full disk', () => {
     expect({ done, full: space.full }).toEqual({ done: false, full: true });
     expect(await readWholeLog(await openLog(roomy(files.afterPowerLoss('nothing'))))).toHaveLength(1);
     files.capacityBytes = 100_000;
-    await space.look();
+    await space.refresh();
     await reset;
     expect(fatal).toEqual([]);
     expect((await openLog(files.afterPowerLoss('nothing'))).firstIndex).toBe(51);

@@ -3,7 +3,7 @@ import type { LogBoundary, LogStore } from '../../src/log/log-store';
 import { BatchChain, boundaryAfter, readWholeLog } from '../support/batch-chain';
 
 /** The expected state of the log at one point in time. */
-interface Moment {
+interface LogState {
   /** The boundary before `entries`. */
   readonly base: LogBoundary;
   readonly entries: readonly Buffer[];
@@ -11,17 +11,17 @@ interface Moment {
   readonly droppable: number;
 }
 
-const EMPTY: Moment = { base: new BatchChain().end, entries: [], droppable: 0 };
+const EMPTY: LogState = { base: new BatchChain().end, entries: [], droppable: 0 };
 
 /**
  * A model of the operations on a log, as the sequence of states that the log may be in after a power loss. Each state
  * is one step after the previous one. States before the last acknowledged one are not allowed.
  */
 export class LogHistory {
-  private readonly moments: Moment[];
+  private readonly moments: LogState[];
 
   constructor(
-    moments: readonly Moment[] = [EMPTY],
+    moments: readonly LogState[] = [EMPTY],
     private acknowledged = 0,
     /** Index of the state that follows the most recent suffix truncation. */
     private cut = 0,
@@ -34,7 +34,7 @@ export class LogHistory {
     return new LogHistory(this.moments, this.acknowledged, this.cut);
   }
 
-  get now(): Moment {
+  get now(): LogState {
     return this.moments.at(-1)!;
   }
 
@@ -90,7 +90,7 @@ export class LogHistory {
   }
 }
 
-function isFoundAs(moment: Moment, log: LogStore, found: readonly Buffer[]): boolean {
+function isFoundAs(moment: LogState, log: LogStore, found: readonly Buffer[]): boolean {
   const { base, entries, droppable } = moment;
   const last = entries.at(-1);
   if (log.lastIndex !== (last ? readHeader(last).index : base.index)) return false;

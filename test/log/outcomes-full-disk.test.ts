@@ -39,9 +39,9 @@ function quiet(): Promise<void> {
 /**
  * Rechecks the free space until the store has written its pending rows, often enough to outlast the longest backoff.
  */
-async function lookUntilWritten({ space, outcomes }: Store): Promise<void> {
+async function refreshUntilWritten({ space, outcomes }: Store): Promise<void> {
   for (let looks = 0; looks < 64 && outcomes.waitingBytes > 0; looks++) {
-    await space.look();
+    await space.refresh();
     await quiet();
   }
 }
@@ -59,12 +59,12 @@ describe('outcomes on a full disk', () => {
     outcomes.write(15, rows(15, 5));
 
     files.capacityBytes = Infinity;
-    await lookUntilWritten(store);
+    await refreshUntilWritten(store);
     await outcomes.sync();
     const left = files.afterPowerLoss('nothing');
     const again = await OutcomeStore.open({ log: await openLog(left), files: left });
     expect((await again.read(0, 20)).equals(rows(0, 20))).toBe(true);
-    await space.look();
+    await space.refresh();
     expect(space.full).toBe(false);
   });
 
@@ -76,7 +76,7 @@ describe('outcomes on a full disk', () => {
     await quiet();
     expect((await outcomes.read(0, 5)).equals(rows(0, 5))).toBe(true);
     files.capacityBytes = Infinity;
-    await lookUntilWritten(store);
+    await refreshUntilWritten(store);
     await outcomes.sync();
     expect((await outcomes.read(0, 5)).equals(rows(0, 5))).toBe(true);
   });

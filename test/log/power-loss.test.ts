@@ -1,4 +1,4 @@
-import { losePowerEverywhere, type Scenario } from './crash-kit';
+import { testPowerLossAtEveryOperation, type Scenario } from './crash-kit';
 
 const small = Buffer.alloc(40, 1);
 const large = Buffer.alloc(1_100, 2);
@@ -122,7 +122,7 @@ describe('power lost at any moment of', () => {
   test.each(Object.keys(scenarios))(
     '%s leaves the log as it was at a moment since the last acknowledgement',
     async (name) => {
-      expect(await losePowerEverywhere(scenarios[name]!)).toBeGreaterThan(20);
+      expect(await testPowerLossAtEveryOperation(scenarios[name]!)).toBeGreaterThan(20);
     },
   );
 });

@@ -39,7 +39,7 @@ test('keys beyond their limits are refused', () => {
 });
 
 /** A fixed encoding that every later version must be able to read. */
-const KEPT =
+const GOLDEN_ENCODING =
   '02000000030000006900000000000000' +
   '0f000000000007006f726465722d3770616964' +
   '2c000000010302000100000000000080020000000000000003000000000000006b316f2d3173656e742c207477696365' +
@@ -57,10 +57,10 @@ const KEPT_RECORDS: readonly ProducedRecord[] = [
 ];
 
 test('the published format is read and written', () => {
-  const [chunk] = iterateChunks(Buffer.from(KEPT, 'hex'));
+  const [chunk] = iterateChunks(Buffer.from(GOLDEN_ENCODING, 'hex'));
   expect(chunk).toMatchObject({ type: RecordType.Produced, count: 3 });
   expect([0, 1, 2].map((i) => decodeProducedRecord(chunk!.record(i)))).toEqual(KEPT_RECORDS);
-  expect(encodeProducedChunk(KEPT_RECORDS).toString('hex')).toBe(KEPT);
+  expect(encodeProducedChunk(KEPT_RECORDS).toString('hex')).toBe(GOLDEN_ENCODING);
 });
 
 test('records that are only values make a chunk as before there were keys', () => {

@@ -10,7 +10,7 @@ const LIVES = 6;
 const only = process.env['LOG_SEED'];
 
 /** Repeatedly opens and uses a log, with a power loss at a random point during its use or its recovery. */
-class RandomLives {
+class RandomCrashCycles {
   private readonly random: SeededRandom;
   private readonly history = new LogHistory();
   private files = new FaultyFiles();
@@ -111,7 +111,7 @@ describe('random lives, each ended by a loss of power', () => {
     let acknowledgements = 0;
     for (const seed of seeds) {
       try {
-        const lives = new RandomLives(seed);
+        const lives = new RandomCrashCycles(seed);
         await lives.run();
         acknowledgements += lives.acknowledgements;
       } catch (error) {

@@ -42,11 +42,11 @@ describe.each<[string, (files: FaultyFiles) => Promise<void>]>([
 
   test('says so although nobody writes, once', async () => {
     const { files, log, chain, fatal } = await open();
-    log.checkPlace();
+    log.checkFileStillExists();
     expect(fatal).toEqual([]);
     await remove(files);
-    log.checkPlace();
-    log.checkPlace();
+    log.checkFileStillExists();
+    log.checkFileStillExists();
     expect(fatal).toEqual([expect.any(LogRemovedError)]);
     expect(() => log.append(chain.next())).toThrow(SEGMENT);
   });
@@ -58,9 +58,9 @@ test('the log removes files of its own without taking that for a loss', async ()
   await log.sync();
   await log.truncateSuffix(15);
   await log.truncatePrefix(8);
-  log.checkPlace();
+  log.checkFileStillExists();
   await log.reset({ index: 50, term: 3, nextOffset: 70, hash: Buffer.alloc(32, 5), time: 9_000_000 });
-  log.checkPlace();
+  log.checkFileStillExists();
   expect(fatal).toEqual([]);
   await log.close();
 });

@@ -9,9 +9,9 @@ import { mergeSources } from '../../src/node/config/sources';
 import { LedgerNode, type ProgramParts } from '../../src/node/ledger-node';
 import { recordedEvents, type RecordedEvents } from './recorded-events';
 
-const POLL_MILLIS = 25;
+const POLL_MS = 25;
 /** Generous, because a busy machine can be many times slower than an idle one. */
-const CALL_MILLIS = 60_000;
+const CALL_TIMEOUT_MS = 60_000;
 
 /**
  * Runs complete nodes in this process, with real sockets and disks, so that each can simulate a different program
@@ -35,14 +35,21 @@ export class NodesInProcess {
     const others = [...this.addresses].filter(([other]) => other !== name).map(([, [, address]]) => address);
     const joining = others.length > 0 ? { 'start-join-addrs': others.join(',') } : { bootstrap: true };
     const raw = {
-      ...{ 'node-name': name, 'data-dir': join(this.folder, name), 'rpc-addr': rpc, 'bind-addr': gossip },
-      ...{ 'http-addr': 'off', 'database-url': 'off', 'log-level': 'fatal', ...joining },
+      'node-name': name,
+      'data-dir': join(this.folder, name),
+      'rpc-addr': rpc,
+      'bind-addr': gossip,
+      'http-addr': 'off',
+      'database-url': 'off',
+      'log-level': 'fatal',
+      ...joining,
       ...this.flags,
     };
     const events = recordedEvents();
     const fatal = (error: unknown): void => void this.failures.push(error);
     const node = new LedgerNode(nodeConfig(mergeSources(raw, {}, undefined), false), events, fatal, {
-      ...{ rules, ...parts },
+      rules,
+      ...parts,
     });
     this.running.set(name, node);
     try {
@@ -71,8 +78,8 @@ export class NodesInProcess {
   client(name: string): Promise<LedgerClient> {
     return LedgerClient.connect({
       addresses: [this.address(name)],
-      timeoutMs: CALL_MILLIS,
-      attemptTimeoutMs: CALL_MILLIS,
+      timeoutMs: CALL_TIMEOUT_MS,
+      attemptTimeoutMs: CALL_TIMEOUT_MS,
     });
   }
 
@@ -99,24 +106,24 @@ export class NodesInProcess {
   }
 
   /** Waits until the status of every running node satisfies the condition. */
-  async untilAll(what: string, condition: (status: GroupStatus) => boolean, patienceMillis = 100_000): Promise<void> {
-    const deadline = performance.now() + patienceMillis;
+  async untilAll(what: string, condition: (status: GroupStatus) => boolean, timeoutMs = 100_000): Promise<void> {
+    const deadline = performance.now() + timeoutMs;
     for (const name of this.running.keys()) {
       for (let status = await this.status(name); !condition(status); status = await this.status(name)) {
         if (performance.now() > deadline)
           throw new Error(`Waited in vain for ${what}: ${name} is ${JSON.stringify(status)}`);
-        await new Promise((resolve) => setTimeout(resolve, POLL_MILLIS));
+        await new Promise((resolve) => setTimeout(resolve, POLL_MS));
       }
     }
   }
 
-  async untilVoters(asked: string, count: number, patienceMillis = 100_000): Promise<void> {
+  async untilVoters(asked: string, count: number, timeoutMs = 100_000): Promise<void> {
     const client = await this.client(asked);
-    const deadline = performance.now() + patienceMillis;
+    const deadline = performance.now() + timeoutMs;
     try {
       while ((await client.members()).filter(({ suffrage }) => suffrage === 'voter').length !== count) {
         if (performance.now() > deadline) throw new Error(`Waited in vain for ${count} voters.`);
-        await new Promise((resolve) => setTimeout(resolve, POLL_MILLIS));
+        await new Promise((resolve) => setTimeout(resolve, POLL_MS));
       }
     } finally {
       await client.close();

@@ -8,7 +8,7 @@ import { nameOf } from './membership/members';
 import { OneNode } from './one-node';
 
 /** A generous timeout for results that are immediate unless the machine is busy. */
-const PATIENCE = 60_000;
+const TIMEOUT_MS = 60_000;
 
 const produce = (port: NodePort, ...values: string[]): Promise<Committed> =>
   port.submit(
@@ -22,11 +22,11 @@ const produce = (port: NodePort, ...values: string[]): Promise<Committed> =>
         values.map((value) => Buffer.from(value)),
       ),
     },
-    PATIENCE,
+    TIMEOUT_MS,
   );
 
 const until = async (what: string, look: () => boolean): Promise<void> => {
-  const deadline = Date.now() + PATIENCE;
+  const deadline = Date.now() + TIMEOUT_MS;
   while (!look()) {
     if (Date.now() > deadline) throw new Error(`Waited in vain for ${what}.`);
     await new Promise((resolve) => setTimeout(resolve, 5));
@@ -51,9 +51,9 @@ describe('a node without a cluster', () => {
 
   test.each<[string, () => Promise<unknown>]>([
     ['a write', () => produce(service, 'a')],
-    ['a read', async () => service.barrier({ level: 'STALE', maxStalenessMs: 0 }, PATIENCE)],
-    ['records', async () => service.readRecords(0, 1_000, PATIENCE)],
-    ['the end of the log', () => service.leaderOffset(PATIENCE)],
+    ['a read', async () => service.barrier({ level: 'STALE', maxStalenessMs: 0 }, TIMEOUT_MS)],
+    ['records', async () => service.readRecords(0, 1_000, TIMEOUT_MS)],
+    ['the end of the log', () => service.leaderOffset(TIMEOUT_MS)],
     ['a wait', () => service.waitForOffset(0, new AbortController().signal)],
     ['a transfer', () => service.transferLeadership('', 1_000)],
     ['a snapshot', () => service.takeSnapshot()],
@@ -104,16 +104,16 @@ describe('a cluster of one', () => {
     expect(bounded.service.position().offset).toBe(-1);
     // A node that restarts before it has read its log may submit the setting again, with a different value. That must
     // have no effect.
-    bounded.service.openDoors();
+    bounded.service.startServing();
     const chunk = encodeValues(1, [encodeCommand({ kind: 'set_dedup_age', ageMs: 5_000 })]);
-    await bounded.service.submit({ type: 1, kind: 'system', subject: '', count: 1, chunk }, PATIENCE);
+    await bounded.service.submit({ type: 1, kind: 'system', subject: '', count: 1, chunk }, TIMEOUT_MS);
     expect(bounded.service.ledger.dedupAgeMs()).toBe(60_000);
     await bounded.close();
     OneNode.remove(other);
   });
 
   test('is ready once what was committed at the start is applied', async () => {
-    node.service.openDoors();
+    node.service.startServing();
     await until('the node to be ready', () => port.readiness().ready);
     expect(port.leaderName()).toBe(nameOf(1));
     expect(port.servers()).toEqual([{ id: nameOf(1), rpcAddr: '127.0.0.1:8301', isLeader: true }]);
@@ -128,20 +128,20 @@ describe('a cluster of one', () => {
   test('commits, reads back, and hands out tokens that it understands', async () => {
     const first = await produce(port, 'a', 'b');
     expect(first).toMatchObject({ baseOffset: 0, leader: nameOf(1) });
-    const { records, nextOffset } = await port.readRecords(0, 1_000, PATIENCE);
+    const { records, nextOffset } = await port.readRecords(0, 1_000, TIMEOUT_MS);
     expect(records.map(({ value }) => value.toString())).toEqual(['a', 'b']);
     expect(nextOffset).toBe(2);
-    expect(await port.leaderOffset(PATIENCE)).toBe(2);
+    expect(await port.leaderOffset(TIMEOUT_MS)).toBe(2);
     expect(port.position()).toMatchObject({ appliedIndex: first.index, offset: 1 });
-    await port.barrier({ level: 'AT_LEAST', token: port.tokenFor(first.index) }, PATIENCE);
-    await port.barrier({ level: 'LINEARIZABLE' }, PATIENCE);
-    await port.barrier({ level: 'STALE', maxStalenessMs: PATIENCE }, PATIENCE);
+    await port.barrier({ level: 'AT_LEAST', token: port.tokenFor(first.index) }, TIMEOUT_MS);
+    await port.barrier({ level: 'LINEARIZABLE' }, TIMEOUT_MS);
+    await port.barrier({ level: 'STALE', maxStalenessMs: TIMEOUT_MS }, TIMEOUT_MS);
     const ahead = port.barrier({ level: 'AT_LEAST', token: port.tokenFor(first.index + 100) }, 60);
     await expect(ahead).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'STALE_READ' });
   });
 
   test('who waits for an offset is woken by it, or by giving up', async () => {
-    const { nextOffset } = await port.readRecords(0, 1, PATIENCE);
+    const { nextOffset } = await port.readRecords(0, 1, TIMEOUT_MS);
     const woken = port.waitForOffset(nextOffset, new AbortController().signal);
     await produce(port, 'c');
     await woken;
@@ -181,10 +181,10 @@ describe('a cluster of one', () => {
     port = node.service;
     expect(needsFirstLedger(node.group)).toBe(false);
     expect(node.group.snapshotIndex).toBe(index);
-    node.service.openDoors();
+    node.service.startServing();
     await until('the node to be ready', () => port.readiness().ready);
     expect(port.status({ stateHash: true }).groups[0]?.stateHash).toBe(before);
-    const { records } = await port.readRecords(0, 1_000, PATIENCE);
+    const { records } = await port.readRecords(0, 1_000, TIMEOUT_MS);
     expect(records.map(({ value }) => value.toString())).toEqual(['a', 'b', 'c', 'd']);
     expect(await produce(port, 'e')).toMatchObject({ baseOffset: 4 });
   });

@@ -7,7 +7,7 @@ import { nodeConfig, type NodeConfig, type RawOptions } from '../../src/node/con
 import { mergeSources } from '../../src/node/config/sources';
 import { DataDirectory, FIRST_GROUP } from '../../src/node/data/data-directory';
 import { GroupRuntime } from '../../src/group/group-runtime';
-import { openConsumerDesk } from '../../src/node/consumers';
+import { openConsumerCoordinator } from '../../src/node/consumers';
 import { NodeService } from '../../src/node/node-service';
 import { openRpcPort, type RpcPort } from '../../src/node/rpc-port';
 import { CLUSTER, gossiped, nameOf } from './membership/members';
@@ -44,7 +44,7 @@ export class OneNode {
       projection: () => ({ state: 'off', lagRecords: 0 }),
     });
     this.service.attach(group, cluster);
-    this.service.serveConsumers(openConsumerDesk(group, rpc.transport));
+    this.service.serveConsumers(openConsumerCoordinator(group, rpc.transport));
   }
 
   static folder(): string {

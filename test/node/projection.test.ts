@@ -1,5 +1,5 @@
 import type { NodeConfig } from '../../src/node/config/node-config';
-import { doubtOf, expectProjection } from '../../src/node/projection';
+import { retentionWarning, expectProjection } from '../../src/node/projection';
 import { UnreadLog } from '../../src/raft/replica/unread-log';
 
 const SERVER = { kind: 'postgres', url: 'postgres://u@127.0.0.1:5432/d' } as const;
@@ -10,7 +10,7 @@ describe('a projection beside a log that is bounded', () => {
     [EMBEDDED, 1 << 20, undefined],
     [EMBEDDED, undefined, 60_000],
   ])('is doubtful where the database is made again from it: %p', (database, retentionBytes, retentionAge) => {
-    expect(doubtOf({ database, retentionBytes, retentionAge })).toContain('--database-url');
+    expect(retentionWarning({ database, retentionBytes, retentionAge })).toContain('--database-url');
   });
 
   test.each([
@@ -18,7 +18,7 @@ describe('a projection beside a log that is bounded', () => {
     [SERVER, 1 << 20],
     [{ kind: 'off' } as const, 1 << 20],
   ])('is as good as ever else: %p, %p', (database, retentionBytes) => {
-    expect(doubtOf({ database, retentionBytes, retentionAge: undefined })).toBeUndefined();
+    expect(retentionWarning({ database, retentionBytes, retentionAge: undefined })).toBeUndefined();
   });
 
   test.each([

@@ -8,12 +8,12 @@ import { restore } from '../../src/offline/restore';
 import { verifyDirectory } from '../../src/offline/verify';
 import { scratchFolder } from '../raft/stable/scratch-folder';
 import { nameOf } from '../node/membership/members';
-import { DoomedProcess } from './doomed-process';
+import { CrashingProcess } from './doomed-process';
 import { ENTRIES, fingerprint, RECORDS, smallDirectory } from './small-directory';
 
 const PATIENCE = 600_000;
 /** A retry syncs as much as the first attempt, so only every sixth crash that leaves a partial directory is retried. */
-const EVERY = 6;
+const RETRY_EVERY = 6;
 const silent = { onFinding: () => undefined, onProgress: () => undefined };
 
 let folder: string;
@@ -32,7 +32,7 @@ beforeAll(async () => {
  * Kills a process after each of its disk changes in turn, and checks what it left behind.
  * @returns the number of changes that a complete run makes
  */
-async function killedEverywhere(
+async function killAtEveryStep(
   run: (files: FileSystem, place: string) => Promise<unknown>,
   prepare: (place: string) => void,
   look: (place: string, end: { readonly ended: boolean; readonly changes: number }) => Promise<void>,
@@ -42,7 +42,7 @@ async function killedEverywhere(
     const place = join(folder, String(cases), 'data');
     mkdirSync(join(folder, String(cases)));
     prepare(place);
-    const process = new DoomedProcess(new NodeFiles(), changes);
+    const process = new CrashingProcess(new NodeFiles(), changes);
     const ended = await process.run(() => run(process, place));
     try {
       await look(place, { ended, changes });
@@ -55,7 +55,7 @@ async function killedEverywhere(
 }
 
 /** Checks that the directory has everything from the old one, followed by the new cluster's configuration entry. */
-async function expectWhole(place: string): Promise<void> {
+async function expectComplete(place: string): Promise<void> {
   const report = await verifyDirectory({ dataDir: place, files: new NodeFiles(), ...silent });
   expect(report).toMatchObject({ clean: true, lastIndex: ENTRIES + 1, records: RECORDS, snapshots: 1 });
 }
@@ -70,12 +70,12 @@ describe('killed after each of its changes of the disk', () => {
     async () => {
       const seen = new Set<string>();
       const copy = (place: string): void => cpSync(old, place, { recursive: true });
-      const changes = await killedEverywhere(recovered, copy, async (place, { ended, changes }) => {
+      const changes = await killAtEveryStep(recovered, copy, async (place, { ended, changes }) => {
         const kept = `${place}.before-recovery`;
         if (!existsSync(kept)) {
           seen.add('nothing happened');
           expect([ended, fingerprint(place)]).toEqual([false, before]);
-          if (changes % EVERY > 0) return;
+          if (changes % RETRY_EVERY > 0) return;
           await again(place);
         } else if (!existsSync(place)) {
           seen.add('between the renames');
@@ -90,7 +90,7 @@ describe('killed after each of its changes of the disk', () => {
           seen.add('done');
           await expect(again(place)).rejects.toThrow(`${kept} exists from an earlier recovery`);
         }
-        await expectWhole(place);
+        await expectComplete(place);
         expect(fingerprint(kept)).toBe(before);
         expect(existsSync(`${place}.recovering`)).toBe(false);
       });
@@ -116,17 +116,17 @@ describe('killed after each of its changes of the disk', () => {
         });
       };
       const seen = new Set<string>();
-      await killedEverywhere(
+      await killAtEveryStep(
         restored,
         (place) => mkdirSync(place),
         async (place, { changes }) => {
           const there = existsSync(join(place, 'stable'));
           seen.add(there ? 'done' : 'nothing');
-          if (!there && changes % EVERY > 0) return;
+          if (!there && changes % RETRY_EVERY > 0) return;
           const repeated = restored(new NodeFiles(), place);
           if (there) await expect(repeated).rejects.toThrow('already exists and is not empty');
           else await repeated;
-          await expectWhole(place);
+          await expectComplete(place);
           expect(existsSync(`${place}.restoring`)).toBe(false);
           expect(fingerprint(old)).toBe(before);
         },

@@ -22,7 +22,7 @@ const OF_FOLDERS = ['rename', 'rmdir', 'rm'] as const;
  * takes effect, even in a `catch` block. A change is a write to a file or directory entry, a whole write to the stable
  * store, or a rename or removal of a directory that bypasses `FileSystem`.
  */
-export class DoomedProcess implements FileSystem {
+export class CrashingProcess implements FileSystem {
   changes = 0;
 
   constructor(
@@ -121,7 +121,7 @@ export class DoomedProcess implements FileSystem {
         await file.truncate(length);
       },
       size: () => file.size(),
-      isInPlace: () => file.isInPlace(),
+      isStillAtPath: () => file.isStillAtPath(),
       close: () => file.close(),
     };
   }

@@ -36,7 +36,7 @@ function source(): Promise<DirectorySource> {
  * database that syncs every write, so it counts as durable.
  * @returns whether the creation finished
  */
-async function made(dataDir: string, files: FaultyFiles): Promise<boolean> {
+async function tryCreateDirectory(dataDir: string, files: FaultyFiles): Promise<boolean> {
   mkdirSync(dataDir);
   try {
     const onBytes = (): void => undefined;
@@ -62,7 +62,7 @@ async function clusterOf(dataDir: string, files: FaultyFiles): Promise<string> {
 }
 
 /** Starts the group on the directory, as a node would, and checks that it is complete. */
-async function expectWhole(dataDir: string, files: FaultyFiles): Promise<void> {
+async function expectComplete(dataDir: string, files: FaultyFiles): Promise<void> {
   const stable = await LevelStableStore.open({ dataDir, files });
   const { clusterId, nodeId } = stable.identity!;
   const storage = await GroupStorage.open({
@@ -91,11 +91,11 @@ test(
       const dataDir = join(folder, String(operations));
       const files = new FaultyFiles();
       files.losePowerAfter(operations);
-      const ended = await made(dataDir, files);
+      const ended = await tryCreateDirectory(dataDir, files);
       const survivals: Survival[] = ['nothing', 'everything', new SeededRandom(operations * 31 + 1)];
       for (const survival of survivals) {
         const remains = files.afterPowerLoss(survival);
-        if (ended) await expectWhole(dataDir, remains);
+        if (ended) await expectComplete(dataDir, remains);
         else expect([operations, await clusterOf(dataDir, remains)]).toEqual([operations, '']);
       }
       if (!ended) continue;

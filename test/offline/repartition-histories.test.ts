@@ -39,10 +39,10 @@ async function divide(history: readonly Command[][], count: number): Promise<boo
   const replay = new LedgerReplay(old, partitions);
   const chain = new BatchChain();
   try {
-    await replay.take(chain.next({ kind: BatchKind.Version, payload: encodeRulesVersion(3) }));
+    await replay.replayBatch(chain.next({ kind: BatchKind.Version, payload: encodeRulesVersion(3) }));
     for (const commands of history) {
       const payload = encodeValues(RecordType.Ledger, commands.map(encodeCommand));
-      await replay.take(chain.next({ payload, count: commands.length }));
+      await replay.replayBatch(chain.next({ payload, count: commands.length }));
     }
     const now = new PartitionedReader(count, (number) => (partitions[number] as NewPartition).reader);
     compareAccounts(old.reader, now);

@@ -17,7 +17,10 @@ afterAll(async () => {
 }, 120_000);
 
 const payments = NAMES.map((name, i) => ({
-  ...{ id: `payment ${i}`, debitAccount: 'bank', creditAccount: name, amount: String(i + 1) },
+  id: `payment ${i}`,
+  debitAccount: 'bank',
+  creditAccount: name,
+  amount: String(i + 1),
 }));
 
 async function write(client: LedgerClient): Promise<void> {
@@ -41,8 +44,13 @@ test('a ledger of the first release becomes one with several partitions, and nob
   const files = new NodeFiles();
   const source = await DirectorySource.open(files, join(nodes.folder, 'a'), () => undefined);
   const made = await repartition({
-    ...{ source, files, partitions: PARTITIONS, nodeName: 'r', dataDir: join(divided.folder, 'r') },
-    ...{ expectedBytes: 0, onProgress: () => undefined },
+    source,
+    files,
+    partitions: PARTITIONS,
+    nodeName: 'r',
+    dataDir: join(divided.folder, 'r'),
+    expectedBytes: 0,
+    onProgress: () => undefined,
   });
   expect(made.ledgers).toEqual([{ ledger: 'USD', accounts: 13, held: '78.00', pending: '0.00' }]);
   await divided.start('r', new Rules());

@@ -32,7 +32,10 @@ export async function smallDirectory(dataDir: string, batches = BATCHES): Promis
     group: 0,
     config: { dataDir, segmentBytes: 4_096, snapshotBytes: Number.MAX_SAFE_INTEGER, retentionBytes: undefined },
     data: {
-      ...{ files, stable, clusterId: CLUSTER, nodeId: idOf(1) },
+      files,
+      stable,
+      clusterId: CLUSTER,
+      nodeId: idOf(1),
       groupFolder: (group) => join(dataDir, 'groups', String(group)),
     },
     events: recordedEvents(),

@@ -219,7 +219,7 @@ describe('damage', () => {
       const newest = snapshots(dataDir).at(-1)!;
       // Change an account's opening time or the log's Merkle tree but keep all checksums valid, so only a replay can
       // tell.
-      await forge(newest, what);
+      await forgeSnapshot(newest, what);
       const { findings } = await verify(dataDir);
       expect(findings).toMatchObject([{ kind: 'damage', file: newest, position: 0 }]);
       expect(findings[0]!.what).toContain('state differs from a replay of the log');
@@ -257,7 +257,7 @@ describe('damage', () => {
 /** Size of the fields that precede the Merkle tree's hashes at the start of a snapshot. */
 const HISTORY_HEAD_BYTES = 16;
 
-async function forge(path: string, what: 'an account' | 'history'): Promise<void> {
+async function forgeSnapshot(path: string, what: 'an account' | 'history'): Promise<void> {
   const files = new NodeFiles();
   const original = await SnapshotReader.open(files, path);
   const forged = await files.open(`${path}.forged`, 'create');
@@ -265,7 +265,7 @@ async function forge(path: string, what: 'an account' | 'history'): Promise<void
   const chunks: Buffer[] = [];
   for await (const chunk of original.chunks()) chunks.push(Buffer.from(chunk));
   const state = Buffer.concat(chunks);
-  const begin = HISTORY_HEAD_BYTES + 32 * MerkleTree.hashesOf(Number(state.readBigUInt64LE(8)));
+  const begin = HISTORY_HEAD_BYTES + 32 * MerkleTree.capturedHashCount(Number(state.readBigUInt64LE(8)));
   if (what === 'history') state[HISTORY_HEAD_BYTES]! ^= 1;
   for (
     let at = what === 'history' ? state.length : begin;

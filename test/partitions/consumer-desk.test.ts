@@ -3,9 +3,9 @@ import { type AssignedPartition, type ConsumerChange, type ConsumerMembership } 
 import { PEER_CALLS } from '../../src/group/peer-calls';
 import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
 import { encodeValues } from '../../src/log/chunk';
-import { ConsumerDesk } from '../../src/partitions/consumer-desk';
-import { type FirstReplica } from '../../src/partitions/consumer-sessions';
-import { PartitionSharing } from '../../src/partitions/consumer-sharing';
+import { ConsumerCoordinator } from '../../src/partitions/consumer-desk';
+import { type GroupZeroReplica } from '../../src/partitions/consumer-sessions';
+import { PartitionAssignor } from '../../src/partitions/consumer-sharing';
 import { EntryKind } from '../../src/raft/core';
 import { ReplicaError } from '../../src/raft/replica/errors';
 import { type Applied } from '../../src/raft/replica/proposal-queue';
@@ -72,8 +72,8 @@ class World {
     return [...(this.ledger.state.reader.catalog.consumer('billing', 'orders')?.offsets ?? [])];
   }
 
-  private desk(id: string): ConsumerDesk {
-    return new ConsumerDesk({
+  private desk(id: string): ConsumerCoordinator {
+    return new ConsumerCoordinator({
       replica: new OneReplica(this, id),
       catalog: () => this.ledger.state.reader.catalog,
       others: () => ['a', 'b'].filter((other) => other !== id),
@@ -92,13 +92,13 @@ class World {
       now: () => this.time.now / MILLISECOND,
       after: (millis, task) => void this.time.after((millis + (this.late.get(id) ?? 0)) * MILLISECOND, task),
       signal: () => new ChangeSignal((millis, task) => this.time.after(millis * MILLISECOND, task)),
-      sessionMillis: 6_000,
+      sessionTimeoutMs: 6_000,
       newName: () => `member ${(this.names += 1)}`,
     });
   }
 }
 
-class OneReplica implements FirstReplica {
+class OneReplica implements GroupZeroReplica {
   constructor(
     private readonly world: World,
     readonly id: string,
@@ -276,18 +276,18 @@ test('the default stream has consumers too; unknown streams and odd names are re
 });
 
 test('what a member has claimed is remembered when it leaves at once, so that nobody claims the same epoch', () => {
-  const sharing = new PartitionSharing([1, 1], 0, 6_000);
+  const sharing = new PartitionAssignor([1, 1], 0, 6_000);
   const of = { consumer: 'billing', stream: 'orders', createdAt: 1, member: 'first', holds: [], gaveBack: [] };
-  const { claims } = sharing.take({ ...of, round: 1, leaves: false }, 1);
+  const { claims } = sharing.handleHeartbeat({ ...of, round: 1, leaves: false }, 1);
   expect(claims.map(({ epoch }) => epoch)).toEqual([2, 2]);
-  sharing.take({ ...of, round: 2, leaves: true }, 2);
-  expect(sharing.isOver).toBe(false);
-  const next = sharing.take({ ...of, member: 'second', round: 1, leaves: false }, 3);
+  sharing.handleHeartbeat({ ...of, round: 2, leaves: true }, 2);
+  expect(sharing.isIdle).toBe(false);
+  const next = sharing.handleHeartbeat({ ...of, member: 'second', round: 1, leaves: false }, 3);
   expect(next.claims.map(({ epoch }) => epoch)).toEqual([3, 3]);
-  sharing.settled(claims, true);
-  sharing.settled(next.claims, true);
-  sharing.take({ ...of, member: 'second', round: 2, leaves: true }, 4);
-  expect(sharing.isOver).toBe(true);
+  sharing.resolveClaims(claims, true);
+  sharing.resolveClaims(next.claims, true);
+  sharing.handleHeartbeat({ ...of, member: 'second', round: 2, leaves: true }, 4);
+  expect(sharing.isIdle).toBe(true);
 });
 
 test('a consumer is reset and deleted through a follower, but not while it has members', async () => {

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { runCrossings } from './crossing-run';
+import { runCrossTransfers } from './crossing-run';
 
 const USAGE = `usage: ./scripts/crossings [--seed N] [--seeds COUNT] [--kill-at MESSAGE]
 
@@ -28,7 +28,7 @@ export async function main(argv: readonly string[], print: (text: string) => voi
   }
   for (let seed = first; seed < first + count; seed++) {
     try {
-      await runCrossings({ seed, ...(killAt !== undefined && { killAt, transfers: 1 }) });
+      await runCrossTransfers({ seed, ...(killAt !== undefined && { killAt, transfers: 1 }) });
     } catch (error) {
       const at = killAt === undefined ? '' : ` --kill-at ${killAt}`;
       print(`${(error as Error).stack}\nTo repeat: ./scripts/crossings --seed ${seed}${at}\n`);

@@ -3,9 +3,9 @@ import { type Command, encodeCommand, type TransferCommand } from '../../src/led
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { Rules } from '../../src/ledger/rules-versions';
 import { encodeValues } from '../../src/log/chunk';
-import { CrossingDriver } from '../../src/partitions/crossing-driver';
+import { CrossTransferDriver } from '../../src/partitions/crossing-driver';
 import { partitionOf } from '../../src/partitions/crossing-ports';
-import { systemCrossingTime } from '../../src/partitions/crossing-time';
+import { systemCrossTransferClock } from '../../src/partitions/crossing-time';
 import { createLedger, decodeRows, openAccount, transfer } from '../ledger/ledger-under-test';
 import { changeCatalog, eventually, portOf } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
@@ -18,7 +18,7 @@ const MILLIS = 2_000;
 
 const nodes = new NodesInProcess();
 /** One driver for each partition on each running node. Only the leader's driver is active. */
-const drivers = new Map<string, readonly CrossingDriver[]>();
+const drivers = new Map<string, readonly CrossTransferDriver[]>();
 
 function groupOf(name: string, partition: number): GroupPort {
   return portOf(nodes.node(name)).group(partition);
@@ -32,12 +32,12 @@ function leads(name: string, partition: number): boolean {
 function drive(name: string): void {
   const made = PARTITIONS.map(
     (partition) =>
-      new CrossingDriver({
+      new CrossTransferDriver({
         partition,
         ledger: () => groupOf(name, partition).ledger,
         partitionAt: (other) => partitionOf(groupOf(name, other)),
         isLeader: () => leads(name, partition),
-        time: systemCrossingTime,
+        time: systemCrossTransferClock,
         events: recordedEvents(),
       }),
   );
@@ -136,7 +136,7 @@ test('payments between two partitions go on while each node stops and starts aga
       eventually(`${account} of partition ${partition}`, () => posted(partition, account) === balance);
     await holds(from, `payer ${from}`, -amount);
     await holds(1 - from, `payee ${1 - from}`, amount);
-    await eventually('the end of all', () => groupOf('a', from).ledger.crossingStarts().length === 0);
+    await eventually('the end of all', () => groupOf('a', from).ledger.crossTransferStarts().length === 0);
   }
   // Each in-transit account has sent what the other partition's payers paid, and received what its own partition's
   // payers paid.

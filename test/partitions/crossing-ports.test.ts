@@ -2,10 +2,10 @@ import { type Committed, NodeError } from '../../src/group/node-port';
 import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { encodeValues } from '../../src/log/chunk';
-import { CrossingDriver, MOST_CROSSINGS } from '../../src/partitions/crossing-driver';
-import { crossingWrites, partitionOf } from '../../src/partitions/crossing-ports';
-import { systemCrossingTime } from '../../src/partitions/crossing-time';
-import { groupDigest } from '../../src/partitions/group-digest';
+import { CrossTransferDriver, MAX_CROSS_TRANSFERS } from '../../src/partitions/crossing-driver';
+import { crossTransferWrites, partitionOf } from '../../src/partitions/crossing-ports';
+import { systemCrossTransferClock } from '../../src/partitions/crossing-time';
+import { transactionDigest } from '../../src/partitions/group-digest';
 import { decodeRows, linked, openAccount, transfer, type TransferOptions } from '../ledger/ledger-under-test';
 import { eventually } from '../node/groups/streams';
 import { SingleNodePort } from '../support/single-node-port';
@@ -13,9 +13,9 @@ import { SingleNodePort } from '../support/single-node-port';
 const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
 
 let ports: SingleNodePort[];
-let driver: CrossingDriver;
+let driver: CrossTransferDriver;
 /** A transaction is cancelled if a partition does not respond within this time. */
-let silenceMillis: number;
+let responseTimeoutMs: number;
 
 beforeEach(async () => {
   ports = [new SingleNodePort(), new SingleNodePort(), new SingleNodePort()];
@@ -24,16 +24,16 @@ beforeEach(async () => {
   await submit(0, transfer({ id: 'fund', from: 'bank', to: 'alice', amount: '10' }));
   await submit(1, openAccount('bob'));
   await submit(2, openAccount('dora'));
-  silenceMillis = 60_000;
-  driver = new CrossingDriver({
+  responseTimeoutMs = 60_000;
+  driver = new CrossTransferDriver({
     partition: 0,
     ledger: () => at(0).ledger,
     partitionAt: (partition) => partitionOf(at(partition)),
     isLeader: () => true,
-    time: systemCrossingTime,
+    time: systemCrossTransferClock,
     events: QUIET,
-    get silenceMillis() {
-      return silenceMillis;
+    get responseTimeoutMs() {
+      return responseTimeoutMs;
     },
   });
   driver.start();
@@ -53,7 +53,7 @@ function submit(partition: number, ...commands: Command[]): Promise<Committed> {
 /** Writes commands the way the leader of the payers' partition does. */
 async function write(...commands: Command[]): Promise<{ results: string[]; index: number; others: unknown }> {
   const chunk = encodeValues(1, commands.map(encodeCommand));
-  const writes = crossingWrites(() => driver);
+  const writes = crossTransferWrites(() => driver);
   writes.admit(chunk);
   const { outcomes, index, others } = await writes.complete(await submit(0, ...commands), chunk, 60_000);
   return { results: decodeRows(outcomes).map(({ result }) => resultName(result)), index, others };
@@ -108,10 +108,13 @@ describe('a linked group with payers in several partitions', () => {
   const group = (id: string, ...payments: (readonly [from: string, to: string, amount: string])[]): Command[] => {
     const members = payments.map(([from, to, amount], i) => transfer({ id: `${id}${i}`, from, to, amount }));
     const transfers = linked(id, ...members) as TransferCommand[];
-    const spread = { digest: groupDigest(transfers) };
+    const spread = { digest: transactionDigest(transfers) };
     return payments.map(([from, to], i) => ({
-      ...{ kind: 'start_crossing', transfer: transfers[i] as TransferCommand, spread },
-      ...{ from: PLACES[from] as number, to: PLACES[to] as number },
+      kind: 'start_crossing',
+      transfer: transfers[i] as TransferCommand,
+      multiPayer: spread,
+      from: PLACES[from] as number,
+      to: PLACES[to] as number,
     }));
   };
   const posted = (): string[] =>
@@ -147,7 +150,7 @@ describe('a linked group with payers in several partitions', () => {
   test('is cancelled if a partition does not answer, and done when it is back', async () => {
     await write(start(1, { id: 'to bob' }));
     const both = group('g', ['alice', 'dora', '2'], ['bob', 'carol', '1']);
-    silenceMillis = 1_000;
+    responseTimeoutMs = 1_000;
     at(1).beforeCommit = () => {
       throw new NodeError('UNAVAILABLE', 'NO_LEADER', 'There is no leader.');
     };
@@ -156,7 +159,7 @@ describe('a linked group with payers in several partitions', () => {
       return results.includes('transfer_under_way') ? undefined : results;
     });
     expect(cancelled).toEqual(['linked_transfer_failed', 'partition_unavailable']);
-    silenceMillis = 60_000;
+    responseTimeoutMs = 60_000;
     at(1).beforeCommit = () => undefined;
     // The first attempt completes once its partition is reachable again.
     const again = await eventually('the group', async () => {
@@ -170,7 +173,7 @@ describe('a linked group with payers in several partitions', () => {
 });
 
 test('a payment waits for a partition that does not answer, and a linked group is cancelled', async () => {
-  silenceMillis = 100;
+  responseTimeoutMs = 100;
   at(1).beforeCommit = () => {
     throw new NodeError('UNAVAILABLE', 'NO_LEADER', 'There is no leader.');
   };
@@ -182,13 +185,13 @@ test('a payment waits for a partition that does not answer, and a linked group i
   expect(at(0).ledger.balance(at(0).ledger.account('alice')?.handle ?? 0)).toMatchObject({ debitsPending: 100n });
   at(1).beforeCommit = () => undefined;
   expect((await payment).results).toEqual(['ok']);
-  silenceMillis = 60_000;
+  responseTimeoutMs = 60_000;
   expect((await write(...group)).results).toEqual(['ok']);
   expect(at(1).posted('bob')).toBe('2.00');
 });
 
 test('there is a limit on what is under way', () => {
-  expect(() => driver.assertRoom(MOST_CROSSINGS + 1)).toThrow(
+  expect(() => driver.assertCapacity(MAX_CROSS_TRANSFERS + 1)).toThrow(
     expect.objectContaining({ reason: 'OVERLOADED' }) as Error,
   );
 });

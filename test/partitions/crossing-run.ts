@@ -1,6 +1,6 @@
 import {
   type Command,
-  type CrossingTransfer,
+  type CrossTransferRequest,
   encodeCommand,
   type TransferCommand,
 } from '../../src/ledger/commands/command-codec';
@@ -8,9 +8,9 @@ import { formatId } from '../../src/ledger/commands/identifiers';
 import { type OutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { burnsId, ResultCode, resultName } from '../../src/ledger/commands/result-codes';
 import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
-import { type SpreadGroup } from '../../src/ledger/commands/commands';
-import { groupDigest } from '../../src/partitions/group-digest';
-import { CrossingDriver } from '../../src/partitions/crossing-driver';
+import { type MultiPayerTransaction } from '../../src/ledger/commands/commands';
+import { transactionDigest } from '../../src/partitions/group-digest';
+import { CrossTransferDriver } from '../../src/partitions/crossing-driver';
 import {
   createLedger,
   decodeRows,
@@ -50,21 +50,21 @@ export interface RunOptions {
   readonly spread?: number | undefined;
 }
 
-interface WishedTransfer {
+interface RequestedTransfer {
   /** The partitions of the payer and the payee. */
   readonly from: number;
   readonly to: number;
-  readonly command: CrossingTransfer;
-  /** Of a reversal, see StartCrossingCommand. */
+  readonly command: CrossTransferRequest;
+  /** Of a reversal, see StartCrossTransferCommand. */
   readonly reversed?: number | undefined;
-  readonly spread?: SpreadGroup | undefined;
+  readonly spread?: MultiPayerTransaction | undefined;
 }
 
 /** A transfer or a transaction, which a client retries until it has the final result. */
-interface Wish {
+interface ClientRequest {
   /** The partition of the first payer. */
   readonly from: number;
-  readonly transfers: readonly WishedTransfer[];
+  readonly transfers: readonly RequestedTransfer[];
 }
 
 type PendingTotals = Pick<BalanceView, 'creditsPending' | 'debitsPending'>;
@@ -80,7 +80,7 @@ const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undef
  * Simulates partitions, crashing drivers, a network that drops and duplicates messages, and clients. Throws a Violation
  * if an invariant fails. Returns the number of messages sent.
  */
-export async function runCrossings(options: RunOptions): Promise<number> {
+export async function runCrossTransfers(options: RunOptions): Promise<number> {
   const run = new CrossingRun(options);
   await run.toTheEnd();
   return run.messages;
@@ -91,9 +91,9 @@ class CrossingRun {
   private readonly random: SeededRandom;
   private readonly partitions: readonly SimPartition[];
   private readonly network: SimNetwork;
-  private readonly leaders: (CrossingDriver | undefined)[] = [];
-  private readonly answers = new Map<Wish, readonly OutcomeRow[]>();
-  private readonly wishes: Wish[];
+  private readonly leaders: (CrossTransferDriver | undefined)[] = [];
+  private readonly answers = new Map<ClientRequest, readonly OutcomeRow[]>();
+  private readonly wishes: ClientRequest[];
   /** The amount that each payee has received according to the responses. */
   private readonly arrived = new Map<string, bigint>();
   private readonly counted = new Set<string>();
@@ -122,9 +122,9 @@ class CrossingRun {
       if (count === options.killAt) this.partitions.forEach((_, number) => this.kill(number));
     };
     this.expireHolds();
-    const clients = this.wishes.map((wish) => this.begin(wish));
+    const clients = this.wishes.map((clientRequest) => this.begin(clientRequest));
     await this.until(Promise.all(clients));
-    for (const wish of this.wishes) await this.until(this.askAgain(wish));
+    for (const clientRequest of this.wishes) await this.until(this.askAgain(clientRequest));
     await this.until(this.askAboutRefusals());
     const leftAt = time.now + 10 * SECOND;
     while (time.now < leftAt && (await time.step())) this.assertNoFailure();
@@ -147,7 +147,7 @@ class CrossingRun {
    * Each id is used by two requests. That is allowed in different partitions; within one partition, only the first
    * request counts.
    */
-  private draw(n: number): Wish {
+  private draw(n: number): ClientRequest {
     const { random } = this;
     const from = random.below(this.partitions.length);
     const size = random.chance(this.options.linked ?? 0.3) ? 1 + random.below(4) : 0;
@@ -160,14 +160,14 @@ class CrossingRun {
     });
     const members = linked(`g${n}`, ...transfers.map(({ command }) => command)) as TransferCommand[];
     const isSpread = transfers.some((one) => one.from !== from);
-    const spread = isSpread ? { digest: groupDigest(members) } : undefined;
+    const spread = isSpread ? { digest: transactionDigest(members) } : undefined;
     return {
       from,
       transfers: transfers.map((one, i) => ({ ...one, command: members[i] as TransferCommand, spread })),
     };
   }
 
-  private drawTransfer(id: string, n: number, from: number, isLinked: boolean): WishedTransfer {
+  private drawTransfer(id: string, n: number, from: number, isLinked: boolean): RequestedTransfer {
     const { random } = this;
     const others = this.partitions.length - 1;
     const to = isLinked && random.chance(0.3) ? from : (from + 1 + random.below(others)) % this.partitions.length;
@@ -189,7 +189,7 @@ class CrossingRun {
   }
 
   private elect(number: number): void {
-    const driver = new CrossingDriver({
+    const driver = new CrossTransferDriver({
       partition: number,
       ledger: () => (this.partitions[number] as SimPartition).state.reader,
       partitionAt: (other) => this.network.to(other),
@@ -197,7 +197,7 @@ class CrossingRun {
       isLeader: () => true,
       time: crossingTime(this.time),
       events: { ...QUIET, error: (fields) => (this.failure ??= fields['err'] as Error) },
-      silenceMillis: 3_000,
+      responseTimeoutMs: 3_000,
     });
     this.leaders[number] = driver;
     driver.start();
@@ -241,26 +241,28 @@ class CrossingRun {
   }
 
   /** Retries a transfer until its result is final. */
-  private async insist(wish: Wish): Promise<readonly OutcomeRow[]> {
+  private async retryUntilFinal(clientRequest: ClientRequest): Promise<readonly OutcomeRow[]> {
     for (;;) {
-      const answer = await this.ask(wish);
+      const answer = await this.ask(clientRequest);
       if (answer !== undefined) return answer;
       await this.time.sleep((10 + this.random.below(300)) * MILLISECOND);
     }
   }
 
-  private async begin(wish: Wish): Promise<void> {
+  private async begin(clientRequest: ClientRequest): Promise<void> {
     await this.time.sleep(this.random.below(2_000) * MILLISECOND);
-    const answers = await this.insist(wish);
-    this.answers.set(wish, answers);
+    const answers = await this.retryUntilFinal(clientRequest);
+    this.answers.set(clientRequest, answers);
     const isDone = answers.every(({ result }) => result === ResultCode.OK);
-    const following = isDone ? wish.transfers.flatMap(({ command, from }) => this.drawFollowing(from, command)) : [];
+    const following = isDone
+      ? clientRequest.transfers.flatMap(({ command, from }) => this.drawFollowing(from, command))
+      : [];
     this.wishes.push(...following);
     await Promise.all(following.map((one) => this.begin(one)));
   }
 
   /** Generates competing requests that end a hold or reverse a payment. */
-  private drawFollowing(from: number, command: CrossingTransfer): Wish[] {
+  private drawFollowing(from: number, command: CrossTransferRequest): ClientRequest[] {
     const { random } = this;
     const isHold = command.kind === 'transfer' && (command.flags & TransferFlag.PENDING) !== 0;
     // Follow up only some transfers, so that the chain of reversals ends.
@@ -271,7 +273,7 @@ class CrossingRun {
     const commands = Array.from({ length: random.below(4) }, (_, i) =>
       this.drawReference(`${from}.${i}`, command, isHold),
     );
-    return routes.routesOf(commands).flatMap((route): Wish[] => {
+    return routes.routesOf(commands).flatMap((route): ClientRequest[] => {
       if (!isRoute(route) || route.command.kind !== 'start_crossing') return [];
       const { transfer: following, to, reversed } = route.command;
       const from = route.partition;
@@ -280,7 +282,7 @@ class CrossingRun {
   }
 
   /** The command names the accounts, because payers in two partitions may have used the id. */
-  private drawReference(name: string, { id, debit, credit }: CrossingTransfer, isHold: boolean): Command {
+  private drawReference(name: string, { id, debit, credit }: CrossTransferRequest, isHold: boolean): Command {
     const { random } = this;
     const [payer, payee] = [debit, credit].map((ref) => ('name' in ref ? ref.name : '')) as [string, string];
     const names = isHold ? { from: payer, payee } : { from: payee, payee: payer };
@@ -296,13 +298,13 @@ class CrossingRun {
       state: one.state,
       commit: one.commit.bind(one),
     }))) {
-      for (let due = state.reader.holdsDue(SECOND + this.time.now, 10); due > 0; due--) commit([EXPIRE]);
+      for (let due = state.reader.countExpiredHolds(SECOND + this.time.now, 10); due > 0; due--) commit([EXPIRE]);
     }
     this.stopExpiring = this.time.after(100 * MILLISECOND, () => this.expireHolds());
   }
 
   /** Submits the request once. Resolves to undefined if the result is not final and a retry is needed. */
-  private async ask({ from, transfers }: Wish): Promise<readonly OutcomeRow[] | undefined> {
+  private async ask({ from, transfers }: ClientRequest): Promise<readonly OutcomeRow[] | undefined> {
     const driver = this.leaders[from];
     if (driver === undefined) return undefined;
     const records = transfers.map(({ command, ...places }) =>
@@ -319,7 +321,7 @@ class CrossingRun {
     const answers = decodeRows((await complete).outcomes);
     if (answers.some(({ result }) => isOpen(result))) return undefined;
     answers.forEach((answer, i) => {
-      const { from: payers, to, command } = transfers[i] as WishedTransfer;
+      const { from: payers, to, command } = transfers[i] as RequestedTransfer;
       // These results are internal to the protocol steps, and must never reach the caller of a transfer.
       if (command.kind === 'transfer' && resultName(answer.result).startsWith('pending_'))
         throw new Violation(`strange: a transfer is ${shown(answer)}.`);
@@ -338,31 +340,36 @@ class CrossingRun {
   private async askAboutRefusals(): Promise<void> {
     const { time } = this;
     await time.sleep(Math.max(0, (FAULTY_SECONDS + SLOWEST_SECONDS) * SECOND - time.now));
-    for (const [wish, answers] of this.answers) {
-      if (answers.some(({ result }) => result !== ResultCode.OK)) await this.askAgain(wish);
+    for (const [clientRequest, answers] of this.answers) {
+      if (answers.some(({ result }) => result !== ResultCode.OK)) await this.askAgain(clientRequest);
     }
   }
 
-  private async askAgain(wish: Wish): Promise<void> {
-    const first = this.answers.get(wish) as readonly OutcomeRow[];
-    const again = await this.insist(wish);
+  private async askAgain(clientRequest: ClientRequest): Promise<void> {
+    const first = this.answers.get(clientRequest) as readonly OutcomeRow[];
+    const again = await this.retryUntilFinal(clientRequest);
     const isFinal = first.some(({ result }) => result === ResultCode.OK || burnsId(result));
-    const isGroup = wish.transfers[0]?.command.group !== undefined;
+    const isGroup = clientRequest.transfers[0]?.command.group !== undefined;
     const keys = ['result', 'offset', 'timestamp', 'amountMoved'] as const;
     const isSame = first.every((row, i) => keys.every((key) => row[key] === again[i]?.[key]));
     // A refusal that does not use up the id may succeed on retry. A permanently refused transaction may fail for a
     // different reason.
     const mayDiffer = !isFinal || (isGroup && [first, again].every(([row]) => row?.result !== ResultCode.OK));
-    if (mayDiffer) this.answers.set(wish, again);
+    if (mayDiffer) this.answers.set(clientRequest, again);
     else if (!isSame) {
       throw new Violation(
-        `answers: ${describe(wish)} was first ${first.map(shown).join()}, then ${again.map(shown).join()}.`,
+        `answers: ${describe(clientRequest)} was first ${first.map(shown).join()}, then ${again.map(shown).join()}.`,
       );
     }
   }
 
   /** Checks that once a payment is acknowledged, the money is visible at the payee. */
-  private checkArrived(from: number, to: number, { id, credit }: CrossingTransfer, { amountMoved }: OutcomeRow): void {
+  private checkArrived(
+    from: number,
+    to: number,
+    { id, credit }: CrossTransferRequest,
+    { amountMoved }: OutcomeRow,
+  ): void {
     const name = 'name' in credit ? credit.name : '';
     const key = `${from} ${formatId(id)}`;
     const answered = (this.arrived.get(name) ?? 0n) + (this.counted.has(key) ? 0n : amountMoved);
@@ -384,7 +391,7 @@ class CrossingRun {
       this.assertNoFailure();
       if (!(await this.time.step()) || this.time.now > LAST_SECOND * SECOND) {
         this.assertNoFailure();
-        const open = this.wishes.filter((wish) => !this.answers.has(wish));
+        const open = this.wishes.filter((clientRequest) => !this.answers.has(clientRequest));
         throw new Violation(`stuck: ${open.map(describe).join('; ')} has no final answer.`);
       }
     }
@@ -445,7 +452,7 @@ function pendingOf({ number, state: { reader } }: SimPartition, other: number, l
   return (account && reader.balance(account.handle)) ?? { creditsPending: 0n, debitsPending: 0n };
 }
 
-function describe({ transfers }: Wish): string {
+function describe({ transfers }: ClientRequest): string {
   return transfers.map(({ command, from, to }) => `${formatId(command.id)} from ${from} to ${to}`).join(', ');
 }
 
@@ -457,8 +464,8 @@ function shown({ result, offset, timestamp, amountMoved }: OutcomeRow): string {
 function checkEnds(partitions: readonly SimPartition[]): void {
   for (const { number, state } of partitions) {
     const { reader } = state;
-    if (reader.crossingStarts().length > 0) throw new Violation(`open: partition ${number} has not finished.`);
-    const held = reader.arrivals().filter(({ status }) => status === 'held');
+    if (reader.crossTransferStarts().length > 0) throw new Violation(`open: partition ${number} has not finished.`);
+    const held = reader.incomingTransfers().filter(({ status }) => status === 'held');
     if (held.length > 0) {
       throw new Violation(`held: partition ${number} holds ${held.length} transfers for ever.`);
     }

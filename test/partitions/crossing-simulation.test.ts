@@ -1,5 +1,5 @@
 import { PLANTED_BUGS } from './crossing-bugs';
-import { runCrossings } from './crossing-run';
+import { runCrossTransfers } from './crossing-run';
 import { testSeed } from '../support/test-seed';
 
 const FIRST = testSeed('CROSSING_SEED');
@@ -7,7 +7,7 @@ const SEEDS = Number(process.env['CROSSING_SEEDS'] ?? 25);
 
 async function run(seed: number, killAt?: number): Promise<number> {
   try {
-    return await runCrossings({ seed, ...(killAt !== undefined && { killAt, transfers: 1 }) });
+    return await runCrossTransfers({ seed, ...(killAt !== undefined && { killAt, transfers: 1 }) });
   } catch (error) {
     const at = killAt === undefined ? '' : ` --kill-at ${killAt}`;
     throw new Error(`${(error as Error).message}\nTo repeat: ./scripts/crossings --seed ${seed}${at}`, {
@@ -31,7 +31,7 @@ test('the leaders can die before any message of a transfer', async () => {
 test.each(PLANTED_BUGS)('a planted bug is found: $name', async (bug) => {
   for (let seed = 1; seed <= 300; seed++) {
     try {
-      await runCrossings({ seed, bug: bug.plant(), linked: bug.linked });
+      await runCrossTransfers({ seed, bug: bug.plant(), linked: bug.linked });
     } catch (error) {
       expect((error as Error).message).toMatch(bug.found);
       return;

@@ -4,8 +4,8 @@ import { SnapshotReader } from '../../src/ledger/snapshot/snapshot-reader';
 import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';
-import { type CrossingPartition } from '../../src/partitions/crossing';
-import { type CrossingTime } from '../../src/partitions/crossing-time';
+import { type CrossTransferPartition } from '../../src/partitions/crossing';
+import { type CrossTransferClock } from '../../src/partitions/crossing-time';
 import { MILLISECOND, SECOND, type VirtualTime } from '../simulator/virtual-time';
 import { type SeededRandom } from '../support/seeded-random';
 
@@ -94,7 +94,7 @@ export class SimNetwork {
     private readonly random: SeededRandom,
   ) {}
 
-  to(number: number): CrossingPartition {
+  to(number: number): CrossTransferPartition {
     const partition = this.partitions[number];
     if (partition === undefined)
       throw new NodeError('NOT_FOUND', 'GROUP_NOT_FOUND', `There is no partition ${number}.`);
@@ -127,7 +127,7 @@ function commandOf(record: Buffer): Command {
   return command;
 }
 
-export function crossingTime(time: VirtualTime): CrossingTime {
+export function crossingTime(time: VirtualTime): CrossTransferClock {
   return {
     now: () => time.now / MILLISECOND,
     after: (millis, task) => time.after(millis * MILLISECOND, task),

@@ -7,10 +7,19 @@ const ids = (...numbers: number[]): string[] => numbers.map(id);
 const server = (n: number) => ({ id: id(n), name: `node-${n}`, rpcAddr: `127.0.0.1:${n}` });
 const servers = [1, 2, 3, 4, 5].map(server);
 const members = (...numbers: number[]): Configuration => ({
-  ...{ voters: ids(...numbers), votersOutgoing: [], learners: [], servers: numbers.map(server) },
+  voters: ids(...numbers),
+  votersOutgoing: [],
+  learners: [],
+  servers: numbers.map(server),
 });
 const view = (configuration: Configuration, wanted: string[], more: Partial<MembersView> = {}): MembersView => ({
-  ...{ self: id(1), configuration, wanted, servers, caughtUp: () => true, mayVote: () => true, ...more },
+  self: id(1),
+  configuration,
+  wanted,
+  servers,
+  caughtUp: () => true,
+  mayVote: () => true,
+  ...more,
 });
 
 /** Applies all changes, and returns the number of voters after each one. */

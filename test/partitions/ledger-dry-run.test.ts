@@ -10,7 +10,12 @@ import { type Route } from '../../src/partitions/ledger-routes';
 const NOTHING = Buffer.alloc(0);
 const LEDGER: Command = {
   kind: 'create_ledger',
-  ...{ code: 'USD', scale: 2, autoOpen: false, rounding: 0, defaultMinBalance: 0n, defaultMaxBalance: 1_000n },
+  code: 'USD',
+  scale: 2,
+  autoOpen: false,
+  rounding: 0,
+  defaultMinBalance: 0n,
+  defaultMaxBalance: 1_000n,
 };
 
 function opening(name: string, min: string): Command {
@@ -25,8 +30,15 @@ function route(from: string, to: string, amount: string, group?: TransferCommand
   const transfer: TransferCommand = {
     kind: 'transfer',
     id: { kind: 'text', text: `transfer ${++ids}` },
-    ...{ debit: { name: from }, credit: { name: to }, amount: { text: amount }, ledger: '' },
-    ...{ code: 0, userData: 0n, metadata: NOTHING, flags: 0, group },
+    debit: { name: from },
+    credit: { name: to },
+    amount: { text: amount },
+    ledger: '',
+    code: 0,
+    userData: 0n,
+    metadata: NOTHING,
+    flags: 0,
+    group,
   };
   const [payer, payee] = [from, to].map((name) => (name.startsWith('a') ? 0 : 1)) as [number, number];
   const crosses = payer !== payee || group !== undefined;
@@ -55,8 +67,8 @@ describe('a dry run over two partitions', () => {
   function tried(routes: readonly Route[]): { readonly results: string[]; readonly posted: string[] } {
     const hashes = states.map((state) => state.hash());
     const [first, second] = states;
-    const answer = first.tryOut(2_000, (applyFirst) =>
-      second.tryOut(2_000, (applySecond) => {
+    const answer = first.dryRunSteps(2_000, (applyFirst) =>
+      second.dryRunSteps(2_000, (applySecond) => {
         const applies: readonly Apply[] = [applyFirst, applySecond];
         const run = new LedgerDryRun((at) => ({ apply: applies[at]!, reader: states[at]!.reader }));
         const results = run.run(routes).map(({ result }: OutcomeRow) => resultName(result));
@@ -107,7 +119,7 @@ describe('a dry run over two partitions', () => {
         route('b-bank', 'a-shop', second, { id, index: 1, size: 2 }),
       ];
       const spread = { digest: Buffer.alloc(32, 1) };
-      return routes.map(({ command }) => ({ partition: 0, command: { ...command, spread } as Command }));
+      return routes.map(({ command }) => ({ partition: 0, command: { ...command, multiPayer: spread } as Command }));
     };
     expect(tried(pair('2'))).toEqual({ results: ['ok', 'ok'], posted: ['-100', '200', '-200', '100'] });
     const refused = ['linked_transfer_failed', 'exceeds_max_balance'];

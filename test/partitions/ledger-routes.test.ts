@@ -3,7 +3,7 @@ import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeValues, RecordType } from '../../src/log/chunk';
 import { partitionOfKey } from '../../src/partitions/key-partition';
-import { outerHandle } from '../../src/partitions/ledger-places';
+import { globalHandle } from '../../src/partitions/ledger-places';
 import { PartitionedReader } from '../../src/partitions/ledger-reader';
 import { isRoute, LedgerRoutes } from '../../src/partitions/ledger-routes';
 import { createLedger, linked, openAccount, pending, post, reversal, transfer } from '../ledger/ledger-under-test';
@@ -39,7 +39,7 @@ function route(...commands: Command[]): string[] {
     if (!isRoute(routed)) return routed.name;
     const { partition, command } = routed;
     if (command.kind === 'start_crossing') {
-      const { spread, to, transfer: crossing } = command;
+      const { multiPayer: spread, to, transfer: crossing } = command;
       return `${partition}: ${parties(crossing)} in ${to}${spread ? ', proposed' : ''}`;
     }
     return `${partition}: ${command.kind === 'transfer' ? parties(command) : command.kind}`;
@@ -53,12 +53,12 @@ function parties({ debit, credit }: Pick<TransferCommand, 'debit' | 'credit'>): 
 const pay = (from: string | number, to: string | number) => transfer({ id: `${from}-${to}`, from, to, amount: '1' });
 
 test('an account has one handle in the whole ledger', () => {
-  expect([handleOfB, handleOfC]).toEqual([2, outerHandle(1, 2)]);
+  expect([handleOfB, handleOfC]).toEqual([2, globalHandle(1, 2)]);
   expect(reader.accountByHandle(handleOfC)?.name).toBe(c);
   expect(reader.balance(handleOfB)).toMatchObject({ handle: handleOfB, posted: 100n });
   expect(reader.accountsFrom(2, 3).map(({ name }) => name)).toEqual([b, 'other', c]);
   expect(reader.accountsFrom(handleOfC, 3).map(({ name }) => name)).toEqual([c, d]);
-  expect([0, 9, outerHandle(1, 9), outerHandle(2, 1)].map((handle) => reader.accountByHandle(handle))).toEqual(
+  expect([0, 9, globalHandle(1, 9), globalHandle(2, 1)].map((handle) => reader.accountByHandle(handle))).toEqual(
     Array.from({ length: 4 }, () => undefined),
   );
 });
@@ -85,8 +85,8 @@ test('handles are those of the partition, and never name another account there',
     `0: ${b} to ${c} in 1`,
   ]);
   // These handles match no account, although both partitions have an account 2.
-  const nobody = `#${outerHandle(0xffff, 1)}`;
-  expect(route(pay(a, outerHandle(1, 9)), pay(outerHandle(7, 2), b))).toEqual([
+  const nobody = `#${globalHandle(0xffff, 1)}`;
+  expect(route(pay(a, globalHandle(1, 9)), pay(globalHandle(7, 2), b))).toEqual([
     `0: ${a} to ${nobody}`,
     `0: ${nobody} to ${b}`,
   ]);

@@ -22,7 +22,7 @@ async function watch(free: number, reserveBytes = 100): Promise<Watched> {
     reserveBytes,
     every: () => () => undefined,
     onChange: (full) => watched.alarms.push(full),
-    onUnknown: (error) => watched.unknown.push(error),
+    onMeasureError: (error) => watched.unknown.push(error),
   });
   return Object.assign(watched, { space });
 }
@@ -34,7 +34,7 @@ describe('the alarm of a full disk', () => {
     const seen: boolean[] = [space.full];
     for (const free of [99, 100, 124, 125, 100, 99]) {
       watched.free = free;
-      await space.look();
+      await space.refresh();
       seen.push(space.full);
     }
     expect(seen).toEqual([false, true, true, true, false, false, true]);
@@ -48,7 +48,7 @@ describe('the alarm of a full disk', () => {
 
   test('what can wait is not made on the reserve', async () => {
     const { space } = await watch(150);
-    expect([space.hasRoomFor(50), space.hasRoomFor(51)]).toEqual([true, false]);
+    expect([space.hasSpaceFor(50), space.hasSpaceFor(51)]).toEqual([true, false]);
   });
 
   test('the reserve has room for the segment in use, the next one, and votes', () => {
@@ -58,12 +58,12 @@ describe('the alarm of a full disk', () => {
   test('a disk that cannot be asked is said once, and what was known holds on', async () => {
     const watched = await watch(50);
     watched.free = undefined;
-    await watched.space.look();
-    await watched.space.look();
+    await watched.space.refresh();
+    await watched.space.refresh();
     expect(watched.unknown).toHaveLength(1);
     expect([watched.space.full, watched.space.freeBytes]).toEqual([true, 50]);
     watched.free = 200;
-    await watched.space.look();
+    await watched.space.refresh();
     expect(watched.space.full).toBe(false);
   });
 });
@@ -73,16 +73,16 @@ describe('whoever found the disk full', () => {
     const watched = await watch(1_000);
     const { space } = watched;
     let tries = 0;
-    const waiting = space.untilRoom(2_000).then(() => (tries += 1));
+    const waiting = space.waitForSpace(2_000).then(() => (tries += 1));
     expect(space.full).toBe(true);
-    for (let i = 0; i < 5; i++) await space.look();
+    for (let i = 0; i < 5; i++) await space.refresh();
     expect(tries).toBe(0);
     watched.free = 2_000;
-    await space.look();
+    await space.refresh();
     await waiting;
     // The alarm is cleared one check later, when the retry is known to have succeeded.
     expect(space.full).toBe(true);
-    await space.look();
+    await space.refresh();
     expect(space.full).toBe(false);
   });
 
@@ -91,26 +91,26 @@ describe('whoever found the disk full', () => {
     const looksPerTry: number[] = [];
     for (let i = 0; i < 8; i++) {
       let ready = false;
-      void space.untilRoom(10).then(() => (ready = true));
+      void space.waitForSpace(10).then(() => (ready = true));
       let looks = 0;
       while (!ready) {
-        await space.look();
+        await space.refresh();
         looks += 1;
       }
       looksPerTry.push(looks);
       expect(space.full).toBe(true);
     }
     expect(looksPerTry).toEqual([1, 2, 4, 8, 16, 32, 32, 32]);
-    await space.look();
+    await space.refresh();
     expect(space.full).toBe(false);
   });
 
   test('is told when nobody looks any more', async () => {
     const { space } = await watch(0);
-    const waiting = space.untilRoom(1);
+    const waiting = space.waitForSpace(1);
     space.close();
     await expect(waiting).rejects.toThrow(DiskFullError);
-    await expect(space.untilRoom(1)).rejects.toThrow(DiskFullError);
+    await expect(space.waitForSpace(1)).rejects.toThrow(DiskFullError);
   });
 });
 
@@ -118,8 +118,8 @@ describe('a disk that several share', () => {
   test('is the same for all, and who closes it stops waiting alone', async () => {
     const watched = await watch(50);
     const [one, other] = [watched.space.share(), watched.space.share()];
-    expect([one.full, one.freeBytes, one.hasRoomFor(1)]).toEqual([true, 50, false]);
-    const waits = [one.untilRoom(10), other.untilRoom(10)].map((wait) =>
+    expect([one.full, one.freeBytes, one.hasSpaceFor(1)]).toEqual([true, 50, false]);
+    const waits = [one.waitForSpace(10), other.waitForSpace(10)].map((wait) =>
       wait.then(
         () => 'room',
         (error: unknown) => error,
@@ -127,9 +127,9 @@ describe('a disk that several share', () => {
     );
     one.close();
     expect(await waits[0]).toBeInstanceOf(DiskFullError);
-    await expect(one.untilRoom(1)).rejects.toBeInstanceOf(DiskFullError);
+    await expect(one.waitForSpace(1)).rejects.toBeInstanceOf(DiskFullError);
     watched.free = 1_000;
-    for (let look = 0; look < 8; look++) await watched.space.look();
+    for (let look = 0; look < 8; look++) await watched.space.refresh();
     expect(await waits[1]).toBe('room');
     expect(watched.space.full).toBe(false);
   });

@@ -21,10 +21,10 @@ describe('the clock of the system', () => {
 
   test.each([3_600_000, -3_600_000])('follows the wall clock when it is put right by %d ms', (step) => {
     const real = Date.now.bind(Date);
-    const before = systemClock.monotonicMillis();
+    const before = systemClock.monotonicMs();
     jest.spyOn(Date, 'now').mockImplementation(() => real() + step);
     expect(isClose()).toBe(true);
-    const since = systemClock.monotonicMillis() - before;
+    const since = systemClock.monotonicMs() - before;
     expect(since).toBeGreaterThanOrEqual(0);
     expect(since).toBeLessThan(60_000);
   });

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorText, lastWords, reasonOf } from '../../src/platform/error-text';
+import { errorText, extractCrashMessage, reasonOf } from '../../src/platform/error-text';
 
 const errorOf = (work) =>
   work.then(
@@ -37,6 +37,6 @@ describe('the last words of a process are its message', () => {
     ],
     ['plain text', 'warning: a\n\nPostgres is gone\n', 'Postgres is gone'],
   ])('%s', (_, stderr, message) => {
-    expect(lastWords(stderr)).toBe(message);
+    expect(extractCrashMessage(stderr)).toBe(message);
   });
 });

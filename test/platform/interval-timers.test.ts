@@ -2,7 +2,7 @@ import type { Scheduler } from '../../src/platform/environment';
 import { IntervalTimers } from '../../src/platform/interval-timers';
 
 /** A scheduler whose timers fire only when the test triggers them. */
-function handScheduler(): Scheduler & { readonly running: Map<number, () => void>; readonly started: number[] } {
+function manualScheduler(): Scheduler & { readonly running: Map<number, () => void>; readonly started: number[] } {
   const running = new Map<number, () => void>();
   const started: number[] = [];
   return {
@@ -18,7 +18,7 @@ function handScheduler(): Scheduler & { readonly running: Map<number, () => void
 }
 
 test('tasks of one interval share a timer, which ends with the last of them', () => {
-  const system = handScheduler();
+  const system = manualScheduler();
   const timers = new IntervalTimers(system);
   const ran: string[] = [];
   const stopA = timers.every(100, () => ran.push('a'));

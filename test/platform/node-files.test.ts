@@ -62,13 +62,13 @@ test('a moved folder is noticed at once, and another one in its place soon', asy
   }
   symlinkSync('one', join(root, 'link'));
   const file = await files.open(join(root, 'link', 'f'), 'update');
-  expect(file.isInPlace()).toBe(true);
+  expect(file.isStillAtPath()).toBe(true);
   await files.rename(join(root, 'one'), join(root, 'moved'));
-  expect(file.isInPlace()).toBe(false);
+  expect(file.isStillAtPath()).toBe(false);
   await files.rename(join(root, 'moved'), join(root, 'one'));
-  expect(file.isInPlace()).toBe(true);
+  expect(file.isStillAtPath()).toBe(true);
   unlinkSync(join(root, 'link'));
   symlinkSync('two', join(root, 'link'));
-  while (file.isInPlace()) await setTimeout(10);
+  while (file.isStillAtPath()) await setTimeout(10);
   await file.close();
 });

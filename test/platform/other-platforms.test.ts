@@ -22,7 +22,7 @@ test('under the file rules of Windows a node starts twice, keeps its transfers a
   for (const posted of ['1.00', '2.00']) {
     const node = new NodeCommand(flags, { env: LIKE_WINDOWS });
     try {
-      await node.saying('serving');
+      await node.waitForLog('serving');
       const client = await LedgerClient.connect({ addresses: [rpc], timeoutMs: 60_000 });
       await client.openAccounts(['Alice', 'Bob'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
       await client.transfer({ debitAccount: 'Alice', creditAccount: 'Bob', amount: '1' });

@@ -1,15 +1,15 @@
-import { QuickSyncs } from '../../src/platform/quick-syncs';
+import { InlineSyncPolicy } from '../../src/platform/quick-syncs';
 
 function make() {
   let now = 0;
-  const syncs = new QuickSyncs(() => now);
+  const syncs = new InlineSyncPolicy(() => now);
   const wait = (millis: number) => void (now += millis);
-  const onOtherThread = (millis: number, bytes = 100) => syncs.runOnOtherThread(bytes, async () => wait(millis));
+  const onOtherThread = (millis: number, bytes = 100) => syncs.runInThreadPool(bytes, async () => wait(millis));
   /** Runs fast syncs until the policy allows inline syncs. */
-  const learn = async () => {
+  const warmUp = async () => {
     for (let i = 0; i < 16; i++) await onOtherThread(0.5);
   };
-  return { syncs, wait, onOtherThread, learn, here: (millis: number) => syncs.run(() => wait(millis)) };
+  return { syncs, wait, onOtherThread, learn: warmUp, here: (millis: number) => syncs.run(() => wait(millis)) };
 }
 
 test('this thread syncs only little, and after a row of quick syncs', async () => {
@@ -22,17 +22,17 @@ test('this thread syncs only little, and after a row of quick syncs', async () =
 });
 
 test('after a slow sync, others must show first that the disk is quick again', async () => {
-  const { syncs, here, learn } = make();
-  await learn();
+  const { syncs, here, learn: warmUp } = make();
+  await warmUp();
   here(6);
   expect(syncs.allows(100)).toBe(false);
-  await learn();
+  await warmUp();
   expect(syncs.allows(100)).toBe(true);
 });
 
 test('a sync of much says nothing about those of little', async () => {
-  const { syncs, onOtherThread, learn } = make();
-  await learn();
+  const { syncs, onOtherThread, learn: warmUp } = make();
+  await warmUp();
   await onOtherThread(15, 4_000_000);
   expect(syncs.allows(100)).toBe(true);
 });
@@ -42,30 +42,30 @@ test.each([
   [300, 60_000],
   [9_000, 60_000],
 ])('after a sync has stopped this thread for %d ms, other threads do them for %d ms', async (millis, pause) => {
-  const { syncs, here, wait, learn } = make();
-  await learn();
+  const { syncs, here, wait, learn: warmUp } = make();
+  await warmUp();
   here(millis);
   wait(pause - 1_000);
-  await learn();
+  await warmUp();
   expect(syncs.allows(100)).toBe(false);
   wait(1_000);
   expect(syncs.allows(100)).toBe(true);
 });
 
 test('a very slow sync on another thread only has to be followed by quick ones', async () => {
-  const { syncs, onOtherThread, learn } = make();
-  await learn();
+  const { syncs, onOtherThread, learn: warmUp } = make();
+  await warmUp();
   await onOtherThread(300);
   expect(syncs.allows(100)).toBe(false);
-  await learn();
+  await warmUp();
   expect(syncs.allows(100)).toBe(true);
 });
 
 test('while another thread syncs, this one would wait for the same disk', async () => {
-  const { syncs, learn } = make();
-  await learn();
+  const { syncs, learn: warmUp } = make();
+  await warmUp();
   let end = () => {};
-  const other = syncs.runOnOtherThread(4_000_000, () => new Promise((resolve) => (end = resolve)));
+  const other = syncs.runInThreadPool(4_000_000, () => new Promise((resolve) => (end = resolve)));
   expect(syncs.allows(100)).toBe(false);
   end();
   await other;
@@ -73,8 +73,8 @@ test('while another thread syncs, this one would wait for the same disk', async 
 });
 
 test('syncs take at most a quarter of this thread’s time, however many files there are', async () => {
-  const { syncs, here, wait, learn } = make();
-  await learn();
+  const { syncs, here, wait, learn: warmUp } = make();
+  await warmUp();
   let spent = 0;
   for (let millis = 0; millis < 10_000; millis++) {
     if (syncs.allows(100)) {
@@ -93,5 +93,5 @@ test('a sync that fails says so', async () => {
     throw new Error('EIO');
   };
   expect(() => syncs.run(fail)).toThrow('EIO');
-  await expect(syncs.runOnOtherThread(1, async () => fail())).rejects.toThrow('EIO');
+  await expect(syncs.runInThreadPool(1, async () => fail())).rejects.toThrow('EIO');
 });

@@ -1,10 +1,10 @@
-import { QuickWrites } from '../../src/platform/quick-writes';
+import { InlineWritePolicy } from '../../src/platform/quick-writes';
 
 const SMALL = [Buffer.alloc(20_000), Buffer.alloc(12_000)];
 
 function make() {
   let now = 0;
-  const writes = new QuickWrites(() => now);
+  const writes = new InlineWritePolicy(() => now);
   const wait = (millis: number) => void (now += millis);
   const take = (millis: number) => writes.run(() => (wait(millis), 32_000));
   return { writes, wait, take };

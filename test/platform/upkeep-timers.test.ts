@@ -1,11 +1,11 @@
-import { UpkeepTimers } from '../../src/platform/upkeep-timers';
+import { MaintenanceTimers } from '../../src/platform/upkeep-timers';
 
 /** A fake clock that jumps from one timer to the next. */
-class World {
+class FakeClock {
   now = 130;
   wakes = 0;
   private waiting: { readonly at: number; readonly task: () => void } | undefined;
-  readonly timers = new UpkeepTimers(
+  readonly timers = new MaintenanceTimers(
     () => this.now,
     (millis, task) => {
       const timer = { at: this.now + millis, task };
@@ -29,7 +29,7 @@ class World {
 }
 
 test('jobs run at the multiples of their intervals, those of one moment together', () => {
-  const world = new World();
+  const world = new FakeClock();
   const ran: string[] = [];
   const job = (name: string) => () => void ran.push(`${name} ${world.now}`);
   const stopSlow = world.timers.every(500, job('slow'));
@@ -45,7 +45,7 @@ test('jobs run at the multiples of their intervals, those of one moment together
 });
 
 test('after an error, the jobs go on', () => {
-  const world = new World();
+  const world = new FakeClock();
   let ran = 0;
   world.timers.every(100, () => {
     ran += 1;

@@ -1,13 +1,13 @@
 import { BatchFeed } from '../../src/projection/batch-feed';
-import { type Fetched } from '../../src/projection/source';
+import { type FetchResult } from '../../src/projection/source';
 
-const ANSWER: Fetched = { batches: [], commitIndex: 7, nextOffset: 3 };
+const ANSWER: FetchResult = { batches: [], commitIndex: 7, nextOffset: 3 };
 
 /** Creates a source whose responses the test supplies manually. */
 function manualSource() {
-  const asked: { from: number; resolve: (fetched: Fetched) => void; reject: (error: Error) => void }[] = [];
+  const asked: { from: number; resolve: (fetched: FetchResult) => void; reject: (error: Error) => void }[] = [];
   const fetch = (from: number) =>
-    new Promise<Fetched>((resolve, reject) => {
+    new Promise<FetchResult>((resolve, reject) => {
       asked.push({ from, resolve, reject });
     });
   return { asked, feed: new BatchFeed({ fetch }, 1024) };

@@ -1,6 +1,6 @@
 import { type Database } from '../../src/projection/database';
 import { createLedger, openAccount, transfer } from '../ledger/ledger-under-test';
-import { KINDS, makeWarmPlace, type TestPlace } from './databases';
+import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';
 import { History } from './history';
 import { RunningProjector } from './running-projector';
 
@@ -8,7 +8,7 @@ const MINUTES = 600_000;
 const pay = (id: string) => transfer({ id, from: 'bank', to: 'a', amount: '1' });
 
 describe.each(KINDS)('who wrote what, in %s', (kind) => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let database: Database;
   const history = new History();
 
@@ -22,7 +22,7 @@ describe.each(KINDS)('who wrote what, in %s', (kind) => {
       ['till', [pay('t1')]],
     );
     history.appendSigned(['', [pay('n2')]], ['shop', [pay('s4')]]);
-    place = await makeWarmPlace(kind);
+    place = await makeWarmTestDatabase(kind);
     const projector = new RunningProjector(place, history);
     await projector.reaches(history.lastIndex);
     await projector.stop();

@@ -1,8 +1,8 @@
 import { ProjectionProcess } from '../../src/projection/process';
-import { type ReadAnswer } from '../../src/projection/read-rows';
+import { type ReadResult } from '../../src/projection/read-rows';
 import { type ProjectionSource } from '../../src/projection/source';
 import { compiled } from './compiled';
-import { KINDS, makePlace, type TestPlace } from './databases';
+import { KINDS, makeTestDatabase, type TestDatabase } from './databases';
 import { RandomHistory } from './random-history';
 import { CLUSTER } from './running-projector';
 import { until } from './until';
@@ -13,9 +13,9 @@ const ENDLESS = 'WITH RECURSIVE t(n) AS (SELECT 1 UNION ALL SELECT n FROM t) SEL
 const UNINTERRUPTIBLE = `SELECT strpos(repeat(a, 2000), 'b' || repeat(a, 1000)) FROM repeat('a', 1000) a`;
 
 describe.each(KINDS)('a statement that does not end, in %s', (kind) => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let projection: ProjectionProcess;
-  let transfers: ReadAnswer['rows'];
+  let transfers: ReadResult['rows'];
   const history = new RandomHistory(5, 'plain');
   let firstIndexOfLog = 1;
   const source: ProjectionSource = {
@@ -25,13 +25,13 @@ describe.each(KINDS)('a statement that does not end, in %s', (kind) => {
 
   const start = (projector: string): ProjectionProcess => {
     const config = { clusterId: CLUSTER, group: 0, projector, partitions: 1, target: place.target };
-    const started = new ProjectionProcess({ config, source, entry: compiled('main'), stopDeadline: 60_000 });
+    const started = new ProjectionProcess({ config, source, entry: compiled('main'), stopTimeoutMs: 60_000 });
     started.start();
     return started;
   };
-  const read = (sql: string, timeoutMs = MINUTES, signal?: AbortSignal): Promise<ReadAnswer> =>
+  const read = (sql: string, timeoutMs = MINUTES, signal?: AbortSignal): Promise<ReadResult> =>
     projection.read({ sql, parameters: [], maxRows: 10, timeoutMs }, signal);
-  const countTransfers = async (): Promise<ReadAnswer['rows']> => (await read('SELECT count(*) FROM transfers')).rows;
+  const countTransfers = async (): Promise<ReadResult['rows']> => (await read('SELECT count(*) FROM transfers')).rows;
 
   async function isExecuting(): Promise<boolean> {
     if (kind === 'embedded') return projection.status().why.includes('a long SQL statement');
@@ -51,20 +51,20 @@ describe.each(KINDS)('a statement that does not end, in %s', (kind) => {
   /**
    * Checks that the old rows survive although their entries are gone from the log, and that new rows are still added.
    */
-  async function expectProjectionToGoOn(): Promise<void> {
+  async function expectProjectionToContinue(): Promise<void> {
     await eventually(false);
     await until('the projection runs', () => projection.status().state === 'running');
     expect(await countTransfers()).toEqual(transfers);
     history.grow(2);
-    await projection.reached(history.lastIndex, MINUTES);
+    await projection.waitForIndex(history.lastIndex, MINUTES);
     transfers = await countTransfers();
   }
 
   beforeAll(async () => {
-    place = await makePlace(kind);
+    place = await makeTestDatabase(kind);
     history.grow(10);
     projection = start('one');
-    await projection.reached(history.lastIndex, MINUTES);
+    await projection.waitForIndex(history.lastIndex, MINUTES);
     firstIndexOfLog = history.lastIndex + 1;
     transfers = await countTransfers();
   }, MINUTES);
@@ -79,7 +79,7 @@ describe.each(KINDS)('a statement that does not end, in %s', (kind) => {
     async (sql) => {
       const { pid } = projection;
       await expect(read(sql, 300)).rejects.toMatchObject({ reason: 'late' });
-      await expectProjectionToGoOn();
+      await expectProjectionToContinue();
       expect(projection.pid).toBe(pid);
     },
     MINUTES,
@@ -94,7 +94,7 @@ describe.each(KINDS)('a statement that does not end, in %s', (kind) => {
       expect(projection.status().state).toBe(kind === 'embedded' ? 'paused' : 'running');
       caller.abort();
       for (const one of reads) await expect(one).rejects.toThrow('no longer waits');
-      await expectProjectionToGoOn();
+      await expectProjectionToContinue();
     },
     MINUTES,
   );
@@ -112,7 +112,7 @@ describe.each(KINDS)('a statement that does not end, in %s', (kind) => {
         caller.abort();
         await cancelled;
         await until('a new process runs', () => projection.pid !== pid && projection.status().state === 'running');
-        await expectProjectionToGoOn();
+        await expectProjectionToContinue();
       },
       MINUTES,
     );
@@ -123,7 +123,7 @@ describe.each(KINDS)('a statement that does not end, in %s', (kind) => {
         const { pid } = projection;
         await expect(read(`SELECT repeat('[', 100000)::jsonb`)).rejects.toThrow('nested too deeply');
         await until('a new process runs', () => projection.pid !== pid && projection.status().state === 'running');
-        await expectProjectionToGoOn();
+        await expectProjectionToContinue();
       },
       MINUTES,
     );
@@ -136,7 +136,7 @@ describe.each(KINDS)('a statement that does not end, in %s', (kind) => {
         await projection.stop();
         await stopped;
         projection.start();
-        await expectProjectionToGoOn();
+        await expectProjectionToContinue();
       },
       MINUTES,
     );
@@ -148,7 +148,7 @@ describe.each(KINDS)('a statement that does not end, in %s', (kind) => {
         try {
           await until('it stands by', () => standby.status().why.includes('another node'));
           history.grow(2);
-          await expect(standby.reached(history.lastIndex, 60_000)).resolves.toBeUndefined();
+          await expect(standby.waitForIndex(history.lastIndex, 60_000)).resolves.toBeUndefined();
         } finally {
           await standby.stop();
         }

@@ -4,12 +4,12 @@ import { compareCheckpoint } from '../../src/projection/compare/checkpoint';
 import { compareDatedTotals } from '../../src/projection/compare/dated-totals';
 import { LogComparison } from '../../src/projection/compare/log';
 import { compareState } from '../../src/projection/compare/rows';
-import { COMPARING, PRINTED } from '../../src/projection/compare/text';
+import { COMPARISON_SETUP_SQL, OUTPUT_SETTINGS_SQL } from '../../src/projection/compare/text';
 import { type Database, type Transaction } from '../../src/projection/database';
 import { Differences } from '../../src/projection/compare/differences';
 import { decodeRulesVersion } from '../../src/ledger/rules-versions';
 import { type LedgerState } from '../../src/ledger/state';
-import { KINDS, makeWarmPlace, type TestPlace } from './databases';
+import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';
 import { eventsOf, isTransferRow } from './expected-transfers';
 import { DatedHistory } from './history/dated-history';
 import { account, uuid } from './random-history';
@@ -29,7 +29,7 @@ interface Table {
   /** Columns that the test does not change, because they identify the row or do not come from the log. */
   readonly leftOut: readonly string[];
   /** SQL that drops any constraint or index that would prevent the change. */
-  readonly loose?: string;
+  readonly dropConstraints?: string;
   /** Returns the start of the difference message for the row with this key. */
   readonly at: (key: string) => string;
 }
@@ -43,17 +43,28 @@ const TABLES: readonly Table[] = [
   { name: 'account_changes', ...OFFSET, at: (key) => `The change of an account at offset ${key} ` },
   { name: 'malformed_records', ...OFFSET, at: (key) => `The malformed record at offset ${key} ` },
   {
-    ...{ name: 'batches', key: 'last_offset', leftOut: ['last_offset', 'partition'], loose: NO_TIMES },
+    name: 'batches',
+    key: 'last_offset',
+    leftOut: ['last_offset', 'partition'],
+    dropConstraints: NO_TIMES,
     at: (key) => `The batch at offset ${key} `,
   },
   {
-    ...{ name: 'callers', key: 'last_offset', leftOut: ['last_offset', 'partition'] },
+    name: 'callers',
+    key: 'last_offset',
+    leftOut: ['last_offset', 'partition'],
     at: (key) => `The row of callers at offset ${key} `,
   },
   { name: 'holds', key: 'number', leftOut: ['number', 'partition'], at: () => '' },
-  { name: 'accounts', key: 'handle', leftOut: ['handle'], loose: NO_LEDGER_KEY, at: () => 'Account "' },
-  { name: 'balances', key: 'account', leftOut: ['account', 'posted'], loose: NO_ACCOUNT_KEY, at: () => 'Account "' },
-  { name: 'ledgers', key: 'number', leftOut: [], loose: NO_LEDGER_KEY, at: () => '' },
+  { name: 'accounts', key: 'handle', leftOut: ['handle'], dropConstraints: NO_LEDGER_KEY, at: () => 'Account "' },
+  {
+    name: 'balances',
+    key: 'account',
+    leftOut: ['account', 'posted'],
+    dropConstraints: NO_ACCOUNT_KEY,
+    at: () => 'Account "',
+  },
+  { name: 'ledgers', key: 'number', leftOut: [], dropConstraints: NO_LEDGER_KEY, at: () => '' },
   {
     name: 'dated_totals',
     key: 'account',
@@ -61,25 +72,31 @@ const TABLES: readonly Table[] = [
     at: () => 'The dated totals',
   },
   {
-    ...{ name: 'checkpoint', key: 'partition', at: () => 'The checkpoint at entry ' },
+    name: 'checkpoint',
+    key: 'partition',
+    at: () => 'The checkpoint at entry ',
     leftOut: ['partition', 'cluster_id', 'raft_index', 'epoch', 'projector', 'updated_at'],
   },
 ];
 
 /** For each column type, an SQL expression for a value that differs from the current one. */
 const OTHER: Record<string, string> = {
-  ...{ bigint: 'coalesce(%, 0) + 1000', integer: 'coalesce(%, 0) + 1000', boolean: 'NOT coalesce(%, false)' },
-  ...{ numeric: 'coalesce(%, 0) + 1', text: `coalesce(%, '') || 'x'`, bytea: `coalesce(%, '') || '\\x07'::bytea` },
+  bigint: 'coalesce(%, 0) + 1000',
+  integer: 'coalesce(%, 0) + 1000',
+  boolean: 'NOT coalesce(%, false)',
+  numeric: 'coalesce(%, 0) + 1',
+  text: `coalesce(%, '') || 'x'`,
+  bytea: `coalesce(%, '') || '\\x07'::bytea`,
   'timestamp with time zone': `coalesce(%, timestamptz '2020-01-01') + interval '1 microsecond'`,
 };
 
 describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let database: Database;
   const history = new DatedHistory(SEED);
 
   beforeAll(async () => {
-    place = await makeWarmPlace(kind);
+    place = await makeWarmTestDatabase(kind);
     history.expireOneHold();
     history.grow(BATCHES);
     openAndChange(history);
@@ -112,11 +129,11 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
   };
 
   /** Applies a change, returns the differences that a comparison reports, and rolls the change back. */
-  const told = async (change: (queries: Transaction) => Promise<unknown>): Promise<readonly string[]> => {
+  const differencesAfter = async (change: (queries: Transaction) => Promise<unknown>): Promise<readonly string[]> => {
     const taken: string[] = [];
     const done = database.transaction(async (queries) => {
       await change(queries);
-      await queries.script(PRINTED);
+      await queries.script(OUTPUT_SETTINGS_SQL);
       taken.push(...(await compared(queries, history)));
       throw new TakenBack();
     });
@@ -129,7 +146,7 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
     async () => {
       for (const begin of [0, Math.floor(history.lastIndex / 2), history.lastIndex]) {
         const found = await database.transaction(async (queries) => {
-          await queries.script(COMPARING);
+          await queries.script(COMPARISON_SETUP_SQL);
           return compared(queries, history, begin);
         });
         expect(found).toEqual([]);
@@ -144,12 +161,12 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
   test.each(kind === 'postgres' || isNightly() ? TABLES : FEW)(
     'every column of $name is compared: a value that was changed is named, and one where there was none',
     async (table) => {
-      const { at, key, leftOut, loose = '', name } = table;
+      const { at, key, leftOut, dropConstraints = '', name } = table;
       for (const [column, type] of await columnsOf(table)) {
         if (leftOut.includes(column)) continue;
         const keys: string[] = [];
-        const found = await told(async (queries) => {
-          await queries.script(loose);
+        const found = await differencesAfter(async (queries) => {
+          await queries.script(dropConstraints);
           const { rows } = await queries.query(
             `SELECT DISTINCT ON (${column} IS NULL) ${key} AS key FROM ledger.${name}
               ORDER BY ${column} IS NULL, md5(${key}::text || '${SEED}')`,
@@ -160,11 +177,11 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
           expect((await queries.query(changed)).affected).toBeGreaterThan(0);
         });
         for (const one of keys) {
-          const named = found.filter((text) => text.startsWith(at(one)) && says(text, column));
+          const named = found.filter((text) => text.startsWith(at(one)) && mentionsColumn(text, column));
           expect({ column, one, named }).not.toEqual({ column, one, named: [] });
         }
         // Not every message identifies its row, so only check that there is at least one message per row.
-        expect(found.filter((text) => says(text, column)).length).toBeGreaterThanOrEqual(keys.length);
+        expect(found.filter((text) => mentionsColumn(text, column)).length).toBeGreaterThanOrEqual(keys.length);
       }
     },
     MINUTES,
@@ -174,16 +191,18 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
   test.each(PLAIN)(
     'a row of $name that is missing is named, and one that is too much',
     async (table) => {
-      const { at, key, loose = '', name } = table;
+      const { at, key, dropConstraints = '', name } = table;
       const { rows } = await database.query(
         `SELECT ${key} AS key FROM ledger.${name} ORDER BY md5(${key}::text || '${SEED}') LIMIT 1`,
       );
       const one = rows[0]?.['key'] ?? '';
-      const missing = await told((queries) => queries.query(`DELETE FROM ledger.${name} WHERE ${key} = ${one}`));
+      const missing = await differencesAfter((queries) =>
+        queries.query(`DELETE FROM ledger.${name} WHERE ${key} = ${one}`),
+      );
       expect(missing.some((text) => text.startsWith(at(one)) && text.includes('missing'))).toBe(true);
       const columns = (await columnsOf(table)).map(([column]) => column);
-      const tooMuch = await told(async (queries) => {
-        await queries.script(loose);
+      const tooMuch = await differencesAfter(async (queries) => {
+        await queries.script(dropConstraints);
         if (name === 'transfers') await queries.script(ROOM_BEYOND);
         await queries.query(
           `INSERT INTO ledger.${name} (${columns.join(', ')})
@@ -199,7 +218,7 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
   test(
     'a ledger and an account that there are not are named, and so are rows of another partition',
     async () => {
-      const found = await told((queries) =>
+      const found = await differencesAfter((queries) =>
         queries.script(
           `INSERT INTO ledger.ledgers (code, number, scale, auto_open, rounding, created_at, created_offset)
            SELECT 'NONE', 77, scale, auto_open, rounding, created_at, created_offset FROM ledger.ledgers LIMIT 1;
@@ -230,13 +249,13 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
       );
       const gap = rows[0]?.['gap'] ?? '';
       const copy = columns.map((name) => (name === 'log_offset' ? gap : name)).join(', ');
-      const found = await told((queries) =>
+      const found = await differencesAfter((queries) =>
         queries.query(
           `INSERT INTO ledger.transfers (${columns.join(', ')}) SELECT ${copy} FROM ledger.transfers WHERE result = 'ok' LIMIT 1`,
         ),
       );
       expect(found).toContain(`The rows have a transfer at offset ${gap}; the log has none there.`);
-      const many = await told((queries) => queries.query('UPDATE ledger.transfers SET code = code + 1'));
+      const many = await differencesAfter((queries) => queries.query('UPDATE ledger.transfers SET code = code + 1'));
       const counted = await database.query('SELECT count(*) FROM ledger.transfers');
       expect(many).toHaveLength(101);
       expect(many.at(-1)).toBe(`There are ${Number(counted.rows[0]?.['count']) - 100} more differences.`);
@@ -252,7 +271,7 @@ const ROOM_BEYOND = `
   ALTER TABLE ledger.transfers ATTACH PARTITION ledger.beyond FOR VALUES FROM (8388608) TO (10485760);`;
 
 /** Whether a difference message is about a column. */
-function says(text: string, column: string): boolean {
+function mentionsColumn(text: string, column: string): boolean {
   return [`has ${column} `, `has holds.${column} `, `are ${column} `, `, ${column} `, `with ${column} `].some((part) =>
     text.includes(part),
   );
@@ -261,7 +280,11 @@ function says(text: string, column: string): boolean {
 /** Opens and changes accounts in one batch, so that the state before the batch does not contain them. */
 function openAndChange(history: DatedHistory): void {
   const change = (name: string, terms: Partial<UpdateAccountCommand>): Command => ({
-    ...{ kind: 'update_account', account: { name }, min: undefined, max: undefined, closed: undefined },
+    kind: 'update_account',
+    account: { name },
+    min: undefined,
+    max: undefined,
+    closed: undefined,
     ...terms,
   });
   history.appendCommands(
@@ -270,9 +293,16 @@ function openAndChange(history: DatedHistory): void {
     change('opened here', { max: { kind: 'none' } }),
     change('opened here', { min: { kind: 'default' }, closed: false }),
     {
-      ...{ kind: 'transfer', id: { kind: 'uuid', bytes: uuid(3_000_000) }, amount: { minor: 3n }, ledger: 'POINTS' },
-      ...{ debit: { name: 'opened by paying' }, credit: { name: 'opened by being paid' } },
-      ...{ code: 0, userData: 0n, metadata: Buffer.alloc(0), flags: 0 },
+      kind: 'transfer',
+      id: { kind: 'uuid', bytes: uuid(3_000_000) },
+      amount: { minor: 3n },
+      ledger: 'POINTS',
+      debit: { name: 'opened by paying' },
+      credit: { name: 'opened by being paid' },
+      code: 0,
+      userData: 0n,
+      metadata: Buffer.alloc(0),
+      flags: 0,
     },
     change('opened by paying', { max: { kind: 'given', text: '7' } }),
     change('opened by being paid', { closed: true }),

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { CopyRows } from '../../src/projection/rows/copy-rows';
 import { type Quantity } from '../../src/projection/rows/exact-sum';
-import { KnownAccount } from '../../src/projection/rows/known-account';
+import { CachedAccount } from '../../src/projection/rows/known-account';
 import { writeNumeric } from '../../src/projection/rows/numeric-wire';
-import { UsualRows } from '../../src/projection/rows/usual-rows';
+import { PlainTransferRows } from '../../src/projection/rows/usual-rows';
 import { check } from '../ledger/random-runs';
 
 const FILE = 'projection/copy-rows.test.ts';
@@ -58,7 +58,7 @@ describe('rows of usual transfers', () => {
   const source = Buffer.alloc(64);
   Buffer.from(id.replaceAll('-', ''), 'hex').copy(source, 7);
 
-  function accountOf(handle: number, scale: number, debits: Quantity, credits: Quantity): KnownAccount {
+  function accountOf(handle: number, scale: number, debits: Quantity, credits: Quantity): CachedAccount {
     const ledger = {
       number: 1,
       code: 'EUR',
@@ -67,7 +67,7 @@ describe('rows of usual transfers', () => {
       defaultMinBalance: 0n,
       defaultMaxBalance: undefined,
     };
-    const account = new KnownAccount(handle, ledger, { min: undefined, max: undefined, closed: false });
+    const account = new CachedAccount(handle, ledger, { min: undefined, max: undefined, closed: false });
     account.debits = debits;
     account.credits = credits;
     return account;
@@ -99,7 +99,7 @@ describe('rows of usual transfers', () => {
         (pair, four, amount, scale, tag, data) => {
           const payer = accountOf(pair[0], scale, four[0], four[1]);
           const payee = accountOf(pair[1], scale, four[2], four[3]);
-          const fast = new UsualRows(data !== undefined);
+          const fast = new PlainTransferRows(data !== undefined);
           const slow = new CopyRows(data === undefined ? FIELDS : FIELDS + 1);
           for (let i = 0; i < 3; i++) {
             fast.add({ source, at: 7, amount, code: tag, userData: data ?? 0 }, place, payer, payee);

@@ -1,6 +1,6 @@
 import { type Database } from '../../src/projection/database';
 import { CopyRows } from '../../src/projection/rows/copy-rows';
-import { KINDS, makePlace, type TestPlace } from './databases';
+import { KINDS, makeTestDatabase, type TestDatabase } from './databases';
 
 const LARGEST = 10n ** 38n - 1n;
 /** Minor units, scale, and the text that Postgres should print. */
@@ -24,11 +24,11 @@ const NUMBERS: [bigint | number, number, string][] = [
 ];
 
 describe.each(KINDS)('a database (%s)', (kind) => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let database: Database;
 
   beforeAll(async () => {
-    place = await makePlace(kind);
+    place = await makeTestDatabase(kind);
     database = await place.open();
     await database.script(`
       CREATE SCHEMA probe;

@@ -11,7 +11,7 @@ import { isNightly } from '../support/test-size';
 export const KINDS: readonly ProjectionTarget['kind'][] = ['postgres', 'embedded'];
 
 /** A projection database for the exclusive use of one test file. */
-export interface TestPlace {
+export interface TestDatabase {
   readonly target: ProjectionTarget;
   /** The Postgres server; undefined for the embedded database. */
   readonly server: TestPostgres | undefined;
@@ -24,10 +24,10 @@ export interface TestPlace {
   /**
    * Only set by {@link makeWarmTestDatabase}: the same database, but each `open` really opens it. Call `release` first.
    */
-  readonly cold?: TestPlace;
+  readonly cold?: TestDatabase;
 }
 
-export async function makePlace(kind: ProjectionTarget['kind']): Promise<TestPlace> {
+export async function makeTestDatabase(kind: ProjectionTarget['kind']): Promise<TestDatabase> {
   return kind === 'postgres' ? postgresPlace() : embeddedPlace();
 }
 
@@ -35,8 +35,8 @@ export async function makePlace(kind: ProjectionTarget['kind']): Promise<TestPla
  * Like {@link makeTestDatabase}, but an embedded database stays open between uses, because each start takes a second or
  * more. The nightly run closes it each time.
  */
-export async function makeWarmPlace(kind: ProjectionTarget['kind']): Promise<TestPlace> {
-  const place = await makePlace(kind);
+export async function makeWarmTestDatabase(kind: ProjectionTarget['kind']): Promise<TestDatabase> {
+  const place = await makeTestDatabase(kind);
   if (kind === 'postgres' || isNightly()) return place;
   let kept: Database | undefined;
   const open = async (): Promise<Database> => {
@@ -58,7 +58,7 @@ export async function makeWarmPlace(kind: ProjectionTarget['kind']): Promise<Tes
   };
 }
 
-async function postgresPlace(): Promise<TestPlace> {
+async function postgresPlace(): Promise<TestDatabase> {
   const server = await start();
   const open = () => PostgresDatabase.connect(server.url);
   return {
@@ -75,7 +75,7 @@ async function postgresPlace(): Promise<TestPlace> {
   };
 }
 
-function embeddedPlace(): TestPlace {
+function embeddedPlace(): TestDatabase {
   const root = mkdtempSync(join(tmpdir(), 'ledger-projection-'));
   const dir = join(root, 'projection');
   return {

@@ -19,7 +19,7 @@ const NO_ACCOUNT = (name: string): TextRow => ({
 });
 
 /** Number of offsets at which the balance of every account is checked. */
-const ASKED = 6;
+const SAMPLED_OFFSETS = 6;
 
 /**
  * Checks that each row's running totals equal the sum of the outcomes up to that row, and that the database returns the
@@ -40,7 +40,7 @@ export async function expectBalanceHistory(
     return found;
   };
   const events = eventsOf(history, index);
-  const step = Math.max(1, Math.floor(events.length / ASKED));
+  const step = Math.max(1, Math.floor(events.length / SAMPLED_OFFSETS));
   const asked: { event: Event; totals: TextRow }[] = [];
   const expected: TextRow[] = [];
   events.filter(isTransferRow).forEach((event, i) => {

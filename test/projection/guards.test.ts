@@ -2,7 +2,7 @@ import { FencedError } from '../../src/projection/checkpoint';
 import { type Database } from '../../src/projection/database';
 import { ProjectionSession } from '../../src/projection/session';
 import { type ProjectionSource } from '../../src/projection/source';
-import { KINDS, makeWarmPlace, type TestPlace } from './databases';
+import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { RandomHistory } from './random-history';
 import { CLUSTER, RunningProjector } from './running-projector';
@@ -12,7 +12,7 @@ const MINUTES = 600_000;
 const SEED = 7;
 
 describe.each(KINDS)('what a projector into %s refuses', (kind) => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let history: RandomHistory;
   let running: RunningProjector[] = [];
 
@@ -32,7 +32,7 @@ describe.each(KINDS)('what a projector into %s refuses', (kind) => {
   }
 
   beforeAll(async () => {
-    place = await makeWarmPlace(kind);
+    place = await makeWarmTestDatabase(kind);
   }, MINUTES);
 
   beforeEach(async () => {
@@ -55,7 +55,7 @@ describe.each(KINDS)('what a projector into %s refuses', (kind) => {
     'a database of another cluster, and writes nothing into it',
     async () => {
       const stranger = run(new RandomHistory(8), OTHER_CLUSTER);
-      await stranger.says(
+      await stranger.waitForReport(
         `The database holds the rows of cluster ${CLUSTER}, this node is of cluster ${OTHER_CLUSTER}`,
       );
       expect(stranger.status?.state).toBe('paused');
@@ -71,7 +71,7 @@ describe.each(KINDS)('what a projector into %s refuses', (kind) => {
       const other = new RandomHistory(SEED + 1);
       other.grow(40);
       const stranger = run(other);
-      await stranger.says("The database holds another history than this node's log");
+      await stranger.waitForReport("The database holds another history than this node's log");
       await stranger.stop();
       expect(await withDatabase((database) => expectRowsToEqualState(database, history))).toBe(history.lastIndex);
     },
@@ -84,7 +84,9 @@ describe.each(KINDS)('what a projector into %s refuses', (kind) => {
       const all = history.lastIndex;
       history.commit(all - 5);
       const early = run(history);
-      await early.says(`the database is at Raft index ${all}, this node's log is committed up to ${all - 5} only`);
+      await early.waitForReport(
+        `the database is at Raft index ${all}, this node's log is committed up to ${all - 5} only`,
+      );
       expect(early.status).toMatchObject({ state: 'paused', checkpointIndex: all });
       history.grow(3);
       await early.reaches(history.lastIndex);
@@ -99,11 +101,11 @@ describe.each(KINDS)('what a projector into %s refuses', (kind) => {
     'a schema that a newer program has made, and one that is not ours',
     async () => {
       await withDatabase((database) => database.script("INSERT INTO ledger.migrations VALUES (99, 'from the future')"));
-      await run(history).says('is at version 99, this program knows');
+      await run(history).waitForReport('is at version 99, this program knows');
       await running.at(-1)?.stop();
       await place.empty();
       await withDatabase((database) => database.script('CREATE SCHEMA ledger; CREATE TABLE ledger.entries (n int)'));
-      await run(history).says('a schema "ledger" that is not this program\'s (tables: entries)');
+      await run(history).waitForReport('a schema "ledger" that is not this program\'s (tables: entries)');
     },
     MINUTES,
   );
@@ -140,7 +142,9 @@ describe.each(KINDS)('what a projector into %s refuses', (kind) => {
       const first = run(history, CLUSTER, 'first', place.cold);
       await first.reaches(history.lastIndex);
       const second = run(history, CLUSTER, 'second', place.cold);
-      await second.says(kind === 'postgres' ? 'another node projects into this database' : 'is in use by process');
+      await second.waitForReport(
+        kind === 'postgres' ? 'another node projects into this database' : 'is in use by process',
+      );
       expect(second.status?.state).toBe('paused');
       history.grow(3);
       await first.reaches(history.lastIndex);

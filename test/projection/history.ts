@@ -3,7 +3,7 @@ import { encodeRows, encodeValues, RecordType, withSubject } from '../../src/log
 import { type Command, decodeCommand, encodeCommand } from '../../src/ledger/commands/command-codec';
 import { decodeRulesVersion, encodeRulesVersion, RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { LedgerState } from '../../src/ledger/state';
-import { type Fetched, type FetchedBatch, type ProjectionSource } from '../../src/projection/source';
+import { type FetchResult, type FetchedBatch, type ProjectionSource } from '../../src/projection/source';
 import { recordAt } from '../support/record-bytes';
 
 const START = 1_700_000_000_000_000;
@@ -18,7 +18,7 @@ export class History implements ProjectionSource {
   /** The source only serves batches up to this index. Later ones count as uncommitted. */
   commitIndex = 0;
   /** Time that a fetch waits when there are no more batches. */
-  patience = 50;
+  pollTimeoutMs = 50;
   private hash = NO_HASH;
   private time = START;
   private readonly waiting = new Set<() => void>();
@@ -83,7 +83,7 @@ export class History implements ProjectionSource {
     for (const wake of this.waiting) wake();
   }
 
-  async fetch(fromIndex: number, maxBytes: number): Promise<Fetched> {
+  async fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {
     if (fromIndex > this.commitIndex) await this.more();
     const batches: FetchedBatch[] = [];
     let bytes = 0;
@@ -115,7 +115,7 @@ export class History implements ProjectionSource {
         this.waiting.delete(done);
         resolve();
       };
-      const timer = setTimeout(done, this.patience);
+      const timer = setTimeout(done, this.pollTimeoutMs);
       this.waiting.add(done);
     });
   }

@@ -1,12 +1,12 @@
 import { Client } from 'pg';
 import { type Database } from '../../src/projection/database';
 import { ServerHistory } from '../../src/projection/history/server-history';
-import { REACHED } from '../../src/projection/history/bearings';
+import { CHECKPOINT_QUERY } from '../../src/projection/history/bearings';
 import { PostgresDatabase } from '../../src/projection/postgres-database';
-import { ServerDesk } from '../../src/projection/reading-desk';
+import { ServerReadService } from '../../src/projection/reading-desk';
 import { ProjectionSession } from '../../src/projection/session';
 import { type TestPostgres } from '../support/postgres';
-import { makePlace, type TestPlace } from './databases';
+import { makeTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { PartFeed } from './part-feed';
 import { RandomHistory } from './random-history';
@@ -17,13 +17,13 @@ import { until } from './until';
 const MINUTES = 600_000;
 
 describe('a Postgres that somebody else has set up', () => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let server: TestPostgres;
   let history: RandomHistory;
   let admin: Client;
 
   beforeAll(async () => {
-    place = await makePlace('postgres');
+    place = await makeTestDatabase('postgres');
     if (!place.server) throw new Error('A place of this kind has a server.');
     server = place.server;
   }, MINUTES);
@@ -60,7 +60,7 @@ describe('a Postgres that somebody else has set up', () => {
       await running.reaches(history.lastIndex);
       await admin.query('ALTER TABLE ledger.batches ADD CONSTRAINT full_up CHECK (false) NOT VALID');
       history.grow(1);
-      await running.says('violates check constraint "full_up"');
+      await running.waitForReport('violates check constraint "full_up"');
       await admin.query('ALTER TABLE ledger.batches DROP CONSTRAINT full_up');
       await running.reaches(history.lastIndex);
       await running.stop();
@@ -116,7 +116,7 @@ describe('a Postgres that somebody else has set up', () => {
       }
       const at = (name: string) => new URL(name, server.url).href;
       const latin = new RunningProjector({ ...place, open: () => PostgresDatabase.connect(at('latin')) }, history);
-      await latin.says('The database has the encoding LATIN1');
+      await latin.waitForReport('The database has the encoding LATIN1');
       await latin.stop();
       const ascii = new RunningProjector({ ...place, open: () => PostgresDatabase.connect(at('ascii')) }, history);
       await ascii.reaches(history.lastIndex);
@@ -133,13 +133,13 @@ describe('a Postgres that somebody else has set up', () => {
       const running = new RunningProjector(place, history);
       await running.reaches(history.lastIndex);
       await running.stop();
-      const desk = new ServerDesk(server.url);
+      const desk = new ServerReadService(server.url);
       const past = new ServerHistory(server.url);
       const read = () =>
         desk.read({ sql: 'SELECT count(*) FROM accounts', parameters: [], maxRows: 1, timeoutMs: 60_000 });
       const answers = async () => [
         (await Promise.all([read(), read(), read()])).map(({ rows }) => rows),
-        await past.rows(REACHED, ['0']),
+        await past.rows(CHECKPOINT_QUERY, ['0']),
       ];
       const before = await answers();
       await server.restart();

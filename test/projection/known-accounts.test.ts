@@ -1,6 +1,6 @@
-import { minus, narrowed, plus } from '../../src/projection/rows/exact-sum';
-import { KnownAccount } from '../../src/projection/rows/known-account';
-import { KnownAccounts } from '../../src/projection/rows/known-accounts';
+import { minus, toQuantity, plus } from '../../src/projection/rows/exact-sum';
+import { CachedAccount } from '../../src/projection/rows/known-account';
+import { AccountCache } from '../../src/projection/rows/known-accounts';
 
 const USD = {
   number: 1,
@@ -11,23 +11,23 @@ const USD = {
   defaultMaxBalance: undefined,
 };
 
-const account = (handle: number) => new KnownAccount(handle, USD, { min: undefined, max: undefined, closed: false });
+const account = (handle: number) => new CachedAccount(handle, USD, { min: undefined, max: undefined, closed: false });
 
 test('what is asked for stays, the rest goes, and only when it is told to', () => {
-  const known = new KnownAccounts(4);
+  const known = new AccountCache(4);
   for (let handle = 1; handle <= 6; handle++) known.add(account(handle));
   expect(known.find(1)).toBeDefined();
-  known.forgetUnused();
+  known.evictUnused();
   expect(known.find(2)).toBeDefined();
   known.add(account(7));
-  known.forgetUnused();
+  known.evictUnused();
   expect([1, 2, 3, 4, 5, 6, 7].filter((handle) => known.find(handle) !== undefined)).toEqual([2, 7]);
   expect(() => known.get(3)).toThrow('An outcome names account 3, which no earlier record of the log opened');
   expect(() => known.add(account(2))).toThrow('Account 2 is opened by the log for the second time');
 });
 
 test('many are found by handle, near each other, far apart, and beyond 32 bits', () => {
-  const known = new KnownAccounts();
+  const known = new AccountCache();
   const handles = Array.from({ length: 5_000 }, (_, i) => [i + 1, (i + 1) * 4096, 2 ** 32 * (i + 1) + 7]).flat();
   const distinct = [...new Set(handles)];
   for (const handle of distinct) known.add(account(handle));
@@ -46,6 +46,6 @@ test.each([
 ])('sums are exact: %s and %s', (a, b) => {
   const sum = plus(a, b);
   expect(BigInt(sum)).toBe(BigInt(a) + BigInt(b));
-  expect(minus(sum, b)).toBe(narrowed(BigInt(a)));
+  expect(minus(sum, b)).toBe(toQuantity(BigInt(a)));
   expect(minus(sum, sum)).toBe(0);
 });

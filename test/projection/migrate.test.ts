@@ -1,6 +1,6 @@
 import { type Database } from '../../src/projection/database';
-import { BASE, schemaSteps } from '../../src/projection/schema/schema';
-import { KINDS, makeWarmPlace, type TestPlace } from './databases';
+import { BOOTSTRAP_SQL, schemaSteps } from '../../src/projection/schema/schema';
+import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { RandomHistory } from './random-history';
 import { RunningProjector } from './running-projector';
@@ -10,9 +10,9 @@ const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/migrate.test.ts`;
 const MINUTES = 600_000;
 /** The last schema version that supports only plain transfers. */
-const STEPS_OF_OLD = 2;
+const PLAIN_ONLY_VERSION = 2;
 /** The last schema version that stores all transfers in one table. */
-const STEPS_OF_WHOLE = 6;
+const SINGLE_TABLE_VERSION = 6;
 const OLD_COLUMNS = {
   checkpoint: 'partition, cluster_id, raft_index, log_offset, batch_hash, batch_time, epoch, projector',
   ledgers:
@@ -26,10 +26,10 @@ const OLD_COLUMNS = {
 };
 
 describe.each(KINDS)('a database of an earlier schema (%s)', (kind) => {
-  let place: TestPlace;
+  let place: TestDatabase;
 
   beforeAll(async () => {
-    place = await makeWarmPlace(kind);
+    place = await makeWarmTestDatabase(kind);
   }, MINUTES);
 
   afterAll(() => place.remove(), MINUTES);
@@ -58,13 +58,13 @@ describe.each(KINDS)('a database of an earlier schema (%s)', (kind) => {
       history.grow(40);
       await catchUp(history);
       await withDatabase(async (database) => {
-        await makeWhole(database);
+        await createSingleTableSchema(database);
         await database.script('GRANT SELECT ON ledger.transfers TO PUBLIC');
         await database.script('CREATE VIEW public.mine AS SELECT id FROM ledger.transfers');
       });
       history.grow(10);
       const refused = new RunningProjector(place, history);
-      await refused.says('these depend on it: ');
+      await refused.waitForReport('these depend on it: ');
       await refused.stop();
       await withDatabase((database) => database.script('DROP VIEW public.mine'));
       await catchUp(history);
@@ -95,7 +95,7 @@ describe.each(KINDS)('a database of an earlier schema (%s)', (kind) => {
       const history = new RandomHistory(SEED, 'plain');
       history.grow(40);
       await catchUp(history);
-      await withDatabase(makeOld);
+      await withDatabase(createPlainOnlySchema);
       const rows = await withDatabase((database) => database.query('SELECT count(*) AS n FROM ledger.transfers'));
       expect(Number(rows.rows[0]?.['n'])).toBeGreaterThan(100);
       history.grow(10);
@@ -109,8 +109,8 @@ describe.each(KINDS)('a database of an earlier schema (%s)', (kind) => {
 });
 
 /** Stores the same rows in the schema version that supports only plain transfers. */
-async function makeOld(database: Database): Promise<void> {
-  await beginOld(database, STEPS_OF_OLD);
+async function createPlainOnlySchema(database: Database): Promise<void> {
+  await beginOld(database, PLAIN_ONLY_VERSION);
   for (const [table, columns] of Object.entries(OLD_COLUMNS)) {
     await database.script(`INSERT INTO ledger.${table} (${columns}) SELECT ${columns} FROM newer.${table}`);
   }
@@ -118,8 +118,8 @@ async function makeOld(database: Database): Promise<void> {
 }
 
 /** Stores the same rows in the schema version with an unpartitioned transfers table. */
-async function makeWhole(database: Database): Promise<void> {
-  await beginOld(database, STEPS_OF_WHOLE);
+async function createSingleTableSchema(database: Database): Promise<void> {
+  await beginOld(database, SINGLE_TABLE_VERSION);
   await database.script(
     'ALTER TABLE newer.dated_totals ADD COLUMN net numeric; UPDATE newer.dated_totals SET net = credits - debits',
   );
@@ -137,7 +137,7 @@ async function makeWhole(database: Database): Promise<void> {
 
 async function beginOld(database: Database, steps: number): Promise<void> {
   await database.script('ALTER SCHEMA ledger RENAME TO newer');
-  await database.script(BASE);
+  await database.script(BOOTSTRAP_SQL);
   for (const [i, { name, sql }] of schemaSteps(database.persistence).slice(0, steps).entries()) {
     await database.script(sql);
     await database.query('INSERT INTO ledger.migrations (version, name) VALUES ($1::text::integer, $2)', [

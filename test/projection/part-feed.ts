@@ -1,9 +1,9 @@
-import { type Following, type ProjectionSession } from '../../src/projection/session';
-import { type TransactionFold } from '../../src/projection/rows/transaction-fold';
+import { type ChangeSetSupplier, type ProjectionSession } from '../../src/projection/session';
+import { type ChangeSet } from '../../src/projection/rows/transaction-fold';
 import { type RandomHistory } from './random-history';
 
 /** Supplies small change sets up to the commit index, in the way that the projector supplies large ones. */
-export class PartFeed implements Following {
+export class PartFeed implements ChangeSetSupplier {
   commits = 0;
   private readonly session: ProjectionSession;
 
@@ -15,11 +15,11 @@ export class PartFeed implements Following {
     this.session = session;
   }
 
-  ahead(): number {
+  backlog(): number {
     return this.isBehind ? this.history.state.nextOffset : 0;
   }
 
-  async next(): Promise<TransactionFold | undefined> {
+  async next(): Promise<ChangeSet | undefined> {
     const fold = this.session.begin();
     const { batches } = await this.history.fetch(fold.lastIndex + 1, 1_500);
     await this.session.add(fold, batches);

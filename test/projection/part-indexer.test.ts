@@ -1,7 +1,7 @@
 import { type Database, DatabaseLostError } from '../../src/projection/database';
 import { ProjectionSession } from '../../src/projection/session';
-import { makeMissingIndexes, partsWithoutIndexes } from '../../src/projection/rows/transfer-parts';
-import { makePlace, type TestPlace } from './databases';
+import { createMissingIndexes, partsWithoutIndexes } from '../../src/projection/rows/transfer-parts';
+import { makeTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { PartFeed } from './part-feed';
 import { RandomHistory } from './random-history';
@@ -16,16 +16,16 @@ const IDENTITY = { clusterId: CLUSTER, group: 0, projector: 'parts' };
 const PART = 128;
 
 describe('indexes that are made beside the rows of the next part', () => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let history: RandomHistory;
 
   beforeAll(async () => {
-    place = await makePlace('postgres');
+    place = await makeTestDatabase('postgres');
   }, MINUTES);
 
   beforeEach(() => {
     history = new RandomHistory(SEED);
-    history.patience = 1;
+    history.pollTimeoutMs = 1;
     history.grow(50);
     // Some random histories are short, and the test needs several full parts.
     while (history.state.nextOffset < 5 * PART) history.grow(1);
@@ -35,9 +35,9 @@ describe('indexes that are made beside the rows of the next part', () => {
 
   afterAll(() => place.remove(), MINUTES);
 
-  async function project(openBeside: (() => Promise<Database>) | undefined): Promise<void> {
+  async function project(openExtraConnection: (() => Promise<Database>) | undefined): Promise<void> {
     const { signal } = new AbortController();
-    const options = { partOffsets: PART, openBeside };
+    const options = { partOffsets: PART, openExtraConnection };
     const session = await ProjectionSession.open(await place.open(), IDENTITY, signal, () => undefined, options);
     if (!session) throw new Error('The session was not opened.');
     try {
@@ -105,7 +105,7 @@ describe('indexes that are made beside the rows of the next part', () => {
       const sessions = [await place.open(), await place.open(), await place.open()];
       try {
         for (const part of without) {
-          await Promise.all(sessions.map((database) => makeMissingIndexes(database, part)));
+          await Promise.all(sessions.map((database) => createMissingIndexes(database, part)));
         }
       } finally {
         for (const database of sessions) await database.close();
@@ -124,14 +124,14 @@ describe('indexes that are made beside the rows of the next part', () => {
       const database = await place.open();
       try {
         await reader.script(`BEGIN; SELECT count(*) FROM ledger.${part}`);
-        await makeMissingIndexes(database, String(part));
+        await createMissingIndexes(database, String(part));
         const { rows } = await database.query(
           `SELECT count(*)::text AS n FROM pg_index WHERE indrelid = 'ledger.${part}'::regclass AND indisunique AND NOT indisprimary`,
         );
         expect(rows).toEqual([{ n: '1' }]);
         expect((await look()).without).toContain(part);
         await reader.script('ROLLBACK');
-        await makeMissingIndexes(database, String(part));
+        await createMissingIndexes(database, String(part));
         expect((await look()).without).not.toContain(part);
       } finally {
         await reader.close();
@@ -159,7 +159,7 @@ describe('indexes that are made beside the rows of the next part', () => {
         IDENTITY,
         new AbortController().signal,
         () => undefined,
-        { partOffsets: PART, openBeside: open },
+        { partOffsets: PART, openExtraConnection: open },
       );
       await until('its other session was opened', () => opened === 2);
       await session?.close();

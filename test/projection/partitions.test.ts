@@ -1,6 +1,10 @@
 import { encodePositions, encodeToken } from '../../src/group/token';
 import { formatMinor } from '../../src/ledger/commands/amounts';
-import { type Command, type CrossingReference, type TransferCommand } from '../../src/ledger/commands/command-codec';
+import {
+  type Command,
+  type ReferringCrossTransfer,
+  type TransferCommand,
+} from '../../src/ledger/commands/command-codec';
 import { decodeOutcomeRow, type OutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
@@ -20,8 +24,14 @@ function transfer(id: string, from: string, to: string, amount: string): Transfe
   return {
     kind: 'transfer',
     id: { kind: 'text', text: id },
-    ...{ debit: { name: from }, credit: { name: to }, amount: { text: amount }, ledger: 'USD' },
-    ...{ code: 7, userData: 0n, metadata: NOTHING, flags: 0 },
+    debit: { name: from },
+    credit: { name: to },
+    amount: { text: amount },
+    ledger: 'USD',
+    code: 7,
+    userData: 0n,
+    metadata: NOTHING,
+    flags: 0,
   };
 }
 
@@ -35,8 +45,12 @@ class TwoLogs {
       log.appendCommands(
         {
           kind: 'create_ledger',
-          ...{ code: 'USD', scale: 2, autoOpen: true, rounding: 0 },
-          ...{ defaultMinBalance: undefined, defaultMaxBalance: 10_000n },
+          code: 'USD',
+          scale: 2,
+          autoOpen: true,
+          rounding: 0,
+          defaultMinBalance: undefined,
+          defaultMaxBalance: 10_000n,
         },
         ...[`filler-${partition}`, `filler-${partition}-2`].map((name) => opening(name)),
       );
@@ -58,8 +72,16 @@ class TwoLogs {
     const { offset: begun, amount: moved } = lastOutcome(payer);
     payee.appendCommands({
       kind: 'reserve_crossing',
-      ...{ from: 0, start: begun, oldest: 0, to: 1, transfer: command, ledger: 'USD', scale: 2, amount: moved },
-      ...{ subject: 'key:shop', settles },
+      from: 0,
+      start: begun,
+      oldest: 0,
+      to: 1,
+      transfer: command,
+      ledger: 'USD',
+      scale: 2,
+      amount: moved,
+      subject: 'key:shop',
+      settles,
     });
     return { start: begun, reserved: lastOutcome(payee) };
   }
@@ -76,7 +98,12 @@ class TwoLogs {
 function opening(name: string): Command {
   return {
     kind: 'open_account',
-    ...{ name, ledger: 'USD', min: { kind: 'none' }, max: { kind: 'none' }, userData: 0n, metadata: NOTHING },
+    name,
+    ledger: 'USD',
+    min: { kind: 'none' },
+    max: { kind: 'none' },
+    userData: 0n,
+    metadata: NOTHING,
   };
 }
 
@@ -105,7 +132,10 @@ describe('the rows of two partitions in one database', () => {
       (source, group) =>
         new ProjectionProcess({
           config: {
-            ...{ clusterId: CLUSTER, group, partitions: 2, projector: 'one' },
+            clusterId: CLUSTER,
+            group,
+            partitions: 2,
+            projector: 'one',
             target: { kind: 'postgres', url: server.url },
           },
           source,
@@ -182,10 +212,18 @@ describe('the rows of two partitions in one database', () => {
       const [payer, payee] = cluster.logs;
       const hold = cluster.begin('hold', '2', { flags: TransferFlag.PENDING });
       cluster.end(hold.start, ResultCode.OK);
-      const part: CrossingReference = {
-        ...{ kind: 'refer', action: 'post', id: { kind: 'text', text: 'part' }, to: { kind: 'text', text: 'hold' } },
-        ...{ debit: { name: 'Alice' }, credit: { name: 'Bob' }, amount: { text: '0.75' }, ledger: '' },
-        ...{ code: 0, userData: 0n, metadata: NOTHING },
+      const part: ReferringCrossTransfer = {
+        kind: 'refer',
+        action: 'post',
+        id: { kind: 'text', text: 'part' },
+        to: { kind: 'text', text: 'hold' },
+        debit: { name: 'Alice' },
+        credit: { name: 'Bob' },
+        amount: { text: '0.75' },
+        ledger: '',
+        code: 0,
+        userData: 0n,
+        metadata: NOTHING,
       };
       payer.appendCommands({ kind: 'start_crossing', transfer: part, from: 0, to: 1 });
       const { offset: start } = lastOutcome(payer);
@@ -226,9 +264,13 @@ describe('the rows of two partitions in one database', () => {
         reader.accountsFrom(1, 100).map(({ handle, name, offset }) => {
           const balance = reader.balance(handle)!;
           return {
-            ...{ account: name, handle: String(handle + partition * 2 ** 32), posted: formatMinor(balance.posted, 2) },
-            ...{ debits_pending: formatMinor(balance.debitsPending, 2), version: String(balance.version) },
-            ...{ opened_offset: String(offset), in_transit: String(name.startsWith('in-transit:')) },
+            account: name,
+            handle: String(handle + partition * 2 ** 32),
+            posted: formatMinor(balance.posted, 2),
+            debits_pending: formatMinor(balance.debitsPending, 2),
+            version: String(balance.version),
+            opened_offset: String(offset),
+            in_transit: String(name.startsWith('in-transit:')),
           };
         }),
       );

@@ -4,7 +4,7 @@ import { ProjectionProcess } from '../../src/projection/process';
 import { rebuild } from '../../src/projection/rebuild';
 import { describeUnless } from '../support/optional-tests';
 import { compiled } from './compiled';
-import { makePlace, type TestPlace } from './databases';
+import { makeTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { type Pooler, POOLED_SESSIONS, POOLERS, startPooler } from './poolers';
 import { RandomHistory } from './random-history';
@@ -15,12 +15,12 @@ const IDENTITY = { clusterId: CLUSTER, group: 0, projector: 'one' };
 
 describe.each(POOLERS)('a projection through a pooler in transaction mode', ({ kind, missing }) =>
   describeUnless(missing, kind, () => {
-    let place: TestPlace;
+    let place: TestDatabase;
     let pooler: Pooler;
     let history: RandomHistory;
 
     beforeAll(async () => {
-      place = await makePlace('postgres');
+      place = await makeTestDatabase('postgres');
       pooler = await startPooler(kind, place.server?.url ?? '');
     }, MINUTES);
 
@@ -66,19 +66,19 @@ describe.each(POOLERS)('a projection through a pooler in transaction mode', ({ k
           config: { ...IDENTITY, partitions: 1, target: { kind: 'postgres', url: pooler.url } },
           source: history,
           entry: compiled('main'),
-          stopDeadline: 60_000,
+          stopTimeoutMs: 60_000,
         });
         running.start();
-        await running.reached(history.lastIndex, MINUTES);
+        await running.waitForIndex(history.lastIndex, MINUTES);
         const count = { sql: 'SELECT count(*) FROM accounts', parameters: [], maxRows: 1, timeoutMs: 60_000 };
         const needs = { index: history.lastIndex, offset: history.state.nextOffset - 1 };
         const question = { kind: 'balance', account: 1, at: { offset: needs.offset } } as const;
         for (let round = 0; round < 3; round++) {
           expect((await running.read(count)).rows).toEqual([[String(history.state.reader.counts().accounts)]]);
-          expect((await running.ask(question, needs, 60_000))?.offset).toBe(needs.offset);
+          expect((await running.queryHistory(question, needs, 60_000))?.offset).toBe(needs.offset);
           expect(await leftBehind()).toEqual([]);
           history.grow(5);
-          await running.reached(history.lastIndex, MINUTES);
+          await running.waitForIndex(history.lastIndex, MINUTES);
         }
         await running.stop();
         expect(await leftBehind()).toEqual([]);
@@ -96,15 +96,15 @@ describe.each(POOLERS)('a projection through a pooler in transaction mode', ({ k
         const first = new RunningProjector(pooled, history, CLUSTER, 'first');
         await first.reaches(history.lastIndex);
         const second = new RunningProjector(pooled, history, CLUSTER, 'second');
-        await second.says('another node projects into this database');
+        await second.waitForReport('another node projects into this database');
         await first.stop();
         history.grow(3);
         await second.reaches(history.lastIndex);
         // A projector with a direct connection holds a lock that projectors behind a pooler respect.
         const direct = new RunningProjector(place, history, CLUSTER, 'direct');
         await direct.reaches(history.lastIndex);
-        await second.says('Another node has taken over this database');
-        await second.says('another node projects into this database');
+        await second.waitForReport('Another node has taken over this database');
+        await second.waitForReport('another node projects into this database');
         history.grow(3);
         await direct.reaches(history.lastIndex);
         await Promise.all([second.stop(), direct.stop()]);

@@ -2,7 +2,7 @@ import { Client } from 'pg';
 import { type Database, type TextRow } from '../../src/projection/database';
 import { encodeToken } from '../../src/group/token';
 import { type TestPostgres } from '../support/postgres';
-import { makePlace, type TestPlace } from './databases';
+import { makeTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { account, ledger, RandomHistory, uuid } from './random-history';
 import { CLUSTER, RunningProjector } from './running-projector';
@@ -11,13 +11,13 @@ import { encodePackedRows } from '../support/record-bytes';
 const MINUTES = 600_000;
 
 describe('a projection into a Postgres server', () => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let server: TestPostgres;
   let history: RandomHistory;
   let running: RunningProjector;
 
   beforeAll(async () => {
-    place = await makePlace('postgres');
+    place = await makeTestDatabase('postgres');
     if (!place.server) throw new Error('A place of this kind has a server.');
     server = place.server;
   }, MINUTES);
@@ -51,7 +51,7 @@ describe('a projection into a Postgres server', () => {
         history.grow(20);
         await fail();
         history.grow(20);
-        await running.says('Postgres');
+        await running.waitForReport('Postgres');
         await server.restart();
         await running.reaches(history.lastIndex);
         expect(running.status?.state).toBe('running');

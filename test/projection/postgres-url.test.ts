@@ -22,7 +22,10 @@ describe('the URL of a Postgres', () => {
   ])('may have the password %s', (written, password) => {
     const { database, hosts, user, ...rest } = parse(`postgres://me:${written}@h/books?sslmode=disable`);
     expect({ database, hosts, user, password: rest.password }).toEqual({
-      ...{ user: 'me', password, hosts: [HERE], database: 'books' },
+      user: 'me',
+      password,
+      hosts: [HERE],
+      database: 'books',
     });
   });
 
@@ -68,7 +71,10 @@ describe('the URL of a Postgres', () => {
       sslMode: 'require',
     });
     expect(parse('postgres://you:q@b:1/books?sslmode=disable', environment)).toMatchObject({
-      ...{ hosts: [{ host: 'b', port: 1 }], user: 'you', password: 'q', sslMode: 'disable' },
+      hosts: [{ host: 'b', port: 1 }],
+      user: 'you',
+      password: 'q',
+      sslMode: 'disable',
     });
     expect(parse('postgres://h').database).toBe('somebody');
   });

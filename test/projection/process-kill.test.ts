@@ -1,7 +1,7 @@
 import { ProjectionProcess } from '../../src/projection/process';
-import { type Fetched, type ProjectionSource } from '../../src/projection/source';
+import { type FetchResult, type ProjectionSource } from '../../src/projection/source';
 import { compiled } from './compiled';
-import { KINDS, makePlace, type TestPlace } from './databases';
+import { KINDS, makeTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { RandomHistory, randomFrom } from './random-history';
 import { CLUSTER } from './running-projector';
@@ -19,21 +19,21 @@ const KILLS = { postgres: 5, embedded: 1 };
  */
 const ROUNDS = { postgres: Number(process.env['LEDGER_TEST_ROUNDS'] ?? 1), embedded: 1 };
 /** Roughly the duration of a small transaction. */
-const LONGEST_DELAY = 6;
+const MAX_DELAY_MS = 6;
 /** Number of batches between two kills. It is small, since every check replays the whole log. */
-const BETWEEN = 40;
+const BATCHES_BETWEEN_KILLS = 40;
 
 /**
  * A source that serves one batch at a time and hides later ones, so that there are many small transactions. It also
  * signals when a batch is being written.
  */
-class Sips implements ProjectionSource {
+class SingleBatchSource implements ProjectionSource {
   private awaited = Infinity;
   private reached: () => void = () => undefined;
 
   constructor(readonly history: RandomHistory) {}
 
-  async fetch(fromIndex: number): Promise<Fetched> {
+  async fetch(fromIndex: number): Promise<FetchResult> {
     // Once the projector requests a later batch, it is writing the awaited one.
     if (fromIndex > this.awaited) this.reached();
     const fetched = await this.history.fetch(fromIndex, 1);
@@ -51,11 +51,11 @@ class Sips implements ProjectionSource {
 }
 
 describe.each(KINDS)('a projection into %s whose process is killed', (kind) => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let projection: ProjectionProcess | undefined;
 
   beforeAll(async () => {
-    place = await makePlace(kind);
+    place = await makeTestDatabase(kind);
   }, MINUTES);
 
   afterAll(async () => {
@@ -76,12 +76,12 @@ describe.each(KINDS)('a projection into %s whose process is killed', (kind) => {
     }
   }
 
-  function start(source: Sips): ProjectionProcess {
+  function start(source: SingleBatchSource): ProjectionProcess {
     projection = new ProjectionProcess({
       config: { clusterId: CLUSTER, group: 0, partitions: 1, projector: 'one', target: place.target },
       source,
       entry: compiled('main'),
-      stopDeadline: 60_000,
+      stopTimeoutMs: 60_000,
     });
     projection.start();
     return projection;
@@ -105,14 +105,14 @@ describe.each(KINDS)('a projection into %s whose process is killed', (kind) => {
     async (round) => {
       const random = randomFrom(SEED + round);
       const history = new RandomHistory(SEED + round);
-      const source = new Sips(history);
+      const source = new SingleBatchSource(history);
       const running = start(source);
       let checked = 0;
       let moved = 0;
       for (let kill = 0; kill < KILLS[kind]; kill++) {
-        history.grow(BETWEEN);
-        await source.writing(checked + 2 + Math.floor((random() * BETWEEN) / 2));
-        await new Promise((resolve) => setTimeout(resolve, LONGEST_DELAY * random()));
+        history.grow(BATCHES_BETWEEN_KILLS);
+        await source.writing(checked + 2 + Math.floor((random() * BATCHES_BETWEEN_KILLS) / 2));
+        await new Promise((resolve) => setTimeout(resolve, MAX_DELAY_MS * random()));
         const { pid } = running;
         if (pid === undefined) throw new Error('The process has ended by itself.');
         process.kill(pid, 'SIGKILL');
@@ -128,7 +128,7 @@ describe.each(KINDS)('a projection into %s whose process is killed', (kind) => {
         }
       }
       if (kind === 'postgres') expect(moved).toBeGreaterThan(0);
-      history.grow(BETWEEN);
+      history.grow(BATCHES_BETWEEN_KILLS);
       await untilBeyond(running, checked);
       await running.stop();
       expect(running.status()).toMatchObject({ state: 'paused', why: 'it was stopped' });
@@ -136,7 +136,7 @@ describe.each(KINDS)('a projection into %s whose process is killed', (kind) => {
       expect(last).toBeGreaterThan(checked);
       expect(running.status().checkpointIndex).toBe(last);
 
-      history.grow(BETWEEN);
+      history.grow(BATCHES_BETWEEN_KILLS);
       const again = start(source);
       await untilBeyond(again, last);
       await again.stop();

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { EmbeddedFolder } from '../../src/projection/embedded-folder';
 import { ProjectionProcess } from '../../src/projection/process';
-import { type Fetched, type ProjectionSource } from '../../src/projection/source';
+import { type FetchResult, type ProjectionSource } from '../../src/projection/source';
 import { compiled } from './compiled';
-import { makePlace, type TestPlace } from './databases';
+import { makeTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { RandomHistory } from './random-history';
 import { CLUSTER } from './running-projector';
@@ -19,7 +19,7 @@ const MINUTES = 600_000;
 const IDENTITY = { clusterId: CLUSTER, group: 0, projector: 'one' };
 
 describe('the process of the projection', () => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let started: ProjectionProcess | undefined;
 
   function start(source: ProjectionSource, entry = compiled('main')): ProjectionProcess {
@@ -27,7 +27,7 @@ describe('the process of the projection', () => {
       config: { ...IDENTITY, partitions: 1, target: place.target },
       source,
       entry,
-      stopDeadline: 60_000,
+      stopTimeoutMs: 60_000,
     });
     started.start();
     return started;
@@ -55,7 +55,7 @@ describe('the process of the projection', () => {
     );
 
   beforeAll(async () => {
-    place = await makePlace('postgres');
+    place = await makeTestDatabase('postgres');
   }, MINUTES);
 
   afterEach(async () => {
@@ -99,15 +99,15 @@ describe('the process of the projection', () => {
       const running = start(history);
       const count = () =>
         running.read({ sql: 'SELECT count(*) FROM accounts', parameters: [], maxRows: 1, timeoutMs: 60_000 });
-      await running.reached(history.lastIndex, MINUTES);
+      await running.waitForIndex(history.lastIndex, MINUTES);
       const { index, rows } = await count();
       expect(rows).toEqual([[String(history.state.reader.counts().accounts)]]);
       expect(index).toBe(history.lastIndex);
-      const next = running.reached(history.lastIndex + 1, MINUTES);
+      const next = running.waitForIndex(history.lastIndex + 1, MINUTES);
       history.grow(1);
       await next;
       expect((await count()).index).toBeGreaterThan(index);
-      await expect(running.reached(history.lastIndex + 1, 10)).rejects.toMatchObject({ reason: 'unavailable' });
+      await expect(running.waitForIndex(history.lastIndex + 1, 10)).rejects.toMatchObject({ reason: 'unavailable' });
       const hanging = running.read({ sql: 'SELECT pg_sleep(60)', parameters: [], maxRows: 1, timeoutMs: 120_000 });
       await Promise.all([expect(hanging).rejects.toMatchObject({ reason: 'unavailable' }), killed(running)]);
       await running.stop();
@@ -124,7 +124,7 @@ describe('the process of the projection', () => {
       const source = new (class implements ProjectionSource {
         outstanding = 0;
         most = 0;
-        async fetch(fromIndex: number, maxBytes: number): Promise<Fetched> {
+        async fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {
           this.most = Math.max(this.most, ++this.outstanding);
           expect(maxBytes).toBeLessThanOrEqual(1024 * 1024);
           const fetched = await history.fetch(fromIndex, 4096);
@@ -193,7 +193,7 @@ describe('the process of the projection', () => {
         config: { ...IDENTITY, partitions: 1, target: place.target },
         source: new RandomHistory(5),
         entry,
-        stopDeadline: 50,
+        stopTimeoutMs: 50,
       });
       deaf.start();
       const { pid } = deaf;

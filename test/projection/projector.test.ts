@@ -1,5 +1,5 @@
 import { formatMinor } from '../../src/ledger/commands/amounts';
-import { KINDS, makeWarmPlace, type TestPlace } from './databases';
+import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';
 import { expectEffectiveBalances } from './expected-balances';
 import { expectRowsToEqualState } from './expected-rows';
 import { History } from './history';
@@ -12,11 +12,11 @@ const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/projector.test.ts`;
 const MINUTES = 600_000;
 /** The start time of test histories, and the length of an hour, in microseconds. */
-const BEGUN = 1_700_000_000_000_000;
+const START_TIME = 1_700_000_000_000_000;
 const HOUR = 3_600_000_000;
 
 describe.each(KINDS)('the projection into %s', (kind) => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let running: RunningProjector[] = [];
 
   function run(history: History): RunningProjector {
@@ -31,7 +31,9 @@ describe.each(KINDS)('the projection into %s', (kind) => {
     await projector.stop();
   }
 
-  async function withDatabase<T>(work: (database: Awaited<ReturnType<TestPlace['open']>>) => Promise<T>): Promise<T> {
+  async function withDatabase<T>(
+    work: (database: Awaited<ReturnType<TestDatabase['open']>>) => Promise<T>,
+  ): Promise<T> {
     const database = await place.open();
     try {
       return await work(database);
@@ -43,7 +45,7 @@ describe.each(KINDS)('the projection into %s', (kind) => {
   const expectState = (history: History) => withDatabase((database) => expectRowsToEqualState(database, history));
 
   beforeAll(async () => {
-    place = await makeWarmPlace(kind);
+    place = await makeWarmTestDatabase(kind);
   }, MINUTES);
 
   afterEach(async () => {
@@ -107,7 +109,7 @@ describe.each(KINDS)('the projection into %s', (kind) => {
       const names = ['from', 'to', 'other'];
       history.appendCommands(ledger('USD', 2, {}), ...names.map((name) => account(name, 'USD', 'none')));
       const random = randomFrom(SEED);
-      const moment = () => BEGUN + Math.floor((random() - 0.5) * 60 * 24 * HOUR);
+      const moment = () => START_TIME + Math.floor((random() - 0.5) * 60 * 24 * HOUR);
       const moments: number[] = [];
       for (let i = 0; i < 200; i++) {
         const effectiveTime = i % 4 === 0 ? undefined : moment();
@@ -125,7 +127,7 @@ describe.each(KINDS)('the projection into %s', (kind) => {
       await catchUp(history);
       await expectState(history);
       await withDatabase(async (database) => {
-        for (const asked of [...moments.slice(0, 60), moment(), moment(), BEGUN]) {
+        for (const asked of [...moments.slice(0, 60), moment(), moment(), START_TIME]) {
           await expectEffectiveBalances(database, asked);
         }
       });
@@ -151,9 +153,9 @@ describe.each(KINDS)('the projection into %s', (kind) => {
         ]),
       );
       const stuck = run(history);
-      await stuck.says('violates check constraint "poison"');
+      await stuck.waitForReport('violates check constraint "poison"');
       history.grow(10);
-      await stuck.says('violates check constraint "poison"');
+      await stuck.waitForReport('violates check constraint "poison"');
       expect(stuck.status).toMatchObject({ state: 'paused', checkpointIndex: before });
       await stuck.stop();
       expect(await expectState(history)).toBe(before);

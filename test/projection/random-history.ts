@@ -11,7 +11,7 @@ const NO_METADATA = Buffer.alloc(0);
 const NAMES = ['alice', 'bob', 'Zoë "the {quick}"', 'users:carol:wallet', "o'brien", 'back\\slash', '日本', 'a,b'];
 
 /** Maximum number of operations per batch. It is small, since most checks replay the whole log. */
-const MOST_OPERATIONS = 25;
+const MAX_OPERATIONS = 25;
 
 /** A small seeded random number generator (mulberry32), so that a run can be reproduced. */
 export function randomFrom(seed: number): () => number {
@@ -76,7 +76,7 @@ export class RandomHistory extends History {
   private oneBatch(): void {
     const kind = this.random();
     if (kind < 0.05) this.append(BatchKind.NoOp, []);
-    else if (kind < 0.3 && this.operations) this.appendCommands(...this.operations.batch(MOST_OPERATIONS));
+    else if (kind < 0.3 && this.operations) this.appendCommands(...this.operations.batch(MAX_OPERATIONS));
     else if (kind < 0.6) this.appendRows(this.packed(1 + this.below(40)));
     else if (kind < 0.8) this.appendCommands(...this.times(1 + this.below(10), () => this.message()));
     else this.mixed();

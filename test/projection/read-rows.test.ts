@@ -1,7 +1,7 @@
-import { EmbeddedDesk, type ReadingDesk, ServerDesk } from '../../src/projection/reading-desk';
+import { EmbeddedReadService, type ReadService, ServerReadService } from '../../src/projection/reading-desk';
 import { type ReadRequest } from '../../src/projection/read-rows';
 import { type Database } from '../../src/projection/database';
-import { KINDS, makeWarmPlace, type TestPlace } from './databases';
+import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';
 import { RandomHistory } from './random-history';
 import { RunningProjector } from './running-projector';
 
@@ -9,8 +9,8 @@ const MINUTES = 600_000;
 const SEED = 11;
 
 describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
-  let place: TestPlace;
-  let desk: ReadingDesk;
+  let place: TestDatabase;
+  let desk: ReadService;
   let database: Database | undefined;
   let history: RandomHistory;
 
@@ -18,14 +18,17 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
     desk.read({ sql, parameters: [], maxRows: 10, timeoutMs: 60_000, ...options });
 
   beforeAll(async () => {
-    place = await makeWarmPlace(kind);
+    place = await makeWarmTestDatabase(kind);
     history = new RandomHistory(SEED);
     history.grow(20);
     const projector = new RunningProjector(place, history);
     await projector.reaches(history.lastIndex);
     await projector.stop();
     database = await place.open();
-    desk = place.target.kind === 'postgres' ? new ServerDesk(place.target.url) : new EmbeddedDesk(() => database);
+    desk =
+      place.target.kind === 'postgres'
+        ? new ServerReadService(place.target.url)
+        : new EmbeddedReadService(() => database);
   }, MINUTES);
 
   afterAll(async () => {
@@ -120,7 +123,7 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
     });
 
     test('says that the database is not open, while it is not', async () => {
-      const closed = new EmbeddedDesk(() => undefined);
+      const closed = new EmbeddedReadService(() => undefined);
       const asked = closed.read({ sql: 'SELECT 1', parameters: [], maxRows: 1, timeoutMs: 1_000 });
       await expect(asked).rejects.toMatchObject({ reason: 'unavailable' });
     });

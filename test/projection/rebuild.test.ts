@@ -1,8 +1,8 @@
 import { compareRows } from '../../src/projection/compare/rows';
-import { type Database, PATIENCE_WITH_ROWS } from '../../src/projection/database';
+import { type Database, FULL_SCAN_TIMEOUT_MS } from '../../src/projection/database';
 import { PostgresDatabase } from '../../src/projection/postgres-database';
-import { rebuild, type Rebuilt } from '../../src/projection/rebuild';
-import { KINDS, makeWarmPlace, type TestPlace } from './databases';
+import { rebuild, type RebuildResult } from '../../src/projection/rebuild';
+import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { RandomHistory } from './random-history';
 import { CLUSTER, RunningProjector } from './running-projector';
@@ -13,7 +13,7 @@ const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/rebuild.test.ts`;
 
 describe.each(KINDS)('a projection into %s', (kind) => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let history: RandomHistory;
 
   async function withDatabase<T>(work: (database: Database) => Promise<T>): Promise<T> {
@@ -31,7 +31,7 @@ describe.each(KINDS)('a projection into %s', (kind) => {
     await projector.stop();
   }
 
-  const rebuildIt = async (clusterId = CLUSTER, partOffsets?: number): Promise<Rebuilt> => {
+  const rebuildIt = async (clusterId = CLUSTER, partOffsets?: number): Promise<RebuildResult> => {
     await place.release();
     return rebuild({
       partOffsets,
@@ -46,7 +46,7 @@ describe.each(KINDS)('a projection into %s', (kind) => {
     withDatabase(async (rows) => [...(await compareRows(rows, history.state.reader)).differences]);
 
   beforeAll(async () => {
-    place = await makeWarmPlace(kind);
+    place = await makeWarmTestDatabase(kind);
   }, MINUTES);
 
   beforeEach(async () => {
@@ -209,7 +209,7 @@ describe.each(KINDS)('a projection into %s', (kind) => {
           expect((await withDatabase((database) => database.query(schemas))).rows).toEqual([{ nspname: 'ledger' }]);
           const statistics = script.mock.calls.filter(([sql]) => sql.includes('ANALYZE'));
           expect(statistics.length).toBeGreaterThan(0);
-          for (const [, patience] of statistics) expect(patience).toBe(PATIENCE_WITH_ROWS);
+          for (const [, patience] of statistics) expect(patience).toBe(FULL_SCAN_TIMEOUT_MS);
         } finally {
           script.mockRestore();
           await locks('DEFAULT');

@@ -1,7 +1,7 @@
 import { Backoff } from '../../src/projection/pause';
 import { Projector } from '../../src/projection/projector';
 import { type ProjectionSource, type ProjectionStatus } from '../../src/projection/source';
-import { type TestPlace } from './databases';
+import { type TestDatabase } from './databases';
 import { until } from './until';
 
 export const CLUSTER = '0123456789abcdef0123456789abcdef';
@@ -13,7 +13,7 @@ export class RunningProjector {
   private readonly stopping = new AbortController();
   private readonly done: Promise<void>;
 
-  constructor(place: TestPlace, source: ProjectionSource, clusterId = CLUSTER, projector = 'one') {
+  constructor(place: TestDatabase, source: ProjectionSource, clusterId = CLUSTER, projector = 'one') {
     const running = new Projector({
       identity: { clusterId, group: 0, projector },
       openDatabase: () => place.open(),
@@ -35,7 +35,7 @@ export class RunningProjector {
   }
 
   /** Resolves once a status report, past or future, contains `text`. */
-  says(text: string): Promise<void> {
+  waitForReport(text: string): Promise<void> {
     return until(`it says "${text}"`, () => this.said.some((why) => why.includes(text)), this.describe);
   }
 

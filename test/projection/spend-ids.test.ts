@@ -1,7 +1,7 @@
 import { ProjectionSession } from '../../src/projection/session';
 import { spendIds } from '../../src/projection/rows/write-fold';
 import { TransferPart } from '../../src/projection/rows/transfer-parts';
-import { KINDS, makeWarmPlace, type TestPlace } from './databases';
+import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';
 import { CLUSTER } from './running-projector';
 
 const MINUTES = 600_000;
@@ -10,10 +10,10 @@ const IDENTITY = { clusterId: CLUSTER, group: 0, projector: 'ids' };
 const ROWS = { postgres: 200_000, embedded: 4_000 } as const;
 
 describe.each(KINDS)('refusals that spend their id (%s)', (kind) => {
-  let place: TestPlace;
+  let place: TestDatabase;
 
   beforeAll(async () => {
-    place = await makeWarmPlace(kind);
+    place = await makeWarmTestDatabase(kind);
   }, MINUTES);
   afterAll(() => place.remove(), MINUTES);
 
@@ -37,7 +37,7 @@ describe.each(KINDS)('refusals that spend their id (%s)', (kind) => {
           `INSERT INTO ledger.transfers (partition, log_offset, time, id, code, spends_id, amount_moved, user_data)
            SELECT 0, n, now(), ${id}, 0, n % 2 = 0, 0, 0 FROM generate_series(0, ${rows - 1}) n`,
         );
-        await part.makeIndexes(transaction);
+        await part.createIndexes(transaction);
         await spendIds(transaction, offsets, 0);
       });
       const { rows: found } = await database.query(

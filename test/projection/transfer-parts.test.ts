@@ -1,7 +1,7 @@
 import { type Database } from '../../src/projection/database';
 import { ProjectionSession } from '../../src/projection/session';
 import { TransferParts } from '../../src/projection/rows/transfer-parts';
-import { KINDS, makeWarmPlace, type TestPlace } from './databases';
+import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { PartFeed } from './part-feed';
 import { RandomHistory } from './random-history';
@@ -16,16 +16,16 @@ const PART = 128;
 const INDEXES = 10;
 
 describe.each(KINDS)('transfers in parts (%s)', (kind) => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let history: RandomHistory;
 
   beforeAll(async () => {
-    place = await makeWarmPlace(kind);
+    place = await makeWarmTestDatabase(kind);
   }, MINUTES);
 
   beforeEach(() => {
     history = new RandomHistory(SEED);
-    history.patience = 1;
+    history.pollTimeoutMs = 1;
     history.grow(50);
     // Some random histories are short, and the test needs several full parts.
     while (history.state.nextOffset < 5 * PART) history.grow(1);
@@ -36,7 +36,7 @@ describe.each(KINDS)('transfers in parts (%s)', (kind) => {
   afterAll(() => place.remove(), MINUTES);
 
   /** The embedded database supports only one session. */
-  const beside = kind === 'embedded' ? undefined : () => place.open();
+  const extraConnection = kind === 'embedded' ? undefined : () => place.open();
 
   async function withDatabase<T>(work: (database: Database) => Promise<T>): Promise<T> {
     const database = await place.open();
@@ -48,13 +48,13 @@ describe.each(KINDS)('transfers in parts (%s)', (kind) => {
   }
 
   /** @returns how many transactions it took */
-  async function project(isBehind: boolean, openBeside = beside): Promise<number> {
+  async function project(isBehind: boolean, openExtraConnection = extraConnection): Promise<number> {
     const session = await ProjectionSession.open(
       await place.open(),
       IDENTITY,
       new AbortController().signal,
       () => undefined,
-      { partOffsets: PART, openBeside },
+      { partOffsets: PART, openExtraConnection },
     );
     if (!session) throw new Error('The session was not opened.');
     try {
@@ -162,7 +162,8 @@ describe.each(KINDS)('transfers in parts (%s)', (kind) => {
 describe('parts that are not there', () => {
   test('are made for the offsets of the rows alone, next to each other or with a gap', () => {
     const parts = new TransferParts(0, 100);
-    const bounds = (first: number, last: number) => [...parts.open(first, last)].map((part) => [part.first, part.end]);
+    const bounds = (first: number, last: number) =>
+      [...parts.allocate(first, last)].map((part) => [part.first, part.end]);
     expect(bounds(0, 0)).toEqual([[0, 100]]);
     expect(bounds(1, 99)).toEqual([]);
     expect(bounds(95, 205)).toEqual([
@@ -171,6 +172,6 @@ describe('parts that are not there', () => {
     ]);
     expect(bounds(777, 779)).toEqual([[700, 800]]);
     const others = new TransferParts(130, 100);
-    expect([...others.open(0, 130)].map((part) => [part.first, part.end])).toEqual([[130, 200]]);
+    expect([...others.allocate(0, 130)].map((part) => [part.first, part.end])).toEqual([[130, 200]]);
   });
 });

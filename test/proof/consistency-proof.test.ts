@@ -6,11 +6,11 @@ import {
   verifyConsistency,
 } from '../../src/proof/consistency-proof';
 import { proofJson, ProofError } from '../../src/proof/transfer-proof';
-import { payment, ProofWorld } from './proof-world';
+import { payment, ProofFixture } from './proof-world';
 
-let world: ProofWorld;
+let world: ProofFixture;
 beforeEach(() => {
-  world = new ProofWorld();
+  world = new ProofFixture();
 });
 
 async function continued(older = world.proofs.head()): Promise<ConsistencyProof> {
@@ -21,29 +21,29 @@ async function continued(older = world.proofs.head()): Promise<ConsistencyProof>
 test('a head is continued by every later one, however far the log has gone', async () => {
   const older = world.proofs.head();
   for (const entries of [0, 1, 100, 26, 1, 200]) {
-    world.pass(entries);
+    world.addNoOps(entries);
     const middle = world.proofs.head();
     verifyConsistency(await continued(older), world.keys);
-    world.pass(130);
+    world.addNoOps(130);
     verifyConsistency(await continued(middle), world.keys);
   }
 });
 
 test('two heads that were kept are connected, also long after', async () => {
-  world.pass(200);
+  world.addNoOps(200);
   const older = world.proofs.head();
-  world.pass(150);
+  world.addNoOps(150);
   const newer = world.proofs.head();
-  world.pass(500);
+  world.addNoOps(500);
   const { path, newer: signed } = await world.proofs.continuation(older.size, newer.size);
   expect(signed).toBeUndefined();
   verifyConsistency({ older, newer, path }, world.keys);
 });
 
 test('goes through a file', async () => {
-  world.pass(70);
+  world.addNoOps(70);
   const older = world.proofs.head();
-  world.pass(70);
+  world.addNoOps(70);
   const proof = await continued(older);
   const text = JSON.stringify(consistencyJson(proof));
   expect(isConsistencyProof(text)).toBe(true);
@@ -57,17 +57,17 @@ test('goes through a file', async () => {
 describe('what does not hold is refused', () => {
   test('a history that was changed, by the same node and key', async () => {
     const older = world.proofs.head();
-    const other = new ProofWorld(world.keyPair);
+    const other = new ProofFixture(world.keyPair);
     other.add([payment('x', '1')]);
     // The first entry is the same, the second one is not.
     world.add([payment('a', '1')]);
     const mine = world.proofs.head();
-    other.pass(5);
+    other.addNoOps(5);
     verifyConsistency(await continuedIn(other, older), world.keys);
     expect(await refusal(other, mine)).toContain('or the history was changed');
     const { size } = mine;
-    const twin = new ProofWorld(world.keyPair);
-    twin.pass(size - 1);
+    const twin = new ProofFixture(world.keyPair);
+    twin.addNoOps(size - 1);
     expect(await refusal(twin, mine)).toBe(
       `Both heads cover ${size} entries but have different roots: the history was changed.`,
     );
@@ -75,7 +75,7 @@ describe('what does not hold is refused', () => {
 
   test('heads in the wrong order, of other groups, or with a wrong signature', async () => {
     const older = world.proofs.head();
-    world.pass(3);
+    world.addNoOps(3);
     const proof = await continued(older);
     const refused = (changed: Partial<ConsistencyProof>) => () =>
       verifyConsistency({ ...proof, ...changed }, world.keys);
@@ -87,12 +87,12 @@ describe('what does not hold is refused', () => {
   });
 });
 
-async function continuedIn(other: ProofWorld, older: ConsistencyProof['older']): Promise<ConsistencyProof> {
+async function continuedIn(other: ProofFixture, older: ConsistencyProof['older']): Promise<ConsistencyProof> {
   const { path, newer } = await other.proofs.continuation(older.size, 0);
   return { older, newer: newer!, path };
 }
 
-async function refusal(other: ProofWorld, older: ConsistencyProof['older']): Promise<string> {
+async function refusal(other: ProofFixture, older: ConsistencyProof['older']): Promise<string> {
   const proof = await continuedIn(other, older);
   try {
     verifyConsistency(proof, world.keys);

@@ -5,18 +5,18 @@ import { signExcerpt } from '../../src/proof/excerpt';
 import { headText, signHead } from '../../src/proof/signed-head';
 import { parseProof, ProofError, proofJson, type TransferProof } from '../../src/proof/transfer-proof';
 import { recordOfBatch, verifyProof } from '../../src/proof/verify-proof';
-import { payment, ProofWorld } from './proof-world';
+import { payment, ProofFixture } from './proof-world';
 
 const OWN = payment('own', '0.5');
-let world: ProofWorld;
+let world: ProofFixture;
 let whole: TransferProof;
 let excerpt: TransferProof;
 let offset: number;
 
 beforeEach(async () => {
-  world = new ProofWorld();
+  world = new ProofFixture();
   offset = world.add([payment('before', '1', 'Carol', 'Dave'), OWN, payment('after', '2', 'Carol', 'Dave')]) + 1;
-  world.pass(200);
+  world.addNoOps(200);
   whole = await world.proofs.prove('own', offset, 'batch');
   excerpt = await world.proofs.prove('own', offset, 'excerpt');
 });
@@ -73,7 +73,7 @@ test('a change of any byte, field or length is refused', () => {
 });
 
 test('it holds only with the head and the key that it was signed with, and within that head', () => {
-  world.pass(1);
+  world.addNoOps(1);
   expect(check({ head: world.proofs.head() })).toThrow('signature of the excerpt');
 
   const logged = recordOfBatch(whole);

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { BLOCK_LEAVES, MerkleTree, leafHash, nodeHash, rootFromPath, isContinued } from '../../src/proof/merkle-tree';
+import { BLOCK_LEAVES, MerkleTree, leafHash, nodeHash, rootFromPath, isConsistent } from '../../src/proof/merkle-tree';
 
 const NONE = createHash('sha256').digest();
 const leafOf = (number: number): Buffer => leafHash(createHash('sha256').update(String(number)).digest(), NONE);
@@ -34,7 +34,7 @@ function plainConsistency(m: number, lo: number, hi: number): Buffer[] {
 }
 
 function consistency(tree: MerkleTree, from: number, to: number): Buffer[] {
-  const cut = [...tree.blocksCutBy(from, to)];
+  const cut = [...tree.blocksSplitBy(from, to)];
   const leaves = (block: number) => Array.from({ length: BLOCK_LEAVES }, (_, i) => leafOf(block * BLOCK_LEAVES + i));
   return tree.consistency(from, to, new Map(cut.map((block) => [block, leaves(block)])));
 }
@@ -90,14 +90,14 @@ describe('the history tree', () => {
       const newer = { size: to, root: plainRoot(0, to) };
       const path = consistency(tree, from, to);
       expect(path).toEqual(plainConsistency(from, 0, to));
-      expect(isContinued(older, newer, path)).toBe(true);
-      expect(isContinued({ ...older, root: NONE }, newer, path)).toBe(false);
-      expect(isContinued(older, { ...newer, root: NONE }, path)).toBe(false);
-      expect(isContinued(older, newer, [...path, NONE])).toBe(false);
-      expect(isContinued(older, newer, path.slice(1))).toBe(path.length === 0);
-      expect(isContinued(older, newer, path.slice(0, -1))).toBe(path.length === 0);
-      path.forEach((_, i) => expect(isContinued(older, newer, path.with(i, NONE))).toBe(false));
-      if (from < to) expect(isContinued(newer, older, path)).toBe(false);
+      expect(isConsistent(older, newer, path)).toBe(true);
+      expect(isConsistent({ ...older, root: NONE }, newer, path)).toBe(false);
+      expect(isConsistent(older, { ...newer, root: NONE }, path)).toBe(false);
+      expect(isConsistent(older, newer, [...path, NONE])).toBe(false);
+      expect(isConsistent(older, newer, path.slice(1))).toBe(path.length === 0);
+      expect(isConsistent(older, newer, path.slice(0, -1))).toBe(path.length === 0);
+      path.forEach((_, i) => expect(isConsistent(older, newer, path.with(i, NONE))).toBe(false));
+      if (from < to) expect(isConsistent(newer, older, path)).toBe(false);
     }
   });
 

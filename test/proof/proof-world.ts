@@ -14,7 +14,7 @@ export const NODE = 'cd'.repeat(8);
 const EMPTY = Buffer.alloc(0);
 
 /** A fixture with everything needed to build proofs: a log, the resulting state and a node's key. */
-export class ProofWorld {
+export class ProofFixture {
   readonly machine = new LedgerMachine({ write: () => undefined, sync: async () => undefined }, 1);
   readonly batches: FetchedBatch[] = [];
   readonly proofs: TransferProofs;
@@ -30,7 +30,10 @@ export class ProofWorld {
     const { privateKey, publicKey } = keyPair;
     this.keys = { clusterId: CLUSTER, keys: new Map([[NODE, rawPublicKey(publicKey)]]) };
     this.proofs = new TransferProofs({
-      ...{ group: 0, key: privateKey, clusterId: () => CLUSTER, nodeId: NODE },
+      group: 0,
+      key: privateKey,
+      clusterId: () => CLUSTER,
+      nodeId: NODE,
       log: { indexOfOffset: async (offset) => this.indexOf(offset) },
       tree: () => this.machine.logTree.tree,
       nextOffset: () => this.machine.nextOffset,
@@ -39,8 +42,13 @@ export class ProofWorld {
     });
     this.add([
       {
-        ...{ kind: 'create_ledger', code: 'USD', scale: 2, autoOpen: true, rounding: 0 },
-        ...{ defaultMinBalance: undefined, defaultMaxBalance: undefined },
+        kind: 'create_ledger',
+        code: 'USD',
+        scale: 2,
+        autoOpen: true,
+        rounding: 0,
+        defaultMinBalance: undefined,
+        defaultMaxBalance: undefined,
       },
     ]);
   }
@@ -61,7 +69,7 @@ export class ProofWorld {
   }
 
   /** Appends Raft no-op entries. */
-  pass(entries: number): void {
+  addNoOps(entries: number): void {
     for (let i = 0; i < entries; i++) this.take(this.chain.next({ kind: BatchKind.NoOp, payload: EMPTY }));
   }
 
@@ -89,7 +97,15 @@ export class ProofWorld {
 
 export function payment(id: string, amount: string, from = 'Alice', to = 'Bob'): Command {
   return {
-    ...{ kind: 'transfer', id: { kind: 'text', text: id }, debit: { name: from }, credit: { name: to } },
-    ...{ amount: { text: amount }, ledger: 'USD', code: 0, userData: 0n, metadata: EMPTY, flags: 0 },
+    kind: 'transfer',
+    id: { kind: 'text', text: id },
+    debit: { name: from },
+    credit: { name: to },
+    amount: { text: amount },
+    ledger: 'USD',
+    code: 0,
+    userData: 0n,
+    metadata: EMPTY,
+    flags: 0,
   };
 }

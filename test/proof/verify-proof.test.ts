@@ -2,11 +2,11 @@ import { generateKeyPairSync } from 'node:crypto';
 import { headText, rawPublicKey, signHead } from '../../src/proof/signed-head';
 import { parseProof, ProofError, proofJson, type TransferProof } from '../../src/proof/transfer-proof';
 import { parseKeys, verifyProof } from '../../src/proof/verify-proof';
-import { CLUSTER, NODE, payment, ProofWorld } from './proof-world';
+import { CLUSTER, NODE, payment, ProofFixture } from './proof-world';
 
-let world: ProofWorld;
+let world: ProofFixture;
 beforeEach(() => {
-  world = new ProofWorld();
+  world = new ProofFixture();
 });
 
 describe('the proof of a transfer', () => {
@@ -14,8 +14,17 @@ describe('the proof of a transfer', () => {
     const offset = world.add([payment('a', '1'), payment('b', '0.5'), payment('c', '2')]) + 1;
     const proof = await world.proofs.prove('b', offset);
     expect(verifyProof(proof, world.keys)).toMatchObject({
-      ...{ id: 'b', offset: 2, result: 'ok', amount: '0.50', debitHandle: 1, creditHandle: 2, entry: 2, size: 2 },
-      ...{ nodeId: NODE, signedAt: 1_700_000_000_000_000, command: { kind: 'transfer', debit: { name: 'Alice' } } },
+      id: 'b',
+      offset: 2,
+      result: 'ok',
+      amount: '0.50',
+      debitHandle: 1,
+      creditHandle: 2,
+      entry: 2,
+      size: 2,
+      nodeId: NODE,
+      signedAt: 1_700_000_000_000_000,
+      command: { kind: 'transfer', debit: { name: 'Alice' } },
     });
   });
 
@@ -23,7 +32,8 @@ describe('the proof of a transfer', () => {
     world.add([payment('a', '1')]);
     const other = world.add([payment('a', '7')]);
     expect(verifyProof(await world.proofs.prove('a', other), world.keys)).toMatchObject({
-      ...{ result: 'exists_with_different_amount', amount: '0.00' },
+      result: 'exists_with_different_amount',
+      amount: '0.00',
     });
     const again = world.add([payment('a', '1')]);
     expect(verifyProof(await world.proofs.prove('a', again), world.keys)).toMatchObject({
@@ -39,7 +49,7 @@ describe('the proof of a transfer', () => {
 
   test('stays small, however far the log has gone on: about twenty hashes for a million entries, here ten', async () => {
     const offset = world.add([payment('a', '1')]);
-    world.pass(1000);
+    world.addNoOps(1000);
     const proof = await world.proofs.prove('a', offset);
     expect(proof.path.length).toBeLessThanOrEqual(10);
     expect(verifyProof(proof, world.keys)).toMatchObject({ id: 'a', entry: 2, size: 1002 });
@@ -49,7 +59,7 @@ describe('the proof of a transfer', () => {
     const offsets: [string, number][] = [];
     for (let i = 0; i < 300; i++) {
       if (i % 37 === 0) offsets.push([`t${i}`, world.add([payment(`t${i}`, '1')])]);
-      else world.pass(1);
+      else world.addNoOps(1);
     }
     for (const [id, offset] of offsets) verifyProof(await world.proofs.prove(id, offset), world.keys);
   });
@@ -80,7 +90,7 @@ describe('what does not hold is refused', () => {
 
   beforeEach(async () => {
     const offset = world.add([payment('a', '1'), payment('b', '2')]);
-    world.pass(200);
+    world.addNoOps(200);
     proof = await world.proofs.prove('a', offset);
   });
 
@@ -149,7 +159,7 @@ describe('what does not hold is refused', () => {
 });
 
 test('keys are read from a file, and are keys', () => {
-  const publicKey = [...new ProofWorld().keys.keys.values()][0]!.toString('base64');
+  const publicKey = [...new ProofFixture().keys.keys.values()][0]!.toString('base64');
   const file = { cluster: CLUSTER, keys: [{ node: NODE, name: 'dev', publicKey }] };
   expect(parseKeys(JSON.stringify(file)).keys.get(NODE)?.toString('base64')).toBe(publicKey);
   expect(() => parseKeys(JSON.stringify({ ...file, keys: 1 }))).toThrow(ProofError);
@@ -158,7 +168,7 @@ test('keys are read from a file, and are keys', () => {
 });
 
 test('what is signed is lines that any program can make', () => {
-  const head = new ProofWorld().proofs.head();
+  const head = new ProofFixture().proofs.head();
   expect(headText(head)).toBe(
     `ledger-node head 1\ncluster ${CLUSTER}\ngroup 0\nnode ${NODE}\nsize 1\nroot ${head.root.toString('hex')}\n` +
       'offset 1\ntime 1700000000000000\n',

@@ -44,7 +44,7 @@ describe('a server that decodes a request', () => {
   test('delivers a fault instead of throwing it', () => {
     const decoded: unknown = produce.requestDeserialize(Buffer.from([0x0a, 0x04, 0x0a, 0x09, 1, 2]));
     expect(decoded).toBeInstanceOf(Malformed);
-    expect((decoded as Malformed).why).toBe('record.value is cut off: 9 bytes announced, 2 left');
+    expect((decoded as Malformed).reason).toBe('record.value is cut off: 9 bytes announced, 2 left');
   });
 
   test('delivers bytes as they came, without a copy', () => {

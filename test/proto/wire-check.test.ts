@@ -13,7 +13,7 @@ function transferWith(number: number, bytes: readonly number[]): Buffer {
 
 function faultOf(bytes: Buffer): string | undefined {
   const decoded: unknown = transfers.requestDeserialize(bytes);
-  return decoded instanceof Malformed ? decoded.why : undefined;
+  return decoded instanceof Malformed ? decoded.reason : undefined;
 }
 
 describe('the strict look at the wire', () => {

@@ -72,7 +72,7 @@ test.each([
   published = [next.jwk];
   now += 5 * MINUTE_MS;
   await expectAccepted(next.token);
-  expect(tokens.remembered(old.token)).toBeUndefined();
+  expect(tokens.findCached(old.token)).toBeUndefined();
   await expect(tokens.verify(old.token)).rejects.toMatchObject(INVALID);
 });
 

@@ -18,10 +18,10 @@ afterEach(() => issuer.remove());
 
 test('a token names its subject, and is remembered', async () => {
   const token = await issuer.token('alice');
-  expect(tokens.remembered(token)).toBeUndefined();
+  expect(tokens.findCached(token)).toBeUndefined();
   const holder = await tokens.verify(token);
   expect(holder.caller).toEqual({ subject: 'alice', by: 'jwt' });
-  expect(tokens.remembered(token)).toBe(holder);
+  expect(tokens.findCached(token)).toBe(holder);
 });
 
 test.each([
@@ -54,7 +54,7 @@ test('new keys in the file count at once, and the old ones no more', async () =>
   // Set the modification time explicitly, because file systems may have coarse timestamps.
   utimesSync(issuer.keys, new Date(), new Date(Date.now() + 5_000));
   await expect(tokens.verify(await issuer.token('bob'))).resolves.toMatchObject({ caller: { subject: 'bob' } });
-  expect(tokens.remembered(old)).toBeUndefined();
+  expect(tokens.findCached(old)).toBeUndefined();
   await expect(tokens.verify(old)).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
 });
 

@@ -27,19 +27,19 @@ function node(initial: { term?: number; isSecured?: boolean } = {}) {
 
 test('calls fail until the node has caught up, and again after a snapshot has replaced its state', async () => {
   const { asked, state, freshness, asks } = node();
-  const waiting = [freshness.settle(), freshness.settle()];
+  const waiting = [freshness.ensureCaughtUp(), freshness.ensureCaughtUp()];
   expect(asked).toHaveLength(1);
   asked.shift()!.reject(new Error('no leader'));
   for (const one of waiting) await expect(one).rejects.toThrow('no leader');
-  expect([await asks(freshness.settle()), await asks(freshness.settle())]).toEqual([true, false]);
+  expect([await asks(freshness.ensureCaughtUp()), await asks(freshness.ensureCaughtUp())]).toEqual([true, false]);
   state.identity = {};
-  expect([await asks(freshness.settle()), await asks(freshness.settle())]).toEqual([true, false]);
+  expect([await asks(freshness.ensureCaughtUp()), await asks(freshness.ensureCaughtUp())]).toEqual([true, false]);
 });
 
 test('a node that caught up at its start needs no leader for its first call', () => {
   const { state, freshness } = node();
   state.hasCaughtUp = true;
-  expect(freshness.settle()).toBeUndefined();
+  expect(freshness.ensureCaughtUp()).toBeUndefined();
 });
 
 test('a follower confirms every write, and a leader the first one of each term', async () => {

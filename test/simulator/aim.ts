@@ -1,5 +1,5 @@
 import type { SeededRandom } from '../support/seeded-random';
-import type { DamageLedger } from './damage-ledger';
+import type { DamageTracker } from './damage-ledger';
 import type { FaultCounts } from './fault-counts';
 import type { Network } from './network';
 import type { RecordHistory } from './record-history';
@@ -19,7 +19,7 @@ export interface FaultTargets {
   readonly requests: Requests;
   /** All machines, including spares. */
   readonly nodes: readonly SimNode[];
-  readonly damage: DamageLedger;
+  readonly damage: DamageTracker;
   readonly settings: NodeSettings;
   /** Returns true if `node` is in a configuration that may still be in effect on some node. */
   isMember(node: SimNode): boolean;
@@ -34,7 +34,7 @@ export interface FaultTargets {
 export type PhaseTargets = Pick<FaultTargets, 'nodes' | 'network' | 'counts' | 'trace'>;
 
 /** Base class of the fault injectors. It chooses the nodes to affect and records each fault. */
-export class Aim {
+export class FaultInjector {
   constructor(
     protected readonly targets: FaultTargets,
     protected readonly random: SeededRandom,

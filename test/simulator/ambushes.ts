@@ -1,19 +1,19 @@
 import type { FileOperation } from '../support/faulty-files';
-import { Aim } from './aim';
+import { FaultInjector } from './aim';
 import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
 /** Returns true if the machine should crash just before this disk operation. */
-type Moment = (operation: FileOperation, path: string, node: SimNode) => boolean;
+type CrashCondition = (operation: FileOperation, path: string, node: SimNode) => boolean;
 
 const SEGMENT = /\.log$/;
-const PATIENCE_MILLIS = 3_000;
+const PATIENCE_MS = 3_000;
 
 /**
  * Crashes at critical moments that random timing rarely hits: between a write and its sync, between two renames, or
  * during a snapshot installation. The process restarts immediately, before the other nodes notice.
  */
-export class Ambushes extends Aim {
+export class TimedCrashes extends FaultInjector {
   private active = true;
 
   heal(): void {
@@ -41,11 +41,11 @@ export class Ambushes extends Aim {
     this.layAt(node, (operation, path) => operation === 'unlink' && SEGMENT.test(path) && this.random.chance(0.4));
   }
 
-  private layAt(node: SimNode, moment: Moment): void {
+  private layAt(node: SimNode, moment: CrashCondition): void {
     if (!node.ambush) this.arm(node, moment, () => this.strike(node, moment));
   }
 
-  private arm(node: SimNode, moment: Moment, strike: () => void): void {
+  private arm(node: SimNode, moment: CrashCondition, strike: () => void): void {
     const ambush = (operation: FileOperation, path: string): boolean => {
       if (!moment(operation, path, node)) return false;
       this.report(node.name, 'struck at a bad moment');
@@ -54,7 +54,7 @@ export class Ambushes extends Aim {
       return true;
     };
     node.ambush = ambush;
-    this.targets.time.after(PATIENCE_MILLIS * MILLISECOND, () => {
+    this.targets.time.after(PATIENCE_MS * MILLISECOND, () => {
       if (node.ambush === ambush) node.ambush = undefined;
     });
   }
@@ -70,11 +70,11 @@ export class Ambushes extends Aim {
     node.awayUntil = time.now + (1_500 + this.random.below(4_000)) * MILLISECOND;
   }
 
-  private drawMoment(): Moment {
+  private drawMoment(): CrashCondition {
     let countdown = 1 + this.random.below(200);
-    const unsynced: Moment = (operation, path) => operation === 'datasync' && SEGMENT.test(path);
+    const unsynced: CrashCondition = (operation, path) => operation === 'datasync' && SEGMENT.test(path);
     // The log is written constantly, so most of the critical moments involve it.
-    const moments: readonly Moment[] = [
+    const moments: readonly CrashCondition[] = [
       unsynced,
       unsynced,
       unsynced,
@@ -88,7 +88,7 @@ export class Ambushes extends Aim {
     return this.any(moments)!;
   }
 
-  private strike(node: SimNode, moment: Moment): void {
+  private strike(node: SimNode, moment: CrashCondition): void {
     if (this.random.chance(0.5)) {
       node.losePower(this.random);
       this.bootSoon(node);

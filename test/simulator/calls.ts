@@ -1,5 +1,5 @@
 import type { NodeId } from '../../src/raft/core';
-import { CallError, type AddressAnswer, type CallHandler } from '../../src/raft/transport';
+import { CallError, type AddressResponse, type CallHandler } from '../../src/raft/transport';
 import type { Network } from './network';
 import type { ProcessLife } from './process-life';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
@@ -43,7 +43,7 @@ export class Calls {
     private readonly calleeAt: (address: string) => Callee | undefined,
   ) {}
 
-  call(caller: Caller, to: Called, method: number, body: Buffer, deadlineMs: number): Promise<AddressAnswer> {
+  call(caller: Caller, to: Called, method: number, body: Buffer, deadlineMs: number): Promise<AddressResponse> {
     const machine = this.machineAt(to.address);
     const { life, name } = caller;
     return new Promise((resolve, reject) => {

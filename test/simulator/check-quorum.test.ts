@@ -13,8 +13,8 @@ async function restingGroup() {
   const { replica } = running!;
   const wake = () => life!.run(() => replica.wake());
   wake();
-  expect(replica.isResting).toBe(false);
-  await sim.until('rest', 20, () => replica.isResting);
+  expect(replica.isQuiescent).toBe(false);
+  await sim.until('rest', 20, () => replica.isQuiescent);
   return { sim, life: life!, replica, name, wake };
 }
 
@@ -27,7 +27,7 @@ test.each([5, 25, 45, 65, 400])('a leader that has rested for %i ms gets its tim
   const { sim, replica, name, wake } = await restingGroup();
   cutOff(sim, name);
   sim.time.after(millis * MILLISECOND, wake);
-  await sim.until('end of the rest', 1, () => !replica.isResting);
+  await sim.until('end of the rest', 1, () => !replica.isQuiescent);
   expect(replica.isLeader).toBe(true);
   await sim.until('end of its leadership', 1, () => !replica.isLeader);
 });

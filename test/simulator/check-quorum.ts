@@ -51,9 +51,9 @@ export class CheckQuorum {
     const known = this.leadership(node, replica, status);
     this.countTime(known);
     // No messages are sent while the group is quiescent.
-    if (replica.isResting || known.rested) known.since = known.awake;
-    known.rested = replica.isResting;
-    const { tickMillis, electionTicks } = this.timing;
+    if (replica.isQuiescent || known.rested) known.since = known.awake;
+    known.rested = replica.isQuiescent;
+    const { tickMs: tickMillis, electionTicks } = this.timing;
     const patience = (2 * electionTicks[0] + 2) * tickMillis * MILLISECOND;
     if (known.awake - known.since <= patience) return;
     const { id, term, configuration } = status;
@@ -82,6 +82,6 @@ export class CheckQuorum {
   private countTime(known: Leadership): void {
     const passed = this.now() - known.lookedAt;
     known.lookedAt += passed;
-    if (!known.rested && passed <= this.timing.tickMillis * MILLISECOND) known.awake += passed;
+    if (!known.rested && passed <= this.timing.tickMs * MILLISECOND) known.awake += passed;
   }
 }

@@ -29,10 +29,10 @@ Runs whole clusters of the real program on simulated machines, one a seed.
                  list the known bugs
 `;
 
-const MOST_JOBS = 64;
+const MAX_JOBS = 64;
 
 /** The options given on the command line. */
-export interface Choice {
+export interface RunOptions {
   readonly seed: number;
   readonly seeds: number;
   /** Number of nodes. If undefined, it is 3 for odd seeds and 5 for even ones. */
@@ -54,7 +54,7 @@ export interface Choice {
  * Parses the command line. Throws a RangeError or a parseArgs error if it is invalid, and an error with an empty
  * message for --help.
  */
-export function chosen(argv: readonly string[]): Choice {
+export function parseRunOptions(argv: readonly string[]): RunOptions {
   const option = { type: 'string' } as const;
   const flag = { type: 'boolean' } as const;
   const { values } = parseArgs({
@@ -99,14 +99,14 @@ export function chosen(argv: readonly string[]): Choice {
   if (!Number.isInteger(partitions) || partitions < 1 || partitions > MAX_PARTITIONS)
     throw new RangeError(`A simulated ledger has 1 to ${MAX_PARTITIONS} partitions.`);
   if (!(minutes > 0)) throw new RangeError('The minutes are a number above 0.');
-  if (jobs < 1 || jobs > MOST_JOBS) throw new RangeError(`There are 1 to ${MOST_JOBS} jobs.`);
+  if (jobs < 1 || jobs > MAX_JOBS) throw new RangeError(`There are 1 to ${MAX_JOBS} jobs.`);
   if (jobs > 1 && trace) throw new RangeError('The events of several jobs cannot be told apart: use --trace with one.');
   if (choice.shrink && seeds !== 1) throw new RangeError('One seed can be shrunk at a time.');
   return choice;
 }
 
 /** Returns the number of nodes in the cluster for a seed. */
-export function nodesOf(seed: number, { nodes }: Pick<Choice, 'nodes'>): number {
+export function nodesOf(seed: number, { nodes }: Pick<RunOptions, 'nodes'>): number {
   return nodes ?? (seed % 2 === 1 ? 3 : 5);
 }
 
@@ -114,12 +114,12 @@ export function nodesOf(seed: number, { nodes }: Pick<Choice, 'nodes'>): number 
  * Returns the number of ledger partitions for a seed. Any twelve consecutive seeds cover every combination with 3 and 5
  * nodes.
  */
-export function partitionsOf(seed: number, { partitions }: Pick<Choice, 'partitions'>): number {
+export function partitionsOf(seed: number, { partitions }: Pick<RunOptions, 'partitions'>): number {
   return partitions ?? [4, 1, 2, 1, 3, 1][Math.ceil(seed / 2) % 6]!;
 }
 
 /** Returns the command that reruns one seed. */
-export function commandFor(seed: number, choice: Choice): string {
+export function commandFor(seed: number, choice: RunOptions): string {
   const { seconds, without, mutate } = choice;
   const cluster = `--nodes ${nodesOf(seed, choice)} --partitions ${partitionsOf(seed, choice)}`;
   const parts = [`./scripts/simulate --seed ${seed} ${cluster} --seconds ${seconds}`];

@@ -98,7 +98,7 @@ export class ClientHistory {
       if (!reader.account(name))
         violated('durability', `account ${name} was opened and acknowledged, and is not there`);
     }
-    for (const operation of this.transfers) expectTold(reader, operation);
+    for (const operation of this.transfers) expectMatchesResponse(reader, operation);
     const undecidedAccounts = this.checkAccounts(reader);
     return {
       transfers: this.transfers.length,
@@ -157,7 +157,7 @@ function finalResult(reader: LedgerReader, id: string): Result | undefined {
 }
 
 /** Checks that an acknowledged outcome is stored unchanged, and that a definitely rejected transfer left no trace. */
-function expectTold(reader: LedgerReader, { id, outcome, refused }: TransferOperation): void {
+function expectMatchesResponse(reader: LedgerReader, { id, outcome, refused }: TransferOperation): void {
   const view = reader.transferById(normaliseId(id)!);
   if (!outcome) {
     if (view && refused) violated('refused is refused', `transfer ${id} happened; its client was told that it did not`);

@@ -6,7 +6,7 @@ import { isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../src/ledger/commands/ou
 import type { LedgerMachine } from '../../src/group/ledger-machine';
 import { OutcomeDamageError } from '../../src/group/outcome-keeper';
 import { ModelOfLog } from '../ledger/model/model-of-log';
-import type { DamageLedger } from './damage-ledger';
+import type { DamageTracker } from './damage-ledger';
 import type { GroupMember } from './group-member';
 import { expectBalanced } from './money-checks';
 import { PositionHistory } from './position-history';
@@ -145,7 +145,7 @@ export class CommittedHistory {
     node: SimNode,
     group: number,
     peers: readonly GroupMember[],
-    damage: DamageLedger,
+    damage: DamageTracker,
   ): Promise<true> {
     const { storage } = node.members[group]!.running!;
     const kept = node.runtimeOf(group)!.outcomes;

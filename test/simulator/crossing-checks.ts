@@ -5,7 +5,7 @@ import { violated } from './violation';
 
 /** Returns true if no partition has a cross-partition transfer in progress. */
 export function areSettled(partitions: readonly LedgerReader[]): boolean {
-  return partitions.every((reader) => reader.crossingStarts().length === 0);
+  return partitions.every((reader) => reader.crossTransferStarts().length === 0);
 }
 
 /**
@@ -15,7 +15,7 @@ export function areSettled(partitions: readonly LedgerReader[]): boolean {
  */
 export function expectPartitionsAgree(partitions: readonly LedgerReader[], which: string): void {
   for (const [number, reader] of partitions.entries()) {
-    const held = reader.arrivals().filter(({ status }) => status === 'held').length;
+    const held = reader.incomingTransfers().filter(({ status }) => status === 'held').length;
     if (held > 0) violated('transfers end', `${which} ${number} holds ${held} arriving transfers for ever`);
     for (const [other, otherReader] of partitions.entries()) {
       for (const ledger of CROSSING_LEDGERS) {

@@ -1,4 +1,4 @@
-import type { PartitionedAnswer } from '../../src/group/node-port';
+import type { PartitionedResult } from '../../src/group/node-port';
 import type { Command } from '../../src/ledger/commands/command-codec';
 import type { OutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
@@ -6,7 +6,7 @@ import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
 import { linked, post, reversal, transfer, update, voids } from '../ledger/ledger-under-test';
 import type { SeededRandom } from '../support/seeded-random';
 import type { PartitionAccounts } from './crossing-accounts';
-import { type CrossingHistory, type CrossingRequest, isDone, type Payment } from './crossing-history';
+import { type CrossTransferHistory, type CrossTransferRequest, isDone, type Payment } from './crossing-history';
 import type { Requests } from './requests';
 import type { SimNode } from './sim-node';
 import type { Trace } from './trace';
@@ -22,11 +22,11 @@ export interface CrossingWorld {
   readonly requests: Requests;
   readonly trace: Trace;
   readonly accounts: readonly PartitionAccounts[];
-  readonly history: CrossingHistory;
+  readonly history: CrossTransferHistory;
 }
 
 /** A client that makes transfers, holds, posts, voids, reversals and transactions, most of them across partitions. */
-export class CrossingClient {
+export class CrossTransferClient {
   private ids = 0;
 
   constructor(
@@ -52,7 +52,7 @@ export class CrossingClient {
    * Retries a request until it has a result.
    * @returns false if it still has none after `attempts`
    */
-  async submit(request: CrossingRequest, attempts: number): Promise<boolean> {
+  async submit(request: CrossTransferRequest, attempts: number): Promise<boolean> {
     const commands = request.payments.map(({ command }) => command);
     for (let left = attempts; left > 0; left -= 1) {
       const outcomes = await this.attempt(commands);
@@ -72,7 +72,7 @@ export class CrossingClient {
    * Submits commands once, to any node that is in service.
    * @returns undefined if there was no response
    */
-  async attempt(commands: readonly Command[]): Promise<PartitionedAnswer['outcomes'] | undefined> {
+  async attempt(commands: readonly Command[]): Promise<PartitionedResult['outcomes'] | undefined> {
     const node = this.pick(this.world.nodes.filter(({ duty }) => duty !== 'spare'));
     const deadlineMs = 20 + this.random.below(MAX_DEADLINE_MS);
     const attempt = await this.world.requests.attempt(node, deadlineMs + 50, ({ service }) =>
@@ -176,7 +176,7 @@ export class CrossingClient {
   }
 }
 
-type Outcome = PartitionedAnswer['outcomes'][number];
+type Outcome = PartitionedResult['outcomes'][number];
 
 export function isRow(outcome: Outcome): outcome is OutcomeRow {
   return 'result' in outcome;

@@ -16,7 +16,7 @@ export interface Payment {
 export type Reply = readonly OutcomeRow[] | 'not logged';
 
 /** One transfer or transaction, which a client retries with the same ids. */
-export interface CrossingRequest {
+export interface CrossTransferRequest {
   readonly payments: readonly Payment[];
   /** The last reply that had a result for every transfer. */
   reply?: Reply;
@@ -28,8 +28,8 @@ interface Totals {
 }
 
 /** The requests that clients have sent to a partitioned ledger, and the replies that they received. */
-export class CrossingHistory {
-  readonly requests: CrossingRequest[] = [];
+export class CrossTransferHistory {
+  readonly requests: CrossTransferRequest[] = [];
   /** What each account has paid and received, according to the replies. */
   private readonly totals = new Map<string, Totals>();
   /** Number of transfers that were applied. */
@@ -43,14 +43,14 @@ export class CrossingHistory {
     for (const name of accounts) this.totals.set(name, { credits: 0n, debits: 0n });
   }
 
-  add(payments: readonly Payment[]): CrossingRequest {
+  add(payments: readonly Payment[]): CrossTransferRequest {
     const request = { payments };
     this.requests.push(request);
     return request;
   }
 
   /** Checks a reply against earlier replies to the same request, and against the accounts. */
-  replied(request: CrossingRequest, reply: Reply): void {
+  replied(request: CrossTransferRequest, reply: Reply): void {
     const { payments, reply: before } = request;
     if (before !== undefined && isFinal(before)) return expectSame(payments, before, reply);
     request.reply = reply;

@@ -2,7 +2,7 @@ import type { Configuration } from '../../src/raft/core';
 import type { SimNode } from './sim-node';
 
 /** A corrupted byte in a file. */
-export interface WrongByte {
+export interface CorruptByte {
   readonly path: string;
   readonly position: number;
   readonly value: number;
@@ -17,14 +17,14 @@ const ROWS_FILE = /\.rows$/;
 interface Harm {
   /** For each group, the highest index that may have been on the machine's disk. */
   readonly upTo: readonly number[];
-  readonly wrong: readonly WrongByte[];
+  readonly wrong: readonly CorruptByte[];
 }
 
 /**
  * Tracks which machines have lost data. As long as a majority is intact, every committed entry survives on enough
  * disks. A run that damaged more machines would blame the server for a loss that no algorithm could prevent.
  */
-export class DamageLedger {
+export class DamageTracker {
   private readonly hurt = new Map<SimNode, Harm>();
   private readonly everHurt = new Set<SimNode>();
 
@@ -61,7 +61,7 @@ export class DamageLedger {
    * Must be called before any of the node's data is destroyed.
    * @param wrong the corrupted bytes that stay on its disk until they are repaired
    */
-  hurts(node: SimNode, wrong: readonly WrongByte[] = []): void {
+  hurts(node: SimNode, wrong: readonly CorruptByte[] = []): void {
     this.everHurt.add(node);
     const before = this.hurt.get(node);
     const upTo = node.members.map(({ group }) => {
@@ -102,7 +102,7 @@ export class DamageLedger {
   }
 }
 
-function isOnDisk({ disk }: SimNode, { path, position, value }: WrongByte): boolean {
+function isOnDisk({ disk }: SimNode, { path, position, value }: CorruptByte): boolean {
   return disk.find(path)?.byteAt(position) === value;
 }
 

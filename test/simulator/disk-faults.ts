@@ -1,7 +1,7 @@
 import type { Place } from '../support/faulty-files';
 import { SEGMENT_HEADER_BYTES } from '../../src/log/segment-header';
 import { SECTOR_BYTES } from '../support/faulty-inode';
-import { Aim } from './aim';
+import { FaultInjector } from './aim';
 import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
@@ -10,7 +10,7 @@ const SEGMENT = /\.log$/;
 const END_BYTES = 400;
 
 /** Silent disk corruption: data that was durable changes without any error being reported. */
-export class DiskFaults extends Aim {
+export class DiskFaults extends FaultInjector {
   /** Flips bits in any file of a running or stopped machine. */
   rot(): void {
     const node = this.mayBeHurt();

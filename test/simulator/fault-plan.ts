@@ -1,11 +1,11 @@
 import type { SeededRandom } from '../support/seeded-random';
-import { Aim, type FaultTargets } from './aim';
-import { Ambushes } from './ambushes';
+import { FaultInjector, type FaultTargets } from './aim';
+import { TimedCrashes } from './ambushes';
 import { DiskFaults } from './disk-faults';
 import { JointSplit } from './joint-split';
 import { LaggingReader } from './lagging-reader';
 import type { LateSteps } from './late-steps';
-import { LateWord } from './late-word';
+import { LateReadConfirmation } from './late-word';
 import { MachineFaults } from './machine-faults';
 import { MembershipOrders } from './membership-orders';
 import { NetworkFaults } from './network-faults';
@@ -79,7 +79,7 @@ type Action = readonly [weight: number, action: () => unknown];
 const UPGRADES = 0.3;
 
 /** Injects one fault after another, and repairs some of them, until `heal` is called. */
-export class FaultPlan extends Aim {
+export class FaultPlan extends FaultInjector {
   private active = false;
   private readonly actions: readonly Action[];
   /** Maximum time between two faults, in milliseconds. */
@@ -87,11 +87,11 @@ export class FaultPlan extends Aim {
   private readonly orders: MembershipOrders;
   private readonly network: NetworkFaults;
   private readonly machines: MachineFaults;
-  private readonly ambushes: Ambushes;
+  private readonly ambushes: TimedCrashes;
   private readonly seesaw: Seesaw;
   private readonly jointSplit: JointSplit;
   private overtaken: Overtaken | undefined;
-  private lateWord: LateWord | undefined;
+  private lateWord: LateReadConfirmation | undefined;
   private slowLookUp: SlowLookUp | undefined;
   private laggingReader: LaggingReader | undefined;
 
@@ -105,7 +105,7 @@ export class FaultPlan extends Aim {
     this.orders = new MembershipOrders(targets, random);
     this.network = new NetworkFaults(targets, random);
     this.machines = new MachineFaults(targets, random);
-    this.ambushes = new Ambushes(targets, random);
+    this.ambushes = new TimedCrashes(targets, random);
     this.seesaw = new Seesaw(targets, random);
     this.jointSplit = new JointSplit(targets, random);
     this.pauseMillis = [60, 250, 1_000][random.below(3)]!;
@@ -116,7 +116,7 @@ export class FaultPlan extends Aim {
   start(client: (name: string) => SimClient): void {
     this.active = true;
     this.overtaken = new Overtaken(this.targets, this.random, this.ambushes, client('patient'));
-    this.lateWord = new LateWord(this.targets, this.random, client('reader'));
+    this.lateWord = new LateReadConfirmation(this.targets, this.random, client('reader'));
     this.slowLookUp = new SlowLookUp(this.targets, this.random, client('repeater'));
     this.laggingReader = new LaggingReader(this.targets, this.random, client('payer'));
     if (!this.without.has('weather')) this.network.changeWeather();

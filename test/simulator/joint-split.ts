@@ -4,7 +4,7 @@ import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
 /** The role of each node in this scene. */
-interface Cast {
+interface Roles {
   readonly leader: SimNode;
   /** The new half of the joint configuration, which is less than a majority of the old half. */
   readonly chosen: readonly SimNode[];
@@ -31,7 +31,7 @@ export class JointSplit extends Scene {
     return () => this.play({ leader, chosen: [...chosen], outgoing });
   }
 
-  private async play({ leader, chosen, outgoing }: Cast): Promise<void> {
+  private async play({ leader, chosen, outgoing }: Roles): Promise<void> {
     const { trace } = this.targets;
     const { replica } = leader.running!;
     const { term } = replica.status();

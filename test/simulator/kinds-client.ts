@@ -19,7 +19,7 @@ export const KINDS_ACCOUNTS: readonly string[] = [KINDS_BANK, ...ACCOUNTS];
  * Posts, voids and reversals refer to one of this many recent transfers, or occasionally to one that does not exist.
  */
 const RECENT = 30;
-const MOST_TIMEOUT_MILLIS = 2_000;
+const MAX_TIMEOUT_MS = 2_000;
 const OPENING_TRIES = 10;
 
 /** A client that makes, posts and voids holds, makes reversals and transactions, and closes and reopens accounts. */
@@ -128,7 +128,7 @@ export class KindsClient {
       const debit = this.random.chance(0.5) ? KINDS_BANK : this.account();
       const credit = this.account(debit);
       const holds = dice < 0.4;
-      const timeout = holds && this.random.chance(0.7) ? { timeoutMs: 1 + this.random.below(MOST_TIMEOUT_MILLIS) } : {};
+      const timeout = holds && this.random.chance(0.7) ? { timeoutMs: 1 + this.random.below(MAX_TIMEOUT_MS) } : {};
       const balancing = this.random.chance(0.15) ? TransferFlag.BALANCING : 0;
       const flags = (holds ? TransferFlag.PENDING : 0) | balancing;
       return { kind: 'transfer', debit: { name: debit }, credit: { name: credit }, amount, flags, ...timeout, ...rest };

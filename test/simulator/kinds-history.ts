@@ -37,7 +37,7 @@ export class KindsHistory {
     for (const operation of this.operations) {
       const { id } = operation.command;
       const view = reader.transferById(id);
-      expectTold(operation, view);
+      expectMatchesResponse(operation, view);
       if (view?.result === ResultCode.OK) views.set(formatId(id), view);
     }
     this.expectWholeGroups(views);
@@ -65,7 +65,7 @@ export class KindsHistory {
 }
 
 /** Checks that an acknowledged outcome is stored unchanged, and that a definitely rejected transfer left no trace. */
-function expectTold({ command, outcome, refused }: KindsOperation, view: TransferView | undefined): void {
+function expectMatchesResponse({ command, outcome, refused }: KindsOperation, view: TransferView | undefined): void {
   const id = formatId(command.id);
   if (!outcome) {
     if (view && refused) violated('refused is refused', `${id} happened; its client was told that it did not`);

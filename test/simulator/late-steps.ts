@@ -1,5 +1,5 @@
 import { type Committed, type GroupPort, NodeError, type SubmitRequest } from '../../src/group/node-port';
-import { Aim } from './aim';
+import { FaultInjector } from './aim';
 import type { ProcessLife } from './process-life';
 import { MILLISECOND, SECOND } from './virtual-time';
 
@@ -15,7 +15,7 @@ export type StepPort = Pick<GroupPort, 'submit' | 'ledger'>;
  * Makes the steps of cross-partition transfers arrive late, twice and out of order. A slow link or a paused former leader does
  * the same, but too rarely to test the rule that such steps change nothing.
  */
-export class LateSteps extends Aim {
+export class LateSteps extends FaultInjector {
   private active = false;
   private chance = 0;
   /** For each partition, the time until which its steps are dropped or delayed. */

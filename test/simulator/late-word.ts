@@ -6,15 +6,15 @@ import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
 /** Five voters are needed, so that the next leader has a majority without the two isolated nodes. */
-const FEWEST_VOTERS = 5;
+const MIN_VOTERS = 5;
 const PROPOSALS = 3;
-const PATIENCE_MILLIS = 500;
+const PATIENCE_MS = 500;
 /** If a round of reads gets no response, the next round starts after this delay. */
-const ROUND_MILLIS = 150;
+const ROUND_MS = 150;
 const READERS = 3;
 
 /** The role of each node in this scene. */
-interface Cast {
+interface Roles {
   /** The leader that responds, and is deposed before its responses arrive. */
   readonly first: SimNode;
   /** The follower that sends the requests, and has been restarted by the time the responses arrive. */
@@ -27,7 +27,7 @@ interface Cast {
  * has been deposed, more entries have been committed, and the follower has restarted and sent new requests. It must not
  * accept the stale confirmations.
  */
-export class LateWord extends Scene {
+export class LateReadConfirmation extends Scene {
   constructor(
     targets: FaultTargets,
     random: SeededRandom,
@@ -38,14 +38,14 @@ export class LateWord extends Scene {
 
   protected prepare(): (() => Promise<void>) | undefined {
     const cluster = this.wholeCluster();
-    if (!cluster || cluster.voters.length < FEWEST_VOTERS) return undefined;
+    if (!cluster || cluster.voters.length < MIN_VOTERS) return undefined;
     const { leader: first, voters } = cluster;
     const reader = this.any(voters.filter((node) => node !== first))!;
     this.report(first.name, 'late word of a leader');
     return () => this.play({ first, reader, others: voters.filter((node) => node !== first && node !== reader) });
   }
 
-  private async play({ first, reader, others }: Cast): Promise<void> {
+  private async play({ first, reader, others }: Roles): Promise<void> {
     const { network, trace, time } = this.targets;
     const term = first.running!.replica.status().term;
     const slow = (1_200 + this.random.below(400)) * MILLISECOND;
@@ -55,7 +55,7 @@ export class LateWord extends Scene {
     network.slowLink(first.name, reader.name, slow);
     const asked = time.now;
     this.read(reader);
-    await this.pause((5 + this.random.below(2 * ROUND_MILLIS)) * MILLISECOND);
+    await this.pause((5 + this.random.below(2 * ROUND_MS)) * MILLISECOND);
     trace.add(reader.name, 'has asked, and is ended before the answers arrive');
     reader.kill();
     network.mend();
@@ -69,15 +69,15 @@ export class LateWord extends Scene {
     const next = (): SimNode | undefined =>
       others.find((node) => this.leads(node) && node.running!.replica.status().term > term);
     await this.until(() => next() !== undefined);
-    if (!(await this.resultOf(this.client.propose(next()!, PROPOSALS, PATIENCE_MILLIS)))) return;
+    if (!(await this.resultOf(this.client.propose(next()!, PROPOSALS, PATIENCE_MS)))) return;
     trace.add(next()!.name, 'has committed more');
-    const again = asked + slow - this.random.below(2 * ROUND_MILLIS * MILLISECOND);
+    const again = asked + slow - this.random.below(2 * ROUND_MS * MILLISECOND);
     await this.pause(Math.max(0, again - time.now));
     if (reader.life) return;
     reader.boot();
     await this.until(() => reader.running !== undefined);
     this.read(reader);
-    await this.pause(Math.max(0, asked + slow + 3 * ROUND_MILLIS * MILLISECOND - time.now));
+    await this.pause(Math.max(0, asked + slow + 3 * ROUND_MS * MILLISECOND - time.now));
   }
 
   /** Starts a read. Any response is checked against the history, but this scene does not require one. */

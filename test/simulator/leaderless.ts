@@ -8,8 +8,8 @@ export const UNHEARD_SECONDS = 0.12;
  * A node waits `deadlineMs` for a leader before it rejects a write. With this timeout, the client gives up during the
  * backoff that follows.
  */
-export const OUTAGE_TIMEOUT_MILLIS = DEFAULT_LIMITS.deadlineMs + 400;
-export const LEADERLESS_SECONDS = OUTAGE_TIMEOUT_MILLIS / 1_000 + 0.5;
+export const OUTAGE_TIMEOUT_MS = DEFAULT_LIMITS.deadlineMs + 400;
+export const LEADERLESS_SECONDS = OUTAGE_TIMEOUT_MS / 1_000 + 0.5;
 
 /**
  * The leader sends writes to its followers and crashes before their responses arrive. All links are then cut for longer

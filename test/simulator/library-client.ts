@@ -15,14 +15,14 @@ import { MILLISECOND, type VirtualTime } from './virtual-time';
 import { contentsOf } from './transfer-contents';
 import { violated } from './violation';
 
-const TIMEOUT_MILLIS = 4_000;
-const MOST_AT_ONCE = 12;
+const TIMEOUT_MS = 4_000;
+const MAX_AT_ONCE = 12;
 
 /** Connects the real client library to simulated nodes. */
 export function connectLibrary(
   nodes: readonly SimNode[],
   connections: ConnectionWorld,
-  timeoutMs = TIMEOUT_MILLIS,
+  timeoutMs = TIMEOUT_MS,
 ): Promise<LedgerClient> {
   return LedgerClient.connectIn(environmentIn(connections), {
     addresses: nodes.map(({ rpcAddr }) => rpcAddr),
@@ -50,7 +50,7 @@ export class LibraryClient {
   async run(stopped: () => boolean): Promise<void> {
     while (!stopped()) {
       await this.world.requests.time.sleep(this.random.below(80 * MILLISECOND));
-      const count = 1 + this.random.below(MOST_AT_ONCE);
+      const count = 1 + this.random.below(MAX_AT_ONCE);
       const calls = Array.from({ length: count }, () => {
         const dice = this.random.next();
         if (dice < 0.7) return this.transfer();

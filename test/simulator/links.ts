@@ -82,7 +82,7 @@ export class Links {
   private expectAwake(node: SimNode, { name, running }: GroupMember): void {
     if (!node.running || !running || node.life?.isPaused) return;
     const { replica } = running;
-    if (!replica.isResting) {
+    if (!replica.isQuiescent) {
       this.resting.delete(replica);
       return;
     }

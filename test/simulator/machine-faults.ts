@@ -1,15 +1,15 @@
-import { Aim } from './aim';
+import { FaultInjector } from './aim';
 import type { SimNode } from './sim-node';
 import { MILLISECOND, SECOND } from './virtual-time';
 
 const USUAL_DISK_MICROS = 300;
-const MOST_SKEW_MICROS = 4_000_000;
-const LONGEST_LOOK_UP = 600 * MILLISECOND;
-const MOST_ROOM_ON_FULL_DISK = 2 * 1024 * 1024;
-const LONGEST_FULL = 4 * SECOND;
+const MAX_SKEW_MICROS = 4_000_000;
+const MAX_LOOK_UP = 600 * MILLISECOND;
+const MAX_ROOM_ON_FULL_DISK = 2 * 1024 * 1024;
+const MAX_FULL = 4 * SECOND;
 
 /** Faults of a machine or its process, and operator actions on it. */
-export class MachineFaults extends Aim {
+export class MachineFaults extends FaultInjector {
   private active = true;
 
   /** Restores all clocks and disks, and resumes paused processes. */
@@ -78,7 +78,7 @@ export class MachineFaults extends Aim {
 
   skewClock(): void {
     const node = this.any(this.inService)!;
-    node.skewMicros = this.random.below(2 * MOST_SKEW_MICROS) - MOST_SKEW_MICROS;
+    node.skewMicros = this.random.below(2 * MAX_SKEW_MICROS) - MAX_SKEW_MICROS;
     this.report(node.name, 'clock set');
   }
 
@@ -91,7 +91,7 @@ export class MachineFaults extends Aim {
   /** Slows down the disk reads for id lookups, while the log runs at normal speed. */
   slowLookUps(): void {
     const node = this.any(this.inService)!;
-    node.lookUpMicros = this.random.chance(0.4) ? 0 : 1 + this.random.below(LONGEST_LOOK_UP);
+    node.lookUpMicros = this.random.chance(0.4) ? 0 : 1 + this.random.below(MAX_LOOK_UP);
     this.report(node.name, 'speed of look-ups');
   }
 
@@ -99,10 +99,10 @@ export class MachineFaults extends Aim {
   fillDisk(): void {
     const node = this.any(this.inService);
     if (!node) return;
-    const room = this.random.chance(0.3) ? 0 : this.random.below(MOST_ROOM_ON_FULL_DISK);
+    const room = this.random.chance(0.3) ? 0 : this.random.below(MAX_ROOM_ON_FULL_DISK);
     node.disk.capacityBytes = node.disk.usedBytes + room;
     this.report(node.name, 'disk full');
-    this.targets.time.after(this.random.below(LONGEST_FULL), () => (node.disk.capacityBytes = Infinity));
+    this.targets.time.after(this.random.below(MAX_FULL), () => (node.disk.capacityBytes = Infinity));
   }
 
   /** Makes the next sync fail. The fault is counted only when the sync happens. */

@@ -1,7 +1,7 @@
-import { chosen, commandFor, USAGE, type Choice } from './choice';
+import { parseRunOptions, commandFor, USAGE, type RunOptions } from './choice';
 import { runSeed, type SeedFailure, type SeedResult } from './seed-run';
 import { inWorkers } from './seed-workers';
-import { shrunk } from './shrink';
+import { shrink } from './shrink';
 import { Summary } from './summary';
 
 export { serveSeeds } from './seed-workers';
@@ -14,9 +14,9 @@ type Print = (text: string) => void;
  * @returns the exit status
  */
 export async function main(argv: readonly string[], print: Print, script = ''): Promise<number> {
-  let choice: Choice;
+  let choice: RunOptions;
   try {
-    choice = chosen(argv);
+    choice = parseRunOptions(argv);
   } catch (error) {
     print(`${(error as Error).message}\n${USAGE}`);
     return 2;
@@ -43,20 +43,20 @@ export async function main(argv: readonly string[], print: Print, script = ''): 
   return status;
 }
 
-async function* inThisProcess(choice: Choice, print: Print): AsyncGenerator<SeedResult> {
+async function* inThisProcess(choice: RunOptions, print: Print): AsyncGenerator<SeedResult> {
   const everyLine = choice.trace ? (line: string) => print(`${line}\n`) : () => undefined;
   for (let seed = choice.seed; seed < choice.seed + choice.seeds; seed += 1)
     yield await runSeed(seed, choice, everyLine);
 }
 
-async function tell(seed: number, failure: SeedFailure, choice: Choice, print: Print): Promise<void> {
+async function tell(seed: number, failure: SeedFailure, choice: RunOptions, print: Print): Promise<void> {
   print(failureText(seed, failure, choice));
   if (!choice.shrink) return;
-  const smaller = await shrunk(choice, failure);
+  const smaller = await shrink(choice, failure);
   print(`\nshrunk in ${smaller.runs} runs:\n${failureText(seed, smaller.failure, smaller.choice)}`);
 }
 
-function failureText(seed: number, { lastLines, message, stack }: SeedFailure, choice: Choice): string {
+function failureText(seed: number, { lastLines, message, stack }: SeedFailure, choice: RunOptions): string {
   const repeat = `Repeat it with: ${commandFor(seed, choice)} [--trace] [--shrink]`;
   return [...lastLines, `seed ${seed}: ${message}`, stack, '', repeat, ''].join('\n');
 }

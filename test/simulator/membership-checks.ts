@@ -9,7 +9,7 @@ interface ConfigurationEntry {
 }
 
 /** The state of a leader when it was last checked. */
-interface Led {
+interface LeaderState {
   readonly replica: object;
   readonly term: number;
   readonly index: number;
@@ -20,7 +20,7 @@ interface Led {
 export class MembershipChecks {
   /** Every configuration that was ever in a log, ascending by index. */
   private readonly entries: ConfigurationEntry[] = [];
-  private readonly led = new Map<GroupMember, Led>();
+  private readonly led = new Map<GroupMember, LeaderState>();
   changes = 0;
 
   /** Records a configuration that was found in a log or is about to be appended to one. */
@@ -83,7 +83,7 @@ export class MembershipChecks {
     }
   }
 
-  private expectAllowed(node: GroupMember, status: CoreStatus, before: Led): void {
+  private expectAllowed(node: GroupMember, status: CoreStatus, before: LeaderState): void {
     const { commit, term, configurationIndex: index, configuration } = status;
     const what = `${node.name} changed the configuration of entry ${before.index} with entry ${index}`;
     if (before.index > commit) {
@@ -92,13 +92,13 @@ export class MembershipChecks {
     if (node.running!.storage.log.termAt(commit) !== term) {
       violated('no change before the first commit of a term', `${what} in term ${term}; ${commit} was committed`);
     }
-    const fault = changeFault(before.configuration, configuration);
+    const fault = illegalChangeReason(before.configuration, configuration);
     if (fault !== undefined) violated('one voter at a time', `${what}: ${fault}`);
   }
 }
 
 /** Returns the reason why a change between two consecutive configurations is illegal, or undefined if it is legal. */
-function changeFault(from: Configuration, to: Configuration): string | undefined {
+function illegalChangeReason(from: Configuration, to: Configuration): string | undefined {
   if (from.votersOutgoing.length > 0) {
     const left = to.votersOutgoing.length === 0 && to.voters.join() === from.voters.join();
     return left ? undefined : 'a joint configuration was followed by another than its second half';

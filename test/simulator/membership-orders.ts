@@ -1,6 +1,6 @@
 import { MAX_VOTERS } from '../../src/node/membership/membership-policy';
 import type { Rules } from '../../src/ledger/rules-versions';
-import { Aim } from './aim';
+import { FaultInjector } from './aim';
 import type { SimNode } from './sim-node';
 import { NEW_RULES, OLD_RULES } from './sim-rules';
 import { MILLISECOND, SECOND } from './virtual-time';
@@ -9,12 +9,12 @@ const FEWEST_MEMBERS = 3;
 const PRESS_MICROS = 100 * MILLISECOND;
 const RUSHED_ORDERS = 30;
 const RUSH_MICROS = 3 * MILLISECOND;
-const LONGEST_AFTERLIFE = 4 * SECOND;
-const LONGEST_DOUBT = 4 * SECOND;
-const LONGEST_ROLL_OUT = 8 * SECOND;
+const MAX_AFTERLIFE = 4 * SECOND;
+const MAX_DOUBT = 4 * SECOND;
+const MAX_ROLL_OUT = 8 * SECOND;
 
 /** Membership changes that operators request while the other faults are being injected. */
-export class MembershipOrders extends Aim {
+export class MembershipOrders extends FaultInjector {
   private active = true;
   private rolledOut = false;
 
@@ -113,7 +113,7 @@ export class MembershipOrders extends Aim {
       return;
     }
     this.rolledOut = true;
-    for (const node of nodes) time.after(this.random.below(LONGEST_ROLL_OUT), () => this.install(node, NEW_RULES));
+    for (const node of nodes) time.after(this.random.below(MAX_ROLL_OUT), () => this.install(node, NEW_RULES));
   }
 
   private install(node: SimNode, rules: Rules): void {
@@ -131,7 +131,7 @@ export class MembershipOrders extends Aim {
     if (node === other) return;
     node.doubts.add(other.name);
     this.report(node.name, 'gossip errs');
-    this.targets.time.after(this.random.below(LONGEST_DOUBT), () => node.doubts.delete(other.name));
+    this.targets.time.after(this.random.below(MAX_DOUBT), () => node.doubts.delete(other.name));
   }
 
   /**
@@ -149,7 +149,7 @@ export class MembershipOrders extends Aim {
     if (removed && !this.targets.isMember(node)) {
       node.duty = 'removed';
       trace.add(node.name, 'is no member any more');
-      time.after(this.random.below(LONGEST_AFTERLIFE), () => this.retire(node));
+      time.after(this.random.below(MAX_AFTERLIFE), () => this.retire(node));
       this.keepOut(node);
       return;
     }

@@ -1,10 +1,10 @@
-import { Aim } from './aim';
-import { drawWeather, FAIR_WEATHER } from './network';
+import { FaultInjector } from './aim';
+import { drawNetworkConditions, FAIR_WEATHER } from './network';
 import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
 /** Faults of the network between machines. */
-export class NetworkFaults extends Aim {
+export class NetworkFaults extends FaultInjector {
   private active = true;
 
   /** Restores the network, so that every message arrives promptly and exactly once. */
@@ -77,7 +77,7 @@ export class NetworkFaults extends Aim {
   }
 
   changeWeather(): void {
-    this.targets.network.weather = drawWeather(this.random);
+    this.targets.network.weather = drawNetworkConditions(this.random);
     this.targets.requests.loss = [0, 0.02, 0.1][this.random.below(3)]!;
     this.targets.trace.add('world', 'the weather changes');
   }

@@ -3,7 +3,7 @@ import type { SeededRandom } from '../support/seeded-random';
 import type { FaultCounts } from './fault-counts';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
 
-export interface NetworkWeather {
+export interface NetworkConditions {
   /** Minimum and maximum of the normal delay, in microseconds. */
   readonly delay: readonly [number, number];
   /** Probabilities that a message is lost, duplicated, or delayed by up to `lateMicros` so that others overtake it. */
@@ -13,7 +13,7 @@ export interface NetworkWeather {
   readonly lateMicros: number;
 }
 
-export const FAIR_WEATHER: NetworkWeather = {
+export const FAIR_WEATHER: NetworkConditions = {
   delay: [100, 600],
   loss: 0,
   duplication: 0,
@@ -26,7 +26,7 @@ export const FAIR_WEATHER: NetworkWeather = {
  * independently.
  */
 export class Network {
-  weather: NetworkWeather = FAIR_WEATHER;
+  weather: NetworkConditions = FAIR_WEATHER;
   /**
    * Set once the faults are healed. No link may be broken after that, because the failure would be blamed on the
    * server.
@@ -104,7 +104,7 @@ function linkOf(from: string, to: string): string {
 }
 
 /** Draws the network conditions for the fault phase, which are mild in some runs and severe in others. */
-export function drawWeather(random: SeededRandom): NetworkWeather {
+export function drawNetworkConditions(random: SeededRandom): NetworkConditions {
   return {
     delay: [50, 200 + random.below(4 * MILLISECOND)],
     loss: [0, 0.01, 0.05, 0.15][random.below(4)]!,

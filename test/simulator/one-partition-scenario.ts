@@ -1,13 +1,13 @@
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
 import type { LedgerClient } from '../../src/client';
-import { KEEPS_STREAMS } from '../../src/ledger/tables/tables';
+import { STREAMS_VERSION } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';
 import type { RunReport } from './client-history';
 import { BANK, RICH_ACCOUNTS } from './draw-transfer';
 import { type FaultKind } from './fault-plan';
 import { HalfConnected, SETTLING_SECONDS, STEADY_SECONDS } from './half-connected';
 import { KINDS_ACCOUNTS, KindsClient } from './kinds-client';
-import { Leaderless, LEADERLESS_SECONDS, OUTAGE_TIMEOUT_MILLIS, UNHEARD_SECONDS } from './leaderless';
+import { Leaderless, LEADERLESS_SECONDS, OUTAGE_TIMEOUT_MS, UNHEARD_SECONDS } from './leaderless';
 import { LibraryClient } from './library-client';
 import { leaderThatRests, Overslept } from './overslept';
 import { RecordConsumer } from './record-consumer';
@@ -25,8 +25,8 @@ const FIRST_ACCOUNTS = 5;
 /**
  * Several attempts are needed, because a client that does not know the leader may ask nodes that don't know it either.
  */
-const MOST_TRIES = 20;
-const PROPOSAL_MILLIS = 500;
+const MAX_ATTEMPTS = 20;
+const PROPOSAL_MS = 500;
 const KINDS_CHANCE = 0.4;
 
 /**
@@ -87,7 +87,7 @@ export class OnePartitionScenario extends Scenario {
   private consumeAlone(): Promise<boolean> {
     const { nodes, requests, trace, committed } = this.sim;
     const world = { nodes: this.serving, requests, trace, positions: committed.positions };
-    if (nodes.some(({ running }) => running && running.storage.machine.rulesVersion < KEEPS_STREAMS))
+    if (nodes.some(({ running }) => running && running.storage.machine.rulesVersion < STREAMS_VERSION))
       return Promise.resolve(true);
     return new SimMember(world, 'last member', this.sim.random('last member')).haveAll();
   }
@@ -166,9 +166,9 @@ export class OnePartitionScenario extends Scenario {
     await sim.until('next leader', RECOVERY_SECONDS, () => overslept.nextLeader !== undefined);
     const client = this.client('early');
     const write = async (): Promise<boolean> => {
-      for (let tries = 0; tries < MOST_TRIES; tries += 1) {
+      for (let tries = 0; tries < MAX_ATTEMPTS; tries += 1) {
         const leader = overslept.nextLeader;
-        if (leader && (await client.propose(leader, 1, PROPOSAL_MILLIS))) return true;
+        if (leader && (await client.propose(leader, 1, PROPOSAL_MS))) return true;
       }
       return false;
     };
@@ -188,7 +188,7 @@ export class OnePartitionScenario extends Scenario {
   private async bearLeaderless(): Promise<void> {
     const { sim } = this;
     let client: LedgerClient | undefined;
-    const connecting = this.connect('l3', () => false, OUTAGE_TIMEOUT_MILLIS).then((connected) => (client = connected));
+    const connecting = this.connect('l3', () => false, OUTAGE_TIMEOUT_MS).then((connected) => (client = connected));
     await sim.until('connection', RECOVERY_SECONDS, this.watch(connecting));
     sim.network.isHealed = false;
     const leaderless = new Leaderless({ ...sim, nodes: this.serving });
@@ -219,7 +219,7 @@ export class OnePartitionScenario extends Scenario {
     half.expectSteady();
     const client = this.client('steady');
     const write = async (): Promise<boolean> => {
-      for (let tries = 0; tries < MOST_TRIES; tries += 1) if (await client.transfer(1)) return true;
+      for (let tries = 0; tries < MAX_ATTEMPTS; tries += 1) if (await client.transfer(1)) return true;
       return false;
     };
     await this.finish('write', RECOVERY_SECONDS, write());

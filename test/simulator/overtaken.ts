@@ -1,18 +1,18 @@
 import type { SeededRandom } from '../support/seeded-random';
 import type { FaultTargets } from './aim';
-import type { Ambushes } from './ambushes';
+import type { TimedCrashes } from './ambushes';
 import { Scene } from './scene';
 import type { SimClient } from './sim-client';
 import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
 const PROPOSALS = 3;
-const PATIENCE_MILLIS = 4_000;
+const PATIENCE_MS = 4_000;
 const RECORDS_AT_ONCE = 20;
-const MOST_BATCHES = 60;
+const MAX_BATCHES = 60;
 
 /** The role of each node in this scene. */
-interface Cast {
+interface Roles {
   /** The first leader, which is later replaced. */
   readonly first: SimNode;
   readonly others: readonly SimNode[];
@@ -27,7 +27,7 @@ export class Overtaken extends Scene {
   constructor(
     targets: FaultTargets,
     random: SeededRandom,
-    private readonly ambushes: Ambushes,
+    private readonly ambushes: TimedCrashes,
     private readonly client: SimClient,
   ) {
     super(targets, random);
@@ -42,12 +42,12 @@ export class Overtaken extends Scene {
     return () => this.play({ first, others: this.up.filter((node) => node !== first) });
   }
 
-  private async play({ first, others }: Cast): Promise<void> {
+  private async play({ first, others }: Roles): Promise<void> {
     const { network, trace } = this.targets;
     for (const node of others) network.cutLink(node.name, first.name);
     const replica = first.running!.replica;
     const { term, commit } = replica.status();
-    const proposed = Array.from({ length: PROPOSALS }, () => this.client.propose(first, 1, PATIENCE_MILLIS));
+    const proposed = Array.from({ length: PROPOSALS }, () => this.client.propose(first, 1, PATIENCE_MS));
     const arrived = (): boolean =>
       others.some(({ running }) => (running?.storage.log.durableIndex ?? 0) >= Math.max(commit + 1, end()));
     const end = (): number => replica.status().lastIndex;
@@ -71,7 +71,7 @@ export class Overtaken extends Scene {
 
   /** Writes and takes snapshots until the log of `second` starts after index `last`. */
   private async dropLog(second: SimNode, others: readonly SimNode[], last: number): Promise<boolean> {
-    for (let batches = 0; batches < MOST_BATCHES; batches += 1) {
+    for (let batches = 0; batches < MAX_BATCHES; batches += 1) {
       if ((second.running?.storage.log.firstIndex ?? 0) > last + 1) return true;
       await this.resultOf(this.client.propose(second, RECORDS_AT_ONCE, 500));
       for (const node of others) {

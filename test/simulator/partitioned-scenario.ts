@@ -6,8 +6,8 @@ import { openAccount, transfer } from '../ledger/ledger-under-test';
 import type { RunReport } from './client-history';
 import { CREATE_LEDGERS, crossingAccounts, namesOf, openingsOf } from './crossing-accounts';
 import { areSettled, expectPartitionsAgree } from './crossing-checks';
-import { CrossingClient, isRow, type CrossingWorld } from './crossing-client';
-import { CrossingHistory, isDone } from './crossing-history';
+import { CrossTransferClient, isRow, type CrossingWorld } from './crossing-client';
+import { CrossTransferHistory, isDone } from './crossing-history';
 import { BANK, RICH_ACCOUNTS } from './draw-transfer';
 import { expectRestorable } from './restore-checks';
 import { expectProjectedBalances } from './row-checks';
@@ -36,7 +36,7 @@ export class PartitionedScenario extends Scenario {
     const newest = new PartitionedReader(partitions, (partition) => groups[partition]!.committed.newestState());
     const names = accounts.flatMap(namesOf);
     for (const name of names) sim.history.apart.add(name);
-    this.crossing = { nodes, requests, trace, accounts, history: new CrossingHistory(() => newest, names) };
+    this.crossing = { nodes, requests, trace, accounts, history: new CrossTransferHistory(() => newest, names) };
   }
 
   protected override async prepare(): Promise<void> {
@@ -115,8 +115,8 @@ export class PartitionedScenario extends Scenario {
     return false;
   }
 
-  private crossingClient(name: string): CrossingClient {
-    return new CrossingClient(this.crossing, name, this.sim.random(`client ${name}`));
+  private crossingClient(name: string): CrossTransferClient {
+    return new CrossTransferClient(this.crossing, name, this.sim.random(`client ${name}`));
   }
 }
 

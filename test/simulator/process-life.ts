@@ -73,7 +73,7 @@ export class ProcessLife {
 
   readonly clock: Clock = {
     wallMicros: () => EPOCH_MICROS + this.time.now + this.machine.skewMicros(),
-    monotonicMillis: () => this.time.now / MILLISECOND,
+    monotonicMs: () => this.time.now / MILLISECOND,
   };
 
   /** Timers in milliseconds, the unit that the server uses. */

@@ -4,15 +4,15 @@ import type { RecordHistory } from './record-history';
 import type { Trace } from './trace';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
 
-const LONGEST_STREAM_MILLIS = 1_500;
+const MAX_STREAM_MS = 1_500;
 /**
  * Maximum distances, in records, between a stream's start and the end of the log. Recent records are on every node, and
  * the oldest are on none.
  */
-const MOST_BACK = [1, 20, 100, 400] as const;
+const MAX_LOOKBACK = [1, 20, 100, 400] as const;
 
 /** The errors that a consumer tolerates. A failing node returns INTERNAL, and the cause is checked on that node. */
-const GIVEN_UP: ReadonlySet<string> = new Set(['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'OUT_OF_RANGE', 'INTERNAL']);
+const TOLERATED_CODES: ReadonlySet<string> = new Set(['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'OUT_OF_RANGE', 'INTERNAL']);
 
 export interface ConsumerWorld {
   readonly time: VirtualTime;
@@ -45,11 +45,14 @@ export class RecordConsumer {
 
   private async follow(account: string | undefined): Promise<void> {
     const { records, time, trace } = this.world;
-    const from = Math.max(0, records.nextOffset - this.random.below(MOST_BACK[this.random.below(MOST_BACK.length)]!));
+    const from = Math.max(
+      0,
+      records.nextOffset - this.random.below(MAX_LOOKBACK[this.random.below(MAX_LOOKBACK.length)]!),
+    );
     const offsets: number[] = [];
     let next = from;
     const ending = new AbortController();
-    time.after(this.random.below(LONGEST_STREAM_MILLIS) * MILLISECOND, () => ending.abort());
+    time.after(this.random.below(MAX_STREAM_MS) * MILLISECOND, () => ending.abort());
     const options = {
       signal: ending.signal,
       onProgress: (reached: number) => (next = reached),
@@ -61,7 +64,7 @@ export class RecordConsumer {
         offsets.push(record.offset);
       }
     } catch (error) {
-      if (!(error instanceof LedgerError) || !GIVEN_UP.has(error.code)) throw error;
+      if (!(error instanceof LedgerError) || !TOLERATED_CODES.has(error.code)) throw error;
       trace.add(this.name, `gives up a stream: ${error.reason}`);
     }
     trace.add(this.name, `read records ${from} to ${next}${account === undefined ? '' : ` of ${account}`}`);

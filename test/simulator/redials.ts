@@ -6,7 +6,7 @@ import type { SimNode } from './sim-node';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
 
 const FIRST_WAIT = 50 * MILLISECOND;
-const MOST_DIALS = 6;
+const MAX_DIALS = 6;
 
 /**
  * Simulates what peers observe when a process is killed but its machine stays up: their connections break, and every
@@ -34,7 +34,7 @@ export class Redials {
         this.counts.add('connection refused');
         from.refused(id);
       }
-      if (dials + 1 < MOST_DIALS) this.dial(from, gone, id, dials + 1);
+      if (dials + 1 < MAX_DIALS) this.dial(from, gone, id, dials + 1);
     });
   }
 }

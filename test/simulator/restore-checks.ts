@@ -3,9 +3,9 @@ import { decodeRulesVersion } from '../../src/ledger/rules-versions';
 import { LedgerState } from '../../src/ledger/state';
 import { BatchKind, payloadOf, readHeader } from '../../src/log/batch';
 import { encodeValues, RecordType } from '../../src/log/chunk';
-import { consistentCut, followingEntry, type PartitionLog } from '../../src/partitions/consistent-cut';
-import type { CrossingPartition } from '../../src/partitions/crossing';
-import { CrossingDriver } from '../../src/partitions/crossing-driver';
+import { consistentCut, dependentEntry, type PartitionLog } from '../../src/partitions/consistent-cut';
+import type { CrossTransferPartition } from '../../src/partitions/crossing';
+import { CrossTransferDriver } from '../../src/partitions/crossing-driver';
 import type { SeededRandom } from '../support/seeded-random';
 import { areSettled, expectPartitionsAgree } from './crossing-checks';
 import { NEW_RULES } from './sim-rules';
@@ -30,7 +30,7 @@ export async function expectRestorable(logs: readonly (readonly Buffer[])[], ran
   const errors: unknown[] = [];
   const ignore = (): void => undefined;
   for (const [partition, reader] of readers.entries()) {
-    new CrossingDriver({
+    new CrossTransferDriver({
       partition,
       ledger: () => reader,
       partitionAt: (other) => partitions[other]!,
@@ -48,15 +48,15 @@ export async function expectRestorable(logs: readonly (readonly Buffer[])[], ran
 function logOf(batches: readonly Buffer[]): PartitionLog {
   const headers = batches.map((batch) => readHeader(batch));
   const last = headers.findLast(({ kind }) => kind === BatchKind.Records);
-  const following = batches.flatMap((batch) => followingEntry(batch) ?? []);
-  return { lastIndex: batches.length, nextOffset: last ? last.baseOffset + last.count : 0, following };
+  const following = batches.flatMap((batch) => dependentEntry(batch) ?? []);
+  return { lastIndex: batches.length, nextOffset: last ? last.baseOffset + last.count : 0, dependents: following };
 }
 
 /**
  * The state of a partition after a restore. It commits immediately, because only the rules and the drivers are tested
  * here.
  */
-class RestoredPartition implements CrossingPartition {
+class RestoredPartition implements CrossTransferPartition {
   readonly state = new LedgerState();
   private index: number;
   private time = 0;
@@ -75,7 +75,7 @@ class RestoredPartition implements CrossingPartition {
     }
   }
 
-  submit(records: readonly Buffer[]): ReturnType<CrossingPartition['submit']> {
+  submit(records: readonly Buffer[]): ReturnType<CrossTransferPartition['submit']> {
     this.index += 1;
     this.time += MILLISECOND;
     const { index, time, state } = this;

@@ -1,9 +1,9 @@
 import type { LedgerReader } from '../../src/ledger/reader';
 import { NO_HASH } from '../../src/log/batch';
-import { KnownAccounts } from '../../src/projection/rows/known-accounts';
-import { KnownCrossings } from '../../src/projection/rows/known-crossings';
-import { KnownLedgers } from '../../src/projection/rows/known-ledgers';
-import { TransactionFold } from '../../src/projection/rows/transaction-fold';
+import { AccountCache } from '../../src/projection/rows/known-accounts';
+import { CrossTransferCache } from '../../src/projection/rows/known-crossings';
+import { LedgerCache } from '../../src/projection/rows/known-ledgers';
+import { ChangeSet } from '../../src/projection/rows/transaction-fold';
 import type { CommittedEntry } from './committed-history';
 import { violated } from './violation';
 
@@ -15,9 +15,9 @@ export function expectProjectedBalances(
   entries: readonly CommittedEntry[],
   state: LedgerReader,
 ): void {
-  const accounts = new KnownAccounts();
-  const known = { ledgers: new KnownLedgers(), accounts, crossings: new KnownCrossings() };
-  const fold = new TransactionFold({ index: 0, offset: -1, hash: NO_HASH }, partition, known);
+  const accounts = new AccountCache();
+  const known = { ledgers: new LedgerCache(), accounts, crossTransfers: new CrossTransferCache() };
+  const fold = new ChangeSet({ index: 0, offset: -1, hash: NO_HASH }, partition, known);
   // Only batches with records have outcomes stored next to the log.
   for (const { batch, outcomes, offset } of entries) fold.add(batch, offset === undefined ? Buffer.alloc(0) : outcomes);
   fold.end();
@@ -25,7 +25,14 @@ export function expectProjectedBalances(
     const { version, debitsPosted, creditsPosted, debitsPending, creditsPending } = state.balance(handle)!;
     const expected = [closed, version, debitsPosted, creditsPosted, debitsPending, creditsPending].join(' ');
     const row = accounts.find(handle);
-    const found = [row?.terms.closed, row?.version, row?.debits, row?.credits, row?.debitsPending, row?.creditsPending];
+    const found = [
+      row?.settings.closed,
+      row?.version,
+      row?.debits,
+      row?.credits,
+      row?.debitsPending,
+      row?.creditsPending,
+    ];
     if (found.join(' ') === expected) continue;
     violated('projection', `the row of ${name} has ${found.join(' ')}, and its state has ${expected}`);
   }

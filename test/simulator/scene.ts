@@ -1,8 +1,8 @@
-import { Aim } from './aim';
+import { FaultInjector } from './aim';
 import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
-const STEP_MILLIS = 900;
+const STEP_MS = 900;
 const POLL_MICROS = 100;
 
 /** Thrown to abort a scene, because a step timed out or the faults have been healed. */
@@ -17,7 +17,7 @@ class SceneOver extends Error {
  * A scene may wait only through `until`, `pause` and `resultOf`. All three abort it once the faults are healed, so that
  * its remaining steps cannot break a cluster that is supposed to recover.
  */
-export abstract class Scene extends Aim {
+export abstract class Scene extends FaultInjector {
   private running = false;
 
   /** No other fault happens while a scene runs. */
@@ -86,7 +86,7 @@ export abstract class Scene extends Aim {
 
   /** Waits for `condition`, and aborts the scene if it does not become true in time. */
   protected async until(condition: () => boolean): Promise<void> {
-    const deadline = this.targets.time.now + STEP_MILLIS * MILLISECOND;
+    const deadline = this.targets.time.now + STEP_MS * MILLISECOND;
     this.expectRunning();
     while (!condition()) {
       if (this.targets.time.now > deadline) throw new SceneOver();

@@ -1,4 +1,4 @@
-import { nodesOf, partitionsOf, type Choice } from './choice';
+import { nodesOf, partitionsOf, type RunOptions } from './choice';
 import { Simulation, SimulationFailure, type SimulationReport } from './simulation';
 
 /** The report of a successful run, in a form that can be sent between processes. */
@@ -21,7 +21,7 @@ export type SeedResult =
   | { readonly kind: 'clean'; readonly report: SeedReport }
   | { readonly kind: 'failed'; readonly seed: number; readonly failure: SeedFailure };
 
-export type SeedChoice = Pick<Choice, 'nodes' | 'partitions' | 'seconds' | 'without'>;
+export type SeedChoice = Pick<RunOptions, 'nodes' | 'partitions' | 'seconds' | 'without'>;
 
 /** Runs one seed to completion. */
 export async function runSeed(

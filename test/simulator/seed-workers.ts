@@ -1,5 +1,5 @@
 import { fork, type ChildProcess } from 'node:child_process';
-import type { Choice } from './choice';
+import type { RunOptions } from './choice';
 import { runSeed, type SeedChoice, type SeedResult } from './seed-run';
 
 /** A request to a worker process. */
@@ -12,7 +12,7 @@ export interface SeedRequest {
  * Runs the selected seeds in worker processes and yields the results in seed order, so that the output does not depend
  * on the number or speed of the workers.
  */
-export async function* inWorkers(choice: Choice, script: string): AsyncGenerator<SeedResult> {
+export async function* inWorkers(choice: RunOptions, script: string): AsyncGenerator<SeedResult> {
   const { seed: first, seeds, jobs, nodes, partitions, seconds, without, mutate } = choice;
   const results = new Map<number, SeedResult>();
   let next = first;

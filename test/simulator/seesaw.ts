@@ -6,7 +6,7 @@ const STALLED_MICROS = 1.5 * SECOND;
 const USUAL_MICROS = 300;
 
 /** The role of each node in this scene. */
-interface Cast {
+interface Roles {
   /** The first and third leader. */
   readonly first: SimNode;
   /** The follower that receives the leaders' entries while its disk has not finished writing any of them. */
@@ -37,7 +37,7 @@ export class Seesaw extends Scene {
     if (this.torn) this.torn.diskMicros = USUAL_MICROS;
   }
 
-  private async play({ first, torn, others }: Cast): Promise<void> {
+  private async play({ first, torn, others }: Roles): Promise<void> {
     const end = (): number => torn.running?.storage.log.lastIndex ?? 0;
     const before = end();
     this.split([[first, torn], others]);

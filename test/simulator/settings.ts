@@ -2,14 +2,14 @@ import { DEFAULT_REPLICA_LIMITS } from '../../src/raft/replica/replica-options';
 import type { SeededRandom } from '../support/seeded-random';
 import type { NodeSettings } from './sim-world';
 
-const TICK_MILLIS = 10;
+const TICK_MS = 10;
 const KIB = 1024;
 
 /** Draws different limits for each run, small enough that a short run reaches all of them. */
 export function drawSettings(random: SeededRandom): NodeSettings {
   const pick = <T>(values: readonly T[]): T => values[random.below(values.length)]!;
   return {
-    timing: { tickMillis: TICK_MILLIS, heartbeatTicks: 5, electionTicks: [15, 30], restTicks: pick([2, 10, 50]) },
+    timing: { tickMs: TICK_MS, heartbeatTicks: 5, electionTicks: [15, 30], quiesceTicks: pick([2, 10, 50]) },
     limits: {
       ...DEFAULT_REPLICA_LIMITS,
       eagerBytes: pick([0, KIB, 256 * KIB]),

@@ -1,7 +1,7 @@
-import { chosen, commandFor } from './choice';
+import { parseRunOptions, commandFor } from './choice';
 import type { FaultKind } from './fault-plan';
 import type { SeedChoice, SeedResult } from './seed-run';
-import { shrunk } from './shrink';
+import { shrink } from './shrink';
 
 const failure = { message: 'Violation: money: 3 cents are gone', stack: '', lastLines: [], seconds: 5 };
 
@@ -16,7 +16,7 @@ function bug(seconds: number, needed: readonly FaultKind[], message = failure.me
 
 describe('a run that found something', () => {
   test('is made as short as it can be, with no kind of fault that it does not need', async () => {
-    const { choice } = await shrunk(chosen(['--seed', '7']), failure, bug(3, ['kill', 'clock']));
+    const { choice } = await shrink(parseRunOptions(['--seed', '7']), failure, bug(3, ['kill', 'clock']));
     expect(choice.seconds).toBe(3);
     expect(choice.without).not.toContain('kill');
     expect(choice.without).not.toContain('clock');
@@ -24,8 +24,8 @@ describe('a run that found something', () => {
   });
 
   test('stays as it is where everything smaller finds something else', async () => {
-    const given = chosen(['--seed', '7', '--seconds', '9']);
-    const result = await shrunk(given, failure, bug(1, [], 'Violation: durability: it is gone'));
+    const given = parseRunOptions(['--seed', '7', '--seconds', '9']);
+    const result = await shrink(given, failure, bug(1, [], 'Violation: durability: it is gone'));
     expect(result.choice).toEqual(given);
     expect(result.failure).toBe(failure);
   });
@@ -33,7 +33,7 @@ describe('a run that found something', () => {
 
 describe('the arguments', () => {
   test('are printed with everything that the seed has chosen, so that the run can be repeated', () => {
-    expect(commandFor(7, chosen(['--seed', '5', '--seeds', '9', '--without', 'rot']))).toBe(
+    expect(commandFor(7, parseRunOptions(['--seed', '5', '--seeds', '9', '--without', 'rot']))).toBe(
       './scripts/simulate --seed 7 --nodes 3 --partitions 3 --seconds 20 --without rot',
     );
   });
@@ -46,6 +46,6 @@ describe('the arguments', () => {
     [['--only', 'rain'], 'no kind of fault "rain"'],
     [['--what'], '--what'],
   ])('%j are refused', (argv, message) => {
-    expect(() => chosen(argv)).toThrow(message);
+    expect(() => parseRunOptions(argv)).toThrow(message);
   });
 });

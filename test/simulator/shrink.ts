@@ -1,10 +1,10 @@
-import type { Choice } from './choice';
+import type { RunOptions } from './choice';
 import { FAULT_KINDS } from './fault-plan';
 import { runSeed, type SeedFailure } from './seed-run';
 
 /** Reduced options for the same seed, and the failure that they produce. */
 export interface Shrunk {
-  readonly choice: Choice;
+  readonly choice: RunOptions;
   readonly failure: SeedFailure;
   readonly runs: number;
 }
@@ -13,12 +13,12 @@ export interface Shrunk {
  * Searches for a shorter run with fewer kinds of faults that violates the same property. Each change produces a
  * different run of the same seed, so the result is not always minimal, but it does fail and is easier to read.
  */
-export async function shrunk(given: Choice, found: SeedFailure, run = runSeed): Promise<Shrunk> {
+export async function shrink(given: RunOptions, found: SeedFailure, run = runSeed): Promise<Shrunk> {
   let choice = given;
   let failure = found;
   let runs = 0;
   const property = propertyOf(found);
-  const attempt = async (smaller: Choice): Promise<boolean> => {
+  const attempt = async (smaller: RunOptions): Promise<boolean> => {
     runs += 1;
     const result = await run(smaller.seed, smaller);
     if (result.kind === 'clean' || propertyOf(result.failure) !== property) return false;

@@ -22,8 +22,8 @@ import { MILLISECOND } from './virtual-time';
 import { violated } from './violation';
 
 const LEDGER_RECORD = 1;
-const ATTEMPT_MILLIS = 1_500;
-const MOST_ATTEMPTS = 20;
+const ATTEMPT_MS = 1_500;
+const MAX_ATTEMPTS = 20;
 /** The rows of the first this many transfers have been evicted from memory once there are twice as many transfers. */
 const OLD_TRANSFERS = 150;
 const IMPATIENCE = 0.15;
@@ -130,8 +130,8 @@ export class SimClient {
     const account = accounts[this.random.below(accounts.length)]!;
     const called = history.moment();
     const floor = history.floorAt(requests.time.now);
-    const attempt = await requests.attempt(node, ATTEMPT_MILLIS, async (running) => {
-      await this.barrier(running).wait({ level: 'LINEARIZABLE' }, ATTEMPT_MILLIS);
+    const attempt = await requests.attempt(node, ATTEMPT_MS, async (running) => {
+      await this.barrier(running).wait({ level: 'LINEARIZABLE' }, ATTEMPT_MS);
       this.expectAtLeast(node, running, floor, 'a linearizable read');
       return balanceOf(running, account);
     });
@@ -258,9 +258,9 @@ export class SimClient {
     const { requests, trace, history, clusterId } = this.world;
     const chunk = this.encode(commands, packed);
     const request = { type: 1, kind: 'records', chunk, count: commands.length, subject: '' } as const;
-    for (let attempts = 0; attempts < MOST_ATTEMPTS; attempts += 1) {
+    for (let attempts = 0; attempts < MAX_ATTEMPTS; attempts += 1) {
       const node = this.likelyNode();
-      const timeout = this.random.chance(0.7) ? 20 + this.random.below(200) : this.random.below(ATTEMPT_MILLIS);
+      const timeout = this.random.chance(0.7) ? 20 + this.random.below(200) : this.random.below(ATTEMPT_MS);
       const attempt = await requests.attempt(node, timeout + 50, ({ writes }) => writes.submit(request, timeout));
       if (attempt.kind === 'answer') {
         const { index, term } = attempt.value;
@@ -290,8 +290,8 @@ export class SimClient {
     const { written, token } = this;
     if (!written) return;
     const node = this.anyNode();
-    await this.world.requests.attempt(node, ATTEMPT_MILLIS, async (running) => {
-      await this.barrier(running).wait({ level: 'AT_LEAST', token }, ATTEMPT_MILLIS);
+    await this.world.requests.attempt(node, ATTEMPT_MS, async (running) => {
+      await this.barrier(running).wait({ level: 'AT_LEAST', token }, ATTEMPT_MS);
       const found = running.storage.machine.reader.transferById(normaliseId(written.id)!);
       if (!found) violated('read your writes', `${node.name} does not show ${written.id}`);
     });
@@ -304,8 +304,8 @@ export class SimClient {
   private async readStale(maxStalenessMs: number, node = this.anyNode()): Promise<void> {
     const { requests, history } = this.world;
     const floor = history.floorAt(requests.time.now - maxStalenessMs * MILLISECOND - 1);
-    await requests.attempt(node, ATTEMPT_MILLIS, async (running) => {
-      await this.barrier(running).wait({ level: 'STALE', maxStalenessMs }, ATTEMPT_MILLIS);
+    await requests.attempt(node, ATTEMPT_MS, async (running) => {
+      await this.barrier(running).wait({ level: 'STALE', maxStalenessMs }, ATTEMPT_MS);
       this.expectAtLeast(node, running, floor, `a read that may be ${maxStalenessMs} ms old`);
     });
   }

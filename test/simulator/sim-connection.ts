@@ -7,13 +7,13 @@ import { fromServiceError, LedgerError } from '../../src/client/errors';
 import type { CallFailure } from '../../src/api/grpc/door';
 import type { SeededRandom } from '../support/seeded-random';
 import type { ProcessLife } from './process-life';
-import type { Answer, SimDoor, SimServerStream } from './sim-door';
+import type { Answer, SimServer, SimServerStream } from './sim-door';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
 
 /** A process that serves clients. */
 export interface Served {
   readonly life: ProcessLife;
-  readonly door: SimDoor;
+  readonly door: SimServer;
 }
 
 export interface ConnectionWorld {
@@ -197,7 +197,7 @@ class Wire {
     private readonly events: WireEvents,
   ) {}
 
-  send(work: (door: SimDoor, back: (answer: Answer) => void) => void): void {
+  send(work: (door: SimServer, back: (answer: Answer) => void) => void): void {
     this.travel('there', () => {
       if (!this.served) {
         this.served = this.world.servedAt(this.address);

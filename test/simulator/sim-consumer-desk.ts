@@ -1,19 +1,19 @@
 import { ChangeSignal } from '../../src/group/change-signal';
 import type { GroupRuntime } from '../../src/group/group-runtime';
 import { PEER_CALLS } from '../../src/group/peer-calls';
-import { ConsumerDesk } from '../../src/partitions/consumer-desk';
+import { ConsumerCoordinator } from '../../src/partitions/consumer-desk';
 import type { ProcessLife } from './process-life';
 import type { SimNode } from './sim-node';
 import type { SimTransport } from './sim-transport';
 
 /** Creates the consumer coordinator of a simulated process, wired in the same way as in `src/node/consumers.ts`. */
-export function simConsumerDesk(
+export function simConsumerCoordinator(
   { id: group, replica, machine: state }: GroupRuntime,
   machine: SimNode,
   { timers }: ProcessLife,
   transport: SimTransport,
-): ConsumerDesk {
-  const desk = new ConsumerDesk({
+): ConsumerCoordinator {
+  const desk = new ConsumerCoordinator({
     replica,
     catalog: () => state.reader.catalog,
     call: (to, method, body, deadlineMs) => transport.call(to, group, method, body, { deadlineMs }),
@@ -24,10 +24,10 @@ export function simConsumerDesk(
     signal: () => new ChangeSignal(timers.after),
     // A short timeout, because leaders change more often than in production and a new leader reassigns nothing until it
     // has heard from all members.
-    sessionMillis: 900,
+    sessionTimeoutMs: 900,
     newName: () => machine.newId(),
   });
-  transport.handleInGroup(group, PEER_CALLS.consumerBeat, (call) => desk.serve(call.body));
+  transport.handleInGroup(group, PEER_CALLS.consumerHeartbeat, (call) => desk.serve(call.body));
   transport.handleInGroup(group, PEER_CALLS.consumerMembers, () => Promise.resolve(desk.serveMembers()));
   return desk;
 }

@@ -1,12 +1,12 @@
 import { EventEmitter } from 'node:events';
 import type { Metadata, MethodDefinition, UntypedServiceImplementation } from '@grpc/grpc-js';
 import { budgetOf, type Budget } from '../../src/api/deadline';
-import { Door, LEADER_KEY, type CallFailure } from '../../src/api/grpc/door';
+import { GrpcApi, LEADER_KEY, type CallFailure } from '../../src/api/grpc/door';
 import { ledgerService } from '../../src/api/grpc/ledger-service';
 import { logService } from '../../src/api/grpc/log-service';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
 import type { NodePort } from '../../src/group/node-port';
-import type { FeedTime } from '../../src/api/follow/arrival';
+import type { FeedClock } from '../../src/api/follow/arrival';
 import { systemClock } from '../../src/platform/environment';
 import { serverDefinition } from '../../src/proto/load';
 import { type Access, fullAccess } from '../../src/security/access';
@@ -28,11 +28,11 @@ const CALLER = 'simulated';
  * Runs the real gRPC services without a socket. Requests and responses still pass through the codecs of both sides as
  * bytes.
  */
-export class SimDoor {
+export class SimServer {
   private readonly methods = new Map<string, { readonly definition: Method; readonly handler: unknown }>();
 
-  constructor(port: NodePort, time: FeedTime, unforeseen: (error: unknown) => void) {
-    const door = new VirtualDoor(port, time, unforeseen);
+  constructor(port: NodePort, time: FeedClock, unforeseen: (error: unknown) => void) {
+    const door = new VirtualTimeServer(port, time, unforeseen);
     this.add('log.v1.Log', logService(door));
     this.add('ledger.v1.Ledger', ledgerService(door));
   }
@@ -138,10 +138,10 @@ export class SimServerStream extends EventEmitter {
  * Measures deadlines in virtual time. The server's own timers would be real ones, and would keep a whole cluster in
  * memory.
  */
-class VirtualDoor extends Door {
+class VirtualTimeServer extends GrpcApi {
   constructor(
     port: NodePort,
-    override readonly time: FeedTime,
+    override readonly time: FeedClock,
     unforeseen: (error: unknown) => void,
   ) {
     super(port, DEFAULT_LIMITS, unforeseen, openAdmission({ clock: systemClock, log: { warn: () => undefined } }));
@@ -154,7 +154,7 @@ class VirtualDoor extends Door {
 
   override budget(call: object): Budget {
     const { timeoutMs } = call as { readonly timeoutMs: number };
-    return { ...budgetOf(timeoutMs, this.limits.deadlineMs), patienceMs: Infinity };
+    return { ...budgetOf(timeoutMs, this.limits.deadlineMs), timeoutMs: Infinity };
   }
 
   override stepBudget(call: object): Budget {

@@ -5,7 +5,7 @@ import {
   type SubmitRequest,
 } from '../../src/group/node-port';
 import { encodeCommand } from '../../src/ledger/commands/command-codec';
-import { KEEPS_STREAMS } from '../../src/ledger/tables/tables';
+import { STREAMS_VERSION } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';
 import type { SeededRandom } from '../support/seeded-random';
 import type { PositionHistory } from './position-history';
@@ -25,9 +25,9 @@ export interface MemberWorld {
 const CONSUMER = 'billing';
 const STREAM = 'orders';
 const PARTITIONS = 5;
-const JOIN_MILLIS = 2_000;
-const MOST_RECORDS = 20;
-const MOST_WORK_MILLIS = 8_000;
+const JOIN_MS = 2_000;
+const MAX_RECORDS = 20;
+const MAX_WORK_MS = 8_000;
 const CREATE = encodeCommand({ kind: 'create_stream', name: STREAM, partitions: PARTITIONS });
 const CREATION: SubmitRequest = { type: 1, kind: 'system', chunk: encodeValues(1, [CREATE]), count: 1, subject: '' };
 
@@ -59,7 +59,7 @@ export class SimMember {
       await time.sleep(this.random.below(500 * MILLISECOND));
       const joined = await this.join();
       if (!joined) continue;
-      const end = time.now + this.random.below(MOST_WORK_MILLIS) * MILLISECOND;
+      const end = time.now + this.random.below(MAX_WORK_MS) * MILLISECOND;
       await this.work(joined, () => stopped() || time.now > end);
       // The node notices that the connection has closed.
       joined.life.run(() => void joined.membership.leave());
@@ -83,12 +83,12 @@ export class SimMember {
     const node = nodes[this.random.below(nodes.length)]!;
     let isGivenUp = false;
     let joined: Omit<Joined, 'name'> | undefined;
-    const attempt = await requests.attempt(node, JOIN_MILLIS, async ({ consumers, storage, writes }) => {
-      if (storage.machine.rulesVersion < KEEPS_STREAMS) {
+    const attempt = await requests.attempt(node, JOIN_MS, async ({ consumers, storage, writes }) => {
+      if (storage.machine.rulesVersion < STREAMS_VERSION) {
         throw new NodeError('FAILED_PRECONDITION', 'RULES_TOO_OLD', 'Nobody knows streams yet.');
       }
-      if (!storage.machine.reader.catalog.stream(STREAM)) await writes.submit(CREATION, JOIN_MILLIS);
-      const membership = await consumers.join(CONSUMER, STREAM, JOIN_MILLIS);
+      if (!storage.machine.reader.catalog.stream(STREAM)) await writes.submit(CREATION, JOIN_MS);
+      const membership = await consumers.join(CONSUMER, STREAM, JOIN_MS);
       // Leave again, as the server does when a call is cancelled before its response.
       if (isGivenUp) void membership.leave();
       joined = { life: node.life!, membership };
@@ -123,7 +123,7 @@ export class SimMember {
         );
         // Progress made just before a partition was revoked is often reported just after.
         for (const { partition, epoch } of lost) {
-          membership.done(partition, (reached.get(`${partition} in epoch ${epoch}`) ?? 0) + MOST_RECORDS);
+          membership.done(partition, (reached.get(`${partition} in epoch ${epoch}`) ?? 0) + MAX_RECORDS);
         }
         for (const { partition, epoch, nextOffset } of known) {
           const key = `${partition} in epoch ${epoch}`;
@@ -131,7 +131,7 @@ export class SimMember {
             trace.add(name, `has partition ${key} from ${nextOffset}`);
             positions.told(name, partition, epoch);
           }
-          const next = (reached.get(key) ?? nextOffset) + this.random.below(MOST_RECORDS);
+          const next = (reached.get(key) ?? nextOffset) + this.random.below(MAX_RECORDS);
           reached.set(key, next);
           membership.done(partition, next);
         }

@@ -5,7 +5,7 @@ import { LogDamageError } from '../../src/log/log-errors';
 import { DiskFullError } from '../../src/platform/disk-space';
 import type { GroupRuntime } from '../../src/group/group-runtime';
 import { IdFileDamageError } from '../../src/ids/run-format';
-import type { ConsumerDesk } from '../../src/partitions/consumer-desk';
+import type { ConsumerCoordinator } from '../../src/partitions/consumer-desk';
 import type { NodeGroups } from '../../src/node/groups/node-groups';
 import type { NodeService } from '../../src/node/node-service';
 import { StartupError } from '../../src/platform/startup-error';
@@ -23,7 +23,7 @@ import { formatMember, SimProcess } from './sim-process';
 import type { SimTransport } from './sim-transport';
 import type { SimWorld } from './sim-world';
 import { Violation } from './violation';
-import type { SimDoor } from './sim-door';
+import type { SimServer } from './sim-door';
 import { OLD_RULES } from './sim-rules';
 import { MILLISECOND } from './virtual-time';
 
@@ -56,8 +56,8 @@ export interface Running extends OpenGroup {
   readonly others: NodeGroups | undefined;
   readonly writes: WriteForwarding;
   readonly service: NodeService;
-  readonly door: SimDoor;
-  readonly consumers: ConsumerDesk;
+  readonly door: SimServer;
+  readonly consumers: ConsumerCoordinator;
 }
 
 /**
@@ -293,7 +293,7 @@ export class SimNode {
     this.world.trace.add(this.name, `ends itself: ${error instanceof Error ? error.message : String(error)}`);
     if (isDiskFault(error)) this.endedByItsDisk();
     else if (this.disk.capacityBytes < Infinity && isDiskFullError(error)) this.kill();
-    else if (this.rules === OLD_RULES && isAboutRules(error)) {
+    else if (this.rules === OLD_RULES && isRulesVersionError(error)) {
       this.world.counts.add('program too old');
       this.needsUpgrade = true;
       this.kill();
@@ -325,12 +325,12 @@ export class SimNode {
 }
 
 function isDiskFault(error: unknown): boolean {
-  return isOrComesOf(error, (cause) => cause instanceof FileSystemError && cause.code === 'EIO');
+  return isOrCausedBy(error, (cause) => cause instanceof FileSystemError && cause.code === 'EIO');
 }
 
 /** A full disk is fatal during a log write, and during startup if the required files cannot be created. */
 function isDiskFullError(error: unknown): boolean {
-  return isOrComesOf(
+  return isOrCausedBy(
     error,
     (cause) =>
       cause instanceof DiskFullError ||
@@ -340,16 +340,16 @@ function isDiskFullError(error: unknown): boolean {
 }
 
 /** A server that does not support the active rules version must stop rather than apply older rules. */
-function isAboutRules(error: unknown): boolean {
-  return isOrComesOf(error, (cause) => cause instanceof RulesVersionError);
+function isRulesVersionError(error: unknown): boolean {
+  return isOrCausedBy(error, (cause) => cause instanceof RulesVersionError);
 }
 
 /** Returns true for the errors with which the server reports corruption. They name the file for the operator. */
 function isDamage(error: unknown): error is Error {
-  return isOrComesOf(error, (cause) => DAMAGE.some((kind) => cause instanceof kind));
+  return isOrCausedBy(error, (cause) => DAMAGE.some((kind) => cause instanceof kind));
 }
 
 /** Classifies errors by their types and causes, never by their messages, which may be reworded at any time. */
-function isOrComesOf(error: unknown, test: (cause: Error) => boolean): boolean {
-  return error instanceof Error && (test(error) || isOrComesOf(error.cause, test));
+function isOrCausedBy(error: unknown, test: (cause: Error) => boolean): boolean {
+  return error instanceof Error && (test(error) || isOrCausedBy(error.cause, test));
 }

@@ -8,7 +8,7 @@ import { DataDirectory, FIRST_GROUP } from '../../src/node/data/data-directory';
 import { LedgerGroups } from '../../src/node/groups/ledger-groups';
 import { NodeGroups } from '../../src/node/groups/node-groups';
 import { ClusterView } from '../../src/node/membership/cluster-view';
-import { JoinDesk } from '../../src/node/membership/join-desk';
+import { JoinService } from '../../src/node/membership/join-desk';
 import { MembershipLoop } from '../../src/node/membership/membership-loop';
 import { NodeService } from '../../src/node/node-service';
 import { PeerAddresses } from '../../src/node/peers/peer-addresses';
@@ -21,8 +21,8 @@ import { LevelStableStore } from '../../src/raft/stable';
 import { FileKeyValues } from '../raft/stable/file-key-values';
 import type { FaultyFiles } from '../support/faulty-files';
 import type { ProcessLife } from './process-life';
-import { simConsumerDesk } from './sim-consumer-desk';
-import { SimDoor } from './sim-door';
+import { simConsumerCoordinator } from './sim-consumer-desk';
+import { SimServer } from './sim-door';
 import { SimGossip } from './sim-gossip';
 import type { SimNode } from './sim-node';
 import { SimTransport } from './sim-transport';
@@ -57,7 +57,7 @@ export class SimProcess {
     private readonly fatal: (error: unknown) => void,
   ) {
     const { clock, scheduler, timers } = life;
-    this.environment = { clock, scheduler, upkeep: scheduler, after: timers.after, random: machine.random };
+    this.environment = { clock, scheduler, maintenance: scheduler, after: timers.after, random: machine.random };
     this.gossip = new SimGossip(world, machine);
     this.transport = new SimTransport(world, machine, life);
     this.cluster = new ClusterView({
@@ -82,7 +82,7 @@ export class SimProcess {
     const ledgerGroups = data.partitions > 1 ? this.ledgerGroups(data.partitions) : undefined;
     const optionsOf = (group: number): GroupOptions => ({
       ...this.groupOptions(group, data, addresses),
-      crossings: ledgerGroups?.writes(group),
+      crossTransfers: ledgerGroups?.writes(group),
     });
     const first = await GroupRuntime.open(optionsOf(FIRST_GROUP));
     this.first = first;
@@ -93,10 +93,10 @@ export class SimProcess {
     service.attach(first, this.cluster, others);
     if (ledgerGroups) service.servePartitions(data.partitions, life.timers);
     ledgerGroups?.start();
-    const consumers = simConsumerDesk(first, machine, life, transport);
+    const consumers = simConsumerCoordinator(first, machine, life, transport);
     service.serveConsumers(consumers);
-    service.openDoors();
-    const door = new SimDoor(service, life.timers, (error) => machine.unforeseen(error));
+    service.startServing();
+    const door = new SimServer(service, life.timers, (error) => machine.unforeseen(error));
     const open = machine.members[FIRST_GROUP]!.running;
     if (!open || !life.isAlive) return;
     machine.running = { ...open, first, others, writes: first.writes, service, door, consumers };
@@ -113,7 +113,7 @@ export class SimProcess {
     machine.id = data.nodeId;
     machine.clusterId = data.clusterId;
     world.named(machine);
-    const desk = new JoinDesk({
+    const desk = new JoinService({
       identity: () => ({
         clusterId: data.clusterId,
         nodeId: data.nodeId,
@@ -134,7 +134,7 @@ export class SimProcess {
   private groupOptions(group: number, data: DataDirectory, addresses: PeerAddresses): GroupOptions {
     const { world, machine, life, cluster } = this;
     const { storage, limits, timing } = world.settings;
-    const millisOf = (ticks: number): number => ticks * timing.tickMillis;
+    const millisOf = (ticks: number): number => ticks * timing.tickMs;
     return {
       group,
       config: {
@@ -290,7 +290,7 @@ async function openData(files: FaultyFiles): Promise<DataDirectory> {
     files,
     openKeyValues: () => FileKeyValues.open(files),
   });
-  return DataDirectory.around(DATA_DIR, files, stable);
+  return DataDirectory.wrap(DATA_DIR, files, stable);
 }
 
 function describe({ voters, votersOutgoing, learners }: Configuration, world: SimWorld): string {

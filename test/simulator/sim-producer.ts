@@ -1,5 +1,5 @@
 import { NodeError } from '../../src/group/node-port';
-import { KEEPS_STREAMS } from '../../src/ledger/tables/tables';
+import { STREAMS_VERSION } from '../../src/ledger/tables/tables';
 import { encodeProducedChunk, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
 import type { SeededRandom } from '../support/seeded-random';
 import type { ProducedHistory } from './produced-history';
@@ -16,10 +16,10 @@ export interface ProducerWorld {
   readonly produced: ProducedHistory;
 }
 
-const ATTEMPT_MILLIS = 1_000;
+const ATTEMPT_MS = 1_000;
 /** Number of calls that the server remembers for each producer. */
 const REMEMBERED = 5;
-const MOST_RECORDS = 3;
+const MAX_RECORDS = 3;
 /** The simulated producers behave correctly, so they must never get these errors. */
 const WRONG = /^(PRODUCER|SEQUENCE|PARTLY)_/;
 
@@ -60,7 +60,7 @@ export class SimProducer {
   }
 
   private async produce(isKeyed: boolean): Promise<void> {
-    const count = 1 + this.random.below(MOST_RECORDS);
+    const count = 1 + this.random.below(MAX_RECORDS);
     const records = Array.from({ length: count }, () => this.newRecord(isKeyed));
     const offset = await this.send(records);
     // Records with idempotency keys don't count toward the server's limit of remembered calls, so they are not tracked
@@ -103,8 +103,8 @@ export class SimProducer {
     const node = nodes[this.random.below(nodes.length)]!;
     const chunk = encodeProducedChunk(records);
     const request = { type: 0, kind: 'records', chunk, count: records.length, subject: '' } as const;
-    const attempt = await requests.attempt(node, ATTEMPT_MILLIS, async ({ writes, storage }) => {
-      if (storage.machine.rulesVersion >= KEEPS_STREAMS) return writes.submit(request, ATTEMPT_MILLIS);
+    const attempt = await requests.attempt(node, ATTEMPT_MS, async ({ writes, storage }) => {
+      if (storage.machine.rulesVersion >= STREAMS_VERSION) return writes.submit(request, ATTEMPT_MS);
       throw new NodeError('FAILED_PRECONDITION', 'RULES_TOO_OLD', 'Nobody knows such records yet.');
     });
     if (attempt.kind === 'answer') return attempt.value.baseOffset;

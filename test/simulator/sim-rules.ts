@@ -6,7 +6,7 @@ import { Rules, RULES_VERSIONS, type RulesVersion } from '../../src/ledger/rules
  */
 const LATER: RulesVersion = {
   version: RULES_VERSIONS.length + 1,
-  brings: 'everything a microsecond later',
+  description: 'everything a microsecond later',
   apply: (state, batch, payload) => state.apply({ ...batch, time: batch.time + 1 }, payload),
 };
 

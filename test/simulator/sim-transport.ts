@@ -1,4 +1,4 @@
-import { CallError, type AddressAnswer, type AddressCallOptions, type CallHandler } from '../../src/raft/transport';
+import { CallError, type AddressResponse, type AddressCallOptions, type CallHandler } from '../../src/raft/transport';
 import type { Message, NodeId } from '../../src/raft/core';
 import type { ProcessLife } from './process-life';
 import type { SimNode } from './sim-node';
@@ -77,7 +77,7 @@ export class SimTransport {
     method: number,
     body: Buffer,
     { deadlineMs }: AddressCallOptions,
-  ): Promise<AddressAnswer> {
+  ): Promise<AddressResponse> {
     return this.world.calls.call(this.caller(), { address, id: undefined, group: 0 }, method, body, deadlineMs);
   }
 

@@ -10,7 +10,7 @@ import { SeededRandom } from '../support/seeded-random';
 import { Calls, type Callee } from './calls';
 import { ClientHistory, type RunReport } from './client-history';
 import type { CommittedHistory } from './committed-history';
-import { DamageLedger } from './damage-ledger';
+import { DamageTracker } from './damage-ledger';
 import { FaultCounts } from './fault-counts';
 import { FaultPlan, type FaultKind, kindsNotFor } from './fault-plan';
 import { GroupChecks } from './group-checks';
@@ -100,7 +100,7 @@ export class Simulation implements SimWorld {
   readonly records: RecordHistory;
   readonly faults: FaultPlan;
   readonly lateSteps: LateSteps;
-  readonly damage: DamageLedger;
+  readonly damage: DamageTracker;
   private readonly names = new Map<NodeId, string>();
   private failure: { readonly error: unknown } | undefined;
 
@@ -117,7 +117,7 @@ export class Simulation implements SimWorld {
       return new SimNode(this, `n${at + 1}`, this.random(`node ${at}`).below(0x1_0000_0000));
     });
     this.calls = new Calls(this.time, this.network, machineAt, (address) => this.calleeAt(address));
-    this.damage = new DamageLedger({ nodes: this.nodes, configurations: () => this.configurations() });
+    this.damage = new DamageTracker({ nodes: this.nodes, configurations: () => this.configurations() });
     this.redials = new Redials(this.time, this.network, this.random('redials'), this.counts);
     this.links = new Links(this.time, this.network, this.random('links'), this.counts);
     this.requests = new Requests(this.time, this.random('requests'), (error) => this.fail(error));

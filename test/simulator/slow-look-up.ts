@@ -6,8 +6,8 @@ import type { SimNode } from './sim-node';
 import { MILLISECOND, SECOND } from './virtual-time';
 
 /** Five voters are needed, so that the next leader has a majority without the first leader and the slow follower. */
-const FEWEST_VOTERS = 5;
-const PROPOSAL_MILLIS = 400;
+const MIN_VOTERS = 5;
+const PROPOSAL_MS = 400;
 const LATE_ANSWER = 60 * MILLISECOND;
 const LOOK_UP = 3 * SECOND;
 
@@ -38,7 +38,7 @@ export class SlowLookUp extends Scene {
 
   protected prepare(): (() => Promise<void>) | undefined {
     const cluster = this.wholeCluster();
-    if (!cluster || cluster.voters.length < FEWEST_VOTERS || !this.client.hasOldTransfer) return undefined;
+    if (!cluster || cluster.voters.length < MIN_VOTERS || !this.client.hasOldTransfer) return undefined;
     const { leader: first, voters } = cluster;
     const followers = voters.filter((node) => node !== first);
     const slow = this.any(followers)!;
@@ -60,11 +60,11 @@ export class SlowLookUp extends Scene {
     this.split([[first, slow, third], others]);
     network.slowLink(third.name, first.name, LATE_ANSWER);
     const before = end(first);
-    const proposed = [this.client.proposeAgain(first, PROPOSAL_MILLIS)];
+    const proposed = [this.client.proposeAgain(first, PROPOSAL_MS)];
     await this.until(() => end(third) > before);
     network.cutLink(first.name, third.name);
     const committed = end(third);
-    proposed.push(this.client.propose(first, 1, PROPOSAL_MILLIS));
+    proposed.push(this.client.propose(first, 1, PROPOSAL_MS));
     await this.until(() => end(slow) > committed);
     await this.until(() => (slow.running?.replica.status().commit ?? 0) >= committed);
     trace.add(slow.name, `looks up ids for a batch up to ${committed}, and holds ${end(slow)}`);

@@ -4,7 +4,7 @@ import type { GroupMember } from './group-member';
 import { violated } from './violation';
 
 /** These batches are exempt from the limit, because they may be needed to restore a majority. */
-const MADE_BY_THE_CORE: ReadonlySet<number> = new Set([BatchKind.NoOp, BatchKind.Configuration]);
+const CORE_BATCH_KINDS: ReadonlySet<number> = new Set([BatchKind.NoOp, BatchKind.Configuration]);
 const ALL_BYTES = Number.MAX_SAFE_INTEGER;
 
 /**
@@ -12,15 +12,15 @@ const ALL_BYTES = Number.MAX_SAFE_INTEGER;
  * indefinitely. A single batch may exceed the limit if nothing else is uncommitted, because it could otherwise never be
  * written.
  */
-export function expectBoundedTail({ name, running }: GroupMember, status: CoreStatus, mostBytes: number): void {
-  if (status.role !== 'leader' || status.uncommittedBytes <= mostBytes) return;
+export function expectBoundedTail({ name, running }: GroupMember, status: CoreStatus, maxBytes: number): void {
+  if (status.role !== 'leader' || status.uncommittedBytes <= maxBytes) return;
   const tail = running!.storage.log.cached(status.commit + 1, ALL_BYTES) ?? [];
   const taken = tail
     .map((batch) => readHeader(batch))
-    .filter(({ term, kind }) => term === status.term && !MADE_BY_THE_CORE.has(kind));
+    .filter(({ term, kind }) => term === status.term && !CORE_BATCH_KINDS.has(kind));
   if (taken.length <= 1) return;
   violated(
     'a bounded tail',
-    `${name} has taken ${status.uncommittedBytes} bytes without a majority, ${mostBytes} at most`,
+    `${name} has taken ${status.uncommittedBytes} bytes without a majority, ${maxBytes} at most`,
   );
 }

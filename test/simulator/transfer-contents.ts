@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
 
 const NOTHING = Buffer.alloc(0);
-const MOST_BYTES = 120;
+const MAX_BYTES = 120;
 
 export interface TransferContents {
   readonly userData: bigint;
@@ -17,7 +17,7 @@ export function contentsOf(id: string): TransferContents {
   const digest = createHash('sha256').update(id).digest();
   const userData = digest[0]! % 3 === 0 ? 0n : digest.readBigUInt64LE(8);
   const hasMetadata = digest[1]! % 2 === 0 && normaliseId(id)?.kind !== 'uuid';
-  const bytes = digest.readUInt16LE(2) % MOST_BYTES;
+  const bytes = digest.readUInt16LE(2) % MAX_BYTES;
   return { userData, metadata: hasMetadata ? Buffer.alloc(bytes, `of ${id}; `) : NOTHING };
 }
 

@@ -3,7 +3,7 @@ import { SeededRandom } from '../support/seeded-random';
 import type { Findings } from './findings';
 
 const VALUE_BYTES = 24 << 10;
-const PAUSE_MILLIS = 60;
+const PAUSE_MS = 60;
 const PATIENCE = 60_000;
 
 /**
@@ -46,7 +46,7 @@ export class Filler {
         // Requests may fail for as long as faults last. SoakCallers checks whether the outage was acceptable.
         if (!(error instanceof LedgerError)) throw error;
       }
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MILLIS));
+      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
   }
 }

@@ -4,13 +4,13 @@ export interface Finding {
   readonly details: string;
 }
 
-const MOST = 50;
+const MAX_FINDINGS = 50;
 
 /** Collects the findings of a run. Their number is capped, so that a recurring failure does not exhaust memory. */
 export class Findings {
   readonly all: Finding[] = [];
 
   add(what: string, details: string): void {
-    if (this.all.length < MOST) this.all.push({ what, details });
+    if (this.all.length < MAX_FINDINGS) this.all.push({ what, details });
   }
 }

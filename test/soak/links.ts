@@ -16,7 +16,7 @@ export class Link {
   }
 
   /** Removes all faults from the link. */
-  mend(): void {
+  repair(): void {
     this.delayMs = 0;
     this.bytesPerSecond = Infinity;
     const waiting = this.opened ?? [];
@@ -69,7 +69,7 @@ export class Links {
     }
   }
 
-  mend(): void {
-    for (const link of this.links.values()) link.mend();
+  repair(): void {
+    for (const link of this.links.values()) link.repair();
   }
 }

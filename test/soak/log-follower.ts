@@ -3,7 +3,7 @@ import type { Acknowledged } from './acknowledged';
 import type { Findings } from './findings';
 
 /** Maximum time for which the stream may stall while faults are being injected. */
-const PATIENCE = 120_000;
+const STALL_TIMEOUT_MS = 120_000;
 const LEDGER_RECORD = 1;
 
 /** Reads the whole log as it grows, despite faults, and checks that every record arrives exactly once and in order. */
@@ -25,7 +25,7 @@ export class LogFollower {
     acknowledged: Acknowledged,
     findings: Findings,
   ): Promise<LogFollower> {
-    const client = await LedgerClient.connect({ addresses, timeoutMs: PATIENCE });
+    const client = await LedgerClient.connect({ addresses, timeoutMs: STALL_TIMEOUT_MS });
     return new LogFollower(client, acknowledged, findings);
   }
 

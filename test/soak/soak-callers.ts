@@ -6,13 +6,13 @@ import type { Findings } from './findings';
 
 const LEDGER = 'SOAK';
 const WALLETS = 7;
-const EPOCH_MILLIS = 4_000;
-const PAUSE_MILLIS = 25;
+const EPOCH_MS = 4_000;
+const PAUSE_MS = 25;
 /** Timeout of one call. A call that times out is retried with the same id. */
-const CALL_MILLIS = 20_000;
+const CALL_TIMEOUT_MS = 20_000;
 /** If a call still has no response after retrying for this long, the outage is reported as a finding. */
-const MOST_MILLIS = 300_000;
-const MOST_AMOUNT = 400;
+const MAX_OUTAGE_MS = 300_000;
+const MAX_AMOUNT = 400;
 
 const AGAIN: ReadonlySet<string> = new Set(['UNAVAILABLE', 'DEADLINE_EXCEEDED']);
 
@@ -42,7 +42,9 @@ export class SoakCallers {
     options: { callers: number; acknowledged: Acknowledged; findings: Findings; random: SeededRandom },
   ): Promise<SoakCallers> {
     const { acknowledged, findings, random } = options;
-    const clients = await Promise.all([1, 2, 3].map(() => LedgerClient.connect({ addresses, timeoutMs: CALL_MILLIS })));
+    const clients = await Promise.all(
+      [1, 2, 3].map(() => LedgerClient.connect({ addresses, timeoutMs: CALL_TIMEOUT_MS })),
+    );
     const callers = new SoakCallers(clients, acknowledged, findings, random);
     await clients[0]!.createLedgers([{ code: LEDGER, scale: 2 }]);
     await callers.open(callers.epoch);
@@ -75,7 +77,7 @@ export class SoakCallers {
 
   private async rotate(): Promise<void> {
     while (!this.stopped) {
-      const until = performance.now() + EPOCH_MILLIS;
+      const until = performance.now() + EPOCH_MS;
       while (!this.stopped && performance.now() < until) await pause(50);
       if (this.stopped) return;
       const next = new Epoch(this.epoch.number + 1, WALLETS);
@@ -113,7 +115,7 @@ export class SoakCallers {
 
   private async work(client: LedgerClient): Promise<void> {
     while (!this.stopped) {
-      await pause(this.random.below(PAUSE_MILLIS));
+      await pause(this.random.below(PAUSE_MS));
       const { epoch } = this;
       epoch.begin();
       try {
@@ -133,7 +135,7 @@ export class SoakCallers {
     const at = this.random.below(accounts.length);
     const debit = accounts[at]!;
     const credit = accounts[(at + 1 + this.random.below(accounts.length - 1)) % accounts.length]!;
-    const amount = BigInt(1 + this.random.below(MOST_AMOUNT));
+    const amount = BigInt(1 + this.random.below(MAX_AMOUNT));
     const id = this.acknowledged.newId();
     const called = this.moment();
     const text = `${amount / 100n}.${String(amount % 100n).padStart(2, '0')}`;
@@ -156,7 +158,7 @@ export class SoakCallers {
 
   /** Retries until there is a response. This is safe because every call has an id, is read-only, or is idempotent. */
   private async untilAnswered<T>(call: () => Promise<T>): Promise<T> {
-    const deadline = performance.now() + MOST_MILLIS;
+    const deadline = performance.now() + MAX_OUTAGE_MS;
     for (;;) {
       try {
         return await call();

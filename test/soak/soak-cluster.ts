@@ -11,7 +11,7 @@ import { TcpProxy } from './tcp-proxy';
 import { UdpProxy } from './udp-proxy';
 
 const PORTS_PER_NODE = 5;
-const START_MILLIS = 120_000;
+const START_TIMEOUT_MS = 120_000;
 /** Small limits, so that segments roll and snapshots are taken constantly. Retention is long enough for LogFollower. */
 const FLAGS = [
   ...['--database-url', 'off', '--log-level', 'info'],
@@ -25,7 +25,7 @@ export type Condition = 'up' | 'starting' | 'down' | 'suspended';
 export class SoakNode {
   condition: Condition = 'down';
   /** Peak resident memory over all restarts of this node, in MiB. */
-  mostMemory = 0;
+  peakMemory = 0;
 
   constructor(
     readonly name: string,
@@ -40,7 +40,7 @@ export class SoakNode {
     this.condition = 'starting';
     await this.proxy.listen();
     this.process.start();
-    await this.process.untilReady(START_MILLIS).catch((error: Error) => this.findings.add('start', error.message));
+    await this.process.untilReady(START_TIMEOUT_MS).catch((error: Error) => this.findings.add('start', error.message));
     // The node may have been stopped or killed in the meantime.
     if (this.condition === 'starting') this.condition = 'up';
   }
@@ -73,7 +73,7 @@ export class SoakNode {
   }
 
   /** Samples the node's memory use and checks that it is still alive. */
-  look(): void {
+  sample(): void {
     const { condition } = this;
     if (condition === 'down') return;
     if (!this.process.isRunning) {
@@ -81,7 +81,7 @@ export class SoakNode {
       this.findings.add('process', `${this.name} ended by itself. The end of its log:\n${this.process.log()}`);
       return;
     }
-    this.mostMemory = Math.max(this.mostMemory, residentMebibytes(this.process.pid));
+    this.peakMemory = Math.max(this.peakMemory, residentMebibytes(this.process.pid));
   }
 
   close(): void {
@@ -115,7 +115,7 @@ export class SoakCluster {
         toldGossip: toldGossip!,
       };
     });
-    const ends = plans.map(({ name, gossip, toldGossip }) => ({ name, port: gossip, toldPort: toldGossip }));
+    const ends = plans.map(({ name, gossip, toldGossip }) => ({ name, port: gossip, advertisedPort: toldGossip }));
     const gossip = new UdpProxy(ends, links, random);
     await gossip.listen();
     const told = plans.map(({ toldGossip }) => loopback(toldGossip));
@@ -144,9 +144,9 @@ export class SoakCluster {
    * Waits until all nodes are voters. A serving node may still be a learner, and fewer voters tolerate fewer faults.
    */
   private async untilAllVote(): Promise<void> {
-    const client = await LedgerClient.connect({ addresses: this.addresses, timeoutMs: START_MILLIS });
+    const client = await LedgerClient.connect({ addresses: this.addresses, timeoutMs: START_TIMEOUT_MS });
     try {
-      await this.nodes[0]!.process.until('all nodes to be voters', START_MILLIS, async () => {
+      await this.nodes[0]!.process.until('all nodes to be voters', START_TIMEOUT_MS, async () => {
         const voters = (await client.members()).filter(({ suffrage }) => suffrage === 'voter');
         return voters.length === this.nodes.length;
       });

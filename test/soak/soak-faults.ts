@@ -5,13 +5,13 @@ import type { SoakCluster, SoakNode } from './soak-cluster';
 import { CLIENT } from './tcp-proxy';
 
 /** Possible upper bounds on the pause between two faults. Each phase picks one, so that the fault rate varies. */
-const MOST_PAUSES = [800, 2_500, 6_000];
-const PHASE_MILLIS = 20_000;
+const MAX_PAUSES_MS = [800, 2_500, 6_000];
+const PHASE_MS = 20_000;
 /** Longer than both the maximum election timeout and the timeout after which a silent peer is disconnected. */
-const MOST_SUSPENSION = 6_000;
-const MOST_DOWN = 3_000;
-const MOST_CUT = 5_000;
-const TRANSFER_MILLIS = 2_000;
+const MAX_SUSPENSION_MS = 6_000;
+const MAX_DOWN_MS = 3_000;
+const MAX_CUT_MS = 5_000;
+const TRANSFER_TIMEOUT_MS = 2_000;
 
 /** Injects one temporary fault after another until `heal` is called. */
 export class SoakFaults {
@@ -52,7 +52,7 @@ export class SoakFaults {
   async heal(): Promise<void> {
     this.active = false;
     await this.running;
-    this.cluster.links.mend();
+    this.cluster.links.repair();
     this.cluster.gossip.loss = 0;
     await Promise.all(this.repairs);
     for (const node of this.cluster.nodes) if (node.condition === 'suspended') node.resume();
@@ -61,11 +61,11 @@ export class SoakFaults {
 
   private async run(): Promise<void> {
     const total = this.actions.reduce((sum, [weight]) => sum + weight, 0);
-    for (let phase = 0, most = MOST_PAUSES[1]!; this.active;) {
-      const now = Math.floor(performance.now() / PHASE_MILLIS);
-      if (now !== phase) most = MOST_PAUSES[this.random.below(MOST_PAUSES.length)]!;
+    for (let phase = 0, maxPauseMs = MAX_PAUSES_MS[1]!; this.active;) {
+      const now = Math.floor(performance.now() / PHASE_MS);
+      if (now !== phase) maxPauseMs = MAX_PAUSES_MS[this.random.below(MAX_PAUSES_MS.length)]!;
       phase = now;
-      await wait(this.random.below(most));
+      await wait(this.random.below(maxPauseMs));
       let dice = this.random.next() * total;
       const [, name, action] = this.actions.find(([weight]) => (dice -= weight) < 0)!;
       const repair = action();
@@ -101,7 +101,7 @@ export class SoakFaults {
   ): Promise<void> | undefined {
     if (!node || !this.mayLoseOne()) return undefined;
     this.onFault(`${node.name}: ${how}`);
-    const down = this.random.below(MOST_DOWN);
+    const down = this.random.below(MAX_DOWN_MS);
     return away(node)
       .then(() => wait(down))
       .then(() => node.start());
@@ -118,7 +118,7 @@ export class SoakFaults {
   private killAll(): Promise<void> {
     const up = this.cluster.nodes.filter(({ condition }) => condition === 'up');
     this.onFault('all: kill -9');
-    const down = up.map(() => this.random.below(MOST_DOWN));
+    const down = up.map(() => this.random.below(MAX_DOWN_MS));
     return Promise.all(
       up.map((node, at) =>
         node
@@ -132,7 +132,7 @@ export class SoakFaults {
   private suspend(): Promise<void> | undefined {
     const node = this.victim();
     if (!node || !this.mayLoseOne()) return undefined;
-    const millis = this.random.below(MOST_SUSPENSION);
+    const millis = this.random.below(MAX_SUSPENSION_MS);
     this.onFault(`${node.name}: SIGSTOP for ${millis} ms`);
     node.suspend();
     return wait(millis).then(() => {
@@ -181,7 +181,7 @@ export class SoakFaults {
     this.onFault(text);
     const cut = links.map(([from, to]) => this.cluster.links.between(from!, to!));
     for (const link of cut) link.cut();
-    return wait(this.random.below(MOST_CUT)).then(() => cut.forEach((link) => link.mend()));
+    return wait(this.random.below(MAX_CUT_MS)).then(() => cut.forEach((link) => link.repair()));
   }
 
   private slow(): Promise<void> {
@@ -189,7 +189,7 @@ export class SoakFaults {
     const link = this.cluster.links.between(from, to);
     link.delayMs = 1 + this.random.below(200);
     this.onFault(`${from} to ${to} takes ${link.delayMs} ms more`);
-    return wait(this.random.below(MOST_CUT)).then(() => void (link.delayMs = 0));
+    return wait(this.random.below(MAX_CUT_MS)).then(() => void (link.delayMs = 0));
   }
 
   private narrow(): Promise<void> {
@@ -197,7 +197,7 @@ export class SoakFaults {
     const link = this.cluster.links.between(from, to);
     link.bytesPerSecond = 20_000 + this.random.below(500_000);
     this.onFault(`${from} to ${to} carries ${link.bytesPerSecond} bytes a second`);
-    return wait(this.random.below(MOST_CUT)).then(() => void (link.bytesPerSecond = Infinity));
+    return wait(this.random.below(MAX_CUT_MS)).then(() => void (link.bytesPerSecond = Infinity));
   }
 
   private reset(): Promise<void> {
@@ -212,7 +212,7 @@ export class SoakFaults {
     const { gossip } = this.cluster;
     gossip.loss = 0.5;
     this.onFault('half of the gossip is lost');
-    return wait(this.random.below(MOST_CUT)).then(() => void (gossip.loss = 0));
+    return wait(this.random.below(MAX_CUT_MS)).then(() => void (gossip.loss = 0));
   }
 
   private handOver(): Promise<void> {
@@ -220,7 +220,7 @@ export class SoakFaults {
     const { name } = nodes[this.random.below(nodes.length)]!;
     this.onFault(`leadership is to go to ${name}`);
     // The leadership transfer may be refused or fail while other faults are active.
-    return this.client.transferLeadership(name, { timeoutMs: TRANSFER_MILLIS }).then(
+    return this.client.transferLeadership(name, { timeoutMs: TRANSFER_TIMEOUT_MS }).then(
       () => undefined,
       () => undefined,
     );

@@ -10,10 +10,10 @@ import { SoakCluster } from './soak-cluster';
 import { SoakFaults } from './soak-faults';
 
 const CALLERS = 12;
-const LOOK_MILLIS = 250;
-const CALM_MILLIS = 180_000;
+const SAMPLE_INTERVAL_MS = 250;
+const CALM_MS = 180_000;
 /** A node that needs more memory than this for such a small ledger has a leak. */
-const MOST_MEBIBYTES = 1_024;
+const MAX_MEMORY_MIB = 1_024;
 
 export interface SoakOptions {
   readonly seed: number;
@@ -59,39 +59,41 @@ async function run(cluster: SoakCluster, findings: Findings, options: SoakOption
   const callers = await SoakCallers.start(addresses, { callers: CALLERS, acknowledged, findings, random });
   const follower = await LogFollower.start(addresses, acknowledged, findings);
   const filler = await Filler.start(addresses, findings);
-  const operator = await LedgerClient.connect({ addresses, refreshIntervalMs: 500, timeoutMs: CALM_MILLIS });
+  const operator = await LedgerClient.connect({ addresses, refreshIntervalMs: 500, timeoutMs: CALM_MS });
   const faults = new SoakFaults(cluster, operator, new SeededRandom(seed + 2), onFault);
   const until = performance.now() + seconds * 1_000;
   while (performance.now() < until && !signal.aborted) {
-    for (const node of cluster.nodes) node.look();
-    await pause(LOOK_MILLIS);
+    for (const node of cluster.nodes) node.sample();
+    await pause(SAMPLE_INTERVAL_MS);
   }
   onFault('everything heals');
   await faults.heal();
   await Promise.all([callers.stop(), filler.stop()]);
-  await follower.untilEnd(CALM_MILLIS);
+  await follower.untilEnd(CALM_MS);
   await follower.stop();
   acknowledged.compare();
   await expectAgreement(operator, cluster.nodes.length, findings);
   await operator.close();
   for (const node of cluster.nodes) {
-    node.look();
-    if (node.mostMemory > MOST_MEBIBYTES) findings.add('memory', `${node.name} held ${node.mostMemory} MiB`);
+    node.sample();
+    if (node.peakMemory > MAX_MEMORY_MIB) findings.add('memory', `${node.name} held ${node.peakMemory} MiB`);
   }
   return {
     findings: findings.all,
     faults: faults.counts,
     transfers: acknowledged.transfers,
     records: follower.records,
-    memory: cluster.nodes.map(({ mostMemory }) => mostMemory),
-    ...{ reads: callers.reads, checkedOperations: callers.checkedOperations },
-    ...{ undecidedAccounts: callers.undecidedAccounts, unanswered: callers.unanswered },
+    memory: cluster.nodes.map(({ peakMemory: mostMemory }) => mostMemory),
+    reads: callers.reads,
+    checkedOperations: callers.checkedOperations,
+    undecidedAccounts: callers.undecidedAccounts,
+    unanswered: callers.unanswered,
   };
 }
 
 /** Checks that all nodes converge to the same state once writes have stopped. */
 async function expectAgreement(client: LedgerClient, nodes: number, findings: Findings): Promise<void> {
-  const deadline = performance.now() + CALM_MILLIS;
+  const deadline = performance.now() + CALM_MS;
   let seen: string[] = [];
   while (performance.now() < deadline) {
     const answers = await client.status({ stateHash: true }).catch((): ServerStatus[] => []);
@@ -101,7 +103,7 @@ async function expectAgreement(client: LedgerClient, nodes: number, findings: Fi
       if (new Set(seen).size > 1) break;
       return;
     }
-    await pause(LOOK_MILLIS);
+    await pause(SAMPLE_INTERVAL_MS);
   }
   findings.add('agreement', `the nodes do not come to one state: ${seen.join(', ')}`);
 }

@@ -39,7 +39,7 @@ export class TcpProxy {
     this.server?.close();
     this.server = undefined;
     for (const connection of this.links.connections) if (connection.from === this.name) connection.destroy();
-    for (const socket of this.sockets) breakOff(socket);
+    for (const socket of this.sockets) resetSocket(socket);
   }
 
   private keep(socket: Socket): void {
@@ -60,7 +60,7 @@ export class TcpProxy {
     this.keep(far);
     const { links, name } = this;
     const from = greeting.name;
-    const connection = { from, to: name, destroy: () => [near, far].forEach(breakOff) };
+    const connection = { from, to: name, destroy: () => [near, far].forEach(resetSocket) };
     links.connections.add(connection);
     near.once('close', () => links.connections.delete(connection));
     await Promise.all([
@@ -71,7 +71,7 @@ export class TcpProxy {
 }
 
 /** Resets a socket, or destroys it if it is already closing: that reset would fail and make Node hang at exit. */
-function breakOff(socket: Socket): void {
+function resetSocket(socket: Socket): void {
   if (socket.writableEnded) socket.destroy();
   else socket.resetAndDestroy();
 }

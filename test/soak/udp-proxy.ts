@@ -7,7 +7,7 @@ import type { Links } from './links';
 export interface GossipEnd {
   readonly name: string;
   readonly port: number;
-  readonly toldPort: number;
+  readonly advertisedPort: number;
 }
 
 /**
@@ -31,7 +31,7 @@ export class UdpProxy {
       // A node that is down causes an ICMP error, which is expected here.
       socket.on('error', () => undefined);
       socket.on('message', (datagram, { port }) => void this.forward(port, end, datagram));
-      socket.bind(end.toldPort, '127.0.0.1');
+      socket.bind(end.advertisedPort, '127.0.0.1');
       await once(socket, 'listening');
       this.sockets.set(end.name, socket);
     }

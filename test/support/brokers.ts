@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../../src/bench/free-ports';
 import { CertificateFolder } from '../../src/security/certificate-folder';
 
-const START_MILLIS = 180_000;
+const START_MS = 180_000;
 /** Folder with the jar files of `org.apache.kafka:kafka_2.13` and its dependencies. */
 const KAFKA_JARS = process.env['LEDGER_TEST_KAFKA'];
 export const BROKER_USER = { user: 'relay', password: 'p@ss:word' } as const;
@@ -33,7 +33,7 @@ export class BrokerProcess {
     const child = spawn(program, args, { stdio: ['ignore', output, output] });
     closeSync(output);
     this.child = child;
-    const until = performance.now() + START_MILLIS;
+    const until = performance.now() + START_MS;
     while (!(await listens(this.address))) {
       if (child.exitCode !== null || performance.now() > until) {
         throw new Error(`${program} does not listen:\n${readFileSync(this.log, 'utf8').slice(-4_000)}`);

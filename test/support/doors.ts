@@ -17,12 +17,12 @@ import { clientDefinition, type ServiceName } from '../../src/proto/load';
 import { statusOf } from '../../src/proto/rpc-status';
 
 /** Returns an Admission that gives every caller all permissions. */
-export function withoutRights(): Admission {
+export function withoutAccessControl(): Admission {
   return openAdmission({ clock: systemClock, log: { warn: () => undefined } });
 }
 
 /** Collects the servers' unexpected errors, so that a test can fail if it did not cause them deliberately. */
-export class Unforeseen {
+export class UnexpectedErrors {
   readonly errors: { error: unknown; where: string }[] = [];
   readonly note = (error: unknown, where: string): void => {
     this.errors.push({ error, where });
@@ -30,7 +30,7 @@ export class Unforeseen {
 }
 
 export class GrpcDoor {
-  readonly unforeseen = new Unforeseen();
+  readonly unforeseen = new UnexpectedErrors();
   readonly grpc: GrpcServer;
   private readonly listener: NetServer;
   private readonly sockets = new Set<Socket>();
@@ -39,8 +39,8 @@ export class GrpcDoor {
 
   constructor(port: NodePort, options: Partial<GrpcServerOptions> = {}) {
     this.grpc = createGrpcServer(port, {
-      admission: withoutRights(),
-      onUnforeseen: this.unforeseen.note,
+      admission: withoutAccessControl(),
+      onUnexpectedError: this.unforeseen.note,
       ...options,
     });
     this.listener = createServer((socket) => {
@@ -152,7 +152,7 @@ export function describeFailure(
 }
 
 export class HttpDoorUnderTest {
-  readonly unforeseen = new Unforeseen();
+  readonly unforeseen = new UnexpectedErrors();
   readonly http: HttpServer;
   port = 0;
 
@@ -160,8 +160,8 @@ export class HttpDoorUnderTest {
     this.http = createHttpServer(port, {
       host: '127.0.0.1',
       port: 0,
-      admission: withoutRights(),
-      onUnforeseen: this.unforeseen.note,
+      admission: withoutAccessControl(),
+      onUnexpectedError: this.unforeseen.note,
       ...options,
     });
   }

@@ -290,7 +290,7 @@ class FaultyFile implements RandomAccessFile {
     return this.inode.size;
   }
 
-  isInPlace(): boolean {
+  isStillAtPath(): boolean {
     return this.files.find(this.path) === this.inode;
   }
 

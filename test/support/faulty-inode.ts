@@ -132,17 +132,17 @@ function written(buffer: Buffer, bytes: Buffer, position: number): Buffer {
  * Allocations with spare zeroed capacity after the single buffer that uses them, so that a growing file is rarely
  * copied.
  */
-const roomy = new WeakSet<ArrayBufferLike>();
+const withSpareCapacity = new WeakSet<ArrayBufferLike>();
 
 function resized(buffer: Buffer, length: number): Buffer {
   if (buffer.length === length) return buffer;
   const isGrowing = length > buffer.length;
-  if (isGrowing && roomy.has(buffer.buffer) && length <= buffer.buffer.byteLength) {
+  if (isGrowing && withSpareCapacity.has(buffer.buffer) && length <= buffer.buffer.byteLength) {
     return Buffer.from(buffer.buffer, 0, length);
   }
   const other = Buffer.alloc(isGrowing && buffer.length > 0 ? Math.max(length, 2 * buffer.length) : length);
   buffer.copy(other);
-  roomy.add(other.buffer);
+  withSpareCapacity.add(other.buffer);
   return other.subarray(0, length);
 }
 

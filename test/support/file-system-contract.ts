@@ -139,14 +139,14 @@ function describeNames({ files, folder, path }: Context): void {
     expect(await files().list(folder())).toEqual(['b']);
     expect([await files().exists(path('a')), await files().exists(path('b'))]).toEqual([false, true]);
     const reader = await files().open(path('b'), 'read');
-    expect(reader.isInPlace()).toBe(true);
+    expect(reader.isStillAtPath()).toBe(true);
     await files().unlink(path('b'));
     expect(await files().list(folder())).toEqual([]);
-    expect(reader.isInPlace()).toBe(false);
+    expect(reader.isStillAtPath()).toBe(false);
     // A reader that has the file open can still read it.
     expect(await reader.read(Buffer.alloc(1), 0)).toBe(1);
     const other = await files().open(path('b'), 'create');
-    expect([reader.isInPlace(), other.isInPlace()]).toEqual([false, true]);
+    expect([reader.isStillAtPath(), other.isStillAtPath()]).toEqual([false, true]);
     await other.close();
     await reader.close();
   });

@@ -1,5 +1,5 @@
 import { type BatchHeader, readHeader } from '../../src/log/batch';
-import { assertBoundary, assertContinues, endAfter, NOTHING_BEFORE } from '../../src/log/continuity';
+import { assertBoundary, assertContinues, boundaryAfter, INITIAL_BOUNDARY } from '../../src/log/continuity';
 import { LogClosedError, LogContinuityError, LogRangeError } from '../../src/log/log-errors';
 import type { EntryAtTime, LogBoundary, LogStats, LogStore } from '../../src/log/log-store';
 
@@ -20,7 +20,7 @@ export class MemoryLog implements LogStore {
   private bytes = 0;
 
   constructor(
-    private boundary: LogBoundary = NOTHING_BEFORE,
+    private boundary: LogBoundary = INITIAL_BOUNDARY,
     private readonly group = 0,
   ) {
     this.end = boundary;
@@ -68,7 +68,7 @@ export class MemoryLog implements LogStore {
     const header = readHeader(batch);
     assertContinues(this.end, header, this.group);
     this.held.push({ batch, header });
-    this.end = endAfter(header);
+    this.end = boundaryAfter(header);
     this.batches += 1;
     this.bytes += batch.length;
   }
@@ -96,7 +96,7 @@ export class MemoryLog implements LogStore {
     if (from > this.lastIndex) return;
     this.held.length = from - this.firstIndex;
     const last = this.held.at(-1);
-    this.end = last ? endAfter(last.header) : this.boundary;
+    this.end = last ? boundaryAfter(last.header) : this.boundary;
     this.durable = Math.min(this.durable, from - 1);
   }
 
@@ -105,7 +105,7 @@ export class MemoryLog implements LogStore {
     const drop = Math.min(upTo, this.durable) - this.boundary.index;
     const last = this.held[drop - 1];
     if (!last) return;
-    this.boundary = endAfter(last.header);
+    this.boundary = boundaryAfter(last.header);
     this.held = this.held.slice(drop);
   }
 

@@ -5,7 +5,7 @@ import type { RunAs } from './postgres-binaries';
 /** Also matches a standby, which accepts only read-only connections. */
 const READY = /database system is ready to accept (read.only )?connections/;
 /** Much longer than a normal start, because a start after kill -9 first replays the write-ahead log. */
-const START_DEADLINE = 60_000;
+const START_TIMEOUT_MS = 60_000;
 const STOP_DEADLINE = 60_000;
 /** Number of characters of the server's log that are kept for error messages. */
 const KEPT_LOG = 16_384;
@@ -94,8 +94,8 @@ export class PostgresProcess {
       };
       const late = setTimeout(() => {
         child.kill('SIGKILL');
-        fail(`did not accept connections within ${START_DEADLINE / 1000} s`);
-      }, START_DEADLINE);
+        fail(`did not accept connections within ${START_TIMEOUT_MS / 1000} s`);
+      }, START_TIMEOUT_MS);
       child.once('error', (error) => fail(`could not be started: ${error.message}`));
       child.once('close', (code, signal) => fail(`ended with ${code ?? signal} before it was ready`));
       child.stderr?.setEncoding('utf8').on('data', (text: string) => {

@@ -45,7 +45,7 @@ export interface StartOptions {
 const PORT_ATTEMPTS = 5;
 
 export async function start(options: StartOptions = {}): Promise<TestPostgres> {
-  const runAs = process.getuid?.() === 0 ? somebodyElse() : undefined;
+  const runAs = process.getuid?.() === 0 ? unprivilegedUser() : undefined;
   const home = makeHome(runAs);
   try {
     const { bin, source } = chooseBinaries(sourcesToTry(options.source), home, runAs);
@@ -79,7 +79,7 @@ function sourcesToTry(wanted: PostgresSource | undefined): PostgresSource[] {
 }
 
 /** Returns this machine's unprivileged user. Postgres requires its user to have an entry in the passwd file. */
-function somebodyElse(): RunAs {
+function unprivilegedUser(): RunAs {
   const entries = readFileSync('/etc/passwd', 'utf8')
     .split('\n')
     .map((line) => line.split(':'));

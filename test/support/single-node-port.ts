@@ -32,10 +32,10 @@ import {
   type SubmitRequest,
 } from '../../src/group/node-port';
 import { type TargetRules } from '../../src/security/allowed-targets';
-import { ConsumerDesk } from '../../src/partitions/consumer-desk';
+import { ConsumerCoordinator } from '../../src/partitions/consumer-desk';
 import { ChangeSignal } from '../../src/group/change-signal';
 import { WriteTimes } from '../../src/group/write-times';
-import { DryRunDesk, type DryRunOptions } from '../../src/group/dry-run/dry-run-desk';
+import { DryRunManager, type DryRunOptions } from '../../src/group/dry-run/dry-run-desk';
 
 /** The compiled program of the dry run thread, which is needed because worker threads cannot load TypeScript. */
 export const DRY_RUN_PROGRAM = resolve(__dirname, '../../dist/api/grpc/dry-run-program.js');
@@ -63,15 +63,17 @@ export class SingleNodePort implements NodePort {
   ahead = 0;
 
   /** Runs dry runs. Replacing it changes the limits for subsequent dry runs. */
-  dryRuns = new DryRunDesk({ program: DRY_RUN_PROGRAM });
+  dryRuns = new DryRunManager({ program: DRY_RUN_PROGRAM });
 
   private readonly state = new LedgerState();
   private readonly groups = new Map<number, SingleNodePort>();
   private readonly records: LogRecordView[] = [];
   private readonly waiting = new Set<() => void>();
-  private readonly consumers = new ConsumerDesk({
+  private readonly consumers = new ConsumerCoordinator({
     replica: {
-      ...{ id: NODE_ID, leaderId: NODE_ID, isLeader: true },
+      id: NODE_ID,
+      leaderId: NODE_ID,
+      isLeader: true,
       status: () => ({ term: 1 }),
       linearizable: async () => undefined,
       submit: async (_kind, chunk, count) => this.commit({ type: 1, kind: 'system', chunk, count, subject: '' }),
@@ -143,7 +145,7 @@ export class SingleNodePort implements NodePort {
 
   /** Changes the limits for dry runs. */
   boundDryRuns(options: Partial<DryRunOptions>): void {
-    this.dryRuns = new DryRunDesk({ program: DRY_RUN_PROGRAM, ...options });
+    this.dryRuns = new DryRunManager({ program: DRY_RUN_PROGRAM, ...options });
   }
 
   beginDryRun(request: DryRunStart): Promise<DryRun> {

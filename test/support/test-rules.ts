@@ -27,7 +27,7 @@ export function rulesUpTo(newest: number): Rules {
   const first = RULES_VERSIONS[0] as RulesVersion;
   const later = Array.from({ length: newest - 1 }, (_, at) => ({
     version: at + 2,
-    brings: 'no values',
+    description: 'no values',
     apply: NO_VALUES,
   }));
   return new Rules([first, ...later]);

@@ -16,9 +16,9 @@ export class WallClock {
   }
 
   /** Sets the clock offset, effective immediately in all of those processes. */
-  setAhead(millis: number): void {
+  setAhead(ms: number): void {
     // Replace the file atomically, because the processes may read it at any time.
-    writeFileSync(`${this.file}.new`, String(millis));
+    writeFileSync(`${this.file}.new`, String(ms));
     renameSync(`${this.file}.new`, this.file);
   }
 

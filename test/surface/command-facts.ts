@@ -29,7 +29,7 @@ async function ledgerHelp(words: readonly string[]): Promise<string> {
     environment: {},
     colors: false,
     signal: new AbortController().signal,
-    finishWithoutReader: () => undefined,
+    continueIfStdoutCloses: () => undefined,
   });
   return text;
 }

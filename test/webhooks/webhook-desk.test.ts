@@ -6,14 +6,14 @@ import { type CallContext } from '../../src/api/call-context';
 import { createWebhook, deleteWebhook, listWebhooks, pauseWebhook, resumeWebhook } from '../../src/api/webhooks';
 import { encodeValues } from '../../src/log/chunk';
 import { type TargetRules } from '../../src/security/allowed-targets';
-import { WebhookDesk } from '../../src/webhooks/webhook-desk';
+import { WebhookDispatcher } from '../../src/webhooks/webhook-desk';
 import { SingleNodePort } from '../support/single-node-port';
 
 const LOOPBACK: TargetRules = { names: [], networks: [{ address: '127.0.0.1', prefix: 32 }], isPublicAllowed: false };
 /** These calls are assumed to be authorized already. */
 const CONTEXT = {
   caller: { subject: 'root', by: 'none' },
-  budget: { workMs: 5_000, patienceMs: 6_000 },
+  budget: { workMs: 5_000, timeoutMs: 6_000 },
 } as CallContext;
 
 interface Arrived {
@@ -22,7 +22,7 @@ interface Arrived {
 }
 
 let port: SingleNodePort;
-let desk: WebhookDesk;
+let desk: WebhookDispatcher;
 let isLeader: boolean;
 /** Number of times that the dispatcher has checked which webhooks to run. */
 let looks = 0;
@@ -57,11 +57,15 @@ beforeEach(() => {
 });
 afterEach(() => desk.stop());
 
-function start(giveUpMillis?: number): WebhookDesk {
+function start(giveUpMillis?: number): WebhookDispatcher {
   const events = { debug: ignore, info: ignore, warn: ignore, error: fail };
-  const one = new WebhookDesk({
-    ...{ port, isLeader: () => (looks++, isLeader), targets: LOOPBACK, events, now },
-    ...(giveUpMillis !== undefined && { giveUpMillis }),
+  const one = new WebhookDispatcher({
+    port,
+    isLeader: () => (looks++, isLeader),
+    targets: LOOPBACK,
+    events,
+    now,
+    ...(giveUpMillis !== undefined && { giveUpMs: giveUpMillis }),
   });
   one.start();
   return one;
@@ -189,7 +193,7 @@ test('an address that is not allowed gets no request, although another node has 
   await desk.stop();
   const none = { names: [], networks: [{ address: '127.0.0.3', prefix: 32 }], isPublicAllowed: false };
   const events = { debug: ignore, info: ignore, warn: ignore, error: fail };
-  desk = new WebhookDesk({ port, isLeader: () => true, targets: none, events, now });
+  desk = new WebhookDispatcher({ port, isLeader: () => true, targets: none, events, now });
   desk.start();
   await createWebhook(port, { name: 'shop', url: other, filter: undefined, from: undefined }, CONTEXT);
   await produce('a');

@@ -20,8 +20,9 @@ export class Processor {
     await state.open();
     const log = client.stream(stream);
     const { firstOffset, nextOffset } = await log.range(partition);
-    const places = { [OLDEST]: firstOffset, [NEWEST]: nextOffset };
-    const from = offset === undefined ? ((await state.get('position')) ?? firstOffset) : (places[offset] ?? offset);
+    const specialOffsets = { [OLDEST]: firstOffset, [NEWEST]: nextOffset };
+    const from =
+      offset === undefined ? ((await state.get('position')) ?? firstOffset) : (specialOffsets[offset] ?? offset);
     return new Processor(log, partition, state, from);
   }
 
@@ -48,8 +49,8 @@ export class Processor {
     const { nextOffset } = await this.log.range(this.partition);
     if (untilEnd && this.position >= nextOffset) return;
     for await (const record of this.log.consume({ partition: this.partition, from: this.position })) {
-      const kept = (await handle(JSON.parse(record.value.toString()), record.offset)) ?? {};
-      const changes = Object.entries({ ...kept, position: record.offset + 1 });
+      const updates = (await handle(JSON.parse(record.value.toString()), record.offset)) ?? {};
+      const changes = Object.entries({ ...updates, position: record.offset + 1 });
       await this.state.batch(
         changes.map(([key, value]) => ({ type: 'put', key, value })),
         { sync: true },

@@ -5,7 +5,7 @@ const NUMBER = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
 /** Names are printed, so they must not contain line breaks or other control characters. */
 const NAME = /^\P{C}{1,256}$/u;
 const CENT = new Decimal('0.01');
-const LARGEST = new Decimal('1e30');
+const MAX_AMOUNT = new Decimal('1e30');
 
 /** The error for a request that is rejected. */
 export class Refusal extends Error {
@@ -58,6 +58,6 @@ function amountOf(text) {
   if (!NUMBER.test(text)) throw invalid('amount must be a number, such as "0.50"', 'amount_invalid');
   const value = new Decimal(text);
   if (value.lessThan(CENT)) throw invalid('ensure this value is greater than 0.01', 'amount_lt_min');
-  if (value.greaterThan(LARGEST)) throw invalid('amount is too large', 'amount_too_large');
+  if (value.greaterThan(MAX_AMOUNT)) throw invalid('amount is too large', 'amount_too_large');
   return value.toFixed(2, Decimal.ROUND_HALF_UP);
 }

@@ -2,17 +2,17 @@
 import { type GroupPort } from '../../group/node-port';
 
 /** The clock that a record feed uses. The simulator supplies its own. */
-export interface FeedTime {
+export interface FeedClock {
   /** Returns monotonic time in milliseconds. */
   now(): number;
   /** Runs `task` once after the delay. Returns a function that cancels it. */
-  after(millis: number, task: () => void): () => void;
+  after(ms: number, task: () => void): () => void;
 }
 
-export const systemTime: FeedTime = {
+export const systemFeedClock: FeedClock = {
   now: () => performance.now(),
-  after: (millis, task) => {
-    const timer = setTimeout(task, millis);
+  after: (ms, task) => {
+    const timer = setTimeout(task, ms);
     timer.unref();
     return () => clearTimeout(timer);
   },
@@ -22,17 +22,17 @@ export const systemTime: FeedTime = {
  * Resolves to true when the record at `offset` exists, or to false after `ms` milliseconds. Rejects when `signal` is
  * aborted or the node stops.
  */
-export async function arrivalWithin(
+export async function waitForRecord(
   port: Pick<GroupPort, 'waitForOffset'>,
   offset: number,
-  millis: number,
+  ms: number,
   signal: AbortSignal,
-  time: FeedTime = systemTime,
+  time: FeedClock = systemFeedClock,
 ): Promise<boolean> {
   // AbortSignal.any would leak: a long-lived signal keeps a reference to every signal derived from it.
   const wait = new AbortController();
   const end = (): void => wait.abort();
-  const cancel = time.after(millis, end);
+  const cancel = time.after(ms, end);
   signal.addEventListener('abort', end, { once: true });
   try {
     signal.throwIfAborted();

@@ -7,19 +7,19 @@ import { normaliseName } from '../../ledger/commands/identifiers';
 import { type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../../security/access';
 import { type Budget } from '../deadline';
-import { faultOfResult, invalid, refusalInfo } from '../errors';
+import { errorForResult, invalid, refusalInfo } from '../errors';
 import { type Limits } from '../../group/limits';
 import { type Consistency, type NodePort } from '../../group/node-port';
-import { readableIfThere } from '../readable';
+import { findReadableAccount } from '../readable';
 import { type AccountState, readAt, type ReadPosition } from '../reads';
-import { arrivalWithin } from './arrival';
+import { waitForRecord } from './arrival';
 
 /** Minimum time between two checks of one watch, in milliseconds, so that a busy ledger doesn't trigger one per change. */
-const LOOK_EVERY_MS = 10;
+const CHECK_INTERVAL_MS = 10;
 /** Added to the check interval for each watched account, so that large watches use no more CPU than small ones. */
-const LOOK_MS_PER_ACCOUNT = 0.1;
+const CHECK_MS_PER_ACCOUNT = 0.1;
 /** Interval between heartbeats while nothing changes, in milliseconds. */
-const QUIET_MS = 10_000;
+const HEARTBEAT_MS = 10_000;
 
 export interface WatchedBalance {
   /** The account name that was requested. */
@@ -53,9 +53,9 @@ export function watchedNames(names: readonly string[], limits: Limits): readonly
     throw invalid('accounts', 'PAGE_TOO_LARGE', message);
   }
   return names.map((name) => {
-    const normal = normaliseName(name);
-    if (normal === undefined) throw faultOfResult(refusalInfo('account_name_invalid'), 'accounts');
-    return normal;
+    const normalised = normaliseName(name);
+    if (normalised === undefined) throw errorForResult(refusalInfo('account_name_invalid'), 'accounts');
+    return normalised;
   });
 }
 
@@ -66,20 +66,20 @@ export async function* watchBalances(
 ): AsyncGenerator<BalanceChanges, never, undefined> {
   const port = node.partitions?.ofAccounts(names) ?? node;
   const seen = new Map<string, string>();
-  let look = await readAt(port, consistency, budget, (reader) => changesSince(seen, names, reader, access));
-  access.require('balances', () => names.forEach((name) => readableIfThere(port.ledger, access, name)));
-  yield { balances: look.value, position: look.position };
-  let told = performance.now();
+  let latest = await readAt(port, consistency, budget, (reader) => changesSince(seen, names, reader, access));
+  access.require('balances', () => names.forEach((name) => findReadableAccount(port.ledger, access, name)));
+  yield { balances: latest.value, position: latest.position };
+  let lastSentAt = performance.now();
   for (;;) {
-    const patience = Math.max(1, told + QUIET_MS - performance.now());
-    const moved = await arrivalWithin(port, look.position.offset + 1, patience, signal);
+    const timeoutMs = Math.max(1, lastSentAt + HEARTBEAT_MS - performance.now());
+    const hasAdvanced = await waitForRecord(port, latest.position.offset + 1, timeoutMs, signal);
     const { token, offset } = port.position();
-    look = { value: changesSince(seen, names, port.ledger, access), position: { token, offset } };
-    if (look.value.length > 0 || !moved) {
-      yield { balances: look.value, position: look.position };
-      told = performance.now();
+    latest = { value: changesSince(seen, names, port.ledger, access), position: { token, offset } };
+    if (latest.value.length > 0 || !hasAdvanced) {
+      yield { balances: latest.value, position: latest.position };
+      lastSentAt = performance.now();
     }
-    await pause(Math.ceil(LOOK_EVERY_MS + names.length * LOOK_MS_PER_ACCOUNT), undefined, { signal, ref: false });
+    await pause(Math.ceil(CHECK_INTERVAL_MS + names.length * CHECK_MS_PER_ACCOUNT), undefined, { signal, ref: false });
   }
 }
 
@@ -89,14 +89,14 @@ function changesSince(
   reader: LedgerReader,
   access: Access,
 ): WatchedBalance[] {
-  access.renew();
+  access.revalidate();
   const changed: WatchedBalance[] = [];
   for (const name of names) {
-    const state = readableIfThere(reader, access, name);
+    const state = findReadableAccount(reader, access, name);
     // A change of limits changes the available amount without changing the balance's version.
-    const print = state ? `${state.balance.version} ${state.balance.available}` : '';
-    if (seen.get(name) === print) continue;
-    seen.set(name, print);
+    const fingerprint = state ? `${state.balance.version} ${state.balance.available}` : '';
+    if (seen.get(name) === fingerprint) continue;
+    seen.set(name, fingerprint);
     changed.push({ name, state });
   }
   return changed;

@@ -5,7 +5,7 @@ import { type LedgerReader } from '../../ledger/reader';
 import { decodeLogRecord, type LogRecord } from '../../ledger/commands/record-value';
 import { resultCodeByName, resultName } from '../../ledger/commands/result-codes';
 import { RecordType } from '../../log/chunk';
-import { faultOfResult, invalid, refusalInfo } from '../errors';
+import { errorForResult, invalid, refusalInfo } from '../errors';
 import { type Limits } from '../../group/limits';
 import { type LogRecordView } from '../../group/node-port';
 
@@ -64,10 +64,10 @@ export class RecordFilter {
     if (this.commands.size > 0 && !this.commands.has(commandName(command))) return false;
     if (this.ledgers.size > 0 && !this.ledgers.has(outcome?.ledger ?? '')) return false;
     if (this.results.size > 0 && (!outcome || !this.results.has(resultName(outcome.result)))) return false;
-    return !this.wantsAccounts || this.concerns(content, ledger);
+    return !this.wantsAccounts || this.involvesWantedAccount(content, ledger);
   }
 
-  private concerns({ command, outcome }: LogRecord, ledger: LedgerReader): boolean {
+  private involvesWantedAccount({ command, outcome }: LogRecord, ledger: LedgerReader): boolean {
     for (const name of this.unresolved) {
       const account = ledger.account(name);
       if (account === undefined) continue;
@@ -111,36 +111,42 @@ function checkCount(request: FilterRequest, limits: Limits): void {
 
 function checkedType(type: number): number {
   if (TYPES.has(type)) return type;
-  throw unfit('types', `The record type must be 0 or 1, not ${type}.`);
+  throw filterError('types', `The record type must be 0 or 1, not ${type}.`);
 }
 
 function checkedCommand(command: string): string {
   if (COMMANDS.has(command)) return command;
-  throw unfit('commands', `There is no command ${JSON.stringify(command)}; use one of ${[...COMMANDS].join(', ')}.`);
+  throw filterError(
+    'commands',
+    `There is no command ${JSON.stringify(command)}; use one of ${[...COMMANDS].join(', ')}.`,
+  );
 }
 
 function checkedLedger(code: string): string {
   if (isLedgerCode(code)) return code;
-  throw unfit('ledgers', `${JSON.stringify(code)} is not a valid ledger code.`);
+  throw filterError('ledgers', `${JSON.stringify(code)} is not a valid ledger code.`);
 }
 
 function checkedResult(name: string): string {
   if (resultCodeByName(name) !== undefined) return name;
-  throw unfit('results', `There is no result ${JSON.stringify(name)} in the log; docs/errors.md lists the results.`);
+  throw filterError(
+    'results',
+    `There is no result ${JSON.stringify(name)} in the log; docs/errors.md lists the results.`,
+  );
 }
 
 function checkedName(name: string): string {
-  const normal = normaliseName(name);
-  if (normal === undefined) throw faultOfResult(refusalInfo('account_name_invalid'), 'filter.accounts');
-  return normal;
+  const normalised = normaliseName(name);
+  if (normalised === undefined) throw errorForResult(refusalInfo('account_name_invalid'), 'filter.accounts');
+  return normalised;
 }
 
 function checkedHandle(text: string): number {
   const handle = Number(text);
   if (/^\d{1,16}$/.test(text) && Number.isSafeInteger(handle) && handle > 0) return handle;
-  throw unfit('handles', `${JSON.stringify(text)} is not a valid account handle.`);
+  throw filterError('handles', `${JSON.stringify(text)} is not a valid account handle.`);
 }
 
-function unfit(field: string, message: string): Error {
+function filterError(field: string, message: string): Error {
   return invalid(`filter.${field}`, 'FILTER_INVALID', message);
 }

@@ -10,11 +10,11 @@ import {
   type status,
 } from '@grpc/grpc-js';
 import { type Access } from '../../security/access';
-import { Fault } from '../errors';
+import { ApiError } from '../errors';
 import { type Lease, type LeaseHolder, SMALL_MESSAGE_BYTES } from '../limits/lease';
 import { type Limiter, mayUseReserve } from '../limits/limiter';
 import { type ClientConnection, type ConnectionCallers } from './connection-callers';
-import { type Door } from './door';
+import { type GrpcApi } from './door';
 import { RequestReader, type RequestSink } from './request-reader';
 import { type ServedMethod } from './served-method';
 
@@ -28,7 +28,7 @@ type Status = Parameters<ServerInterceptingCallInterface['sendStatus']>[0];
 
 /** Dependencies shared by all calls of one server. */
 export interface CallEnvironment {
-  readonly door: Door;
+  readonly api: GrpcApi;
   readonly limiter: Limiter;
   readonly connections: ConnectionCallers;
 }
@@ -48,13 +48,13 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
   private readonly client: ClientConnection | undefined;
   private listener: Listener | undefined;
   private access: Access | undefined;
-  private hasReserve: boolean | undefined;
+  private canUseReserve: boolean | undefined;
   private lease: Lease | undefined;
   private reader: RequestReader | undefined;
   /** Whether the handler of a unary call has its request and has not responded. */
   private isWorking = false;
   private hasStatus = false;
-  private isOver = false;
+  private isFinished = false;
 
   constructor(
     private readonly base: ServerInterceptingCallInterface,
@@ -79,12 +79,12 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
       // RequestReader reads the stream instead of grpc-js, so these two callbacks are never called.
       onReceiveMessage: () => undefined,
       onReceiveHalfClose: () => undefined,
-      onCancel: () => this.onOver(),
+      onCancel: () => this.onFinished(),
     });
   }
 
   override startRead(): void {
-    this.reader?.demand();
+    this.reader?.requestNext();
   }
 
   override getPeer(): string {
@@ -98,7 +98,7 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
   override sendMessage(response: unknown, callback: () => void): void {
     const { lease, method } = this;
     this.endWork();
-    if (this.isOver || !lease) return;
+    if (this.isFinished || !lease) return;
     let bytes: Buffer;
     try {
       bytes = method.encode(response);
@@ -132,7 +132,7 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
   }
 
   refuse(error: unknown): void {
-    this.sendStatus(this.environment.door.failure(error, this.method.name));
+    this.sendStatus(this.environment.api.failure(error, this.method.name));
   }
 
   fail(code: status, details: string): void {
@@ -141,7 +141,7 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
 
   isOperator(): boolean {
     const { access, method } = this;
-    return access !== undefined && (this.hasReserve ??= mayUseReserve(access, method.callClass));
+    return access !== undefined && (this.canUseReserve ??= mayUseReserve(access, method.callClass));
   }
 
   abort(): void {
@@ -152,7 +152,7 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
 
   private admit(metadata: Metadata): void {
     const { client, method } = this;
-    const { door, limiter } = this.environment;
+    const { api, limiter } = this.environment;
     if (!client) {
       this.abort();
       return;
@@ -160,41 +160,41 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
     try {
       const headerBytes = checkedSize(metadata);
       const authorization = metadata.get('authorization')[0]?.toString();
-      const access = door.admission.admit(method.name, { connection: client.caller, authorization });
+      const access = api.admission.admit(method.name, { connection: client.caller, authorization });
       if (access instanceof Promise) {
         limiter
           .whileAdmitting(access, { connection: client.connection, headerBytes, holder: this })
-          .then((granted) => this.enter(granted, client, metadata, headerBytes))
+          .then((granted) => this.startCall(granted, client, metadata, headerBytes))
           .catch((error: unknown) => this.refuse(error));
-      } else this.enter(access, client, metadata, headerBytes);
+      } else this.startCall(access, client, metadata, headerBytes);
     } catch (error) {
       this.refuse(error);
     }
   }
 
-  private enter(access: Access, { connection }: ClientConnection, metadata: Metadata, headerBytes: number): void {
-    if (this.isOver) return;
+  private startCall(access: Access, { connection }: ClientConnection, metadata: Metadata, headerBytes: number): void {
+    if (this.isFinished) return;
     const { method } = this;
-    const { door, limiter } = this.environment;
+    const { api, limiter } = this.environment;
     this.access = access;
     const { callClass } = method;
     const kind = method.responseStream || method.requestStream ? 'streams' : 'calls';
     const lease = limiter.open({ callClass, kind, caller: access.caller, connection, headerBytes, holder: this });
     this.lease = lease;
     this.reader = new RequestReader(this.stream, this.encoding, method, lease, this);
-    door.admitted.set(metadata, { access, lease });
+    api.admitted.set(metadata, { access, lease });
     this.listener?.onReceiveMetadata(metadata);
   }
 
   /** Called when the status has been sent or the caller has disconnected. */
-  private onOver(): void {
+  private onFinished(): void {
     const { stream, lease, reader } = this;
-    this.isOver = true;
+    this.isFinished = true;
     reader?.stop();
     this.listener?.onCancel();
     // Work in progress still holds its memory, so cancelling a call must not free capacity for more calls.
     if (reader?.hasUnanswered && !this.hasStatus) {
-      setTimeout(() => lease?.close(), this.environment.door.limits.deadlineMs).unref();
+      setTimeout(() => lease?.close(), this.environment.api.limits.deadlineMs).unref();
     } else if (!this.isWorking) lease?.close();
     if (stream.closed || stream.readableEnded) return;
     const linger = setTimeout(() => stream.close(), LINGER_MS).unref();
@@ -202,7 +202,7 @@ export class AdmittedCall extends ServerInterceptingCall implements LeaseHolder,
   }
 
   private endWork(): void {
-    if (this.isWorking && this.isOver) this.lease?.close();
+    if (this.isWorking && this.isFinished) this.lease?.close();
     this.isWorking = false;
   }
 }
@@ -214,5 +214,5 @@ function checkedSize(metadata: Metadata): number {
   for (const name in headers) for (const value of headers[name]!) bytes += name.length + value.length;
   if (bytes <= MAX_HEADER_BYTES) return bytes;
   const message = `The metadata of a call has at most ${MAX_HEADER_BYTES} bytes, not ${bytes}.`;
-  throw new Fault('INVALID_ARGUMENT', 'HEADERS_TOO_LARGE', message);
+  throw new ApiError('INVALID_ARGUMENT', 'HEADERS_TOO_LARGE', message);
 }

@@ -36,15 +36,15 @@ export class AdmittedServices {
   add(definition: ServiceDefinition, handlers: UntypedServiceImplementation): void {
     const asBytes: Record<string, MethodDefinition<unknown, Buffer>> = {};
     const admitted: Record<string, AnyHandler> = {};
-    for (const [name, described] of Object.entries(definition)) {
-      const { path } = described;
+    for (const [name, methodDefinition] of Object.entries(definition)) {
+      const { path } = methodDefinition;
       const handler = (handlers[name] ?? handlers[path.slice(path.lastIndexOf('/') + 1)]) as AnyHandler | undefined;
       if (!handler) throw new Error(`The service has no handler for ${path}.`);
-      const method = servedMethod(described, this.environment.door.limits);
+      const method = servedMethod(methodDefinition, this.environment.api.limits);
       this.methods.set(path, method);
       // AdmittedCall encodes the responses, since it counts their bytes.
-      asBytes[name] = { ...described, responseSerialize: (bytes: Buffer) => bytes };
-      admitted[name] = method.requestStream ? handler : this.renewingFirst(method, handler);
+      asBytes[name] = { ...methodDefinition, responseSerialize: (bytes: Buffer) => bytes };
+      admitted[name] = method.requestStream ? handler : this.withAccessRecheck(method, handler);
     }
     this.server.addService(asBytes, admitted);
   }
@@ -59,15 +59,15 @@ export class AdmittedServices {
    * Rechecks access before the handler runs, because a caller could delay its request until its credentials or
    * permissions have been revoked.
    */
-  private renewingFirst({ name }: ServedMethod, handler: AnyHandler): AnyHandler {
-    const { door } = this.environment;
+  private withAccessRecheck({ name }: ServedMethod, handler: AnyHandler): AnyHandler {
+    const { api } = this.environment;
     return (call, callback) => {
       try {
-        door.accessOf(call).renew();
+        api.accessOf(call).revalidate();
         handler(call, callback);
       } catch (error) {
-        if (callback) callback(door.failure(error, name));
-        else failStream(call as ServerWritableStream<unknown, unknown>, door.failure(error, name));
+        if (callback) callback(api.failure(error, name));
+        else failStream(call as ServerWritableStream<unknown, unknown>, api.failure(error, name));
       }
     };
   }

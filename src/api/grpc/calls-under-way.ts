@@ -1,9 +1,9 @@
 import { setMaxListeners } from 'node:events';
 
 /** Counts calls in progress, so that shutdown can wait for them, and tells streams to end. */
-export class CallsUnderWay {
+export class InFlightCalls {
   private count = 0;
-  private idle: (() => void) | undefined;
+  private onIdle: (() => void) | undefined;
   private readonly stop = new AbortController();
 
   constructor() {
@@ -23,12 +23,12 @@ export class CallsUnderWay {
   /** Registers a call. Returns an idempotent function that must be called when the call has been answered. */
   enter(): () => void {
     this.count++;
-    let left = false;
+    let isDone = false;
     return () => {
-      if (left) return;
-      left = true;
+      if (isDone) return;
+      isDone = true;
       this.count--;
-      if (this.count === 0) this.idle?.();
+      if (this.count === 0) this.onIdle?.();
     };
   }
 
@@ -37,7 +37,7 @@ export class CallsUnderWay {
     this.stop.abort();
     if (this.count === 0) return Promise.resolve();
     return new Promise((resolve) => {
-      this.idle = resolve;
+      this.onIdle = resolve;
     });
   }
 }

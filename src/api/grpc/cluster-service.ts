@@ -16,63 +16,58 @@ import {
 import { type Int64 } from '../../proto/log-v1';
 import { accessKeys, accessPolicy, createAccessKey, revokeAccessKey, setAccessPolicy } from '../access-changes';
 import { type CallContext } from '../call-context';
-import { boundedName, changeLeader, snapshotNow } from '../cluster-changes';
+import { checkNodeName, changeLeader, snapshotNow } from '../cluster-changes';
 import { type Access } from '../../security/access';
-import { type Budget, within } from '../deadline';
+import { type Budget, withTimeout } from '../deadline';
 import { invalid } from '../errors';
 import { type GroupStatusView, type MemberView } from '../../group/node-port';
 import { backupStream } from './backup-stream';
-import { type Door, notBuilt } from './door';
+import { type GrpcApi, unimplemented } from './door';
 
-const SQL_ROWS = 1_000;
-const MOST_SQL_ROWS = 10_000;
+const DEFAULT_SQL_ROWS = 1_000;
+const MAX_SQL_ROWS = 10_000;
 const MAX_SQL_PARAMETERS = 1_000;
 
-export function clusterService(door: Door): UntypedServiceImplementation {
+export function clusterService(api: GrpcApi): UntypedServiceImplementation {
   return {
-    Status: door.unary('Status', (request: StatusRequest, { access }) => status(door, request, access)),
-    Members: door.unary('Members', (): MembersResponse => ({ members: door.port.members().map(memberOut) })),
-    TransferLeadership: door.unary(
+    Status: api.unary('Status', (request: StatusRequest, { access }) => status(api, request, access)),
+    Members: api.unary('Members', (): MembersResponse => ({ members: api.port.members().map(memberOut) })),
+    TransferLeadership: api.unary(
       'TransferLeadership',
       async (request: NodeNameRequest, { budget }): Promise<TransferLeadershipResponse> => ({
-        leader: await changeLeader(door.port, request.node_name, budget),
+        leader: await changeLeader(api.port, request.node_name, budget),
       }),
     ),
-    AddMember: door.unary('AddMember', (request: NodeNameRequest, context) => addMember(door, request, context)),
-    RemoveMember: door.unary('RemoveMember', (request: NodeNameRequest, context) =>
-      removeMember(door, request, context),
-    ),
-    TakeSnapshot: door.unary(
-      'TakeSnapshot',
-      async (_request: object, { budget }): Promise<TakeSnapshotResponseOut> => ({
-        index: await snapshotNow(door.port, budget),
-      }),
-    ),
-    Backup: backupStream(door),
-    CreateAccessKey: door.unary('CreateAccessKey', async ({ name }: AccessKeyRequest, context) => ({
-      key: await createAccessKey(door.port, name, context),
+    AddMember: api.unary('AddMember', (request: NodeNameRequest, context) => addMember(api, request, context)),
+    RemoveMember: api.unary('RemoveMember', (request: NodeNameRequest, context) => removeMember(api, request, context)),
+    TakeSnapshot: api.unary('TakeSnapshot', async (_request: object, { budget }): Promise<TakeSnapshotResponseOut> => ({
+      index: await snapshotNow(api.port, budget),
     })),
-    ListAccessKeys: door.unary('ListAccessKeys', (_request: object, { budget }) => listAccessKeys(door, budget)),
-    RevokeAccessKey: door.unary('RevokeAccessKey', async ({ name }: AccessKeyRequest, context) => {
-      await revokeAccessKey(door.port, door.admission, name, context);
+    Backup: backupStream(api),
+    CreateAccessKey: api.unary('CreateAccessKey', async ({ name }: AccessKeyRequest, context) => ({
+      key: await createAccessKey(api.port, name, context),
+    })),
+    ListAccessKeys: api.unary('ListAccessKeys', (_request: object, { budget }) => listAccessKeys(api, budget)),
+    RevokeAccessKey: api.unary('RevokeAccessKey', async ({ name }: AccessKeyRequest, context) => {
+      await revokeAccessKey(api.port, api.admission, name, context);
       return {};
     }),
-    GetPolicy: door.unary('GetPolicy', async (_request: object, { budget }) => ({
-      policy: await accessPolicy(door.port, budget),
+    GetPolicy: api.unary('GetPolicy', async (_request: object, { budget }) => ({
+      policy: await accessPolicy(api.port, budget),
     })),
-    SetPolicy: door.unary('SetPolicy', async ({ policy }: PolicyMessage, context) => {
-      await setAccessPolicy(door.port, door.admission, policy, context);
+    SetPolicy: api.unary('SetPolicy', async ({ policy }: PolicyMessage, context) => {
+      await setAccessPolicy(api.port, api.admission, policy, context);
       return {};
     }),
-    Sql: cancellableSql(door),
+    Sql: cancellableSql(api),
   };
 }
 
-function status(door: Door, request: StatusRequest, access: Access): StatusResponseOut {
+function status(api: GrpcApi, request: StatusRequest, access: Access): StatusResponseOut {
   // Hashing reads the whole state and blocks the node meanwhile, so only admins may request it.
-  if (request.state_hash) access.demand('admin');
-  const { info } = door.port;
-  const view = door.port.status({ stateHash: request.state_hash, allGroups: true });
+  if (request.state_hash) access.authorize('admin');
+  const { info } = api.port;
+  const view = api.port.status({ stateHash: request.state_hash, allGroups: true });
   return {
     cluster_id: info.clusterId,
     node_name: info.nodeName,
@@ -117,43 +112,44 @@ function memberOut(view: MemberView): MembersResponse['members'][number] {
   };
 }
 
-async function addMember(door: Door, request: NodeNameRequest, { access, budget }: CallContext): Promise<object> {
-  if (door.port.addMember === undefined) throw notBuilt('AddMember');
+async function addMember(api: GrpcApi, request: NodeNameRequest, { access, budget }: CallContext): Promise<object> {
+  if (api.port.addMember === undefined) throw unimplemented('AddMember');
   await access.confirm(budget.workMs);
-  await within(door.port.addMember(required(request.node_name), budget.workMs), budget.patienceMs, 'write');
+  await withTimeout(api.port.addMember(requireNodeName(request.node_name), budget.workMs), budget.timeoutMs, 'write');
   return {};
 }
 
-async function removeMember(door: Door, request: NodeNameRequest, { access, budget }: CallContext): Promise<object> {
-  if (door.port.removeMember === undefined) throw notBuilt('RemoveMember');
+async function removeMember(api: GrpcApi, request: NodeNameRequest, { access, budget }: CallContext): Promise<object> {
+  if (api.port.removeMember === undefined) throw unimplemented('RemoveMember');
   await access.confirm(budget.workMs);
-  await within(door.port.removeMember(required(request.node_name), budget.workMs), budget.patienceMs, 'write');
+  await withTimeout(
+    api.port.removeMember(requireNodeName(request.node_name), budget.workMs),
+    budget.timeoutMs,
+    'write',
+  );
   return {};
 }
 
-const CALL = /^\s*call\b/i;
-const NO_CALLS =
+const CALL_STATEMENT = /^\s*call\b/i;
+const CALL_REFUSED_MESSAGE =
   'CALL statements are not allowed. To wait for a write, pass its consistency token with the query (ledger sql --token).';
 
-function cancellableSql(door: Door): handleUnaryCall<SqlRequest, SqlResponseOut> {
+function cancellableSql(api: GrpcApi): handleUnaryCall<SqlRequest, SqlResponseOut> {
   return (call, callback) => {
     const cancelled = new AbortController();
     if (call.cancelled) cancelled.abort();
     call.once('cancelled', () => cancelled.abort());
-    door.unary('Sql', (request: SqlRequest, { budget }) => sql(door, request, budget, cancelled.signal))(
-      call,
-      callback,
-    );
+    api.unary('Sql', (request: SqlRequest, { budget }) => sql(api, request, budget, cancelled.signal))(call, callback);
   };
 }
 
-async function sql(door: Door, request: SqlRequest, budget: Budget, signal: AbortSignal): Promise<SqlResponseOut> {
-  if (door.port.readRows === undefined) throw notBuilt('Sql');
+async function sql(api: GrpcApi, request: SqlRequest, budget: Budget, signal: AbortSignal): Promise<SqlResponseOut> {
+  if (api.port.readRows === undefined) throw unimplemented('Sql');
   const { statement, token } = request;
-  const maxRows = request.max_rows === 0 ? SQL_ROWS : request.max_rows;
+  const maxRows = request.max_rows === 0 ? DEFAULT_SQL_ROWS : request.max_rows;
   if (statement.trim() === '') throw invalid('statement', 'SQL_REFUSED', 'The SQL statement is empty.');
-  if (CALL.test(statement)) throw invalid('statement', 'SQL_REFUSED', NO_CALLS);
-  if (maxRows > MOST_SQL_ROWS) throw invalid('max_rows', 'SQL_REFUSED', `A result has at most ${MOST_SQL_ROWS} rows.`);
+  if (CALL_STATEMENT.test(statement)) throw invalid('statement', 'SQL_REFUSED', CALL_REFUSED_MESSAGE);
+  if (maxRows > MAX_SQL_ROWS) throw invalid('max_rows', 'SQL_REFUSED', `A result has at most ${MAX_SQL_ROWS} rows.`);
   if (request.parameters.length > MAX_SQL_PARAMETERS) {
     throw invalid('parameters', 'SQL_REFUSED', `A statement has at most ${MAX_SQL_PARAMETERS} parameters.`);
   }
@@ -161,8 +157,8 @@ async function sql(door: Door, request: SqlRequest, budget: Budget, signal: Abor
   if (statement.includes('\0'))
     throw invalid('statement', 'SQL_REFUSED', 'A statement cannot contain a NUL character.');
   const parameters = request.parameters.map(({ is_null: isNull, text }) => (isNull ? null : text));
-  const work = door.port.readRows({ sql: statement, parameters, maxRows, signal }, token, budget.workMs);
-  const { columns, isCut, offset, offsets, rows } = await within(work, budget.patienceMs, 'read');
+  const work = api.port.readRows({ sql: statement, parameters, maxRows, signal }, token, budget.workMs);
+  const { columns, isCut, offset, offsets, rows } = await withTimeout(work, budget.timeoutMs, 'read');
   return {
     columns: [...columns],
     rows: rows.map((row) => ({ values: row.map((text) => ({ is_null: text === null, text: text ?? '' })) })),
@@ -172,14 +168,14 @@ async function sql(door: Door, request: SqlRequest, budget: Budget, signal: Abor
   };
 }
 
-async function listAccessKeys(door: Door, budget: Budget): Promise<ListAccessKeysResponse<Int64>> {
-  const keys = await accessKeys(door.port, budget);
+async function listAccessKeys(api: GrpcApi, budget: Budget): Promise<ListAccessKeysResponse<Int64>> {
+  const keys = await accessKeys(api.port, budget);
   return {
     keys: keys.map(({ name, createdAt, createdBy }) => ({ name, created_at: createdAt, created_by: createdBy })),
   };
 }
 
-function required(name: string): string {
+function requireNodeName(name: string): string {
   if (name === '') throw invalid('node_name', 'NODE_NAME_REQUIRED', 'A node name is required.');
-  return boundedName(name);
+  return checkNodeName(name);
 }

@@ -3,29 +3,29 @@ import { type ConsumeRequest, type ConsumeResponseOut } from '../../proto/log-v1
 import { streamObject } from '../../security/rights/objects';
 import { type FeedItem, recordFeed } from '../follow/record-feed';
 import { RecordFilter } from '../follow/record-filter';
-import { type Door } from './door';
-import { type FollowerCall, followerStream, writeTo } from './follower-stream';
+import { type GrpcApi } from './door';
+import { type SubscriptionCall, subscriptionStream, writeTo } from './follower-stream';
 import { offsetOf, recordOut } from './record-codec';
 
-export function consumeStream(door: Door): (call: FollowerCall<ConsumeRequest, ConsumeResponseOut>) => void {
-  return followerStream(door, 'ConsumeStream', async (request, call, signal) => {
+export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequest, ConsumeResponseOut>) => void {
+  return subscriptionStream(api, 'ConsumeStream', async (request, call, signal) => {
     const { stream, partition } = request;
-    const access = door.accessOf(call);
-    access.demand('consume', streamObject(stream));
-    const filter = request.filter === null ? undefined : new RecordFilter(request.filter, door.limits);
-    const budget = () => door.stepBudget(call);
-    const port = await door.partitions.find(stream, partition, budget());
-    call.sendMetadata(door.leaderMetadata());
-    const options = { port, filter, budget, signal, time: door.time, lease: door.leaseOf(call) };
+    const access = api.accessOf(call);
+    access.authorize('consume', streamObject(stream));
+    const filter = request.filter === null ? undefined : new RecordFilter(request.filter, api.limits);
+    const budget = () => api.stepBudget(call);
+    const port = await api.partitions.find(stream, partition, budget());
+    call.sendMetadata(api.leaderMetadata());
+    const options = { port, filter, budget, signal, time: api.time, lease: api.leaseOf(call) };
     for await (const item of recordFeed(offsetOf(request.offset), options)) {
-      access.renew();
-      access.demand('consume', streamObject(stream));
+      access.revalidate();
+      access.authorize('consume', streamObject(stream));
       // Without a filter, the records themselves show the progress. Older clients don't expect messages without a record.
-      if (filter || item.record) await writeTo(call, answerOf(item, filter !== undefined), signal);
+      if (filter || item.record) await writeTo(call, toResponse(item, filter !== undefined), signal);
     }
   });
 }
 
-function answerOf({ record, nextOffset }: FeedItem, filtered: boolean): ConsumeResponseOut {
+function toResponse({ record, nextOffset }: FeedItem, filtered: boolean): ConsumeResponseOut {
   return { ...(record && { record: recordOut(record) }), ...(filtered && { next_offset: nextOffset }) };
 }

@@ -16,16 +16,16 @@ import { type Admission } from '../../security/admission';
 import { type CallContext } from '../call-context';
 import { type CallTrace, type CallTracer, traced } from '../call-trace';
 import { type Budget, budgetOf, stepBudget } from '../deadline';
-import { Fault, faultOf, type OnUnforeseen, shuttingDown } from '../errors';
-import { type FeedTime, systemTime } from '../follow/arrival';
+import { ApiError, toApiError, type OnUnexpectedError, shuttingDown } from '../errors';
+import { type FeedClock, systemFeedClock } from '../follow/arrival';
 import { type Lease } from '../limits/lease';
 import { type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
 import { Partitions } from '../partitions';
 import { quotaOwner, RefusalQuota } from '../refusal-quota';
 import { TransferWrites } from '../transfer-writes';
-import { CallsUnderWay } from './calls-under-way';
-import { faultOfUndecoded } from './undecoded-request';
+import { InFlightCalls } from './calls-under-way';
+import { undecodedRequestError } from './undecoded-request';
 
 /** `domain` of every google.rpc.ErrorInfo. */
 export const ERROR_DOMAIN = 'ledger-node';
@@ -44,11 +44,11 @@ export interface CallFailure {
   readonly metadata: Metadata;
 }
 
-export class Door {
-  readonly calls = new CallsUnderWay();
+export class GrpcApi {
+  readonly calls = new InFlightCalls();
   readonly transfers: TransferWrites;
   readonly partitions: Partitions;
-  readonly time: FeedTime = systemTime;
+  readonly time: FeedClock = systemFeedClock;
   /**
    * The permissions and the lease of each admitted call. The key is the call's metadata, because both the interceptor
    * and the handler have that object.
@@ -58,7 +58,7 @@ export class Door {
   constructor(
     readonly port: NodePort,
     readonly limits: Limits,
-    readonly onUnforeseen: OnUnforeseen,
+    readonly onUnexpectedError: OnUnexpectedError,
     readonly admission: Admission,
     quota = new RefusalQuota(),
     /** Undefined if the node sends no traces. */
@@ -75,36 +75,36 @@ export class Door {
   unary<Request, Response>(name: string, handler: UnaryHandler<Request, Response>): handleUnaryCall<Request, Response> {
     return (call, callback) => {
       const leave = this.calls.enter();
-      (this.tracer ? this.answerTraced(this.tracer, call, handler) : this.answer(call, handler))
+      (this.tracer ? this.runHandlerTraced(this.tracer, call, handler) : this.runHandler(call, handler))
         .then((response) => {
           call.sendMetadata(this.leaderMetadata());
           callback(null, response, this.leaderMetadata());
         })
         .catch((error: unknown) => callback(this.failure(error, name)))
         // This is reached only if the response cannot be sent, which means that the caller is gone.
-        .catch((error: unknown) => this.onUnforeseen(error, name))
+        .catch((error: unknown) => this.onUnexpectedError(error, name))
         .finally(leave);
     };
   }
 
-  private answerTraced<Request, Response>(
+  private runHandlerTraced<Request, Response>(
     tracer: CallTracer,
     call: ServerUnaryCall<Request, Response>,
     handler: UnaryHandler<Request, Response>,
   ): Promise<Response> {
     const trace = tracer.begin(call.getPath().slice(1), call.metadata.get('traceparent').map(String));
-    return traced(trace, () => this.answer(call, handler, trace));
+    return traced(trace, () => this.runHandler(call, handler, trace));
   }
 
-  private async answer<Request, Response>(
+  private async runHandler<Request, Response>(
     call: ServerUnaryCall<Request, Response>,
     handler: UnaryHandler<Request, Response>,
     trace?: CallTrace,
   ): Promise<Response> {
     if (this.calls.stopping) throw shuttingDown();
     const context = this.contextOf(call, this.budget(call), trace);
-    const response = await handler(decoded(call.request), context);
-    await context.access.conclude();
+    const response = await handler(requireDecoded(call.request), context);
+    await context.access.checkBeforeResponse();
     return response;
   }
 
@@ -140,25 +140,25 @@ export class Door {
     return stepBudget(remainingMs(call), this.limits.deadlineMs);
   }
 
-  fault(error: unknown, where: string): Fault {
-    return faultOf(error, where, this.onUnforeseen);
+  apiError(error: unknown, where: string): ApiError {
+    return toApiError(error, where, this.onUnexpectedError);
   }
 
   failure(error: unknown, where: string): CallFailure {
-    const fault = this.fault(error, where);
+    const apiError = this.apiError(error, where);
     const metadata = this.leaderMetadata();
-    const errorInfo = { reason: fault.reason, domain: ERROR_DOMAIN, metadata: fault.details };
+    const errorInfo = { reason: apiError.reason, domain: ERROR_DOMAIN, metadata: apiError.details };
     metadata.set(
       STATUS_DETAILS_KEY,
       encodeRpcStatus({
-        code: fault.grpcStatus,
-        message: fault.message,
+        code: apiError.grpcStatus,
+        message: apiError.message,
         errorInfo,
-        fieldViolations: fault.fieldViolations,
-        ...(fault.retryAfterMs === undefined ? {} : { retryAfterMs: fault.retryAfterMs }),
+        fieldViolations: apiError.fieldViolations,
+        ...(apiError.retryAfterMs === undefined ? {} : { retryAfterMs: apiError.retryAfterMs }),
       }),
     );
-    return { code: fault.grpcStatus, details: fault.message, metadata };
+    return { code: apiError.grpcStatus, details: apiError.message, metadata };
   }
 
   leaderMetadata(): Metadata {
@@ -170,13 +170,13 @@ export class Door {
 }
 
 /** Returns the request, or throws if it could not be decoded. */
-export function decoded<T>(request: T): T {
-  if (request instanceof Malformed) throw faultOfUndecoded(request);
+export function requireDecoded<T>(request: T): T {
+  if (request instanceof Malformed) throw undecodedRequestError(request);
   return request;
 }
 
-export function notBuilt(call: string): Fault {
-  return new Fault('UNIMPLEMENTED', 'UNIMPLEMENTED', `${call} is not available in this version.`);
+export function unimplemented(call: string): ApiError {
+  return new ApiError('UNIMPLEMENTED', 'UNIMPLEMENTED', `${call} is not available in this version.`);
 }
 
 /** Ends a stream with an error status once everything written before is sent. */

@@ -6,17 +6,17 @@ import { serverDefinition } from '../../proto/load';
 import { type DryRunRequest, type DryRunResponse, type ReadPosition } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
 import { Oversized } from '../../proto/oversized';
-import { type DryRunAnswer } from '../dry-run-batch';
-import { type Fault } from '../errors';
-import { balanceOut, groupResult, openAccountResult, transferResult } from './ledger-codec';
-import { decoded } from './door';
+import { type DryRunResult } from '../dry-run-batch';
+import { type ApiError } from '../errors';
+import { balanceOut, transactionResult, openAccountResult, transferResult } from './ledger-codec';
+import { requireDecoded } from './door';
 
-export function dryRunOut(answer: DryRunAnswer): DryRunResponse<Int64> {
+export function dryRunOut(answer: DryRunResult): DryRunResponse<Int64> {
   const { accounts, transfers, groups, balances, position } = answer;
   return {
     accounts: accounts.map(openAccountResult),
     transfers: transfers.map(transferResult),
-    groups: groups.map((group) => groupResult(group, transfers)),
+    groups: groups.map((group) => transactionResult(group, transfers)),
     balances: balances.map(balanceOut),
     position,
     error: null,
@@ -24,8 +24,8 @@ export function dryRunOut(answer: DryRunAnswer): DryRunResponse<Int64> {
 }
 
 /** The response to a request that was refused as a whole. */
-export function dryRunRefusal(fault: Fault, position: ReadPosition<Int64>): DryRunResponse<Int64> {
-  const { grpcStatus: code, reason, message, retryAfterMs = 0 } = fault;
+export function dryRunRefusal(apiError: ApiError, position: ReadPosition<Int64>): DryRunResponse<Int64> {
+  const { grpcStatus: code, reason, message, retryAfterMs = 0 } = apiError;
   const error = { code, reason, message, retry_after_ms: retryAfterMs };
   return { accounts: [], transfers: [], groups: [], balances: [], position, error };
 }
@@ -34,7 +34,7 @@ type DryRunMethod = MethodDefinition<DryRunRequest, DryRunResponse<Int64>>;
 
 /** Throws an ApiError if the bytes are not a DryRunRequest. */
 export function decodeDryRun(bytes: Buffer): DryRunRequest {
-  return decoded(method().requestDeserialize(bytes));
+  return requireDecoded(method().requestDeserialize(bytes));
 }
 
 /**
@@ -43,19 +43,19 @@ export function decodeDryRun(bytes: Buffer): DryRunRequest {
  */
 export function consistencyOfDryRun(bytes: Buffer): DryRunRequest['consistency'] {
   const request = method().requestDeserialize(bytes);
-  const rest = request instanceof Oversized && request.excess.unit === 'items' ? request.rest() : undefined;
-  return decoded((rest as DryRunRequest | undefined) ?? request).consistency;
+  const rest = request instanceof Oversized && request.excess.unit === 'items' ? request.decodeRest() : undefined;
+  return requireDecoded((rest as DryRunRequest | undefined) ?? request).consistency;
 }
 
 export function encodeDryRun(response: DryRunResponse<Int64>): Buffer {
   return method().responseSerialize(response);
 }
 
-let known: DryRunMethod | undefined;
+let cachedMethod: DryRunMethod | undefined;
 
 function method(): DryRunMethod {
-  known ??= serverDefinition('ledger.v1.Ledger')['DryRun'] as DryRunMethod;
-  return known;
+  cachedMethod ??= serverDefinition('ledger.v1.Ledger')['DryRun'] as DryRunMethod;
+  return cachedMethod;
 }
 
 /**

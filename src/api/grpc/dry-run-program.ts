@@ -3,7 +3,7 @@
  */
 import { runDryRunWorker } from '../../group/dry-run/dry-run-worker';
 import { DryRunCopy } from '../dry-run-copy';
-import { Fault } from '../errors';
+import { ApiError } from '../errors';
 import { decodeDryRun, dryRunOut, dryRunRefusal, encodeDryRun } from './dry-run-codec';
 
 runDryRunWorker((state, { limits, position }) => {
@@ -11,9 +11,9 @@ runDryRunWorker((state, { limits, position }) => {
   return {
     decide: async (request) => {
       try {
-        return encodeDryRun(dryRunOut(await copy.take(decodeDryRun(request))));
+        return encodeDryRun(dryRunOut(await copy.applyBatch(decodeDryRun(request))));
       } catch (error) {
-        if (error instanceof Fault) return encodeDryRun(dryRunRefusal(error, position));
+        if (error instanceof ApiError) return encodeDryRun(dryRunRefusal(error, position));
         throw error;
       }
     },

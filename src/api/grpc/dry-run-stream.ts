@@ -4,11 +4,11 @@
  */
 import { join } from 'node:path';
 import { type ServerDuplexStream } from '@grpc/grpc-js';
-import { Fault, shuttingDown } from '../errors';
-import { type DryRun, onlyOnePartition } from '../../group/node-port';
-import { type Door, failStream } from './door';
+import { ApiError, shuttingDown } from '../errors';
+import { type DryRun, singlePartitionOnly } from '../../group/node-port';
+import { type GrpcApi, failStream } from './door';
 import { consistencyOfDryRun } from './dry-run-codec';
-import { consistencyIn } from './ledger-codec';
+import { decodeConsistency } from './ledger-codec';
 import { drained, lifetimeOf, StreamEnded } from './stream-writer';
 
 type Call = ServerDuplexStream<Buffer, Buffer>;
@@ -17,16 +17,16 @@ type Call = ServerDuplexStream<Buffer, Buffer>;
 export const DRY_RUN_PROGRAM = join(__dirname, 'dry-run-program.js');
 
 /** Maximum number of queued requests. At this limit the stream is paused. */
-const MOST_WAITING = 2;
+const MAX_QUEUED_REQUESTS = 2;
 
-export function dryRunStream(door: Door): (call: Call) => void {
+export function dryRunStream(api: GrpcApi): (call: Call) => void {
   return (call) => {
-    const leave = door.calls.enter();
+    const leave = api.calls.enter();
     const lifetime = lifetimeOf(call, new AbortController().signal);
-    const session = new DryRunSession(door, call, lifetime.signal);
+    const session = new DryRunSession(api, call, lifetime.signal);
     session
       .run()
-      .catch((error: unknown) => door.onUnforeseen(error, 'DryRunStream'))
+      .catch((error: unknown) => api.onUnexpectedError(error, 'DryRunStream'))
       .finally(() => {
         lifetime.release();
         leave();
@@ -40,14 +40,14 @@ class DryRunSession {
   private wake: (() => void) | undefined;
   /** Aborted if the stream ends early. The abort reason is the error. */
   private readonly ending = new AbortController();
-  private idle: NodeJS.Timeout | undefined;
+  private idleTimer: NodeJS.Timeout | undefined;
 
   constructor(
-    private readonly door: Door,
+    private readonly api: GrpcApi,
     private readonly call: Call,
-    private readonly gone: AbortSignal,
+    private readonly disconnected: AbortSignal,
   ) {
-    call.on('data', (request: Buffer) => this.take(request));
+    call.on('data', (request: Buffer) => this.enqueue(request));
     call.on('end', () => {
       this.isComplete = true;
       this.wake?.();
@@ -55,47 +55,47 @@ class DryRunSession {
   }
 
   async run(): Promise<void> {
-    const { door, call, gone, ending } = this;
-    const stop = door.calls.stopSignal;
+    const { api, call, disconnected, ending } = this;
+    const stop = api.calls.stopSignal;
     const onStop = (): void => ending.abort(shuttingDown());
-    const onGone = (): void => ending.abort(new StreamEnded());
+    const onDisconnect = (): void => ending.abort(new StreamEnded());
     stop.addEventListener('abort', onStop, { once: true });
-    gone.addEventListener('abort', onGone, { once: true });
+    disconnected.addEventListener('abort', onDisconnect, { once: true });
     if (stop.aborted) onStop();
-    if (gone.aborted) onGone();
+    if (disconnected.aborted) onDisconnect();
     try {
-      call.sendMetadata(door.leaderMetadata());
+      call.sendMetadata(api.leaderMetadata());
       const first = await this.next();
-      if (first) await this.tryAll(first);
-      call.end(door.leaderMetadata());
+      if (first) await this.runDryRun(first);
+      call.end(api.leaderMetadata());
     } catch (error) {
-      const why: unknown = ending.signal.aborted ? ending.signal.reason : error;
-      if (!(why instanceof StreamEnded)) failStream(call, door.failure(why, 'DryRunStream'));
+      const cause: unknown = ending.signal.aborted ? ending.signal.reason : error;
+      if (!(cause instanceof StreamEnded)) failStream(call, api.failure(cause, 'DryRunStream'));
     } finally {
       this.isComplete = true;
       // Drain what the caller still sends, or it would never see the status.
       call.resume();
       stop.removeEventListener('abort', onStop);
-      gone.removeEventListener('abort', onGone);
+      disconnected.removeEventListener('abort', onDisconnect);
     }
   }
 
-  private async tryAll(first: Buffer): Promise<void> {
-    const { door, call, ending } = this;
-    const { port, limits } = door;
-    if (port.partitions) throw onlyOnePartition('Dry runs');
+  private async runDryRun(first: Buffer): Promise<void> {
+    const { api, call, ending } = this;
+    const { port, limits } = api;
+    if (port.partitions) throw singlePartitionOnly('Dry runs');
     if (!port.beginDryRun) {
-      throw new Fault('UNIMPLEMENTED', 'UNIMPLEMENTED', 'DryRunStream is not available on this node.');
+      throw new ApiError('UNIMPLEMENTED', 'UNIMPLEMENTED', 'DryRunStream is not available on this node.');
     }
-    const consistency = consistencyIn(consistencyOfDryRun(first));
+    const consistency = decodeConsistency(consistencyOfDryRun(first));
     const { signal } = ending;
-    const deadlineMs = door.stepBudget(call).workMs;
-    const life = setTimeout(() => ending.abort(tooLong(limits.dryRunLifeMs)), limits.dryRunLifeMs);
+    const deadlineMs = api.stepBudget(call).workMs;
+    const lifetimeTimer = setTimeout(() => ending.abort(tooLongError(limits.dryRunLifeMs)), limits.dryRunLifeMs);
     try {
       const dryRun = await port.beginDryRun({ consistency, deadlineMs, limits, signal });
       await this.answerAll(dryRun, first).finally(() => dryRun.close());
     } finally {
-      clearTimeout(life);
+      clearTimeout(lifetimeTimer);
     }
   }
 
@@ -110,10 +110,10 @@ class DryRunSession {
     }
   }
 
-  private take(request: Buffer): void {
+  private enqueue(request: Buffer): void {
     if (this.isComplete) return;
     this.requests.push(request);
-    if (this.requests.length >= MOST_WAITING) this.call.pause();
+    if (this.requests.length >= MAX_QUEUED_REQUESTS) this.call.pause();
     this.wake?.();
   }
 
@@ -121,16 +121,16 @@ class DryRunSession {
   private async next(): Promise<Buffer | undefined> {
     this.ending.signal.throwIfAborted();
     if (this.requests.length === 0 && !this.isComplete) {
-      await this.inTime(this.unlessEnded(new Promise<void>((resolve) => (this.wake = resolve))));
+      await this.withIdleTimeout(this.unlessEnded(new Promise<void>((resolve) => (this.wake = resolve))));
     }
     const request = this.requests.shift();
-    if (!this.isComplete && this.requests.length < MOST_WAITING) this.call.resume();
+    if (!this.isComplete && this.requests.length < MAX_QUEUED_REQUESTS) this.call.resume();
     return request;
   }
 
-  private async write(answer: Buffer): Promise<void> {
-    this.door.accessOf(this.call).renew();
-    if (!this.call.write(answer)) await this.inTime(drained(this.call, this.ending.signal));
+  private async write(response: Buffer): Promise<void> {
+    this.api.accessOf(this.call).revalidate();
+    if (!this.call.write(response)) await this.withIdleTimeout(drained(this.call, this.ending.signal));
   }
 
   /** Settles like `work`, but rejects if the stream ends first. `runDryRun` then closes the work in progress. */
@@ -145,23 +145,23 @@ class DryRunSession {
   }
 
   /** Limits how long the session waits for the caller, because other dry runs may be waiting for the slot. */
-  private async inTime<T>(work: Promise<T>): Promise<T> {
-    const { dryRunIdleMs } = this.door.limits;
+  private async withIdleTimeout<T>(work: Promise<T>): Promise<T> {
+    const { dryRunIdleMs } = this.api.limits;
     const message = `The caller sent or read nothing for ${dryRunIdleMs} ms; nothing was changed. Start the dry run again.`;
-    this.idle = setTimeout(
-      () => this.ending.abort(new Fault('DEADLINE_EXCEEDED', 'DRY_RUN_IDLE', message)),
+    this.idleTimer = setTimeout(
+      () => this.ending.abort(new ApiError('DEADLINE_EXCEEDED', 'DRY_RUN_IDLE', message)),
       dryRunIdleMs,
     );
     try {
       return await work;
     } finally {
-      clearTimeout(this.idle);
+      clearTimeout(this.idleTimer);
     }
   }
 }
 
 /** Without a limit, a client that sends one request a minute would hold the only slot for ever. */
-function tooLong(millis: number): Fault {
-  const message = `A dry run lasts at most ${millis} ms, because other dry runs on this node wait for it; nothing was changed. Try fewer items.`;
-  return new Fault('DEADLINE_EXCEEDED', 'DRY_RUN_TOO_LONG', message);
+function tooLongError(ms: number): ApiError {
+  const message = `A dry run lasts at most ${ms} ms, because other dry runs on this node wait for it; nothing was changed. Try fewer items.`;
+  return new ApiError('DEADLINE_EXCEEDED', 'DRY_RUN_TOO_LONG', message);
 }

@@ -5,19 +5,19 @@
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { Oversized } from '../../proto/oversized';
 import { shuttingDown } from '../errors';
-import { decoded, type Door, failStream } from './door';
+import { requireDecoded, type GrpcApi, failStream } from './door';
 import { drained, lifetimeOf, StreamEnded } from './stream-writer';
-import { faultOfUndecoded } from './undecoded-request';
+import { undecodedRequestError } from './undecoded-request';
 
 export abstract class DuplexSession<Request, Response> {
   /** Set once no more requests are accepted: the caller half-closed, an error occurred, or the server is closing. */
-  private ending: { readonly fault: Error | undefined } | undefined;
+  private ending: { readonly error: Error | undefined } | undefined;
   private wake: (() => void) | undefined;
   private readonly lifetime: ReturnType<typeof lifetimeOf>;
 
   /** @param name the method name, which is logged with unexpected errors */
   constructor(
-    protected readonly door: Door,
+    protected readonly api: GrpcApi,
     protected readonly call: ServerDuplexStream<Request, Response>,
     private readonly name: string,
   ) {
@@ -28,7 +28,7 @@ export abstract class DuplexSession<Request, Response> {
   }
 
   /** Queues a request. If this throws, the stream ends with that error. */
-  protected abstract take(request: Request): void;
+  protected abstract enqueue(request: Request): void;
   /** Whether the queue is full, so that reading from the caller must pause. */
   protected abstract isFull(): boolean;
   /**
@@ -40,19 +40,19 @@ export abstract class DuplexSession<Request, Response> {
    * Handles a request that was too large to decode. By default this ends the stream; a subclass may refuse only that
    * request.
    */
-  protected takeOversized(request: Oversized): void {
-    throw faultOfUndecoded(request);
+  protected enqueueOversized(request: Oversized): void {
+    throw undecodedRequestError(request);
   }
   /** Returns the error to send to the caller when the stream fails. */
   protected failure(error: unknown): Error {
-    return this.door.fault(error, this.name);
+    return this.api.apiError(error, this.name);
   }
 
   /** Serves the call until it ends. */
   serve(): void {
-    const leave = this.door.calls.enter();
+    const leave = this.api.calls.enter();
     this.run()
-      .catch((error: unknown) => this.door.onUnforeseen(error, this.name))
+      .catch((error: unknown) => this.api.onUnexpectedError(error, this.name))
       .finally(() => {
         this.lifetime.release();
         leave();
@@ -61,7 +61,7 @@ export abstract class DuplexSession<Request, Response> {
 
   /** @returns a promise to await before the next write if there is backpressure, otherwise undefined */
   protected write(response: Response): Promise<void> | undefined {
-    this.expectCaller();
+    this.throwIfDisconnected();
     return this.call.write(response) ? undefined : drained(this.call, this.lifetime.signal);
   }
 
@@ -71,32 +71,32 @@ export abstract class DuplexSession<Request, Response> {
   }
 
   private async run(): Promise<void> {
-    const stop = this.door.calls.stopSignal;
-    const gone = this.lifetime.signal;
+    const stop = this.api.calls.stopSignal;
+    const disconnected = this.lifetime.signal;
     const onStop = (): void => this.endWith(shuttingDown());
-    const onGone = (): void => this.notify();
+    const onDisconnect = (): void => this.notify();
     stop.addEventListener('abort', onStop, { once: true });
-    gone.addEventListener('abort', onGone, { once: true });
+    disconnected.addEventListener('abort', onDisconnect, { once: true });
     if (stop.aborted) onStop();
     try {
       await this.answerAll();
-      if (this.ending?.fault === undefined) this.call.end(this.door.leaderMetadata());
-      else throw this.ending.fault;
+      if (this.ending?.error === undefined) this.call.end(this.api.leaderMetadata());
+      else throw this.ending.error;
     } catch (error) {
-      if (!(error instanceof StreamEnded)) failStream(this.call, this.door.failure(this.failure(error), this.name));
+      if (!(error instanceof StreamEnded)) failStream(this.call, this.api.failure(this.failure(error), this.name));
     } finally {
-      this.ending ??= { fault: undefined };
+      this.ending ??= { error: undefined };
       // Drain what the caller still sends, or it would never see the status.
       this.call.resume();
       stop.removeEventListener('abort', onStop);
-      gone.removeEventListener('abort', onGone);
+      disconnected.removeEventListener('abort', onDisconnect);
     }
   }
 
   private async answerAll(): Promise<void> {
-    this.call.sendMetadata(this.door.leaderMetadata());
+    this.call.sendMetadata(this.api.leaderMetadata());
     for (;;) {
-      this.expectCaller();
+      this.throwIfDisconnected();
       if (await this.answerNext()) continue;
       if (this.ending !== undefined) return;
       await new Promise<void>((resolve) => (this.wake = resolve));
@@ -106,23 +106,23 @@ export abstract class DuplexSession<Request, Response> {
   private receive(request: Request): void {
     if (this.ending !== undefined) return;
     try {
-      this.door.accessOf(this.call).renew();
-      if (request instanceof Oversized) this.takeOversized(request);
-      else this.take(decoded(request));
+      this.api.accessOf(this.call).revalidate();
+      if (request instanceof Oversized) this.enqueueOversized(request);
+      else this.enqueue(requireDecoded(request));
     } catch (error) {
-      this.endWith(this.door.fault(error, this.name));
+      this.endWith(this.api.apiError(error, this.name));
       return;
     }
     if (this.isFull()) this.call.pause();
     this.notify();
   }
 
-  private expectCaller(): void {
+  private throwIfDisconnected(): void {
     if (this.lifetime.signal.aborted) throw new StreamEnded();
   }
 
-  private endWith(fault: Error | undefined): void {
-    this.ending ??= { fault };
+  private endWith(error: Error | undefined): void {
+    this.ending ??= { error };
     this.notify();
   }
 

@@ -1,28 +1,28 @@
 /** Shutdown and backpressure handling shared by all open-ended server streams. */
 import { type ServerWritableStream } from '@grpc/grpc-js';
 import { shuttingDown } from '../errors';
-import { decoded, type Door, failStream } from './door';
+import { requireDecoded, type GrpcApi, failStream } from './door';
 import { drained, lifetimeOf, StreamEnded } from './stream-writer';
 
-export type FollowerCall<Request, Response> = ServerWritableStream<Request, Response>;
+export type SubscriptionCall<Request, Response> = ServerWritableStream<Request, Response>;
 
 /** @param follow runs until it throws. Its `signal` is aborted when the reader disconnects or the server closes. */
-export function followerStream<Request, Response>(
-  door: Door,
+export function subscriptionStream<Request, Response>(
+  api: GrpcApi,
   name: string,
-  follow: (request: Request, call: FollowerCall<Request, Response>, signal: AbortSignal) => Promise<void>,
-): (call: FollowerCall<Request, Response>) => void {
+  follow: (request: Request, call: SubscriptionCall<Request, Response>, signal: AbortSignal) => Promise<void>,
+): (call: SubscriptionCall<Request, Response>) => void {
   return (call) => {
-    const leave = door.calls.enter();
-    const permission = door.accessOf(call).watch();
-    const lifetime = lifetimeOf(call, door.calls.stopSignal, permission.lost);
+    const leave = api.calls.enter();
+    const permission = api.accessOf(call).watch();
+    const lifetime = lifetimeOf(call, api.calls.stopSignal, permission.lost);
     const work = async (): Promise<void> => {
-      await follow(decoded(call.request), call, lifetime.signal);
+      await follow(requireDecoded(call.request), call, lifetime.signal);
     };
     work()
       .catch((error: unknown) => {
         if (call.cancelled) return;
-        failStream(call, door.failure(door.calls.stopping ? shuttingDown() : (permission.lost.reason ?? error), name));
+        failStream(call, api.failure(api.calls.stopping ? shuttingDown() : (permission.lost.reason ?? error), name));
       })
       .finally(() => {
         permission.release();
@@ -34,12 +34,12 @@ export function followerStream<Request, Response>(
 
 /** Resolves when the reader has caught up. */
 export async function writeTo<Response>(
-  call: FollowerCall<unknown, Response>,
-  answer: Response,
+  call: SubscriptionCall<unknown, Response>,
+  response: Response,
   signal: AbortSignal,
 ): Promise<void> {
   if (signal.aborted) throw new StreamEnded();
-  if (!call.write(answer)) await drained(call, signal);
+  if (!call.write(response)) await drained(call, signal);
 }
 
 /**
@@ -47,7 +47,7 @@ export async function writeTo<Response>(
  * sixteen.
  */
 export function writeAndFlush<Response>(
-  call: FollowerCall<unknown, Response>,
+  call: SubscriptionCall<unknown, Response>,
   response: Response,
   signal: AbortSignal,
 ): Promise<void> {

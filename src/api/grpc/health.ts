@@ -1,8 +1,8 @@
 /** `grpc.health.v1.Health`: whether this node serves the log and the ledger. */
 import { type sendUnaryData, type ServerUnaryCall, type ServerWritableStream } from '@grpc/grpc-js';
-import { Fault, shuttingDown } from '../errors';
+import { ApiError, shuttingDown } from '../errors';
 import { type AdmittedServices } from './admitted-services';
-import { type Door, failStream } from './door';
+import { type GrpcApi, failStream } from './door';
 import { healthDefinition } from './standard-protos';
 
 const ServingStatus = { SERVING: 1, NOT_SERVING: 2, SERVICE_UNKNOWN: 3 } as const;
@@ -23,12 +23,12 @@ export class Health {
   private serving = false;
   private readonly watchers = new Set<Watch>();
 
-  constructor(private readonly door: Door) {}
+  constructor(private readonly api: GrpcApi) {}
 
   addTo(services: AdmittedServices): void {
     services.add(healthDefinition(), {
-      Check: (call: ServerUnaryCall<HealthRequest, HealthResponse>, answer: sendUnaryData<HealthResponse>) =>
-        this.check(call.request.service, answer),
+      Check: (call: ServerUnaryCall<HealthRequest, HealthResponse>, callback: sendUnaryData<HealthResponse>) =>
+        this.check(call.request.service, callback),
       Watch: (call: Watch) => this.watch(call),
     });
   }
@@ -46,18 +46,22 @@ export class Health {
     return { status: this.serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING };
   }
 
-  private check(name: string, answer: sendUnaryData<HealthResponse>): void {
-    if (HEALTH_SERVICES.includes(name)) answer(null, this.response(name));
+  private check(name: string, callback: sendUnaryData<HealthResponse>): void {
+    if (HEALTH_SERVICES.includes(name)) callback(null, this.response(name));
     else {
-      const fault = new Fault('NOT_FOUND', 'SERVICE_UNKNOWN', `This server has no service ${JSON.stringify(name)}.`);
-      answer(this.door.failure(fault, 'Health'));
+      const apiError = new ApiError(
+        'NOT_FOUND',
+        'SERVICE_UNKNOWN',
+        `This server has no service ${JSON.stringify(name)}.`,
+      );
+      callback(this.api.failure(apiError, 'Health'));
     }
   }
 
   private watch(call: Watch): void {
-    const { calls } = this.door;
+    const { calls } = this.api;
     const leave = calls.enter();
-    const stop = (): void => failStream(call, this.door.failure(shuttingDown(), 'Health'));
+    const stop = (): void => failStream(call, this.api.failure(shuttingDown(), 'Health'));
     const end = (): void => {
       this.watchers.delete(call);
       calls.stopSignal.removeEventListener('abort', stop);

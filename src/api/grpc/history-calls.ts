@@ -1,7 +1,7 @@
 /** Handlers for `GetBalance` at a past point in time and for `ListTransfers`. */
-import { SHAPE_ERRORS } from '../../ledger/commands/result-codes';
-import { isTimeNumber } from '../../ledger/commands/time-numbers';
-import { type BalanceQuestion, type PastBalance, type TimeBasis } from '../../ledger/history';
+import { VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
+import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
+import { type PastBalanceQuery, type PastBalance, type TimeBasis } from '../../ledger/history';
 import {
   type Balance,
   type GetBalanceRequest,
@@ -17,56 +17,60 @@ import {
 import { type Int64 } from '../../proto/log-v1';
 import { type CallContext } from '../call-context';
 import { invalid } from '../errors';
-import { notOpenThen } from '../history-balance';
-import { checkTransfers, momentOf, type TransfersAsked } from '../history-questions';
-import { readPast } from '../history-reads';
+import { accountNotYetOpen } from '../history-balance';
+import { checkTransferQuery, momentOf, type TransferListRequest } from '../history-questions';
+import { readHistory } from '../history-reads';
 import { transferViewOf } from '../history-views';
 import { readableAccount } from '../readable';
 import { type AccountState } from '../reads';
-import { type Door } from './door';
-import { consistencyIn, transferOut } from './ledger-codec';
+import { type GrpcApi } from './door';
+import { decodeConsistency, transferOut } from './ledger-codec';
 
 export async function getPastBalance(
-  door: Door,
+  api: GrpcApi,
   request: GetBalanceRequest,
   at: PointInTime,
   { access, budget }: CallContext,
 ): Promise<GetBalanceResponse<Int64>> {
-  const { port } = door;
-  const moment = momentOf(numberIn(at.offset, 'at.offset'), timeIn(at.time, 'at.time'), basisIn(at.by));
+  const { port } = api;
+  const moment = momentOf(
+    parseOffset(at.offset, 'at.offset'),
+    parseTimestamp(at.time, 'at.time'),
+    parseTimeBasis(at.by),
+  );
   let account: AccountState | undefined;
-  const { answer, positionAt } = await readPast(
+  const { answer, positionAt } = await readHistory(
     port,
-    consistencyIn(request.consistency),
+    decodeConsistency(request.consistency),
     { access, budget },
-    (reader): BalanceQuestion => {
+    (reader): PastBalanceQuery => {
       account = readableAccount(reader, access, request.account, 'account');
       return { kind: 'balance', account: account.account.handle, at: moment };
     },
   );
   const { asOf, offset, balance } = answer;
-  if (!account || !balance) throw notOpenThen(request.account, offset);
+  if (!account || !balance) throw accountNotYetOpen(request.account, offset);
   return { balance: pastBalanceOut(account, balance), position: positionAt(asOf.index, offset) };
 }
 
 export async function listTransfers(
-  door: Door,
+  api: GrpcApi,
   request: ListTransfersRequest,
   { access, budget }: CallContext,
 ): Promise<ListTransfersResponse<Int64>> {
-  const { port } = door;
-  const checked = checkTransfers(askedIn(request), door.limits);
+  const { port } = api;
+  const checked = checkTransferQuery(parseListRequest(request), api.limits);
   const consistency = checked.isFirstPage
-    ? consistencyIn(request.consistency)
+    ? decodeConsistency(request.consistency)
     : ({ level: 'STALE', maxStalenessMs: 0 } as const);
   let account: AccountState | undefined;
-  const { answer, positionAt } = await readPast(port, consistency, { access, budget }, (reader) => {
-    const made = checked.question(reader, access);
-    account = made.account;
-    return made.question;
+  const { answer, positionAt } = await readHistory(port, consistency, { access, budget }, (reader) => {
+    const resolved = checked.question(reader, access);
+    account = resolved.account;
+    return resolved.question;
   });
   const { asOf, transfers, next, opening, closing } = answer;
-  const ends = account && opening && closing && { account, opening, closing };
+  const bounds = account && opening && closing && { account, opening, closing };
   return {
     transfers: transfers.map((past): ListedTransfer<Int64> => {
       const transfer = transferOut(transferViewOf(past, port.ledger));
@@ -74,8 +78,8 @@ export async function listTransfers(
     }),
     next_page_token: checked.nextToken(asOf, next),
     position: positionAt(asOf.index, asOf.offset),
-    opening: ends ? pastBalanceOut(ends.account, ends.opening) : null,
-    closing: ends ? pastBalanceOut(ends.account, ends.closing) : null,
+    opening: bounds ? pastBalanceOut(bounds.account, bounds.opening) : null,
+    closing: bounds ? pastBalanceOut(bounds.account, bounds.closing) : null,
   };
 }
 
@@ -104,38 +108,46 @@ function entryOut(entry: NonNullable<Parameters<typeof transferViewOf>[0]['entry
 
 const SIDES = ['', 'debit', 'credit'];
 
-function askedIn(request: ListTransfersRequest): TransfersAsked {
+function parseListRequest(request: ListTransfersRequest): TransferListRequest {
   const { account, ids, ledger, kinds, results, codes } = request;
   const side = SIDES[request.side];
   if (side === undefined) throw invalid('side', 'FILTER_INVALID', `There is no side ${request.side}.`);
   return {
-    ...{ account, side, ids, ledger, kinds, results, codes },
-    ...{ minAmount: request.min_amount, maxAmount: request.max_amount, by: basisIn(request.by) },
+    account,
+    side,
+    ids,
+    ledger,
+    kinds,
+    results,
+    codes,
+    minAmount: request.min_amount,
+    maxAmount: request.max_amount,
+    by: parseTimeBasis(request.by),
     newestFirst: request.newest_first,
-    fromOffset: numberIn(request.from_offset, 'from_offset'),
-    toOffset: numberIn(request.to_offset, 'to_offset'),
-    fromTime: timeIn(request.from_time, 'from_time'),
-    toTime: timeIn(request.to_time, 'to_time'),
+    fromOffset: parseOffset(request.from_offset, 'from_offset'),
+    toOffset: parseOffset(request.to_offset, 'to_offset'),
+    fromTime: parseTimestamp(request.from_time, 'from_time'),
+    toTime: parseTimestamp(request.to_time, 'to_time'),
     pageSize: request.page_size,
     pageToken: request.page_token,
   };
 }
 
-function basisIn(by: number): TimeBasis {
+function parseTimeBasis(by: number): TimeBasis {
   if (by === Basis.BY_POSTING) return 'posting';
   if (by === Basis.BY_EFFECT) return 'effective';
   throw invalid('by', 'FILTER_INVALID', `There is no time basis ${by}.`);
 }
 
 /** Parses an offset, which must be a non-negative safe integer. */
-function numberIn(text: string | undefined, field: string): number | undefined {
+function parseOffset(text: string | undefined, field: string): number | undefined {
   if (text === undefined) return undefined;
   const value = Number(text);
   if (Number.isSafeInteger(value) && value >= 0) return value;
   throw invalid(field, 'MOMENT_INVALID', `Offsets are whole numbers from 0 to 2^53 - 1, not ${text}.`);
 }
 
-function timeIn(text: string | undefined, field: string): number | undefined {
-  if (text === undefined || isTimeNumber(Number(text))) return text === undefined ? undefined : Number(text);
-  throw invalid(field, 'MOMENT_INVALID', `${text} is not a valid time. ${SHAPE_ERRORS.time_invalid.message}`);
+function parseTimestamp(text: string | undefined, field: string): number | undefined {
+  if (text === undefined || isPlausibleMicros(Number(text))) return text === undefined ? undefined : Number(text);
+  throw invalid(field, 'MOMENT_INVALID', `${text} is not a valid time. ${VALIDATION_ERRORS.time_invalid.message}`);
 }

@@ -9,7 +9,7 @@ import { streamObject } from '../../security/rights/objects';
 import { type AssignedPartition, type ConsumerMembership } from '../../group/node-port';
 import { invalid, shuttingDown } from '../errors';
 import { recordFeed } from '../follow/record-feed';
-import { decoded, type Door, failStream, notBuilt } from './door';
+import { requireDecoded, type GrpcApi, failStream, unimplemented } from './door';
 import { offsetOf, recordOut } from './record-codec';
 import { drained, lifetimeOf, StreamEnded } from './stream-writer';
 
@@ -22,21 +22,21 @@ interface Feed {
 
 type Call = ServerDuplexStream<JoinConsumerRequest, JoinConsumerResponseOut>;
 
-export function joinConsumer(door: Door): (call: Call) => void {
+export function joinConsumer(api: GrpcApi): (call: Call) => void {
   return (call) => {
-    const leave = door.calls.enter();
-    const permission = door.accessOf(call).watch();
-    const lifetime = lifetimeOf(call, door.calls.stopSignal, permission.lost);
+    const leave = api.calls.enter();
+    const permission = api.accessOf(call).watch();
+    const lifetime = lifetimeOf(call, api.calls.stopSignal, permission.lost);
     const work = async (): Promise<void> => {
-      await new ConsumerCall(door, call, lifetime.signal).serve();
-      call.end(door.leaderMetadata());
+      await new ConsumerCall(api, call, lifetime.signal).serve();
+      call.end(api.leaderMetadata());
     };
     work()
       .catch((error: unknown) => {
         if (call.cancelled) return;
         failStream(
           call,
-          door.failure(door.calls.stopping ? shuttingDown() : (permission.lost.reason ?? error), 'JoinConsumer'),
+          api.failure(api.calls.stopping ? shuttingDown() : (permission.lost.reason ?? error), 'JoinConsumer'),
         );
         // Drain what the caller still sends, or it would never see the status.
         call.resume();
@@ -51,7 +51,7 @@ export function joinConsumer(door: Door): (call: Call) => void {
 
 class ConsumerCall {
   /** Aborted when the call is over, whatever the reason. */
-  private readonly over = new AbortController();
+  private readonly finished = new AbortController();
   private failure: Error | undefined;
   private stream = '';
   private member: ConsumerMembership | undefined;
@@ -62,41 +62,45 @@ class ConsumerCall {
   private readonly feeds = new Map<AssignedPartition, Feed>();
 
   constructor(
-    private readonly door: Door,
+    private readonly api: GrpcApi,
     private readonly call: Call,
     private readonly lifetime: AbortSignal,
   ) {}
 
   /** Resolves when the caller has half-closed and its reported offsets are committed. */
   async serve(): Promise<void> {
-    const { door, call, lifetime } = this;
-    const end = (): void => this.over.abort();
+    const { api, call, lifetime } = this;
+    const end = (): void => this.finished.abort();
     lifetime.addEventListener('abort', end, { once: true });
     if (lifetime.aborted) end();
     try {
-      const { consumer, stream } = decoded(await this.firstRequest());
+      const { consumer, stream } = requireDecoded(await this.firstRequest());
       this.stream = stream;
-      door.accessOf(call).demand('consume', streamObject(stream));
+      api.accessOf(call).authorize('consume', streamObject(stream));
       if (isConsumerOfWebhook(consumer)) {
-        throw invalid('consumer', 'CONSUMER_NAME_INVALID', 'Names that begin with "webhook." are reserved for webhooks.');
+        throw invalid(
+          'consumer',
+          'CONSUMER_NAME_INVALID',
+          'Names that begin with "webhook." are reserved for webhooks.',
+        );
       }
-      if (!door.port.joinConsumer) throw notBuilt('JoinConsumer');
-      this.member = await door.port.joinConsumer(consumer, stream, door.stepBudget(call).workMs);
-      call.sendMetadata(door.leaderMetadata());
+      if (!api.port.joinConsumer) throw unimplemented('JoinConsumer');
+      this.member = await api.port.joinConsumer(consumer, stream, api.stepBudget(call).workMs);
+      call.sendMetadata(api.leaderMetadata());
       call.resume();
       await this.follow(this.member);
     } finally {
       lifetime.removeEventListener('abort', end);
-      this.over.abort();
+      this.finished.abort();
       await this.member?.leave();
     }
   }
 
   /** Resolves to the first request. Later requests go to `handleRequest`. */
   private firstRequest(): Promise<JoinConsumerRequest> {
-    const { call, over } = this;
+    const { call, finished } = this;
     return new Promise((resolve, reject) => {
-      over.signal.addEventListener('abort', () => reject(new StreamEnded()), { once: true });
+      finished.signal.addEventListener('abort', () => reject(new StreamEnded()), { once: true });
       call.once('data', (first: JoinConsumerRequest) => {
         // Further requests cannot be handled until the caller has joined the consumer.
         call.pause();
@@ -106,31 +110,31 @@ class ConsumerCall {
       call.on('end', () => {
         // The rejection has no effect if a first message has already arrived.
         reject(invalid('consumer', 'CONSUMER_NAME_INVALID', 'The first message has to name a consumer.'));
-        over.abort();
+        finished.abort();
       });
     });
   }
 
   private receive(request: JoinConsumerRequest): void {
     try {
-      this.take(decoded(request));
+      this.handleRequest(requireDecoded(request));
     } catch (error) {
       this.fail(error);
     }
   }
 
-  private take({ done, consumer, stream }: JoinConsumerRequest): void {
-    this.door.accessOf(this.call).renew();
+  private handleRequest({ done, consumer, stream }: JoinConsumerRequest): void {
+    this.api.accessOf(this.call).revalidate();
     if (consumer !== '' || stream !== '') {
       throw invalid('consumer', 'CONSUMER_CHANGED', 'Only the first message names the consumer and its stream.');
     }
     const positions = done.map(({ partition, next_offset: next }) => ({ partition, next: offsetOf(next) }));
-    for (const { partition, next } of positions) this.demandSent(partition, next);
+    for (const { partition, next } of positions) this.requireSent(partition, next);
     for (const { partition, next } of positions) this.member?.done(partition, next);
   }
 
   /** Rejects an offset beyond the records sent, because committing it would skip records. */
-  private demandSent(partition: number, next: number): void {
+  private requireSent(partition: number, next: number): void {
     const sent = this.sent.get(partition);
     if (sent !== undefined && next <= sent) return;
     const what = sent === undefined ? 'nothing' : `only records before offset ${sent}`;
@@ -139,17 +143,17 @@ class ConsumerCall {
   }
 
   /** @param next the offset after the last record that the caller has */
-  private reach(partition: number, next: number): void {
+  private markSent(partition: number, next: number): void {
     this.sent.set(partition, Math.max(next, this.sent.get(partition) ?? 0));
   }
 
   private async follow(member: ConsumerMembership): Promise<void> {
-    const { signal } = this.over;
+    const { signal } = this.finished;
     let assigned: readonly AssignedPartition[] | undefined;
     try {
       for (;;) {
         assigned = await member.assigned(assigned, signal);
-        await this.change(assigned);
+        await this.applyAssignment(assigned);
       }
     } catch (error) {
       if (this.failure !== undefined) throw this.failure;
@@ -159,31 +163,34 @@ class ConsumerCall {
     }
   }
 
-  private async change(assigned: readonly AssignedPartition[]): Promise<void> {
+  private async applyAssignment(assigned: readonly AssignedPartition[]): Promise<void> {
     for (const [partition, feed] of this.feeds) {
       if (assigned.includes(partition)) continue;
       feed.stop.abort();
       this.feeds.delete(partition);
     }
-    const added = assigned.filter((one) => !this.feeds.has(one));
-    const starts = await Promise.all(added.map((one) => this.startOf(one)));
-    for (const [i, one] of added.entries()) {
-      this.reach(one.partition, starts[i]!);
-      this.feeds.set(one, { nextOffset: starts[i]!, stop: new AbortController() });
+    const added = assigned.filter((assignment) => !this.feeds.has(assignment));
+    const starts = await Promise.all(added.map((assignment) => this.startOffset(assignment)));
+    for (const [i, assignment] of added.entries()) {
+      this.markSent(assignment.partition, starts[i]!);
+      this.feeds.set(assignment, { nextOffset: starts[i]!, stop: new AbortController() });
     }
     await this.write({
-      assigned: assigned.map((one) => ({ partition: one.partition, next_offset: this.feeds.get(one)!.nextOffset })),
+      assigned: assigned.map((assignment) => ({
+        partition: assignment.partition,
+        next_offset: this.feeds.get(assignment)!.nextOffset,
+      })),
     });
-    for (const one of added) this.read(one.partition, this.feeds.get(one)!);
+    for (const assignment of added) this.read(assignment.partition, this.feeds.get(assignment)!);
   }
 
   /**
    * Returns the start offset. A new consumer, or one that has fallen behind retention, starts at the first retained
    * record.
    */
-  private async startOf({ partition, nextOffset }: AssignedPartition): Promise<number> {
-    const budget = this.door.stepBudget(this.call);
-    const log = await this.door.partitions.find(this.stream, partition, budget);
+  private async startOffset({ partition, nextOffset }: AssignedPartition): Promise<number> {
+    const budget = this.api.stepBudget(this.call);
+    const log = await this.api.partitions.find(this.stream, partition, budget);
     const { firstOffset } = await log.readRecords(Number.MAX_SAFE_INTEGER, 1, budget.workMs);
     return Math.max(nextOffset, firstOffset);
   }
@@ -191,39 +198,39 @@ class ConsumerCall {
   private read(partition: number, feed: Feed): void {
     const { signal } = feed.stop;
     const stop = (): void => feed.stop.abort();
-    this.over.signal.addEventListener('abort', stop, { once: true });
+    this.finished.signal.addEventListener('abort', stop, { once: true });
     this.send(partition, feed)
       .catch((error: unknown) => {
         if (!signal.aborted) this.fail(error);
       })
-      .finally(() => this.over.signal.removeEventListener('abort', stop));
+      .finally(() => this.finished.signal.removeEventListener('abort', stop));
   }
 
   private async send(partition: number, feed: Feed): Promise<void> {
-    const { door, call, stream } = this;
+    const { api, call, stream } = this;
     const { signal } = feed.stop;
-    const access = door.accessOf(call);
-    const budget = () => door.stepBudget(call);
-    const port = await door.partitions.find(stream, partition, budget());
-    const options = { port, filter: undefined, budget, signal, time: door.time, lease: door.leaseOf(call) };
+    const access = api.accessOf(call);
+    const budget = () => api.stepBudget(call);
+    const port = await api.partitions.find(stream, partition, budget());
+    const options = { port, filter: undefined, budget, signal, time: api.time, lease: api.leaseOf(call) };
     for await (const { record } of recordFeed(feed.nextOffset, options)) {
-      access.renew();
-      access.demand('consume', streamObject(stream));
+      access.revalidate();
+      access.authorize('consume', streamObject(stream));
       signal.throwIfAborted();
       if (!record) continue;
       feed.nextOffset = record.offset + 1;
-      this.reach(partition, record.offset + 1);
+      this.markSent(partition, record.offset + 1);
       await this.write({ partition, record: recordOut(record) });
     }
   }
 
   private async write(response: JoinConsumerResponseOut): Promise<void> {
-    this.over.signal.throwIfAborted();
-    if (!this.call.write(response)) await drained(this.call, this.over.signal);
+    this.finished.signal.throwIfAborted();
+    if (!this.call.write(response)) await drained(this.call, this.finished.signal);
   }
 
   private fail(error: unknown): void {
     this.failure ??= error instanceof Error ? error : new Error(String(error));
-    this.over.abort();
+    this.finished.abort();
   }
 }

@@ -18,12 +18,12 @@ import {
 } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
 import { invalid } from '../errors';
-import { ItemFault } from '../item-fault';
+import { ItemError } from '../item-fault';
 import { type Consistency } from '../../group/node-port';
 import { atLeast, type AccountState } from '../reads';
-import { decidingMember, type GroupRun } from '../transfer-batch';
+import { decidingMember, type TransactionSpan } from '../transfer-batch';
 
-export function consistencyIn(message: ConsistencyMessage | null): Consistency {
+export function decodeConsistency(message: ConsistencyMessage | null): Consistency {
   const level = message?.level ?? ConsistencyLevel.LINEARIZABLE;
   switch (level) {
     case ConsistencyLevel.LINEARIZABLE:
@@ -37,8 +37,8 @@ export function consistencyIn(message: ConsistencyMessage | null): Consistency {
   }
 }
 
-export function itemResult(outcome: OutcomeRow | ItemFault): ItemResult<Int64> {
-  if (outcome instanceof ItemFault) {
+export function itemResult(outcome: OutcomeRow | ItemError): ItemResult<Int64> {
+  if (outcome instanceof ItemError) {
     const { name, message } = outcome.info;
     return { result: name, message, offset: -1, timestamp: 0, replayed: false };
   }
@@ -47,12 +47,12 @@ export function itemResult(outcome: OutcomeRow | ItemFault): ItemResult<Int64> {
   return { result: name, message, offset, timestamp, replayed };
 }
 
-export function openAccountResult(outcome: OutcomeRow | ItemFault): OpenAccountResult<Int64> {
-  return { result: itemResult(outcome), handle: outcome instanceof ItemFault ? 0 : outcome.creditHandle };
+export function openAccountResult(outcome: OutcomeRow | ItemError): OpenAccountResult<Int64> {
+  return { result: itemResult(outcome), handle: outcome instanceof ItemError ? 0 : outcome.creditHandle };
 }
 
-export function transferResult(outcome: OutcomeRow | ItemFault): TransferResult<Int64> {
-  const isHeld = !(outcome instanceof ItemFault) && outcome.effect === 'held';
+export function transferResult(outcome: OutcomeRow | ItemError): TransferResult<Int64> {
+  const isHeld = !(outcome instanceof ItemError) && outcome.effect === 'held';
   return {
     result: itemResult(outcome),
     amount_moved: amountMoved(outcome),
@@ -60,17 +60,20 @@ export function transferResult(outcome: OutcomeRow | ItemFault): TransferResult<
   };
 }
 
-export function groupResult(group: GroupRun, outcomes: readonly (OutcomeRow | ItemFault)[]): GroupResult<Int64> {
+export function transactionResult(
+  group: TransactionSpan,
+  outcomes: readonly (OutcomeRow | ItemError)[],
+): GroupResult<Int64> {
   const { id, first, count } = group;
   const deciding = decidingMember(group, outcomes);
   const outcome = outcomes[deciding];
   if (outcome === undefined) throw new Error('A transaction has no outcomes.');
-  const isDone = !(outcome instanceof ItemFault) && outcome.result === ResultCode.OK;
+  const isDone = !(outcome instanceof ItemError) && outcome.result === ResultCode.OK;
   return { group: id, result: itemResult(outcome), first, count, failed: isDone ? -1 : deciding };
 }
 
-function amountMoved(outcome: OutcomeRow | ItemFault): string {
-  if (outcome instanceof ItemFault || outcome.ledgerNumber === 0) return '';
+function amountMoved(outcome: OutcomeRow | ItemError): string {
+  if (outcome instanceof ItemError || outcome.ledgerNumber === 0) return '';
   return formatMinor(outcome.amountMoved, outcome.scale);
 }
 

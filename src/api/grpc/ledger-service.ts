@@ -34,20 +34,20 @@ import { accountPage, checkPage } from '../account-pages';
 import { type CallContext } from '../call-context';
 import { type Budget } from '../deadline';
 import { dryRun } from '../dry-run';
-import { faultOfResult, invalid, refusalInfo } from '../errors';
-import { readableAccount, readableIfThere, readableTransfer } from '../readable';
+import { errorForResult, invalid, refusalInfo } from '../errors';
+import { readableAccount, findReadableAccount, readableTransfer } from '../readable';
 import { portOfAccount, readAt } from '../reads';
 import { sagasOf } from '../sagas';
 import { checkCount, submitItems } from '../submit-items';
 import { transferBatch } from '../transfer-batch';
-import { type Door } from './door';
+import { type GrpcApi } from './door';
 import { dryRunOut } from './dry-run-codec';
 import { dryRunStream } from './dry-run-stream';
 import {
   accountOut,
   balanceOut,
-  consistencyIn,
-  groupResult,
+  decodeConsistency,
+  transactionResult,
   itemResult,
   noBalance,
   openAccountResult,
@@ -59,129 +59,127 @@ import { getCheckpoint, getConsistencyProof, getHead, getProof } from './proofs'
 import { submitBatches } from './submit-batches';
 import { watchBalancesStream } from './watch-balances';
 
-export function ledgerService(door: Door): UntypedServiceImplementation {
+export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
   return {
-    CreateLedgers: door.unary('CreateLedgers', (r: CreateLedgersRequest, context) => createLedgers(door, r, context)),
-    OpenAccounts: door.unary('OpenAccounts', (r: OpenAccountsRequest, context) => openAccounts(door, r, context)),
-    UpdateAccounts: door.unary('UpdateAccounts', (r: UpdateAccountsRequest, context) =>
-      updateAccounts(door, r, context),
+    CreateLedgers: api.unary('CreateLedgers', (r: CreateLedgersRequest, context) => createLedgers(api, r, context)),
+    OpenAccounts: api.unary('OpenAccounts', (r: OpenAccountsRequest, context) => openAccounts(api, r, context)),
+    UpdateAccounts: api.unary('UpdateAccounts', (r: UpdateAccountsRequest, context) => updateAccounts(api, r, context)),
+    CreateTransfers: api.unary('CreateTransfers', (r: CreateTransfersRequest, context) =>
+      createTransfers(api, r, context),
     ),
-    CreateTransfers: door.unary('CreateTransfers', (r: CreateTransfersRequest, context) =>
-      createTransfers(door, r, context),
+    DryRun: api.unary('DryRun', (r: DryRunRequest, context) => dryRunItems(api, r, context)),
+    DryRunStream: dryRunStream(api),
+    GetAccount: api.unary('GetAccount', (r: GetAccountRequest, context) => getAccount(api, r, context)),
+    GetBalance: api.unary('GetBalance', (r: GetBalanceRequest, context) => getBalance(api, r, context)),
+    GetBalances: api.unary('GetBalances', (r: GetBalancesRequest, context) => getBalances(api, r, context)),
+    GetTransfer: api.unary('GetTransfer', (r: GetTransferRequest, context) => getTransfer(api, r, context)),
+    ListTransfers: api.unary('ListTransfers', (r: ListTransfersRequest, context) => listTransfers(api, r, context)),
+    ListAccounts: api.unary('ListAccounts', (r: ListAccountsRequest, context) => listAccounts(api, r, context)),
+    GetProof: api.unary('GetProof', (r: GetProofRequest, context) => getProof(api, r, context)),
+    GetHead: api.unary('GetHead', (r: GetHeadRequest) => getHead(api, r)),
+    GetCheckpoint: api.unary('GetCheckpoint', (r: GetHeadRequest) => getCheckpoint(api, r)),
+    GetConsistencyProof: api.unary('GetConsistencyProof', (r: GetConsistencyProofRequest, { budget }) =>
+      getConsistencyProof(api, r, budget),
     ),
-    DryRun: door.unary('DryRun', (r: DryRunRequest, context) => dryRunItems(door, r, context)),
-    DryRunStream: dryRunStream(door),
-    GetAccount: door.unary('GetAccount', (r: GetAccountRequest, context) => getAccount(door, r, context)),
-    GetBalance: door.unary('GetBalance', (r: GetBalanceRequest, context) => getBalance(door, r, context)),
-    GetBalances: door.unary('GetBalances', (r: GetBalancesRequest, context) => getBalances(door, r, context)),
-    GetTransfer: door.unary('GetTransfer', (r: GetTransferRequest, context) => getTransfer(door, r, context)),
-    ListTransfers: door.unary('ListTransfers', (r: ListTransfersRequest, context) => listTransfers(door, r, context)),
-    ListAccounts: door.unary('ListAccounts', (r: ListAccountsRequest, context) => listAccounts(door, r, context)),
-    GetProof: door.unary('GetProof', (r: GetProofRequest, context) => getProof(door, r, context)),
-    GetHead: door.unary('GetHead', (r: GetHeadRequest) => getHead(door, r)),
-    GetCheckpoint: door.unary('GetCheckpoint', (r: GetHeadRequest) => getCheckpoint(door, r)),
-    GetConsistencyProof: door.unary('GetConsistencyProof', (r: GetConsistencyProofRequest, { budget }) =>
-      getConsistencyProof(door, r, budget),
-    ),
-    ListSagas: door.unary('ListSagas', (r: ListSagasRequest, { budget }) => listSagas(door, r, budget)),
-    WatchBalances: watchBalancesStream(door),
-    SubmitBatches: submitBatches(door),
+    ListSagas: api.unary('ListSagas', (r: ListSagasRequest, { budget }) => listSagas(api, r, budget)),
+    WatchBalances: watchBalancesStream(api),
+    SubmitBatches: submitBatches(api),
   };
 }
 
-async function listSagas(door: Door, request: ListSagasRequest, budget: Budget): Promise<ListSagasResponse<Int64>> {
-  const { value: sagas, position } = await sagasOf(door.port, request, consistencyIn(request.consistency), budget);
+async function listSagas(api: GrpcApi, request: ListSagasRequest, budget: Budget): Promise<ListSagasResponse<Int64>> {
+  const { value: sagas, position } = await sagasOf(api.port, request, decodeConsistency(request.consistency), budget);
   return { sagas, position };
 }
 
 async function createLedgers(
-  door: Door,
+  api: GrpcApi,
   request: CreateLedgersRequest,
   context: CallContext,
 ): Promise<CreateLedgersResponse<Int64>> {
-  checkCount(request.ledgers.length, door.limits, 'ledgers');
+  checkCount(request.ledgers.length, api.limits, 'ledgers');
   const commands = request.ledgers.map(createLedgerCommand);
-  const { outcomes, position } = await submitItems(door.port, door.limits, commands, 'ledgers', context);
+  const { outcomes, position } = await submitItems(api.port, api.limits, commands, 'ledgers', context);
   return { results: outcomes.map(itemResult), position };
 }
 
 async function openAccounts(
-  door: Door,
+  api: GrpcApi,
   request: OpenAccountsRequest,
   context: CallContext,
 ): Promise<OpenAccountsResponse<Int64>> {
-  checkCount(request.accounts.length, door.limits, 'accounts');
-  const commands = request.accounts.map((spec) => openAccountCommand(spec, door.port.ledger));
-  const { outcomes, position } = await submitItems(door.port, door.limits, commands, 'accounts', context);
+  checkCount(request.accounts.length, api.limits, 'accounts');
+  const commands = request.accounts.map((spec) => openAccountCommand(spec, api.port.ledger));
+  const { outcomes, position } = await submitItems(api.port, api.limits, commands, 'accounts', context);
   return { results: outcomes.map(openAccountResult), position };
 }
 
 async function updateAccounts(
-  door: Door,
+  api: GrpcApi,
   request: UpdateAccountsRequest,
   context: CallContext,
 ): Promise<UpdateAccountsResponse<Int64>> {
-  checkCount(request.accounts.length, door.limits, 'accounts');
-  const commands = request.accounts.map((update) => updateAccountCommand(update, door.port.ledger));
-  const { outcomes, position } = await submitItems(door.port, door.limits, commands, 'accounts', context);
+  checkCount(request.accounts.length, api.limits, 'accounts');
+  const commands = request.accounts.map((update) => updateAccountCommand(update, api.port.ledger));
+  const { outcomes, position } = await submitItems(api.port, api.limits, commands, 'accounts', context);
   return { results: outcomes.map(itemResult), position };
 }
 
 async function createTransfers(
-  door: Door,
+  api: GrpcApi,
   request: CreateTransfersRequest,
   context: CallContext,
 ): Promise<CreateTransfersResponse<Int64>> {
-  checkCount(request.transfers.length, door.limits, 'transfers');
-  const { commands, groups } = transferBatch(request.transfers, door.port.ledger);
-  const { outcomes, position } = await door.transfers.submit(commands, 'transfers', context);
+  checkCount(request.transfers.length, api.limits, 'transfers');
+  const { commands, groups } = transferBatch(request.transfers, api.port.ledger);
+  const { outcomes, position } = await api.transfers.submit(commands, 'transfers', context);
   const results = outcomes.map(transferResult);
-  return { results, position, groups: groups.map((group) => groupResult(group, outcomes)) };
+  return { results, position, groups: groups.map((group) => transactionResult(group, outcomes)) };
 }
 
-async function dryRunItems(door: Door, request: DryRunRequest, context: CallContext): Promise<DryRunResponse<Int64>> {
-  return dryRunOut(await dryRun(door.port, door.limits, request, consistencyIn(request.consistency), context));
+async function dryRunItems(api: GrpcApi, request: DryRunRequest, context: CallContext): Promise<DryRunResponse<Int64>> {
+  return dryRunOut(await dryRun(api.port, api.limits, request, decodeConsistency(request.consistency), context));
 }
 
 async function getAccount(
-  door: Door,
+  api: GrpcApi,
   request: GetAccountRequest,
   context: CallContext,
 ): Promise<GetAccountResponse<Int64>> {
-  const port = portOfAccount(door.port, request.name);
-  const { value, position } = await readAt(port, consistencyIn(request.consistency), context.budget, (reader) =>
+  const port = portOfAccount(api.port, request.name);
+  const { value, position } = await readAt(port, decodeConsistency(request.consistency), context.budget, (reader) =>
     readableAccount(reader, context.access, request.name, 'name'),
   );
   return { account: accountOut(value), balance: balanceOut(value), position };
 }
 
 async function getBalance(
-  door: Door,
+  api: GrpcApi,
   request: GetBalanceRequest,
   context: CallContext,
 ): Promise<GetBalanceResponse<Int64>> {
-  if (request.at !== null) return getPastBalance(door, request, request.at, context);
-  const port = portOfAccount(door.port, request.account);
-  const { value, position } = await readAt(port, consistencyIn(request.consistency), context.budget, (reader) =>
+  if (request.at !== null) return getPastBalance(api, request, request.at, context);
+  const port = portOfAccount(api.port, request.account);
+  const { value, position } = await readAt(port, decodeConsistency(request.consistency), context.budget, (reader) =>
     readableAccount(reader, context.access, request.account, 'account'),
   );
   return { balance: balanceOut(value), position };
 }
 
 async function getBalances(
-  door: Door,
+  api: GrpcApi,
   request: GetBalancesRequest,
   context: CallContext,
 ): Promise<GetBalancesResponse<Int64>> {
   const names = request.accounts;
-  if (names.length === 0) context.access.judgeNothing();
-  if (names.length > door.limits.pageItems) {
-    const message = `At most ${door.limits.pageItems} accounts can be requested at once, not ${names.length}.`;
+  if (names.length === 0) context.access.markAuthorized();
+  if (names.length > api.limits.pageItems) {
+    const message = `At most ${api.limits.pageItems} accounts can be requested at once, not ${names.length}.`;
     throw invalid('accounts', 'PAGE_TOO_LARGE', message);
   }
-  const { value, position } = await readAt(door.port, consistencyIn(request.consistency), context.budget, (reader) =>
+  const { value, position } = await readAt(api.port, decodeConsistency(request.consistency), context.budget, (reader) =>
     names.map((name) => {
-      const state = readableIfThere(reader, context.access, normaliseName(name) ?? '');
+      const state = findReadableAccount(reader, context.access, normaliseName(name) ?? '');
       return state === undefined ? noBalance(name) : balanceOut(state);
     }),
   );
@@ -189,20 +187,20 @@ async function getBalances(
 }
 
 async function getTransfer(
-  door: Door,
+  api: GrpcApi,
   request: GetTransferRequest,
   context: CallContext,
 ): Promise<GetTransferResponse<Int64>> {
   const id = normaliseId(request.id);
-  if (id === undefined) throw faultOfResult(refusalInfo('id_invalid'), 'id');
-  const { value, position } = await readAt(door.port, consistencyIn(request.consistency), context.budget, (reader) =>
+  if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'id');
+  const { value, position } = await readAt(api.port, decodeConsistency(request.consistency), context.budget, (reader) =>
     readableTransfer(reader, context.access, reader.transferById(id)),
   );
   return { transfer: transferOut(value), position };
 }
 
 async function listAccounts(
-  door: Door,
+  api: GrpcApi,
   request: ListAccountsRequest,
   context: CallContext,
 ): Promise<ListAccountsResponse<Int64>> {
@@ -212,8 +210,8 @@ async function listAccounts(
     ledger: request.ledger,
     prefix: request.name_prefix,
   };
-  const { from, size } = checkPage(page, door.limits);
-  const { value, position } = await readAt(door.port, consistencyIn(request.consistency), context.budget, (reader) =>
+  const { from, size } = checkPage(page, api.limits);
+  const { value, position } = await readAt(api.port, decodeConsistency(request.consistency), context.budget, (reader) =>
     accountPage(reader, context.access, page, from, size),
   );
   const accounts = value.accounts.map((state) => ({

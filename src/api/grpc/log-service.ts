@@ -11,67 +11,67 @@ import { streamObject } from '../../security/rights/objects';
 import { type GroupPort } from '../../group/node-port';
 import { appendRecords } from '../append-records';
 import { type CallContext } from '../call-context';
-import { within } from '../deadline';
+import { withTimeout } from '../deadline';
 import { invalid } from '../errors';
-import { outsideLog } from '../log-range';
+import { offsetOutOfRange } from '../log-range';
 import { consumeStream } from './consume-stream';
-import { type Door } from './door';
+import { type GrpcApi } from './door';
 import { joinConsumer } from './join-consumer';
 import { produceStream } from './produce-stream';
-import { offsetOf, placeOf, placeOut, producedRecord, recordOut } from './record-codec';
+import { offsetOf, destinationOf, produceResponse, producedRecord, recordOut } from './record-codec';
 import { streamCalls } from './stream-calls';
 import { webhookCalls } from './webhook-calls';
 
-export function logService(door: Door): UntypedServiceImplementation {
+export function logService(api: GrpcApi): UntypedServiceImplementation {
   return {
-    Produce: door.unary('Produce', (request: ProduceRequest, context) => produce(door, request, context)),
-    Consume: door.unary('Consume', (request: ConsumeRequest, context) => consume(door, request, context)),
-    ProduceStream: produceStream(door),
-    ConsumeStream: consumeStream(door),
-    GetServers: door.unary('GetServers', () => getServers(door)),
-    ...streamCalls(door),
-    JoinConsumer: joinConsumer(door),
-    ...webhookCalls(door),
+    Produce: api.unary('Produce', (request: ProduceRequest, context) => produce(api, request, context)),
+    Consume: api.unary('Consume', (request: ConsumeRequest, context) => consume(api, request, context)),
+    ProduceStream: produceStream(api),
+    ConsumeStream: consumeStream(api),
+    GetServers: api.unary('GetServers', () => getServers(api)),
+    ...streamCalls(api),
+    JoinConsumer: joinConsumer(api),
+    ...webhookCalls(api),
   };
 }
 
-async function produce(door: Door, request: ProduceRequest, context: CallContext): Promise<ProduceResponseOut> {
-  context.access.demand('produce', streamObject(request.stream));
-  const record = producedRecord(request, door.limits);
-  const [chosen] = await door.partitions.choose([placeOf(request, record)], context.budget);
+async function produce(api: GrpcApi, request: ProduceRequest, context: CallContext): Promise<ProduceResponseOut> {
+  context.access.authorize('produce', streamObject(request.stream));
+  const record = producedRecord(request, api.limits);
+  const [chosen] = await api.partitions.choose([destinationOf(request, record)], context.budget);
   const { partition, port } = chosen!;
-  const [place] = await appendRecords(door.port, port, [record], context);
-  return placeOut(place!, partition);
+  const [place] = await appendRecords(api.port, port, [record], context);
+  return produceResponse(place!, partition);
 }
 
 async function consume(
-  door: Door,
+  api: GrpcApi,
   { offset, filter, stream, partition }: ConsumeRequest,
   { access, budget }: CallContext,
 ): Promise<ConsumeResponseOut> {
-  access.demand('consume', streamObject(stream));
+  access.authorize('consume', streamObject(stream));
   if (filter !== null) {
     const message = 'Consume reads the record at one offset; filters are for ConsumeStream.';
     throw invalid('filter', 'FILTER_NOT_TAKEN', message);
   }
-  const log = await door.partitions.find(stream, partition, budget);
-  return within(consumeOne(door, log, offsetOf(offset), budget.workMs), budget.patienceMs, 'read');
+  const log = await api.partitions.find(stream, partition, budget);
+  return withTimeout(consumeOne(api, log, offsetOf(offset), budget.workMs), budget.timeoutMs, 'read');
 }
 
-async function consumeOne(door: Door, log: GroupPort, offset: number, workMs: number): Promise<ConsumeResponseOut> {
-  const from = door.time.now();
-  const left = (): number => Math.max(1, workMs - (door.time.now() - from));
-  let page = await log.readRecords(offset, 1, left());
+async function consumeOne(api: GrpcApi, log: GroupPort, offset: number, workMs: number): Promise<ConsumeResponseOut> {
+  const startedAt = api.time.now();
+  const remainingMs = (): number => Math.max(1, workMs - (api.time.now() - startedAt));
+  let page = await log.readRecords(offset, 1, remainingMs());
   if (page.records.length === 0 && offset >= page.nextOffset) {
     // The record may be committed without this node knowing yet, so ask the leader.
-    if ((await log.leaderOffset(left())) > offset) page = await log.readRecords(offset, 1, left());
+    if ((await log.leaderOffset(remainingMs())) > offset) page = await log.readRecords(offset, 1, remainingMs());
   }
   const record = page.records[0];
-  if (record === undefined) throw outsideLog(offset, page);
+  if (record === undefined) throw offsetOutOfRange(offset, page);
   return { record: recordOut(record) };
 }
 
-function getServers(door: Door): GetServersResponse {
-  const servers = door.port.servers();
+function getServers(api: GrpcApi): GetServersResponse {
+  const servers = api.port.servers();
   return { servers: servers.map(({ id, rpcAddr, isLeader }) => ({ id, rpc_addr: rpcAddr, is_leader: isLeader })) };
 }

@@ -14,21 +14,21 @@ import { type AppendedRecord } from '../../group/append-once';
 import { type GroupPort, NodeError } from '../../group/node-port';
 import { appendRecords } from '../append-records';
 import { type CallContext } from '../call-context';
-import { Fault } from '../errors';
-import { type RecordPlace } from '../partitions';
-import { type Door } from './door';
+import { ApiError } from '../errors';
+import { type RecordDestination } from '../partitions';
+import { type GrpcApi } from './door';
 import { DuplexSession } from './duplex-session';
-import { placeOf, placeOut, producedRecord } from './record-codec';
+import { destinationOf, produceResponse, producedRecord } from './record-codec';
 
 type Call = ServerDuplexStream<ProduceRequest, ProduceResponseOut>;
 
-export function produceStream(door: Door): (call: Call) => void {
-  return (call) => new ProduceSession(door, call, 'ProduceStream').serve();
+export function produceStream(api: GrpcApi): (call: Call) => void {
+  return (call) => new ProduceSession(api, call, 'ProduceStream').serve();
 }
 
-interface Waiting {
+interface QueuedRecord {
   readonly record: ProducedRecord;
-  readonly place: RecordPlace;
+  readonly place: RecordDestination;
 }
 
 /** The records that are appended to one partition together. */
@@ -42,22 +42,22 @@ interface Chunk {
 }
 
 class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
-  private readonly queue: Waiting[] = [];
+  private readonly queue: QueuedRecord[] = [];
   private queuedBytes = 0;
   private committed = 0;
   private lastOffset = -1;
   /** Whether records sent after the failed one may have been committed to other partitions. */
-  private othersMayBeThere = false;
+  private othersMayBeCommitted = false;
 
-  protected take(request: ProduceRequest): void {
-    this.door.accessOf(this.call).demand('produce', streamObject(request.stream));
-    const record = producedRecord(request, this.door.limits);
-    this.queue.push({ record, place: placeOf(request, record) });
+  protected enqueue(request: ProduceRequest): void {
+    this.api.accessOf(this.call).authorize('produce', streamObject(request.stream));
+    const record = producedRecord(request, this.api.limits);
+    this.queue.push({ record, place: destinationOf(request, record) });
     this.queuedBytes += sizeOf(record);
   }
 
   protected isFull(): boolean {
-    return this.queue.length >= this.door.limits.batchItems || this.queuedBytes >= this.door.limits.batchBytes;
+    return this.queue.length >= this.api.limits.batchItems || this.queuedBytes >= this.api.limits.batchBytes;
   }
 
   protected async answerNext(): Promise<boolean> {
@@ -67,12 +67,12 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
   }
 
   /** Dequeues as many records as fit in one chunk, and at least one. */
-  private next(): Waiting[] {
+  private next(): QueuedRecord[] {
     let bytes = 0;
     let count = 0;
     for (const { record } of this.queue) {
       const size = sizeOf(record);
-      if (count > 0 && (bytes + size > this.door.limits.batchBytes || count === this.door.limits.batchItems)) break;
+      if (count > 0 && (bytes + size > this.api.limits.batchBytes || count === this.api.limits.batchItems)) break;
       bytes += size;
       count++;
     }
@@ -82,11 +82,11 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
     return next;
   }
 
-  private async commit(waiting: readonly Waiting[]): Promise<void> {
-    const { door, call } = this;
-    const context = door.contextOf(call, door.stepBudget(call));
+  private async commit(waiting: readonly QueuedRecord[]): Promise<void> {
+    const { api, call } = this;
+    const context = api.contextOf(call, api.stepBudget(call));
     const places = waiting.map(({ place }) => place);
-    const chosen = await door.partitions.choose(places, context.budget);
+    const chosen = await api.partitions.choose(places, context.budget);
     const chunks = new Map<number, Chunk>();
     const chunkOf = chosen.map(({ group, port, partition }, i) => {
       let chunk = chunks.get(group);
@@ -97,7 +97,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
     await Promise.all(Array.from(chunks.values(), (chunk) => this.append(chunk, context)));
     for (const chunk of chunkOf) {
       if (chunk.places instanceof Error) {
-        this.othersMayBeThere = [...chunks.values()].some((other) => other !== chunk && mayBeThere(other));
+        this.othersMayBeCommitted = [...chunks.values()].some((other) => other !== chunk && mayBeCommitted(other));
         throw chunk.places;
       }
       await this.answer(chunk.places[chunk.answered++]!, chunk.partition);
@@ -106,7 +106,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
 
   private async append(chunk: Chunk, context: CallContext): Promise<void> {
     try {
-      chunk.places = await appendRecords(this.door.port, chunk.port, chunk.records, context);
+      chunk.places = await appendRecords(this.api.port, chunk.port, chunk.records, context);
     } catch (error) {
       chunk.places = error instanceof Error ? error : new Error(String(error));
     }
@@ -115,32 +115,32 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
   private answer(place: AppendedRecord, partition: number): Promise<void> | undefined {
     this.committed++;
     this.lastOffset = place.offset;
-    return this.write(placeOut(place, partition));
+    return this.write(produceResponse(place, partition));
   }
 
   /** Adds to the error how many records of the stream were committed. */
-  protected override failure(error: unknown): Fault {
-    const fault = this.door.fault(error, 'ProduceStream');
+  protected override failure(error: unknown): ApiError {
+    const apiError = this.api.apiError(error, 'ProduceStream');
     const done =
       this.committed === 0
         ? 'nothing of this stream is committed'
         : `the first ${this.committed} of this stream are committed, the last at offset ${this.lastOffset}`;
-    const { othersMayBeThere } = this;
-    const isUnknown = fault.reason === 'OUTCOME_UNKNOWN' || othersMayBeThere;
+    const { othersMayBeCommitted } = this;
+    const isUnknown = apiError.reason === 'OUTCOME_UNKNOWN' || othersMayBeCommitted;
     const unknown = isUnknown ? '; the outcome of later records is unknown' : '';
-    const [code, reason] = othersMayBeThere
+    const [code, reason] = othersMayBeCommitted
       ? (['UNAVAILABLE', 'OUTCOME_UNKNOWN'] as const)
-      : [fault.code, fault.reason];
-    return new Fault(code, reason, `${fault.message} In all, ${done}${unknown}.`, {
-      fieldViolations: fault.fieldViolations,
-      ...(fault.retryAfterMs === undefined ? {} : { retryAfterMs: fault.retryAfterMs }),
-      details: { ...fault.details, committed: String(this.committed), last_offset: String(this.lastOffset) },
+      : [apiError.code, apiError.reason];
+    return new ApiError(code, reason, `${apiError.message} In all, ${done}${unknown}.`, {
+      fieldViolations: apiError.fieldViolations,
+      ...(apiError.retryAfterMs === undefined ? {} : { retryAfterMs: apiError.retryAfterMs }),
+      details: { ...apiError.details, committed: String(this.committed), last_offset: String(this.lastOffset) },
     });
   }
 }
 
 /** Whether unacknowledged records of the chunk may be in the log. */
-function mayBeThere({ places, answered, records }: Chunk): boolean {
+function mayBeCommitted({ places, answered, records }: Chunk): boolean {
   if (!(places instanceof Error)) return answered < records.length;
   return places instanceof NodeError && places.reason === 'OUTCOME_UNKNOWN';
 }

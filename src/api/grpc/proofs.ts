@@ -12,36 +12,36 @@ import { type Int64 } from '../../proto/log-v1';
 import { type SignedHead } from '../../proof/signed-head';
 import { type CallContext } from '../call-context';
 import { type Budget } from '../deadline';
-import { checkpointOf, continuationOf, headOf, proofOf } from '../proofs';
-import { type Door } from './door';
-import { consistencyIn } from './ledger-codec';
+import { checkpointOf, consistencyProofOf, headOf, proofOf } from '../proofs';
+import { type GrpcApi } from './door';
+import { decodeConsistency } from './ledger-codec';
 
 export async function getProof(
-  door: Door,
+  api: GrpcApi,
   request: GetProofRequest,
   context: CallContext,
 ): Promise<GetProofResponse<Int64>> {
-  const proof = await proofOf(door.port, request.id, consistencyIn(request.consistency), context);
+  const proof = await proofOf(api.port, request.id, decodeConsistency(request.consistency), context);
   const { id, batch, record, outcomes, path, head } = proof;
   return { id, batch, record, outcomes, path: [...path], head: headOut(head) };
 }
 
-export function getHead(door: Door, { partition }: GetHeadRequest): HeadMessage<Int64> {
-  return headOut(headOf(door.port, partition));
+export function getHead(api: GrpcApi, { partition }: GetHeadRequest): HeadMessage<Int64> {
+  return headOut(headOf(api.port, partition));
 }
 
-export function getCheckpoint(door: Door, { partition }: GetHeadRequest): GetCheckpointResponse {
-  return { checkpoint: checkpointOf(door.port, partition) };
+export function getCheckpoint(api: GrpcApi, { partition }: GetHeadRequest): GetCheckpointResponse {
+  return { checkpoint: checkpointOf(api.port, partition) };
 }
 
 export async function getConsistencyProof(
-  door: Door,
+  api: GrpcApi,
   request: GetConsistencyProofRequest,
   budget: Budget,
 ): Promise<GetConsistencyProofResponse<Int64>> {
   const { partition } = request;
   const sizes = { partition, from: Number(request.from_size), to: Number(request.to_size), fromField: 'from_size' };
-  const { path, newer } = await continuationOf(door.port, sizes, consistencyIn(request.consistency), budget);
+  const { path, newer } = await consistencyProofOf(api.port, sizes, decodeConsistency(request.consistency), budget);
   return { path: [...path], head: newer ? headOut(newer) : null };
 }
 

@@ -3,13 +3,16 @@ import { type ProduceRequest, type ProduceResponseOut, type RecordOut } from '..
 import { type ProducedRecord, type ProducerSequence } from '../../log/produced-record';
 import { checkProduced } from '../append-records';
 import { invalid } from '../errors';
-import { type RecordPlace } from '../partitions';
+import { type RecordDestination } from '../partitions';
 import { type AppendedRecord } from '../../group/append-once';
 import { type Limits } from '../../group/limits';
 import { type LogRecordView } from '../../group/node-port';
 
 /** Returns the destination of a record: its stream, and the partition or the key that selects one. */
-export function placeOf(request: ProduceRequest, { key, idempotencyKey, producer }: ProducedRecord): RecordPlace {
+export function destinationOf(
+  request: ProduceRequest,
+  { key, idempotencyKey, producer }: ProducedRecord,
+): RecordDestination {
   const { stream, partition } = request;
   if (producer && stream !== '' && partition === undefined && key.length === 0) {
     const message = 'Producer sequence numbers are tracked per partition: specify the partition or a key.';
@@ -43,7 +46,7 @@ export function producedRecord(request: ProduceRequest, limits: Limits): Produce
 }
 
 /** Omits default values, which would otherwise take up bytes in every response. */
-export function placeOut({ offset, replayed }: AppendedRecord, partition: number): ProduceResponseOut {
+export function produceResponse({ offset, replayed }: AppendedRecord, partition: number): ProduceResponseOut {
   return partition === 0 && !replayed ? { offset } : { offset, partition, replayed };
 }
 

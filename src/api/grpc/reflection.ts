@@ -5,7 +5,7 @@ import { ReflectionService } from '@grpc/reflection';
 import { publishedPackage } from '../../proto/load';
 import { shuttingDown } from '../errors';
 import { type AdmittedServices } from './admitted-services';
-import { type Door, failStream } from './door';
+import { type GrpcApi, failStream } from './door';
 import { standardPackage } from './standard-protos';
 
 type Handler = handleBidiStreamingCall<object, object>;
@@ -15,19 +15,19 @@ interface Service {
   readonly handlers: Readonly<Record<string, Handler>>;
 }
 
-let described: readonly Service[] | undefined;
+let loadedServices: readonly Service[] | undefined;
 
-export function addReflection(services: AdmittedServices, door: Door): void {
+export function addReflection(services: AdmittedServices, api: GrpcApi): void {
   // Building the descriptors would add noticeably to startup time, so it is deferred until the first call.
   for (const [at, { definition, handlers }] of servicesOf({}).entries()) {
-    const tended = Object.keys(handlers).map((name) => {
+    const wrapped = Object.keys(handlers).map((name) => {
       const handler: Handler = (call) => {
-        described ??= servicesOf(oncePerFile({ ...publishedPackage(), ...standardPackage() }));
-        described[at]?.handlers[name]?.(call);
+        loadedServices ??= servicesOf(oncePerFile({ ...publishedPackage(), ...standardPackage() }));
+        loadedServices[at]?.handlers[name]?.(call);
       };
-      return [name, tend(handler, door)];
+      return [name, withStreamControl(handler, api)];
     });
-    services.add(definition, Object.fromEntries(tended) as UntypedServiceImplementation);
+    services.add(definition, Object.fromEntries(wrapped) as UntypedServiceImplementation);
   }
 }
 
@@ -61,11 +61,11 @@ function oncePerFile(definitions: PackageDefinition): PackageDefinition {
  * The library ignores backpressure and never ends a stream. This wrapper adds backpressure and ends the stream on
  * shutdown.
  */
-function tend(handler: Handler, door: Door): Handler {
+function withStreamControl(handler: Handler, api: GrpcApi): Handler {
   return (call) => {
-    const { calls } = door;
+    const { calls } = api;
     const leave = calls.enter();
-    const stop = (): void => failStream(call, door.failure(shuttingDown(), 'Reflection'));
+    const stop = (): void => failStream(call, api.failure(shuttingDown(), 'Reflection'));
     const end = (): void => {
       calls.stopSignal.removeEventListener('abort', stop);
       leave();

@@ -5,7 +5,7 @@
 import { type ServerHttp2Stream } from 'node:http2';
 import { gunzipSync, inflateSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
-import { type Fault } from '../errors';
+import { type ApiError } from '../errors';
 import { BufferShare, ITEM_BYTES, type Lease, SMALL_MESSAGE_BYTES } from '../limits/lease';
 import { MessageFramer } from './message-framer';
 import { type ServedMethod } from './served-method';
@@ -28,7 +28,7 @@ export interface RequestSink {
   onRequest(request: unknown): void;
   onHalfClose(): void;
   /** Called when the caller has reached a limit. */
-  refuse(fault: Fault): void;
+  refuse(apiError: ApiError): void;
   /** Called when the bytes are not a valid message. As on any other gRPC server, these errors carry no reason. */
   fail(code: status, details: string): void;
 }
@@ -73,7 +73,7 @@ export class RequestReader {
   }
 
   /** Asks for the next request, or for the half-close if there are no more. */
-  demand(): void {
+  requestNext(): void {
     this.isWanted = true;
     this.read();
   }
@@ -150,7 +150,7 @@ export class RequestReader {
       this.isWaiting = true;
       // Many streams may compete for the same rate limit. Exponential backoff keeps them from busy polling.
       this.backoffMs = Math.max(delayMs, Math.min(2 * this.backoffMs, MAX_BACKOFF_MS));
-      setTimeout(() => this.goOn(), this.backoffMs).unref();
+      setTimeout(() => this.resumeReading(), this.backoffMs).unref();
       return false;
     }
     this.backoffMs = 0;
@@ -191,15 +191,15 @@ export class RequestReader {
       share,
       proceed: () => {
         if (!this.isStopped) work();
-        this.goOn();
+        this.resumeReading();
       },
       // Earlier requests of a stream may be in flight, and a refusal would claim that nothing was done.
-      refuse: this.isFirst ? (fault) => this.sink.refuse(fault) : undefined,
+      refuse: this.isFirst ? (apiError) => this.sink.refuse(apiError) : undefined,
     });
     return false;
   }
 
-  private goOn(): void {
+  private resumeReading(): void {
     this.isWaiting = false;
     this.read();
   }

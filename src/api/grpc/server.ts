@@ -7,7 +7,7 @@ import { logVerbosity, type Server, ServerCredentials, type ServerOptions, setLo
 import { serverDefinition } from '../../proto/load';
 import { type Admission } from '../../security/admission';
 import { type CallTracer } from '../call-trace';
-import { type OnUnforeseen } from '../errors';
+import { type OnUnexpectedError } from '../errors';
 import { DEFAULT_LIMITS, type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
 import { Limiter } from '../limits/limiter';
@@ -15,7 +15,7 @@ import { type RefusalQuota } from '../refusal-quota';
 import { AdmittedServices } from './admitted-services';
 import { clusterService } from './cluster-service';
 import { ConnectionCallers } from './connection-callers';
-import { Door } from './door';
+import { GrpcApi } from './door';
 import { withDryRunsAsBytes } from './dry-run-codec';
 import { Health } from './health';
 import { ledgerService } from './ledger-service';
@@ -43,7 +43,7 @@ export interface GrpcServerOptions {
   /** Undefined if the node sends no traces. */
   readonly tracer?: CallTracer | undefined;
   /** Called for every unexpected exception. The caller receives INTERNAL. */
-  readonly onUnforeseen: OnUnforeseen;
+  readonly onUnexpectedError: OnUnexpectedError;
 }
 
 export interface GrpcServer {
@@ -60,24 +60,24 @@ export function createGrpcServer(port: NodePort, options: GrpcServerOptions): Gr
   const limits = { ...DEFAULT_LIMITS, ...options.limits };
   // grpc-js logs a line to stderr for every odd header a client sends. GRPC_VERBOSITY turns that back on.
   if (process.env['GRPC_VERBOSITY'] === undefined) setLogVerbosity(logVerbosity.NONE);
-  const { onUnforeseen, admission, refusalQuota, tracer, limiter = new Limiter() } = options;
-  const door = new Door(port, limits, onUnforeseen, admission, refusalQuota, tracer);
+  const { onUnexpectedError, admission, refusalQuota, tracer, limiter = new Limiter() } = options;
+  const api = new GrpcApi(port, limits, onUnexpectedError, admission, refusalQuota, tracer);
   const connections = new ConnectionCallers();
-  const environment = { door, limiter, connections };
+  const environment = { api, limiter, connections };
   const services = new AdmittedServices(serverOptions(options.keepaliveMs ?? KEEPALIVE_MS), environment);
   const { server } = services;
-  const health = new Health(door);
-  services.add(serverDefinition('log.v1.Log'), logService(door));
-  services.add(withDryRunsAsBytes(serverDefinition('ledger.v1.Ledger')), ledgerService(door));
-  services.add(serverDefinition('cluster.v1.Cluster'), clusterService(door));
+  const health = new Health(api);
+  services.add(serverDefinition('log.v1.Log'), logService(api));
+  services.add(withDryRunsAsBytes(serverDefinition('ledger.v1.Ledger')), ledgerService(api));
+  services.add(serverDefinition('cluster.v1.Cluster'), clusterService(api));
   health.addTo(services);
-  addReflection(services, door);
+  addReflection(services, api);
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
   const sockets = new Set<Socket>();
   return {
     server,
     injectConnection: (socket) => {
-      if (door.calls.stopping) {
+      if (api.calls.stopping) {
         socket.destroy();
         return;
       }
@@ -86,11 +86,11 @@ export function createGrpcServer(port: NodePort, options: GrpcServerOptions): Gr
       connections.add(limiter.connect(socket));
       injector.injectConnection(socket);
     },
-    setServing: (serving) => health.setServing(serving && !door.calls.stopping),
+    setServing: (serving) => health.setServing(serving && !api.calls.stopping),
     close: async (graceMs) => {
       health.setServing(false);
-      await bounded(
-        door.calls.drain().then(() => orderlyShutdown(server)),
+      await waitAtMost(
+        api.calls.drain().then(() => gracefulShutdown(server)),
         graceMs,
       );
       server.forceShutdown();
@@ -110,11 +110,11 @@ function serverOptions(keepaliveMs: number): ServerOptions {
 }
 
 /** Resolves when the last responses are sent. Never resolves while a stream stays open. */
-function orderlyShutdown(server: Server): Promise<void> {
+function gracefulShutdown(server: Server): Promise<void> {
   return new Promise((resolve) => server.tryShutdown(() => resolve()));
 }
 
-function bounded(work: Promise<void>, ms: number): Promise<void> {
+function waitAtMost(work: Promise<void>, ms: number): Promise<void> {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, ms);
     void work.finally(() => {

@@ -16,7 +16,11 @@ const HEALTH = {
   },
   Health: {
     methods: {
-      Check: { requestType: 'HealthCheckRequest', responseType: 'HealthCheckResponse', comment: 'Returns the current status.' },
+      Check: {
+        requestType: 'HealthCheckRequest',
+        responseType: 'HealthCheckResponse',
+        comment: 'Returns the current status.',
+      },
       Watch: {
         requestType: 'HealthCheckRequest',
         responseType: 'HealthCheckResponse',

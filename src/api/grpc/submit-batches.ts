@@ -3,8 +3,8 @@
  * the bytes that were received. A failed batch gets an error response, and the stream goes on.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
-import { DONE_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../../ledger/commands/outcome-row';
-import { PACKED_ROW_BYTES, rowWithoutTime, validateRows } from '../../ledger/commands/packed-rows';
+import { PLAIN_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../../ledger/commands/outcome-row';
+import { PACKED_ROW_BYTES, findRowWithoutTimestamp, validateRows } from '../../ledger/commands/packed-rows';
 import { wordsOf } from '../../ledger/commands/words';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import {
@@ -17,13 +17,13 @@ import { type Int64 } from '../../proto/log-v1';
 import { type Oversized } from '../../proto/oversized';
 import { type CallContext } from '../call-context';
 import { type CallTrace, type CallTracer, traced } from '../call-trace';
-import { type Fault, faultOfResult, invalid, refusalInfo } from '../errors';
+import { type ApiError, errorForResult, invalid, refusalInfo } from '../errors';
 import { checkBytes } from '../submit-items';
 import { transferBatch } from '../transfer-batch';
-import { type Door } from './door';
+import { type GrpcApi } from './door';
 import { DuplexSession } from './duplex-session';
 import { transferResult } from './ledger-codec';
-import { faultOfUndecoded } from './undecoded-request';
+import { undecodedRequestError } from './undecoded-request';
 
 /** Byte offset of the flags in a packed row. */
 const FLAGS_AT = 60;
@@ -31,29 +31,31 @@ const FLAGS_AT = 60;
 type Response = SubmitBatchResponse<Int64>;
 type Call = ServerDuplexStream<SubmitBatchRequest, Response>;
 
-export function submitBatches(door: Door): (call: Call) => void {
-  return (call) => new BatchSession(door, call, 'SubmitBatches').serve();
+export function submitBatches(api: GrpcApi): (call: Call) => void {
+  return (call) => new BatchSession(api, call, 'SubmitBatches').serve();
 }
 
 class BatchSession extends DuplexSession<SubmitBatchRequest, Response> {
   /** Responses to the batches in flight, in request order. These promises never reject. */
-  private readonly answers: Promise<Response>[] = [];
+  private readonly responses: Promise<Response>[] = [];
 
-  protected take(request: SubmitBatchRequest): void {
-    const trace = this.door.tracer && this.traceOf(this.door.tracer, request);
-    const context = this.door.contextOf(this.call, this.door.stepBudget(this.call), trace);
+  protected enqueue(request: SubmitBatchRequest): void {
+    const trace = this.api.tracer && this.traceOf(this.api.tracer, request);
+    const context = this.api.contextOf(this.call, this.api.stepBudget(this.call), trace);
     const submitted = trace
-      ? traced(trace, () => submitBatch(this.door, request, context))
-      : submitBatch(this.door, request, context);
-    this.answers.push(submitted.catch((error: unknown) => failed(request, this.door.fault(error, 'SubmitBatches'))));
+      ? traced(trace, () => submitBatch(this.api, request, context))
+      : submitBatch(this.api, request, context);
+    this.responses.push(
+      submitted.catch((error: unknown) => errorResponse(request, this.api.apiError(error, 'SubmitBatches'))),
+    );
   }
 
-  protected override takeOversized(request: Oversized): void {
-    const rest = request.rest() as SubmitBatchRequest | undefined;
-    const fault = faultOfUndecoded(request);
-    if (rest === undefined) throw fault;
+  protected override enqueueOversized(request: Oversized): void {
+    const rest = request.decodeRest() as SubmitBatchRequest | undefined;
+    const failure = undecodedRequestError(request);
+    if (rest === undefined) throw failure;
     const count = request.excess.field === 'transfers' ? request.excess.size : undefined;
-    this.answers.push(Promise.resolve({ ...failed(rest, fault), ...(count !== undefined && { count }) }));
+    this.responses.push(Promise.resolve({ ...errorResponse(rest, failure), ...(count !== undefined && { count }) }));
   }
 
   /** A batch may combine transfers from several callers, so it can have several trace parents. */
@@ -63,32 +65,33 @@ class BatchSession extends DuplexSession<SubmitBatchRequest, Response> {
   }
 
   protected isFull(): boolean {
-    return this.answers.length >= this.door.limits.batchesInFlight;
+    return this.responses.length >= this.api.limits.batchesInFlight;
   }
 
   protected async answerNext(): Promise<boolean> {
-    const next = this.answers[0];
+    const next = this.responses[0];
     if (next === undefined) return false;
     await this.write(await next);
-    void this.answers.shift();
+    void this.responses.shift();
     this.resumeUnlessFull();
     return true;
   }
 }
 
-async function submitBatch(door: Door, request: SubmitBatchRequest, context: CallContext): Promise<Response> {
+async function submitBatch(api: GrpcApi, request: SubmitBatchRequest, context: CallContext): Promise<Response> {
   if (request.rows.length > 0 && request.transfers.length > 0) {
     throw invalid('rows', 'BATCH_AMBIGUOUS', 'A batch has rows or transfers, not both.');
   }
-  return request.transfers.length > 0 ? submitMessages(door, request, context) : submitRows(door, request, context);
+  return request.transfers.length > 0 ? submitMessages(api, request, context) : submitRows(api, request, context);
 }
 
-async function submitMessages(door: Door, request: SubmitBatchRequest, context: CallContext): Promise<Response> {
-  const { port, limits } = door;
+async function submitMessages(api: GrpcApi, request: SubmitBatchRequest, context: CallContext): Promise<Response> {
+  const { port, limits } = api;
   const count = request.transfers.length;
-  if (count > limits.batchItems) throw invalid('transfers', 'BATCH_TOO_LARGE', tooMany(count, limits.batchItems));
+  if (count > limits.batchItems)
+    throw invalid('transfers', 'BATCH_TOO_LARGE', tooManyItemsMessage(count, limits.batchItems));
   const { commands } = transferBatch(request.transfers, port.ledger);
-  const { outcomes, committed, position } = await door.transfers.submit(commands, 'transfers', context);
+  const { outcomes, committed, position } = await api.transfers.submit(commands, 'transfers', context);
   return {
     sequence: request.sequence,
     count,
@@ -103,21 +106,22 @@ async function submitMessages(door: Door, request: SubmitBatchRequest, context: 
   };
 }
 
-async function submitRows(door: Door, request: SubmitBatchRequest, context: CallContext): Promise<Response> {
+async function submitRows(api: GrpcApi, request: SubmitBatchRequest, context: CallContext): Promise<Response> {
   const { rows } = request;
   const count = rows.length / PACKED_ROW_BYTES;
-  if (count > door.limits.batchItems) throw invalid('rows', 'BATCH_TOO_LARGE', tooMany(count, door.limits.batchItems));
-  const fault = validateRows(rows) ?? (door.port.ledger.dedupAgeMs() > 0 ? rowWithoutTime(rows) : undefined);
-  if (fault !== undefined) {
-    const info = refusalInfo(fault.error);
-    const where = fault.row === undefined ? '' : `Row ${fault.row}: `;
-    throw faultOfResult(info, fault.row === undefined ? 'rows' : `rows[${fault.row}]`, where + info.message);
+  if (count > api.limits.batchItems)
+    throw invalid('rows', 'BATCH_TOO_LARGE', tooManyItemsMessage(count, api.limits.batchItems));
+  const failure = validateRows(rows) ?? (api.port.ledger.dedupAgeMs() > 0 ? findRowWithoutTimestamp(rows) : undefined);
+  if (failure !== undefined) {
+    const info = refusalInfo(failure.error);
+    const where = failure.row === undefined ? '' : `Row ${failure.row}: `;
+    throw errorForResult(info, failure.row === undefined ? 'rows' : `rows[${failure.row}]`, where + info.message);
   }
-  checkBytes(rows.length, door.limits, 'rows');
-  const committed = await door.transfers.submitRows(rows, count, context);
+  checkBytes(rows.length, api.limits, 'rows');
+  const committed = await api.transfers.submitRows(rows, count, context);
   return {
     ...EMPTY,
-    ...sortRows(committed.outcomes),
+    ...classifyRows(committed.outcomes),
     amounts: balancedAmounts(rows, committed.outcomes),
     sequence: request.sequence,
     count,
@@ -140,28 +144,28 @@ const EMPTY: Response = {
   amounts: [],
 };
 
-function failed(request: SubmitBatchRequest, fault: Fault): Response {
+function errorResponse(request: SubmitBatchRequest, failure: ApiError): Response {
   const error = {
-    code: fault.grpcStatus,
-    reason: fault.reason,
-    message: fault.message,
-    retry_after_ms: fault.retryAfterMs ?? 0,
+    code: failure.grpcStatus,
+    reason: failure.reason,
+    message: failure.message,
+    retry_after_ms: failure.retryAfterMs ?? 0,
   };
   const count = request.transfers.length + Math.floor(request.rows.length / PACKED_ROW_BYTES);
   return { ...EMPTY, sequence: request.sequence, count, error };
 }
 
-function tooMany(count: number, limit: number): string {
+function tooManyItemsMessage(count: number, limit: number): string {
   return `The batch has ${Math.floor(count)} items; at most ${limit} are allowed.`;
 }
 
 /** Collects the refused and replayed rows. New successful rows, the vast majority, cost one comparison each. */
-function sortRows(outcomes: Buffer): { refused: RowResult<Int64>[]; repeats: RowResult<Int64>[] } {
+function classifyRows(outcomes: Buffer): { refused: RowResult<Int64>[]; repeats: RowResult<Int64>[] } {
   const refused: RowResult<Int64>[] = [];
   const repeats: RowResult<Int64>[] = [];
   const words = wordsOf(outcomes, outcomes.length);
   for (let row = 0; row < words.length / OUTCOME_ROW_WORDS; row++) {
-    if (words[row * OUTCOME_ROW_WORDS] === DONE_WORD) continue;
+    if (words[row * OUTCOME_ROW_WORDS] === PLAIN_OK_WORD) continue;
     const at = row * OUTCOME_ROW_BYTES;
     const result = outcomes.readUInt8(at);
     const replayed = (outcomes.readUInt16LE(at + 2) & OutcomeFlag.REPLAYED) !== 0;

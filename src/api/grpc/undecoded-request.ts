@@ -2,15 +2,19 @@
 import { DEFAULT_LIMITS } from '../../group/limits';
 import { type Malformed } from '../../proto/malformed';
 import { Oversized } from '../../proto/oversized';
-import { Fault, invalid } from '../errors';
+import { ApiError, invalid } from '../errors';
 
-export function faultOfUndecoded(request: Malformed): Fault {
+export function undecodedRequestError(request: Malformed): ApiError {
   if (!(request instanceof Oversized)) {
-    return new Fault('INVALID_ARGUMENT', 'MALFORMED_REQUEST', `The request is not a valid message: ${request.why}.`);
+    return new ApiError(
+      'INVALID_ARGUMENT',
+      'MALFORMED_REQUEST',
+      `The request is not a valid message: ${request.reason}.`,
+    );
   }
-  const { field, unit, size, limit, holdsMessages } = request.excess;
+  const { field, unit, size, limit, containsMessages: holdsMessages } = request.excess;
   if (unit === 'bytes') {
-    return invalid(field, field === 'policy' ? 'POLICY_TOO_LARGE' : 'FIELD_TOO_LARGE', `The field ${request.why}.`);
+    return invalid(field, field === 'policy' ? 'POLICY_TOO_LARGE' : 'FIELD_TOO_LARGE', `The field ${request.reason}.`);
   }
   // Use the same reasons that the handlers return for a list that is only slightly too long.
   const { pageItems } = DEFAULT_LIMITS;
@@ -23,5 +27,5 @@ export function faultOfUndecoded(request: Malformed): Fault {
   if (field === 'accounts' || field === 'ids') {
     return invalid(field, 'PAGE_TOO_LARGE', `At most ${pageItems} ${field} can be requested at once.`);
   }
-  return invalid(field, 'FIELD_TOO_LARGE', `The field ${request.why}.`);
+  return invalid(field, 'FIELD_TOO_LARGE', `The field ${request.reason}.`);
 }

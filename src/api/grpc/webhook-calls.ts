@@ -18,32 +18,34 @@ import {
   resumeWebhook,
   rotateWebhookSecret,
 } from '../webhooks';
-import { type Door } from './door';
+import { type GrpcApi } from './door';
 import { offsetOf } from './record-codec';
 
-export function webhookCalls(door: Door): UntypedServiceImplementation {
-  const { port } = door;
+export function webhookCalls(api: GrpcApi): UntypedServiceImplementation {
+  const { port } = api;
   const change = (name: string, work: typeof deleteWebhook) =>
-    door.unary<WebhookRequest, object>(name, async (request, context: CallContext) => {
+    api.unary<WebhookRequest, object>(name, async (request, context: CallContext) => {
       await work(port, request.name, context);
       return {};
     });
   return {
-    CreateWebhook: door.unary<CreateWebhookRequest, CreateWebhookResponse>(
+    CreateWebhook: api.unary<CreateWebhookRequest, CreateWebhookResponse>(
       'CreateWebhook',
       async ({ name, url, filter, from }, context) => {
-        const asked = { name, url, filter: filter ?? undefined, from: from === undefined ? undefined : offsetOf(from) };
-        return { secret: await createWebhook(port, asked, context) };
+        const spec = { name, url, filter: filter ?? undefined, from: from === undefined ? undefined : offsetOf(from) };
+        return { secret: await createWebhook(port, spec, context) };
       },
     ),
-    ListWebhooks: door.unary<ListWebhooksRequest, ListWebhooksResponse<Int64>>(
+    ListWebhooks: api.unary<ListWebhooksRequest, ListWebhooksResponse<Int64>>(
       'ListWebhooks',
       async (request, context) => ({
         webhooks: (await listWebhooks(port, context, request.full_urls)).map(
           ({ filter, createdAt, createdBy, nextOffsets, ...webhook }) => ({
             ...webhook,
             filter: filter ?? null,
-            ...{ created_at: createdAt, created_by: createdBy, next_offset: nextOffsets[0] ?? 0 },
+            created_at: createdAt,
+            created_by: createdBy,
+            next_offset: nextOffsets[0] ?? 0,
             next_offsets: [...nextOffsets],
           }),
         ),
@@ -52,7 +54,7 @@ export function webhookCalls(door: Door): UntypedServiceImplementation {
     DeleteWebhook: change('DeleteWebhook', deleteWebhook),
     PauseWebhook: change('PauseWebhook', pauseWebhook),
     ResumeWebhook: change('ResumeWebhook', resumeWebhook),
-    RotateWebhookSecret: door.unary<RotateWebhookSecretRequest, CreateWebhookResponse>(
+    RotateWebhookSecret: api.unary<RotateWebhookSecretRequest, CreateWebhookResponse>(
       'RotateWebhookSecret',
       async ({ name, overlap_ms }, context) => {
         const overlapMs = overlap_ms === undefined ? undefined : Number(overlap_ms);

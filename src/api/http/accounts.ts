@@ -7,8 +7,8 @@ import { type AccountSpec, type AccountUpdate, LimitChange } from '../../proto/l
 import { openAccountCommand, updateAccountCommand } from '../account-item';
 import { accountPage, checkPage } from '../account-pages';
 import { type CallContext } from '../call-context';
-import { faultOfResult, invalid, notFound } from '../errors';
-import { decisionOf, ItemFault } from '../item-fault';
+import { errorForResult, invalid, notFound } from '../errors';
+import { singleOutcome, ItemError } from '../item-fault';
 import { type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
 import { readableAccount } from '../readable';
@@ -19,7 +19,7 @@ import {
   base64Bytes,
   isNull,
   type JsonObject,
-  notTheJson,
+  invalidJson,
   optionalFlag,
   optionalInteger,
   optionalText,
@@ -28,7 +28,7 @@ import {
   uint64Text,
 } from './body';
 import { getPastBalance, getStatement } from './history';
-import { BALANCE_PARAMETERS, momentIn, STATEMENT_PARAMETERS } from './history-query';
+import { BALANCE_PARAMETERS, parseMoment, STATEMENT_PARAMETERS } from './history-query';
 import { CONSISTENCY, CONSISTENCY_ONLY, consistencyOf, NO_PARAMETERS, type QueryNames, wholeNumber } from './query';
 import { ok, type Reply } from './reply';
 import { endpoint, type HttpRequest, type Methods } from './router';
@@ -59,15 +59,18 @@ export function accountRoutes(port: NodePort, limits: Limits): Record<string, Me
 
 async function openAccount(port: NodePort, limits: Limits, request: HttpRequest): Promise<Reply> {
   const body = parseObject(request.body);
-  const opening = openAccountCommand(specIn(body), port.ledger);
-  if (opening instanceof ItemFault) throw faultOfResult(opening.info, opening.field);
+  const opening = openAccountCommand(parseAccountSpec(body), port.ledger);
+  if (opening instanceof ItemError) throw errorForResult(opening.info, opening.field);
   const command = isNull(body, 'max_balance') ? { ...opening, max: { kind: 'none' } as const } : opening;
   return writeAccount(port, limits, request, command, command.name);
 }
 
 async function updateAccount(port: NodePort, limits: Limits, request: HttpRequest): Promise<Reply> {
-  const command = updateAccountCommand(updateIn(parseObject(request.body), request.params['name'] ?? ''), port.ledger);
-  if (command instanceof ItemFault) return refuseItem(port, command, request);
+  const command = updateAccountCommand(
+    parseAccountUpdate(parseObject(request.body), request.params['name'] ?? ''),
+    port.ledger,
+  );
+  if (command instanceof ItemError) return refuseItem(port, command, request);
   return writeAccount(port, limits, request, command, request.params['name'] ?? '');
 }
 
@@ -80,14 +83,14 @@ async function writeAccount(
   name: string,
 ): Promise<Reply> {
   const { outcomes, position } = await submitItems(port, limits, [command], 'account', context);
-  const outcome = decisionOf(outcomes);
-  if (outcome.result !== ResultCode.OK) throw faultOfResult(resultInfo(outcome.result));
+  const outcome = singleOutcome(outcomes);
+  if (outcome.result !== ResultCode.OK) throw errorForResult(resultInfo(outcome.result));
   // The leader has applied the write; wait until this node has applied it too.
   const { value, position: at } = await readAt(
     port,
     { level: 'AT_LEAST', token: position.token },
     context.budget,
-    (reader) => stateNamed(reader, name),
+    (reader) => accountStateByName(reader, name),
   );
   const status = command.kind === 'open_account' ? 201 : 200;
   // Opening an account again or changing it must not show its balance to a caller without the permission to read it.
@@ -96,40 +99,45 @@ async function writeAccount(
   return ok({ ...json, ...at }, status, outcome.replayed ? { 'Idempotency-Replayed': 'true' } : {});
 }
 
-function stateNamed(reader: LedgerReader, name: string): AccountState {
+function accountStateByName(reader: LedgerReader, name: string): AccountState {
   const account = reader.account(normaliseName(name) ?? '');
   if (!account) throw notFound('ACCOUNT_NOT_FOUND', `There is no account ${JSON.stringify(name)}.`);
   return stateOf(reader, account);
 }
 
 /** Parses an account update. Fields that are absent stay unchanged. */
-function updateIn(body: JsonObject, account: string): AccountUpdate {
-  const min = limitIn(body, 'min_balance');
-  const max = limitIn(body, 'max_balance');
+function parseAccountUpdate(body: JsonObject, account: string): AccountUpdate {
+  const min = parseLimitChange(body, 'min_balance');
+  const max = parseLimitChange(body, 'max_balance');
   // null could mean either closing or reopening, so refuse it.
   if (isNull(body, 'closed'))
     throw invalid('closed', 'JSON_INVALID', 'closed must be true or false, not null. Omit it to leave it unchanged.');
   const closed = Object.hasOwn(body, 'closed') ? { closed: optionalFlag(body, 'closed') } : {};
   refuseUnknownFields(body, CHANGE_FIELDS);
   return {
-    ...{ account, handle: '0', ...closed },
-    ...{ min_change: min.change, min_balance: min.text, max_change: max.change, max_balance: max.text },
+    account,
+    handle: '0',
+    ...closed,
+    min_change: min.change,
+    min_balance: min.text,
+    max_change: max.change,
+    max_balance: max.text,
   };
 }
 
 /** Parses a limit: decimal text, `default` for the ledger's default, or null for no limit. */
-function limitIn(body: JsonObject, field: string): { readonly change: number; readonly text: string } {
+function parseLimitChange(body: JsonObject, field: string): { readonly change: number; readonly text: string } {
   if (!Object.hasOwn(body, field)) return { change: LimitChange.KEEP, text: '' };
   const value = body[field];
   if (value === null) return { change: LimitChange.NONE, text: '' };
-  if (typeof value !== 'string') throw notTheJson(`${field} must be text, such as "-100.00", or null`);
+  if (typeof value !== 'string') throw invalidJson(`${field} must be text, such as "-100.00", or null`);
   return value === 'default'
     ? { change: LimitChange.LEDGER_DEFAULT, text: '' }
     : { change: LimitChange.SET, text: value };
 }
 
 /** Parses a new account. A null limit means no limit, as in responses; an absent one means the ledger's default. */
-function specIn(body: JsonObject): AccountSpec {
+function parseAccountSpec(body: JsonObject): AccountSpec {
   const min = optionalText(body, 'min_balance');
   const max = optionalText(body, 'max_balance');
   const spec = {
@@ -162,21 +170,21 @@ async function listAccounts(port: NodePort, limits: Limits, request: HttpRequest
 }
 
 async function getAccount(port: NodePort, request: HttpRequest): Promise<Reply> {
-  const { value, position } = await readNamed(port, request);
+  const { value, position } = await readAccount(port, request);
   return ok({ ...accountJson(value), ...position });
 }
 
 async function getBalance(port: NodePort, request: HttpRequest): Promise<Reply> {
-  const at = momentIn(request.query);
+  const at = parseMoment(request.query);
   if (at !== undefined) return getPastBalance(port, request, at);
-  const { value, position } = await readNamed(port, request);
+  const { value, position } = await readAccount(port, request);
   const { posted, available } = balanceJson(value);
   const { account } = value;
   const { offset, token } = position;
   return ok({ account: account.name, ledger: account.ledger.code, posted, available, offset, token });
 }
 
-function readNamed(port: NodePort, request: HttpRequest): ReturnType<typeof readAt<AccountState>> {
+function readAccount(port: NodePort, request: HttpRequest): ReturnType<typeof readAt<AccountState>> {
   const name = request.params['name'] ?? '';
   return readAt(portOfAccount(port, name), consistencyOf(request.query), request.budget, (reader) =>
     readableAccount(reader, request.access, name, 'name'),

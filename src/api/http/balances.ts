@@ -1,9 +1,9 @@
 /** `/api/v1/balances`: the balances of several accounts at one point in the log. */
 import { normaliseName } from '../../ledger/commands/identifiers';
-import { faultOfResult, invalid, refusalInfo } from '../errors';
+import { errorForResult, invalid, refusalInfo } from '../errors';
 import { type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
-import { readableIfThere } from '../readable';
+import { findReadableAccount } from '../readable';
 import { readAt } from '../reads';
 import { namedBalanceJson } from './account-json';
 import { CONSISTENCY, consistencyOf } from './query';
@@ -16,10 +16,10 @@ export function balanceRoutes(port: NodePort, limits: Limits): Record<string, Me
 }
 
 async function getBalances(port: NodePort, limits: Limits, { access, query, budget }: HttpRequest): Promise<Reply> {
-  const names = namesIn(query, limits);
+  const names = parseAccountNames(query, limits);
   const { value, position } = await readAt(port, consistencyOf(query), budget, (reader) =>
     names.map((name) => {
-      const state = readableIfThere(reader, access, name);
+      const state = findReadableAccount(reader, access, name);
       return state === undefined ? { account: name, ...NO_BALANCE } : namedBalanceJson(state);
     }),
   );
@@ -28,20 +28,27 @@ async function getBalances(port: NodePort, limits: Limits, { access, query, budg
 
 /** Placeholder for an account that does not exist. */
 const NO_BALANCE = {
-  ...{ ledger: null, posted: null, available: null, debits_posted: null, credits_posted: null },
-  ...{ debits_pending: null, credits_pending: null, version: 0 },
+  ledger: null,
+  posted: null,
+  available: null,
+  debits_posted: null,
+  credits_posted: null,
+  debits_pending: null,
+  credits_pending: null,
+  version: 0,
 };
 
-function namesIn(query: URLSearchParams, limits: Limits): string[] {
-  const asked = query.getAll('account');
-  if (asked.length === 0) throw invalid('account', 'QUERY_INVALID', 'Name the accounts: ?account=Alice&account=Bob.');
-  if (asked.length > limits.pageItems) {
-    const message = `At most ${limits.pageItems} accounts can be requested at once, not ${asked.length}.`;
+function parseAccountNames(query: URLSearchParams, limits: Limits): string[] {
+  const requested = query.getAll('account');
+  if (requested.length === 0)
+    throw invalid('account', 'QUERY_INVALID', 'Name the accounts: ?account=Alice&account=Bob.');
+  if (requested.length > limits.pageItems) {
+    const message = `At most ${limits.pageItems} accounts can be requested at once, not ${requested.length}.`;
     throw invalid('account', 'PAGE_TOO_LARGE', message);
   }
-  return asked.map((text) => {
+  return requested.map((text) => {
     const name = normaliseName(text);
-    if (name === undefined) throw faultOfResult(refusalInfo('account_name_invalid'), 'account');
+    if (name === undefined) throw errorForResult(refusalInfo('account_name_invalid'), 'account');
     return name;
   });
 }

@@ -1,7 +1,7 @@
 /** Reads request bodies within a size limit and parses their JSON fields. */
 import { type IncomingMessage } from 'node:http';
 import { MAX_TEXT_BYTES } from '../../proto/field-limits';
-import { Fault, invalid } from '../errors';
+import { ApiError, invalid } from '../errors';
 import { JsonTextError, parseJson } from '../json-text';
 import { fieldTooLarge, quoted } from './query';
 
@@ -12,15 +12,15 @@ import { fieldTooLarge, quoted } from './query';
 const DISCARD_BYTES = 16 * 1024 * 1024;
 
 /** Returns the body size that the headers declare, or undefined for a chunked body. */
-export function announcedBytes({ headers }: IncomingMessage): number | undefined {
+export function declaredBodyBytes({ headers }: IncomingMessage): number | undefined {
   return headers['transfer-encoding'] === undefined ? Number(headers['content-length'] ?? 0) : undefined;
 }
 
 /** Rejects with 413 if the body exceeds `limit` bytes, and with 400 if the caller disconnects. */
 export async function readBody(request: IncomingMessage, limit: number): Promise<Buffer> {
-  const announced = announcedBytes(request);
+  const declared = declaredBodyBytes(request);
   // Copy the parts as they arrive, because a list of very small buffers would use far more memory than their content.
-  let body = Buffer.allocUnsafe(Math.min(announced ?? 0, limit));
+  let body = Buffer.allocUnsafe(Math.min(declared ?? 0, limit));
   let bytes = 0;
   await receive(request, limit, (part) => {
     if (bytes + part.length > body.length) body = Buffer.concat([body], Math.min(limit, 2 * (bytes + part.length)));
@@ -35,31 +35,31 @@ export function discardBody(request: IncomingMessage, limit: number): Promise<vo
 }
 
 /** @param onPart called with each part of the body that is within the limit */
-function receive(request: IncomingMessage, limit: number, take: (part: Buffer) => void): Promise<void> {
+function receive(request: IncomingMessage, limit: number, onPart: (part: Buffer) => void): Promise<void> {
   return new Promise((resolve, reject) => {
     let bytes = 0;
     request.on('data', (part: Buffer) => {
       bytes += part.length;
-      if (bytes <= limit) take(part);
+      if (bytes <= limit) onPart(part);
       else if (bytes > limit + DISCARD_BYTES) reject(bodyTooLarge(limit));
     });
     request.on('end', () => {
       if (bytes > limit) reject(bodyTooLarge(limit));
       else resolve();
     });
-    const cutOff = (): void => {
-      if (!request.readableEnded) reject(new Fault('INVALID_ARGUMENT', 'BODY_INCOMPLETE', 'The body was cut off.'));
+    const onAborted = (): void => {
+      if (!request.readableEnded) reject(new ApiError('INVALID_ARGUMENT', 'BODY_INCOMPLETE', 'The body was cut off.'));
     };
-    request.on('error', cutOff);
-    request.on('close', cutOff);
+    request.on('error', onAborted);
+    request.on('close', onAborted);
     // The caller may have disconnected while its request was being admitted.
-    if (request.destroyed) cutOff();
+    if (request.destroyed) onAborted();
   });
 }
 
-export function bodyTooLarge(limit: number): Fault {
+export function bodyTooLarge(limit: number): ApiError {
   const message = `A request body has at most ${limit} bytes.`;
-  return new Fault('INVALID_ARGUMENT', 'BODY_TOO_LARGE', message, { httpStatus: 413 });
+  return new ApiError('INVALID_ARGUMENT', 'BODY_TOO_LARGE', message, { httpStatus: 413 });
 }
 
 export type JsonObject = Readonly<Record<string, unknown>>;
@@ -70,14 +70,14 @@ export type JsonObject = Readonly<Record<string, unknown>>;
  *
  * @param detail the specific problem, such as `amount must be text`
  */
-export function notTheJson(detail: string): Fault {
-  return new Fault('INVALID_ARGUMENT', 'JSON_INVALID', 'problems parsing JSON', { detail });
+export function invalidJson(detail: string): ApiError {
+  return new ApiError('INVALID_ARGUMENT', 'JSON_INVALID', 'problems parsing JSON', { detail });
 }
 
 /** Returns the value as a JSON object, or throws if it is not one. */
 export function asObject(value: unknown): JsonObject {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw notTheJson('a JSON object is expected');
+    throw invalidJson('a JSON object is expected');
   return value as JsonObject;
 }
 
@@ -86,7 +86,7 @@ export function parseObject(body: Buffer): JsonObject {
   try {
     return asObject(parseJson(body));
   } catch (error) {
-    throw error instanceof JsonTextError ? notTheJson(error.message) : error;
+    throw error instanceof JsonTextError ? invalidJson(error.message) : error;
   }
 }
 
@@ -124,7 +124,7 @@ const OWN_SIZE_LIMIT = new Set([
 export function optionalText(object: JsonObject, field: string): string | undefined {
   const value = Object.hasOwn(object, field) ? object[field] : undefined;
   if (value === undefined || value === null) return undefined;
-  if (typeof value !== 'string') throw notTheJson(`${field} must be text, such as ${EXAMPLES[field] ?? '"text"'}`);
+  if (typeof value !== 'string') throw invalidJson(`${field} must be text, such as ${EXAMPLES[field] ?? '"text"'}`);
   if (value.length > MAX_TEXT_BYTES && !OWN_SIZE_LIMIT.has(field)) throw fieldTooLarge(field, MAX_TEXT_BYTES);
   return value;
 }
@@ -132,7 +132,7 @@ export function optionalText(object: JsonObject, field: string): string | undefi
 export function optionalFlag(object: JsonObject, field: string): boolean {
   const value = Object.hasOwn(object, field) ? object[field] : undefined;
   if (value === undefined || value === null) return false;
-  if (typeof value !== 'boolean') throw notTheJson(`${field} must be true or false`);
+  if (typeof value !== 'boolean') throw invalidJson(`${field} must be true or false`);
   return value;
 }
 
@@ -141,7 +141,7 @@ export function optionalInteger(object: JsonObject, field: string): number | und
   const value = Object.hasOwn(object, field) ? object[field] : undefined;
   if (value === undefined || value === null) return undefined;
   if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) {
-    throw notTheJson(`${field} must be a whole number, from 0 to 2^53 - 1`);
+    throw invalidJson(`${field} must be a whole number, from 0 to 2^53 - 1`);
   }
   return value;
 }
@@ -152,7 +152,7 @@ export function optionalInteger(object: JsonObject, field: string): number | und
 export function uint64Text(object: JsonObject, field: string): string {
   const text = optionalText(object, field) ?? '0';
   if (!/^\d{1,20}$/.test(text) || BigInt(text) >= 1n << 64n) {
-    throw notTheJson(`${field} must be a whole number as text, such as "42", below 2^64`);
+    throw invalidJson(`${field} must be a whole number as text, such as "42", below 2^64`);
   }
   return text;
 }
@@ -161,7 +161,7 @@ export function uint64Text(object: JsonObject, field: string): string {
 export function base64Bytes(object: JsonObject, field: string): Buffer {
   const text = optionalText(object, field) ?? '';
   if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text)) {
-    throw notTheJson(`${field} must be base64, such as "dmlw"`);
+    throw invalidJson(`${field} must be base64, such as "dmlw"`);
   }
   return Buffer.from(text, 'base64');
 }

@@ -9,16 +9,16 @@ import { NO_PARAMETERS } from './query';
 import { ok } from './reply';
 import { endpoint, type Methods } from './router';
 
-const PAYMENT = { once: ['ledger', 'from', 'to'] } as const;
+const PAYMENT_PARAMETERS = { once: ['ledger', 'from', 'to'] } as const;
 
 export function clusterRoutes(port: NodePort): Record<string, Methods> {
   return {
     '/api/v1/cluster': { GET: endpoint(NO_PARAMETERS, () => ok(clusterJson(port))) },
     '/api/v1/cluster/leader': {
       POST: endpoint(NO_PARAMETERS, async ({ body, budget }) => {
-        const asked = parseObject(body);
-        const name = optionalText(asked, 'node') ?? '';
-        refuseUnknownFields(asked, ['node']);
+        const input = parseObject(body);
+        const name = optionalText(input, 'node') ?? '';
+        refuseUnknownFields(input, ['node']);
         return ok({ leader: await changeLeader(port, name, budget) });
       }),
     },
@@ -26,10 +26,10 @@ export function clusterRoutes(port: NodePort): Record<string, Methods> {
       POST: endpoint(NO_PARAMETERS, async ({ body, budget }) => {
         refuseUnknownFields(parseObject(body), []);
         // No timeout here: a snapshot of a large state outlasts the usual one, and the caller can always disconnect.
-        return ok({ index: await snapshotNow(port, { ...budget, patienceMs: Infinity }) }, 201);
+        return ok({ index: await snapshotNow(port, { ...budget, timeoutMs: Infinity }) }, 201);
       }),
     },
-    '/api/v1/access': { GET: endpoint(PAYMENT, ({ access, query }) => ok(accessJson(access, query))) },
+    '/api/v1/access': { GET: endpoint(PAYMENT_PARAMETERS, ({ access, query }) => ok(accessJson(access, query))) },
   };
 }
 
@@ -38,15 +38,15 @@ export function clusterRoutes(port: NodePort): Record<string, Methods> {
  * may make one specific payment.
  */
 function accessJson({ caller, grants }: Access, query: URLSearchParams): object {
-  const [ledger, from, to] = PAYMENT.once.map((name) => query.get(name) ?? '') as [string, string, string];
-  const asked = ledger !== '' && from !== '' && to !== '';
+  const [ledger, from, to] = PAYMENT_PARAMETERS.once.map((name) => query.get(name) ?? '') as [string, string, string];
+  const input = ledger !== '' && from !== '' && to !== '';
   const mayPay = (): boolean =>
     grants.allows('transfer', accountObject('debit', ledger, from)) &&
     grants.allows('transfer', accountObject('credit', ledger, to));
   return {
     subject: caller.subject,
     everywhere: ACTIONS.filter((action) => grants.allowsAll(action)),
-    ...(asked && { transfer: mayPay() }),
+    ...(input && { transfer: mayPay() }),
   };
 }
 

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { notFound } from '../errors';
-import { type MemberPages } from './member-pages';
+import { type ConsoleCors } from './member-pages';
 import { NO_PARAMETERS } from './query';
 import { text } from './reply';
 import { endpoint, type Methods } from './router';
@@ -33,38 +33,40 @@ const POLICY = [
  * The Content Security Policy of an open page cannot change, so the console calls nodes that joined later through this
  * empty page in a frame. See src/console/reach.ts.
  */
-const REACH = '<!doctype html><title>Calls of other nodes</title>';
+const REACH_PAGE = '<!doctype html><title>Calls of other nodes</title>';
 const REACH_POLICY = "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'self'";
 
 /** Assets can be cached indefinitely, because their names change with their content. */
 const ASSET_HEADERS = { 'Cache-Control': 'public, max-age=31536000, immutable' };
 
 /** The files are read once. They never change while a node runs. */
-export function consoleRoutes(pages: Pick<MemberPages, 'urls'>): Record<string, Methods> {
+export function consoleRoutes(cors: Pick<ConsoleCors, 'urls'>): Record<string, Methods> {
   const contentOf = (...path: string[]): string => readFileSync(join(FOLDER, ...path), 'utf8');
   const page = contentOf('index.html');
   const assets = new Map(readdirSync(join(FOLDER, 'assets')).map((name) => [name, contentOf('assets', name)]));
   return {
-    '/': { GET: endpoint(NO_PARAMETERS, () => text(page, typeOf('.html'), pageHeaders(POLICY, pages.urls()))) },
+    '/': { GET: endpoint(NO_PARAMETERS, () => text(page, contentTypeOf('.html'), pageHeaders(POLICY, cors.urls()))) },
     '/reach': {
-      GET: endpoint(NO_PARAMETERS, () => text(REACH, typeOf('.html'), pageHeaders(REACH_POLICY, pages.urls()))),
+      GET: endpoint(NO_PARAMETERS, () =>
+        text(REACH_PAGE, contentTypeOf('.html'), pageHeaders(REACH_POLICY, cors.urls())),
+      ),
     },
     '/assets/{file}': {
       GET: endpoint(NO_PARAMETERS, ({ params }) => {
         const name = params['file'] ?? '';
         const content = assets.get(name);
         if (content === undefined) throw notFound('NOT_FOUND', 'There is no such file; reload the page.');
-        return text(content, typeOf(extname(name)), ASSET_HEADERS);
+        return text(content, contentTypeOf(extname(name)), ASSET_HEADERS);
       }),
     },
   };
 }
 
-function pageHeaders(rest: string, nodes: readonly string[]): Readonly<Record<string, string>> {
-  const policy = `${rest}; connect-src ${["'self'", ...nodes].join(' ')}`;
+function pageHeaders(basePolicy: string, nodes: readonly string[]): Readonly<Record<string, string>> {
+  const policy = `${basePolicy}; connect-src ${["'self'", ...nodes].join(' ')}`;
   return { 'Content-Security-Policy': policy, 'Referrer-Policy': 'no-referrer' };
 }
 
-function typeOf(extension: string): string {
+function contentTypeOf(extension: string): string {
   return TYPES[extension] ?? 'text/plain; charset=utf-8';
 }

@@ -3,7 +3,7 @@
  * nothing for a minute is disconnected.
  */
 import { type ServerResponse } from 'node:http';
-import { type Fault, shuttingDown } from '../errors';
+import { type ApiError, shuttingDown } from '../errors';
 import { type Lease } from '../limits/lease';
 
 /** Milliseconds without an event before a keep-alive comment is sent. */
@@ -26,13 +26,13 @@ export interface ServerSentEvent {
   readonly data?: object;
 }
 
-export interface EventStreamTimes {
+export interface EventStreamTimings {
   readonly heartbeatMs?: number;
   readonly stallMs?: number;
 }
 
 export class EventStream {
-  private readonly over = new AbortController();
+  private readonly finished = new AbortController();
   private readonly heartbeat: NodeJS.Timeout;
   private stalled = false;
 
@@ -41,20 +41,20 @@ export class EventStream {
     private readonly response: ServerResponse,
     private readonly lease: Lease,
     private readonly stop: AbortSignal,
-    private readonly times: EventStreamTimes = {},
+    private readonly times: EventStreamTimings = {},
   ) {
-    response.once('close', this.leave);
-    stop.addEventListener('abort', this.leave, { once: true });
-    if (stop.aborted || response.destroyed) this.leave();
+    response.once('close', this.abort);
+    stop.addEventListener('abort', this.abort, { once: true });
+    if (stop.aborted || response.destroyed) this.abort();
     response.writeHead(200, EVENT_HEADERS);
     response.write(`retry: ${RETRY_MS}\n\n`);
-    this.heartbeat = setInterval(() => this.beat(), times.heartbeatMs ?? HEARTBEAT_MS);
+    this.heartbeat = setInterval(() => this.sendHeartbeat(), times.heartbeatMs ?? HEARTBEAT_MS);
     this.heartbeat.unref();
   }
 
   /** Aborted when the reader has disconnected or the server closes. */
   get signal(): AbortSignal {
-    return this.over.signal;
+    return this.finished.signal;
   }
 
   /** Sends an event and waits while there is backpressure. Rejects if the stream has ended. */
@@ -67,18 +67,18 @@ export class EventStream {
   /**
    * Ends the stream with an event named `fault` that gives the reason. The reader may reconnect with `Last-Event-ID`.
    */
-  end(fault: Fault): void {
+  end(apiError: ApiError): void {
     clearInterval(this.heartbeat);
-    this.stop.removeEventListener('abort', this.leave);
+    this.stop.removeEventListener('abort', this.abort);
     if (this.response.destroyed) return;
-    const { message, reason } = this.stop.aborted ? shuttingDown() : fault;
+    const { message, reason } = this.stop.aborted ? shuttingDown() : apiError;
     this.response.end(`event: fault\ndata: ${JSON.stringify({ message, code: reason.toLowerCase() })}\n\n`);
   }
 
   /** Aborts `signal`. */
-  readonly leave = (): void => this.over.abort();
+  readonly abort = (): void => this.finished.abort();
 
-  private beat(): void {
+  private sendHeartbeat(): void {
     if (!this.stalled && !this.response.destroyed) this.response.write(':\n\n');
   }
 
@@ -87,7 +87,7 @@ export class EventStream {
     this.lease.beginSending(this.response.writableLength);
     return new Promise((resolve, reject) => {
       const done = (): void => {
-        clearTimeout(cut);
+        clearTimeout(stallTimer);
         this.stalled = false;
         this.lease.endSending();
         this.response.off('drain', done);
@@ -95,8 +95,8 @@ export class EventStream {
         if (this.signal.aborted) reject(new Error('The stream of events ended while it was being written.'));
         else resolve();
       };
-      const cut = setTimeout(() => this.response.destroy(), this.times.stallMs ?? STALL_MS);
-      cut.unref();
+      const stallTimer = setTimeout(() => this.response.destroy(), this.times.stallMs ?? STALL_MS);
+      stallTimer.unref();
       this.response.once('drain', done);
       this.signal.addEventListener('abort', done, { once: true });
       if (this.signal.aborted) done();

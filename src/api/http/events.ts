@@ -4,7 +4,7 @@ import { watchBalances, watchedNames, type BalanceChanges } from '../follow/bala
 import { recordFeed } from '../follow/record-feed';
 import { RecordFilter } from '../follow/record-filter';
 import { streamObject } from '../../security/rights/objects';
-import { outsideLog } from '../log-range';
+import { offsetOutOfRange } from '../log-range';
 import { type Limits } from '../../group/limits';
 import { type Consistency, type GroupPort, type NodePort } from '../../group/node-port';
 import { type Partitions } from '../partitions';
@@ -22,15 +22,22 @@ const RECORD_PARAMETERS: QueryNames = {
 };
 
 export function eventRoutes(port: NodePort, limits: Limits, partitions: Partitions): Record<string, Methods> {
-  const held = (parameters: QueryNames, handler: (request: HttpRequest) => Promise<EventReply>): Methods => ({
+  const streamingEndpoint = (
+    parameters: QueryNames,
+    handler: (request: HttpRequest) => Promise<EventReply>,
+  ): Methods => ({
     GET: endpoint(parameters, (request) => {
       request.lease.becomeStream();
       return handler(request);
     }),
   });
   return {
-    '/api/v1/accounts/{name}/events': held(CONSISTENCY_ONLY, (request) => balanceEvents(port, limits, request)),
-    '/api/v1/records/events': held(RECORD_PARAMETERS, (request) => recordEvents(partitions, limits, request)),
+    '/api/v1/accounts/{name}/events': streamingEndpoint(CONSISTENCY_ONLY, (request) =>
+      balanceEvents(port, limits, request),
+    ),
+    '/api/v1/records/events': streamingEndpoint(RECORD_PARAMETERS, (request) =>
+      recordEvents(partitions, limits, request),
+    ),
   };
 }
 
@@ -65,7 +72,7 @@ function balanceEvent({ balances, position }: BalanceChanges): Parameters<EventS
 async function recordEvents(partitions: Partitions, limits: Limits, request: HttpRequest): Promise<EventReply> {
   const { access, query, lastEventId, budget } = request;
   const name = query.get('stream') ?? '';
-  access.demand('consume', streamObject(name));
+  access.authorize('consume', streamObject(name));
   const filter = new RecordFilter(
     {
       types: query.getAll('type').map(typeNumber),
@@ -78,14 +85,14 @@ async function recordEvents(partitions: Partitions, limits: Limits, request: Htt
     limits,
   );
   const port = await partitions.find(name, wholeNumber(query, 'partition'), budget);
-  const from = lastEventId === undefined ? await start(port, request) : afterEvent(lastEventId);
+  const from = lastEventId === undefined ? await startOffset(port, request) : offsetAfterEvent(lastEventId);
   const page = await port.readRecords(from, 1, budget.workMs);
-  if (from < page.firstOffset) throw outsideLog(from, page);
+  if (from < page.firstOffset) throw offsetOutOfRange(from, page);
   const follow = async (stream: EventStream): Promise<void> => {
     const options = { port, filter, budget: () => budget, signal: stream.signal, lease: request.lease };
     for await (const { record, nextOffset } of recordFeed(from, options)) {
-      access.renew();
-      access.demand('consume', streamObject(name));
+      access.revalidate();
+      access.authorize('consume', streamObject(name));
       // The id is the last offset scanned. If nothing matched, it is sent without data.
       const id = String(nextOffset - 1);
       await stream.send(record ? { id, event: 'record', data: recordJson(record) } : { id });
@@ -95,11 +102,11 @@ async function recordEvents(partitions: Partitions, limits: Limits, request: Htt
 }
 
 /** Returns the `from` parameter, or by default the end of the log. */
-async function start(port: GroupPort, { query, budget }: HttpRequest): Promise<number> {
+async function startOffset(port: GroupPort, { query, budget }: HttpRequest): Promise<number> {
   return query.has('from') ? wholeNumber(query, 'from') : port.leaderOffset(budget.workMs);
 }
 
-function afterEvent(lastEventId: string): number {
+function offsetAfterEvent(lastEventId: string): number {
   if (/^\d{1,15}$/.test(lastEventId)) return Number(lastEventId) + 1;
   const message = 'Last-Event-ID must be the id of an event of this stream, which is a record offset.';
   throw invalid('Last-Event-ID', 'EVENT_ID_INVALID', message);

@@ -4,8 +4,8 @@
  */
 import { isIP } from 'node:net';
 import { type IncomingMessage } from 'node:http';
-import { Fault } from '../errors';
-import { type MemberPages } from './member-pages';
+import { ApiError } from '../errors';
+import { type ConsoleCors } from './member-pages';
 
 const WILDCARDS = new Set(['0.0.0.0', '::']);
 
@@ -21,7 +21,7 @@ export class RequestGuard {
    * @param allowedHosts additional host names of this server, without ports; `*.example.com` matches every subdomain
    */
   constructor(
-    private readonly pages: Pick<MemberPages, 'mayRead'>,
+    private readonly cors: Pick<ConsoleCors, 'mayRead'>,
     bindHost: string,
     allowedHosts: readonly string[],
   ) {
@@ -35,18 +35,18 @@ export class RequestGuard {
   /** Throws PERMISSION_DENIED for a request that is not meant for this server or comes from another origin. */
   check(request: IncomingMessage): void {
     const host = request.headers.host ?? '';
-    const name = nameIn(host);
+    const name = parseHostName(host);
     if (name === undefined || !this.isKnown(name)) {
-      throw new Fault(
+      throw new ApiError(
         'PERMISSION_DENIED',
         'HOST_NOT_ALLOWED',
         `This server is not known as ${JSON.stringify(host)}. To allow that name, add it to --http-allowed-hosts.`,
       );
     }
     const { origin } = request.headers;
-    if (origin !== undefined && !isSameOrigin(origin, host) && !this.pages.mayRead(request)) {
+    if (origin !== undefined && !isSameOrigin(origin, host) && !this.cors.mayRead(request)) {
       const message = `Pages of ${JSON.stringify(origin)} may not use this server.`;
-      throw new Fault('PERMISSION_DENIED', 'ORIGIN_NOT_ALLOWED', message);
+      throw new ApiError('PERMISSION_DENIED', 'ORIGIN_NOT_ALLOWED', message);
     }
   }
 
@@ -61,7 +61,7 @@ export class RequestGuard {
 }
 
 /** The host name of a Host header, in lower case, without brackets and port; undefined if it is malformed. */
-function nameIn(host: string): string | undefined {
+function parseHostName(host: string): string | undefined {
   const parts = /^(\[[0-9a-f:.]+\]|[^:[\]/@\s]+)(?::\d{1,5})?$/i.exec(host);
   return parts === null ? undefined : unbracketed(parts[1]!.toLowerCase());
 }

@@ -1,30 +1,30 @@
 /** Parses the query parameters of history requests. */
-import { type Moment, type TimeBasis } from '../../ledger/history';
+import { type HistoryPoint, type TimeBasis } from '../../ledger/history';
 import { invalid } from '../errors';
-import { momentOf, type TransfersAsked } from '../history-questions';
+import { momentOf, type TransferListRequest } from '../history-questions';
 import { type Point, readPoint, timeInsteadOfOffset } from '../time-text';
 import { CONSISTENCY, type QueryNames, wholeNumber } from './query';
 
-const MOST_CODE = 0xffff_ffff;
-const PAGES = ['page_size', 'page_token', 'from', 'to', 'by', 'newest_first', ...CONSISTENCY];
+const MAX_CODE = 0xffff_ffff;
+const PAGING_PARAMETERS = ['page_size', 'page_token', 'from', 'to', 'by', 'newest_first', ...CONSISTENCY];
 export const BALANCE_PARAMETERS: QueryNames = { once: ['at', 'by', ...CONSISTENCY] };
-export const STATEMENT_PARAMETERS: QueryNames = { once: [...PAGES, 'format'] };
+export const STATEMENT_PARAMETERS: QueryNames = { once: [...PAGING_PARAMETERS, 'format'] };
 export const LIST_PARAMETERS: QueryNames = {
-  once: [...PAGES, 'account', 'side', 'ledger', 'min_amount', 'max_amount'],
+  once: [...PAGING_PARAMETERS, 'account', 'side', 'ledger', 'min_amount', 'max_amount'],
   lists: ['id', 'kind', 'result', 'code'],
 };
 
-export function basisOf(query: URLSearchParams): TimeBasis {
+export function parseTimeBasis(query: URLSearchParams): TimeBasis {
   const by = query.get('by') ?? 'posting';
   if (by === 'posting' || by === 'effective') return by;
   throw invalid('by', 'QUERY_INVALID', `by must be posting or effective, not ${JSON.stringify(by)}.`);
 }
 
 /** Parses `at`, which is an offset, a date or a time. Returns undefined, meaning now, if it is absent. */
-export function momentIn(query: URLSearchParams): Moment | undefined {
-  const by = basisOf(query);
+export function parseMoment(query: URLSearchParams): HistoryPoint | undefined {
+  const by = parseTimeBasis(query);
   if (query.has('at')) {
-    const point = pointIn(query, 'at', 'to');
+    const point = parsePoint(query, 'at', 'to');
     return 'offset' in point ? momentOf(point.offset, undefined, by) : momentOf(undefined, point.time, by);
   }
   if (by === 'posting') return undefined;
@@ -32,42 +32,50 @@ export function momentIn(query: URLSearchParams): Moment | undefined {
 }
 
 /** @param account the account of a statement; undefined for transfer lists, which take it from the query */
-export function askedIn(query: URLSearchParams, account: string | undefined): TransfersAsked {
-  const { from, to } = rangeIn(query);
+export function parseListRequest(query: URLSearchParams, account: string | undefined): TransferListRequest {
+  const { from, to } = parseRange(query);
   const text = (name: string): string => query.get(name) ?? '';
   return {
-    ...{ account: account ?? text('account'), side: text('side'), ids: query.getAll('id'), ledger: text('ledger') },
-    ...{ kinds: query.getAll('kind'), results: query.getAll('result'), codes: query.getAll('code').map(codeOf) },
-    ...{ minAmount: text('min_amount'), maxAmount: text('max_amount'), by: basisOf(query) },
-    newestFirst: newestFirstIn(query),
+    account: account ?? text('account'),
+    side: text('side'),
+    ids: query.getAll('id'),
+    ledger: text('ledger'),
+    kinds: query.getAll('kind'),
+    results: query.getAll('result'),
+    codes: query.getAll('code').map(parseCode),
+    minAmount: text('min_amount'),
+    maxAmount: text('max_amount'),
+    by: parseTimeBasis(query),
+    newestFirst: parseNewestFirst(query),
     fromOffset: from && 'offset' in from ? from.offset : undefined,
     fromTime: from && 'time' in from ? from.time : undefined,
     toOffset: to && 'offset' in to ? to.offset : undefined,
     toTime: to && 'time' in to ? to.time : undefined,
-    ...{ pageSize: wholeNumber(query, 'page_size'), pageToken: text('page_token') },
+    pageSize: wholeNumber(query, 'page_size'),
+    pageToken: text('page_token'),
   };
 }
 
-export function newestFirstIn(query: URLSearchParams): boolean {
+export function parseNewestFirst(query: URLSearchParams): boolean {
   const text = query.get('newest_first') ?? 'false';
   if (text === 'true' || text === 'false') return text === 'true';
   throw invalid('newest_first', 'QUERY_INVALID', `newest_first must be true or false, not ${JSON.stringify(text)}.`);
 }
 
-function codeOf(text: string): number {
+function parseCode(text: string): number {
   const code = /^\d{1,10}$/.test(text) ? Number(text) : Number.NaN;
-  if (code <= MOST_CODE) return code;
+  if (code <= MAX_CODE) return code;
   throw invalid('code', 'QUERY_INVALID', `A code must be an unsigned 32-bit integer, not ${JSON.stringify(text)}.`);
 }
 
 /** An empty parameter, as a web form sends it, leaves that end open. */
-function rangeIn(query: URLSearchParams): { readonly from: Point | undefined; readonly to: Point | undefined } {
+function parseRange(query: URLSearchParams): { readonly from: Point | undefined; readonly to: Point | undefined } {
   const end = (name: 'from' | 'to'): Point | undefined =>
-    (query.get(name) ?? '') === '' ? undefined : pointIn(query, name, name);
+    (query.get(name) ?? '') === '' ? undefined : parsePoint(query, name, name);
   return { from: end('from'), to: end('to') };
 }
 
-function pointIn(query: URLSearchParams, name: string, end: 'from' | 'to'): Point {
+function parsePoint(query: URLSearchParams, name: string, end: 'from' | 'to'): Point {
   const point = readPoint(query.get(name) ?? '', end);
   if (typeof point === 'string') throw invalid(name, 'MOMENT_INVALID', `${name}: ${point}.`);
   return point;
@@ -75,11 +83,11 @@ function pointIn(query: URLSearchParams, name: string, end: 'from' | 'to'): Poin
 
 /** Refuses `from=20240531`, which would be read as an offset. */
 export function refuseTimesAsOffsets(query: URLSearchParams, lastOffset: number): void {
-  const range = rangeIn(query);
+  const range = parseRange(query);
   for (const end of ['from', 'to'] as const) {
-    const meant = timeInsteadOfOffset(range[end], end, lastOffset);
-    if (meant === undefined) continue;
-    const message = `${end}=${query.get(end)} is an offset, but the last record is at ${lastOffset}. Did you mean ${meant}?`;
+    const suggestion = timeInsteadOfOffset(range[end], end, lastOffset);
+    if (suggestion === undefined) continue;
+    const message = `${end}=${query.get(end)} is an offset, but the last record is at ${lastOffset}. Did you mean ${suggestion}?`;
     throw invalid(end, 'MOMENT_INVALID', message);
   }
 }

@@ -1,22 +1,22 @@
 /** Historical balances, statements and lists of transfers (docs/history.md). */
 import {
-  type BalanceQuestion,
-  type Moment,
+  type PastBalanceQuery,
+  type HistoryPoint,
   type PastBalance,
   type PastTransfer,
-  type TransfersAnswer,
+  type PastTransfersResult,
 } from '../../ledger/history';
-import { csvBalance, csvEntry, csvHead } from '../statement-csv';
+import { csvBalance, csvEntry, csvHeader } from '../statement-csv';
 import { type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
 import { invalid } from '../errors';
-import { notOpenThen } from '../history-balance';
-import { checkTransfers } from '../history-questions';
-import { readPast } from '../history-reads';
+import { accountNotYetOpen } from '../history-balance';
+import { checkTransferQuery } from '../history-questions';
+import { readHistory } from '../history-reads';
 import { transferViewOf } from '../history-views';
 import { readableAccount } from '../readable';
 import { type AccountState, type ReadPosition } from '../reads';
-import { askedIn, newestFirstIn, refuseTimesAsOffsets } from './history-query';
+import { parseListRequest, parseNewestFirst, refuseTimesAsOffsets } from './history-query';
 import { consistencyOf } from './query';
 import { ok, type Reply, text } from './reply';
 import { type HttpRequest } from './router';
@@ -25,39 +25,39 @@ import { viewJson } from './transfer-json';
 /** Row limit of a CSV response, which is built in memory on the main thread. */
 const MAX_CSV_ROWS = 10_000;
 
-export async function getPastBalance(port: NodePort, request: HttpRequest, at: Moment): Promise<Reply> {
+export async function getPastBalance(port: NodePort, request: HttpRequest, at: HistoryPoint): Promise<Reply> {
   const name = request.params['name'] ?? '';
   let account: AccountState | undefined;
-  const { answer, positionAt } = await readPast(
+  const { answer, positionAt } = await readHistory(
     port,
     consistencyOf(request.query),
     request,
-    (reader): BalanceQuestion => {
+    (reader): PastBalanceQuery => {
       account = readableAccount(reader, request.access, name, 'name');
       return { kind: 'balance', account: account.account.handle, at };
     },
   );
   const { asOf, offset, balance } = answer;
-  if (!account || !balance) throw notOpenThen(name, offset);
+  if (!account || !balance) throw accountNotYetOpen(name, offset);
   return ok({ ...namesOf(account), ...balanceJson(balance), ...positionAt(asOf.index, offset) });
 }
 
-interface Listed {
+interface TransferPage {
   readonly account: AccountState | undefined;
-  readonly answer: TransfersAnswer;
+  readonly answer: PastTransfersResult;
   readonly nextPageToken: string;
   readonly position: ReadPosition;
 }
 
-async function listed(port: NodePort, limits: Limits, request: HttpRequest, name?: string): Promise<Listed> {
+async function readPage(port: NodePort, limits: Limits, request: HttpRequest, name?: string): Promise<TransferPage> {
   const { access, query } = request;
-  const checked = checkTransfers(askedIn(query, name), limits);
+  const checked = checkTransferQuery(parseListRequest(query, name), limits);
   const consistency = checked.isFirstPage ? consistencyOf(query) : ({ level: 'STALE', maxStalenessMs: 0 } as const);
   let account: AccountState | undefined;
-  const { answer, positionAt } = await readPast(port, consistency, request, (reader) => {
-    const made = checked.question(reader, access);
-    account = made.account;
-    return made.question;
+  const { answer, positionAt } = await readHistory(port, consistency, request, (reader) => {
+    const resolved = checked.question(reader, access);
+    account = resolved.account;
+    return resolved.question;
   });
   const { asOf, next } = answer;
   refuseTimesAsOffsets(query, asOf.offset);
@@ -68,16 +68,16 @@ async function listed(port: NodePort, limits: Limits, request: HttpRequest, name
 /**
  * Combines all pages into one, for a CSV file. If the row or time limit is reached, the result has a next page token.
  */
-async function listedWhole(port: NodePort, limits: Limits, request: HttpRequest, name: string): Promise<Listed> {
+async function readAllPages(port: NodePort, limits: Limits, request: HttpRequest, name: string): Promise<TransferPage> {
   const query = new URLSearchParams(request.query);
   query.set('page_size', String(limits.pageItems));
-  const first = await listed(port, limits, { ...request, query }, name);
+  const first = await readPage(port, limits, { ...request, query }, name);
   const transfers = [...first.answer.transfers];
-  const until = request.receivedAt + request.budget.workMs;
+  const deadline = request.receivedAt + request.budget.workMs;
   let { nextPageToken } = first;
-  while (nextPageToken !== '' && transfers.length < MAX_CSV_ROWS && performance.now() < until) {
+  while (nextPageToken !== '' && transfers.length < MAX_CSV_ROWS && performance.now() < deadline) {
     query.set('page_token', nextPageToken);
-    const page = await listed(port, limits, { ...request, query }, name);
+    const page = await readPage(port, limits, { ...request, query }, name);
     transfers.push(...page.answer.transfers);
     ({ nextPageToken } = page);
   }
@@ -85,12 +85,12 @@ async function listedWhole(port: NodePort, limits: Limits, request: HttpRequest,
 }
 
 export async function listTransfers(port: NodePort, limits: Limits, request: HttpRequest): Promise<Reply> {
-  const { answer, nextPageToken, position } = await listed(port, limits, request);
+  const { answer, nextPageToken, position } = await readPage(port, limits, request);
   const transfers = answer.transfers.map((past) => ({
     ...viewJson(transferViewOf(past, port.ledger)),
     ...(past.entry && { entry: entryJson(past) }),
   }));
-  return ok({ transfers, ...endsJson(answer), next_page_token: nextPageToken, ...position });
+  return ok({ transfers, ...openingAndClosingJson(answer), next_page_token: nextPageToken, ...position });
 }
 
 export async function getStatement(port: NodePort, limits: Limits, request: HttpRequest): Promise<Reply> {
@@ -99,36 +99,60 @@ export async function getStatement(port: NodePort, limits: Limits, request: Http
   if (format !== 'json' && format !== 'csv') {
     throw invalid('format', 'QUERY_INVALID', `format must be json or csv, not ${JSON.stringify(format)}.`);
   }
-  const isWhole = format === 'csv' && !query.has('page_size') && !query.has('page_token');
-  const list = isWhole ? listedWhole : listed;
+  const wantsAllPages = format === 'csv' && !query.has('page_size') && !query.has('page_token');
+  const list = wantsAllPages ? readAllPages : readPage;
   const { account, answer, nextPageToken, position } = await list(port, limits, request, params['name'] ?? '');
   if (!account) throw new Error('A statement has no account.');
-  if (format === 'csv') return csv(answer, query, nextPageToken, position);
+  if (format === 'csv') return csvReply(answer, query, nextPageToken, position);
   const entries = answer.transfers.map((past) => ({
-    ...{ offset: past.offset, timestamp: past.timestamp, effective_time: past.effectiveTime ?? past.timestamp },
-    ...{ request_id: past.id === '' ? null : past.id, kind: past.kind, ...entryJson(past) },
-    ...{ code: past.code, user_data: past.userData },
+    offset: past.offset,
+    timestamp: past.timestamp,
+    effective_time: past.effectiveTime ?? past.timestamp,
+    request_id: past.id === '' ? null : past.id,
+    kind: past.kind,
+    ...entryJson(past),
+    code: past.code,
+    user_data: past.userData,
   }));
-  return ok({ ...namesOf(account), ...endsJson(answer), entries, next_page_token: nextPageToken, ...position });
+  return ok({
+    ...namesOf(account),
+    ...openingAndClosingJson(answer),
+    entries,
+    next_page_token: nextPageToken,
+    ...position,
+  });
 }
 
 /**
  * The first page has the opening balance and the last page the closing balance, or the reverse with `newest_first`. The
  * position and the next page token, which are fields in JSON, are sent as headers.
  */
-function csv(answer: TransfersAnswer, query: URLSearchParams, nextPageToken: string, position: ReadPosition): Reply {
+function csvReply(
+  answer: PastTransfersResult,
+  query: URLSearchParams,
+  nextPageToken: string,
+  position: ReadPosition,
+): Reply {
   const { opening, closing, transfers } = answer;
   const isFirst = !query.has('page_token');
   const before = opening ? csvBalance('opening', opening.posted) : '';
   const after = closing ? csvBalance('closing', closing.posted) : '';
-  const [top, bottom] = newestFirstIn(query) ? [after, before] : [before, after];
+  const [top, bottom] = parseNewestFirst(query) ? [after, before] : [before, after];
   const lines = transfers.map((past) => {
     const { side = '', change = '', pendingChange = '', balance } = past.entry ?? {};
     const effectiveTime = past.effectiveTime ?? past.timestamp;
-    return csvEntry({ ...past, side, change, pendingChange, balance, effectiveTime, otherAccount: otherOf(past) });
+    return csvEntry({
+      ...past,
+      side,
+      change,
+      pendingChange,
+      balance,
+      effectiveTime,
+      otherAccount: counterpartyOf(past),
+    });
   });
   const body = [
-    ...(isFirst ? [csvHead()] : []),
+    ...(isFirst ? [csvHeader()] : []),
     ...(isFirst ? [top] : []),
     ...lines,
     ...(nextPageToken === '' ? [bottom] : []),
@@ -155,15 +179,15 @@ function balanceJson(balance: PastBalance): object {
   };
 }
 
-function endsJson({ opening, closing }: TransfersAnswer): object {
+function openingAndClosingJson({ opening, closing }: PastTransfersResult): object {
   return opening && closing ? { opening: balanceJson(opening), closing: balanceJson(closing) } : {};
 }
 
 function entryJson(past: PastTransfer): object {
   const { side, change, pendingChange, balance = null } = past.entry ?? {};
-  return { side, other_account: otherOf(past), change, pending_change: pendingChange, balance };
+  return { side, other_account: counterpartyOf(past), change, pending_change: pendingChange, balance };
 }
 
-function otherOf({ creditAccount, debitAccount, entry }: PastTransfer): string {
+function counterpartyOf({ creditAccount, debitAccount, entry }: PastTransfer): string {
   return entry?.side === 'debit' ? creditAccount : debitAccount;
 }

@@ -1,7 +1,7 @@
 /** The header `Idempotency-Key`. A write honours it or refuses it: ignoring it would make the caller's retries unsafe. */
 import { type IncomingMessage } from 'node:http';
 import { formatId, normaliseId } from '../../ledger/commands/identifiers';
-import { type Fault, invalid } from '../errors';
+import { type ApiError, invalid } from '../errors';
 import { type JsonObject, optionalText } from './body';
 
 const HEADER = 'Idempotency-Key';
@@ -54,6 +54,6 @@ function canonicalId(text: string): string {
   return id === undefined ? text : formatId(id);
 }
 
-export function invalidIdempotencyKey(message: string): Fault {
+export function invalidIdempotencyKey(message: string): ApiError {
   return invalid(HEADER, 'IDEMPOTENCY_KEY_INVALID', message);
 }

@@ -1,8 +1,8 @@
 /** Estimates the size of a JSON document without parsing it into objects. The document need not be valid. */
 import { DEFAULT_LIMITS } from '../../group/limits';
-import { type Fault, invalid } from '../errors';
+import { type ApiError, invalid } from '../errors';
 import { ITEM_BYTES } from '../limits/lease';
-import { notTheJson } from './body';
+import { invalidJson } from './body';
 
 /** Maximum nesting depth. No valid request is nested deeper than three levels. */
 const MAX_DEPTH = 64;
@@ -40,10 +40,10 @@ export function checkJsonSize(body: Buffer, maxItems = DEFAULT_LIMITS.batchItems
   return Math.min(containers, maxItems) * ITEM_BYTES + (values + containers) * VALUE_BYTES;
 }
 
-function tooMany(message: string): Fault {
+function tooMany(message: string): ApiError {
   return invalid('body', 'BATCH_TOO_LARGE', `${message} Send it in parts.`);
 }
 
-function tooDeep(): Fault {
-  return notTheJson(`it is nested deeper than ${MAX_DEPTH} levels`);
+function tooDeep(): ApiError {
+  return invalidJson(`it is nested deeper than ${MAX_DEPTH} levels`);
 }

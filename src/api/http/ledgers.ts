@@ -4,8 +4,8 @@ import { type LedgerView } from '../../ledger/reader';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { type LedgerSpec } from '../../proto/ledger-v1';
 import { createLedgerCommand } from '../account-item';
-import { faultOfResult, refusalInfo } from '../errors';
-import { decisionOf, ItemFault } from '../item-fault';
+import { errorForResult, refusalInfo } from '../errors';
+import { singleOutcome, ItemError } from '../item-fault';
 import { type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
 import { readAt } from '../reads';
@@ -37,11 +37,11 @@ export function ledgerRoutes(port: NodePort, limits: Limits): Record<string, Met
 
 /** Returns 201 with the ledger, also when the same request created it before. */
 async function createLedger(port: NodePort, limits: Limits, request: HttpRequest): Promise<Reply> {
-  const command = createLedgerCommand(specIn(parseObject(request.body)));
-  if (command instanceof ItemFault) throw faultOfResult(command.info, command.field);
+  const command = createLedgerCommand(parseLedgerSpec(parseObject(request.body)));
+  if (command instanceof ItemError) throw errorForResult(command.info, command.field);
   const { outcomes, position } = await submitItems(port, limits, [command], 'ledger', request);
-  const outcome = decisionOf(outcomes);
-  if (outcome.result !== ResultCode.OK) throw faultOfResult(resultInfo(outcome.result));
+  const outcome = singleOutcome(outcomes);
+  if (outcome.result !== ResultCode.OK) throw errorForResult(resultInfo(outcome.result));
   // The leader has applied the write; wait until this node has applied it too.
   const { value, position: at } = await readAt(
     port,
@@ -54,7 +54,7 @@ async function createLedger(port: NodePort, limits: Limits, request: HttpRequest
 }
 
 /** `scale` has no default, because a ledger cannot be changed after it is created. */
-function specIn(body: JsonObject): LedgerSpec {
+function parseLedgerSpec(body: JsonObject): LedgerSpec {
   const scale = optionalInteger(body, 'scale');
   const min = optionalText(body, 'default_min_balance');
   const max = optionalText(body, 'default_max_balance');
@@ -68,7 +68,7 @@ function specIn(body: JsonObject): LedgerSpec {
     ...(max === undefined ? {} : { default_max_balance: max }),
   };
   refuseUnknownFields(body, FIELDS);
-  if (scale === undefined) throw faultOfResult(refusalInfo('scale_invalid'), 'scale');
+  if (scale === undefined) throw errorForResult(refusalInfo('scale_invalid'), 'scale');
   return { ...spec, scale };
 }
 

@@ -7,7 +7,7 @@ import { type Access } from '../../security/access';
 import { type Connection } from '../limits/connections';
 import { BufferShare, type Lease, type LeaseHolder, SMALL_MESSAGE_BYTES } from '../limits/lease';
 import { type CallClass, classOfCall, type Limiter, mayUseReserve } from '../limits/limiter';
-import { announcedBytes, discardBody, readBody } from './body';
+import { declaredBodyBytes, discardBody, readBody } from './body';
 import { checkJsonSize } from './json-size';
 import { type Reply } from './reply';
 
@@ -15,10 +15,10 @@ const NO_BODY = Buffer.alloc(0);
 
 export class LimitedRequest implements LeaseHolder {
   /** Whether reading or discarding the body has started. */
-  isBodyTaken = false;
+  isBodyConsumed = false;
   private lease: Lease | undefined;
   private access: Access | undefined;
-  private hasReserve: boolean | undefined;
+  private canUseReserve: boolean | undefined;
   private callClass: CallClass = 'public';
   /** The lease lasts until the handler has finished and the response is closed, in either order. */
   private pending = 2;
@@ -50,13 +50,13 @@ export class LimitedRequest implements LeaseHolder {
 
   /** Reads the body of an admitted request once there is space for it. Rejects like `readBody`, or with RESOURCE_EXHAUSTED. */
   async readBody(lease: Lease, maxBytes: number): Promise<Buffer> {
-    const bytes = announcedBytes(this.request) ?? maxBytes;
+    const bytes = declaredBodyBytes(this.request) ?? maxBytes;
     if (this.isRead || bytes > maxBytes) {
       await this.discardBody(maxBytes);
       return NO_BODY;
     }
     if (bytes > SMALL_MESSAGE_BYTES) await claim(lease, BufferShare.RECEIVE, bytes);
-    this.isBodyTaken = true;
+    this.isBodyConsumed = true;
     lease.beginReceiving();
     this.request.on('data', (part: Buffer) => lease.onReceived(part.length));
     const body = await readBody(this.request, maxBytes);
@@ -67,7 +67,7 @@ export class LimitedRequest implements LeaseHolder {
 
   /** Rejects like `readBody`, but keeps nothing. */
   discardBody(maxBytes: number): Promise<void> {
-    this.isBodyTaken = true;
+    this.isBodyConsumed = true;
     return discardBody(this.request, maxBytes);
   }
 
@@ -92,7 +92,7 @@ export class LimitedRequest implements LeaseHolder {
   }
 
   isOperator(): boolean {
-    return this.access !== undefined && (this.hasReserve ??= mayUseReserve(this.access, this.callClass));
+    return this.access !== undefined && (this.canUseReserve ??= mayUseReserve(this.access, this.callClass));
   }
 
   abort(): void {

@@ -8,11 +8,11 @@ import { type IncomingMessage } from 'node:http';
 import { type NodePort } from '../../group/node-port';
 import { type Reply, text } from './reply';
 
-const READING = new Set(['GET', 'HEAD', 'OPTIONS']);
+const READ_METHODS = new Set(['GET', 'HEAD', 'OPTIONS']);
 /** How long a browser may cache a preflight response, in seconds. */
-const REMEMBERED = '600';
+const PREFLIGHT_MAX_AGE = '600';
 
-export class MemberPages {
+export class ConsoleCors {
   constructor(private readonly port: Pick<NodePort, 'members'>) {}
 
   /** Returns the console URLs of the Raft members. Nodes that are known only through gossip do not count. */
@@ -23,7 +23,9 @@ export class MemberPages {
 
   /** Whether the request is a read that comes from a member's console. */
   mayRead({ method = '', headers: { origin } }: IncomingMessage): boolean {
-    return origin !== undefined && READING.has(method) && this.urls().some((url) => isSamePlace(origin, url));
+    return (
+      origin !== undefined && READ_METHODS.has(method) && this.urls().some((url) => isEquivalentOrigin(origin, url))
+    );
   }
 
   /** Returns the CORS headers that let the console read the response. */
@@ -38,20 +40,20 @@ export class MemberPages {
   }
 
   /** Returns the reply to a CORS preflight request from a member's console, or undefined for other requests. */
-  answerToPreflight(request: IncomingMessage): Reply | undefined {
+  preflightReply(request: IncomingMessage): Reply | undefined {
     if (request.method !== 'OPTIONS' || request.headers['access-control-request-method'] === undefined)
       return undefined;
     if (!this.mayRead(request)) return undefined;
     return text('', 'text/plain; charset=utf-8', {
       'Access-Control-Allow-Methods': 'GET',
       'Access-Control-Allow-Headers': 'Authorization',
-      'Access-Control-Max-Age': REMEMBERED,
+      'Access-Control-Max-Age': PREFLIGHT_MAX_AGE,
     });
   }
 }
 
 /** Compares two origins, treating all names of the loopback interface as the same host. */
-function isSamePlace(origin: string, url: string): boolean {
+function isEquivalentOrigin(origin: string, url: string): boolean {
   if (origin === url) return true;
   if (!URL.canParse(origin)) return false;
   const [one, other] = [new URL(origin), new URL(url)];

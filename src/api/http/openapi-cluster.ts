@@ -57,7 +57,10 @@ const CLUSTER = {
 
 export const CLUSTER_SCHEMAS: Readonly<Record<string, object>> = {
   Cluster: object(CLUSTER),
-  LeaderRequest: request({ node: { ...TEXT, description: 'Name of the new leader. If omitted, the leader chooses one.' } }, []),
+  LeaderRequest: request(
+    { node: { ...TEXT, description: 'Name of the new leader. If omitted, the leader chooses one.' } },
+    [],
+  ),
   Leader: object({ leader: TEXT }),
   SnapshotRequest: request({}, []),
   Snapshot: object({ index: { ...NUMBER, description: 'Index of the last entry in the snapshot.' } }),
@@ -65,7 +68,10 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, object>> = {
     {
       subject: { ...TEXT, description: 'Identity of the caller; empty without credentials.' },
       everywhere: { type: 'array', items: { type: 'string', enum: ACTIONS } },
-      transfer: { type: 'boolean', description: 'Whether the caller may make the payment that the parameters describe.' },
+      transfer: {
+        type: 'boolean',
+        description: 'Whether the caller may make the payment that the parameters describe.',
+      },
     },
     ['subject', 'everywhere'],
   ),
@@ -106,12 +112,20 @@ export function clusterPaths(): Record<string, object> {
         operationId: 'getAccess',
         summary: 'Get the identity and the global permissions of the caller',
         parameters: [
-          query('ledger', 'With `from` and `to`: also check whether the caller may make a payment in this ledger.', TEXT, 'USD'),
+          query(
+            'ledger',
+            'With `from` and `to`: also check whether the caller may make a payment in this ledger.',
+            TEXT,
+            'USD',
+          ),
           query('from', 'The paying account of the payment to check.', TEXT, 'Alice'),
           query('to', 'The receiving account of the payment to check.', TEXT, 'Bob'),
         ],
         responses: {
-          200: json('Access', 'Permissions on individual objects are omitted.', { subject: 'shop', everywhere: ['read'] }),
+          200: json('Access', 'Permissions on individual objects are omitted.', {
+            subject: 'shop',
+            everywhere: ['read'],
+          }),
         },
       },
     },

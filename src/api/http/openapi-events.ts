@@ -9,7 +9,7 @@ const LAST_EVENT_ID = {
   schema: { type: 'string' },
 };
 
-const NO_BEGINNING = 'The request is invalid, or the offset is no longer retained.';
+const BAD_REQUEST_DESCRIPTION = 'The request is invalid, or the offset is no longer retained.';
 
 export function eventPaths(): Record<string, object> {
   return {
@@ -38,7 +38,7 @@ function balanceEvents(): object {
 
 function recordEvents(): object {
   const example = 'id: 41\nevent: record\ndata: {"offset":41,"type":1,"command":"transfer"}\n\n';
-  const many = (name: string, description: string, value: string): object => ({
+  const repeatedQuery = (name: string, description: string, value: string): object => ({
     ...query(name, `${description} May be given several times.`, { type: 'array', items: { type: 'string' } }, [value]),
     explode: true,
   });
@@ -49,17 +49,17 @@ function recordEvents(): object {
       query('stream', "The stream to read; the ledger's log if omitted.", { type: 'string' }, 'orders'),
       query('partition', 'The partition to read; 0 if omitted.', { type: 'integer' }, 0),
       query('from', 'The first offset. If omitted, only new records are sent.', { type: 'integer' }, 0),
-      many('account', 'Only records that concern this account.', 'Alice'),
-      many('handle', 'Only records that concern the account with this handle.', '1'),
-      many('ledger', 'Only records of this ledger.', 'USD'),
-      many('command', 'Only this command.', 'transfer'),
-      many('result', 'Only records with this result.', 'ok'),
-      many('type', 'Only this type of record: 0 for values, 1 for ledger records.', '1'),
+      repeatedQuery('account', 'Only records that concern this account.', 'Alice'),
+      repeatedQuery('handle', 'Only records that concern the account with this handle.', '1'),
+      repeatedQuery('ledger', 'Only records of this ledger.', 'USD'),
+      repeatedQuery('command', 'Only this command.', 'transfer'),
+      repeatedQuery('result', 'Only records with this result.', 'ok'),
+      repeatedQuery('type', 'Only this type of record: 0 for values, 1 for ledger records.', '1'),
       LAST_EVENT_ID,
     ],
     responses: {
       200: stream('`record` events, each with a command and its outcome.', example),
-      400: json('Error', NO_BEGINNING, error('filter_invalid', 'There is no result "fine" in the log.')),
+      400: json('Error', BAD_REQUEST_DESCRIPTION, error('filter_invalid', 'There is no result "fine" in the log.')),
       ...unavailable(),
     },
   };

@@ -13,15 +13,15 @@ import {
   USER_DATA,
 } from './openapi-types';
 
-const NULL_BY_EFFECT = { type: ['string', 'null'], description: 'Decimal text; null with `by=effective`.' };
+const PENDING_TOTAL = { type: ['string', 'null'], description: 'Decimal text; null with `by=effective`.' };
 
 export const PAST_BALANCE = {
   posted: DECIMAL,
   available: DECIMAL_OR_NULL,
   debits_posted: DECIMAL,
   credits_posted: DECIMAL,
-  debits_pending: NULL_BY_EFFECT,
-  credits_pending: NULL_BY_EFFECT,
+  debits_pending: PENDING_TOTAL,
+  credits_pending: PENDING_TOTAL,
 };
 
 const ENTRY = {
@@ -31,8 +31,8 @@ const ENTRY = {
   pending_change: { ...DECIMAL, description: 'Change of the pending amount on that side.' },
   balance: { type: ['string', 'null'], description: 'Posted balance after this entry; null if filters omit entries.' },
 };
-const NEXT = { type: 'string', description: 'Empty on the last page; a short page is not always the last.' };
-const ENDS = { opening: ref('PastBalance'), closing: ref('PastBalance') };
+const NEXT_PAGE_TOKEN = { type: 'string', description: 'Empty on the last page; a short page is not always the last.' };
+const OPENING_AND_CLOSING = { opening: ref('PastBalance'), closing: ref('PastBalance') };
 
 function listedTransfer(): object {
   const { as_of: _, ...fields } = (TRANSFER_SCHEMAS['TransferView'] as { properties: Record<string, object> })
@@ -40,27 +40,39 @@ function listedTransfer(): object {
   return object({ ...fields, entry: object(ENTRY) }, Object.keys(fields));
 }
 
-export const PAST_SCHEMAS: Readonly<Record<string, object>> = {
+export const HISTORY_SCHEMAS: Readonly<Record<string, object>> = {
   PastBalance: object(PAST_BALANCE),
   Statement: object(
     {
-      ...{ account: TEXT, ledger: TEXT, ...ENDS },
+      account: TEXT,
+      ledger: TEXT,
+      ...OPENING_AND_CLOSING,
       entries: {
         type: 'array',
         items: object({
-          ...{ offset: NUMBER, timestamp: MICROSECONDS, effective_time: MICROSECONDS },
+          offset: NUMBER,
+          timestamp: MICROSECONDS,
+          effective_time: MICROSECONDS,
           request_id: { type: ['string', 'null'], description: 'Null for the expiry of a hold.' },
-          ...{ kind: TEXT, ...ENTRY, code: NUMBER, user_data: USER_DATA },
+          kind: TEXT,
+          ...ENTRY,
+          code: NUMBER,
+          user_data: USER_DATA,
         }),
       },
-      ...{ next_page_token: NEXT, offset: OFFSET, token: TOKEN },
+      next_page_token: NEXT_PAGE_TOKEN,
+      offset: OFFSET,
+      token: TOKEN,
     },
     ['account', 'ledger', 'entries', 'next_page_token', 'offset', 'token'],
   ),
   TransferPage: object(
     {
       transfers: { type: 'array', items: listedTransfer() },
-      ...{ ...ENDS, next_page_token: NEXT, offset: OFFSET, token: TOKEN },
+      ...OPENING_AND_CLOSING,
+      next_page_token: NEXT_PAGE_TOKEN,
+      offset: OFFSET,
+      token: TOKEN,
     },
     ['transfers', 'next_page_token', 'offset', 'token'],
   ),

@@ -18,7 +18,10 @@ export const LEDGER_SCHEMAS: Readonly<Record<string, object>> = {
         type: ['string', 'null'],
         description: 'Default lower limit of its accounts: at most zero, or null for no limit. 0 if omitted.',
       },
-      default_no_min_balance: optionalField({ type: 'boolean', description: 'Same as `default_min_balance: null`.' }, false),
+      default_no_min_balance: optionalField(
+        { type: 'boolean', description: 'Same as `default_min_balance: null`.' },
+        false,
+      ),
       default_max_balance: {
         type: ['string', 'null'],
         description: 'Default upper limit of its accounts: at least zero. No limit if null or omitted.',
@@ -44,17 +47,21 @@ export function ledgerPaths(): Record<string, object> {
 }
 
 function createLedger(): object {
-  const asked = { code: 'EUR', scale: 2, rounding: 'half_up' };
+  const requestExample = { code: 'EUR', scale: 2, rounding: 'half_up' };
   const limits = { default_min_balance: '0.00', default_max_balance: null };
-  const made = { ...asked, auto_open: false, ...limits, created_at: 1700000000000000, ...POSITION };
+  const responseExample = { ...requestExample, auto_open: false, ...limits, created_at: 1700000000000000, ...POSITION };
   return {
     operationId: 'createLedger',
     summary: 'Create a ledger, which cannot be changed later; repeating the request returns the same ledger',
-    requestBody: { required: true, content: content('LedgerRequest', asked) },
+    requestBody: { required: true, content: content('LedgerRequest', requestExample) },
     responses: {
-      201: json('Ledger', 'The ledger.', made),
+      201: json('Ledger', 'The ledger.', responseExample),
       400: json('Error', 'The request is invalid.', refusal('scale_invalid')),
-      409: json('Error', 'A ledger with this code exists with different settings.', refusal('exists_with_different_scale')),
+      409: json(
+        'Error',
+        'A ledger with this code exists with different settings.',
+        refusal('exists_with_different_scale'),
+      ),
       ...unavailable(),
     },
   };

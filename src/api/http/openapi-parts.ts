@@ -39,10 +39,13 @@ export function unavailable(): object {
  */
 export function optionalField(
   schema: { readonly description?: string; readonly [key: string]: unknown },
-  meaning: unknown,
+  defaultValue: unknown,
 ): object {
-  const then = `Default: ${JSON.stringify(meaning)}.`;
-  return { ...schema, description: schema.description === undefined ? then : `${schema.description} ${then}` };
+  const defaultText = `Default: ${JSON.stringify(defaultValue)}.`;
+  return {
+    ...schema,
+    description: schema.description === undefined ? defaultText : `${schema.description} ${defaultText}`,
+  };
 }
 
 export function path(name: string, description: string, example: string): object {

@@ -2,12 +2,15 @@
 import { consistency, error, json, path, query, unavailable, UUID } from './openapi-parts';
 
 const HEAD = {
-  ...{ cluster: 'ab'.repeat(16), group: 0, node: 'cd'.repeat(8), size: 42, root: '0f'.repeat(32), offset: 41 },
-  ...{
-    time: 1700000000000000,
-    publicKey: 'L89cA6iICgXcq6NEVDWNTImAF00DTmXEEddnxUESlVg=',
-    signature: 'WA/dfRnwCMKl8v2h…',
-  },
+  cluster: 'ab'.repeat(16),
+  group: 0,
+  node: 'cd'.repeat(8),
+  size: 42,
+  root: '0f'.repeat(32),
+  offset: 41,
+  time: 1700000000000000,
+  publicKey: 'L89cA6iICgXcq6NEVDWNTImAF00DTmXEEddnxUESlVg=',
+  signature: 'WA/dfRnwCMKl8v2h…',
 };
 
 const PARTITION = query('partition', 'Number of the partition of the ledger; 0 by default.', {

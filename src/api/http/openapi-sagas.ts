@@ -26,9 +26,20 @@ export const SAGA_SCHEMAS: Readonly<Record<string, object>> = {
 };
 
 const EXAMPLE = {
-  ...{ side: 'payer', from: 0, start: 1041, status: 'posting', reason: '', out_of_order: false, id: UUID },
-  ...{ debit_account: 'Alice', credit_account: 'Bob', ledger: 'USD', amount: '0.50' },
-  ...{ to: 1, started_at: 1700000000000000, subject: 'shop' },
+  side: 'payer',
+  from: 0,
+  start: 1041,
+  status: 'posting',
+  reason: '',
+  out_of_order: false,
+  id: UUID,
+  debit_account: 'Alice',
+  credit_account: 'Bob',
+  ledger: 'USD',
+  amount: '0.50',
+  to: 1,
+  started_at: 1700000000000000,
+  subject: 'shop',
 };
 
 export function sagaPaths(): Record<string, object> {

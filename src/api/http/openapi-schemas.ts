@@ -1,7 +1,7 @@
 /** The component schemas of the OpenAPI document in openapi.ts. */
 import { CLUSTER_SCHEMAS } from './openapi-cluster';
 import { optionalField } from './openapi-parts';
-import { PAST_BALANCE, PAST_SCHEMAS } from './openapi-history-schemas';
+import { PAST_BALANCE, HISTORY_SCHEMAS } from './openapi-history-schemas';
 import { LEDGER_SCHEMAS } from './openapi-ledgers';
 import { SAGA_SCHEMAS } from './openapi-sagas';
 import { STREAM_SCHEMAS } from './openapi-streams';
@@ -74,7 +74,7 @@ export const SCHEMAS: Readonly<Record<string, object>> = {
   Error: object(
     {
       message: { type: 'string', description: 'A human-readable message.' },
-      code: { type: 'string', description: "Name of the error or result, in lower snake case." },
+      code: { type: 'string', description: 'Name of the error or result, in lower snake case.' },
       detail: { type: 'string', description: 'Which field is wrong, if the JSON is not as expected.' },
     },
     ['message', 'code'],
@@ -125,9 +125,15 @@ export const SCHEMAS: Readonly<Record<string, object>> = {
     balances: {
       type: 'array',
       items: object({
-        ...{ account: TEXT, ledger: TEXT_OR_NULL, posted: DECIMAL_OR_NULL, available: DECIMAL_OR_NULL },
-        ...{ debits_posted: DECIMAL_OR_NULL, credits_posted: DECIMAL_OR_NULL },
-        ...{ debits_pending: DECIMAL_OR_NULL, credits_pending: DECIMAL_OR_NULL, version: NUMBER },
+        account: TEXT,
+        ledger: TEXT_OR_NULL,
+        posted: DECIMAL_OR_NULL,
+        available: DECIMAL_OR_NULL,
+        debits_posted: DECIMAL_OR_NULL,
+        credits_posted: DECIMAL_OR_NULL,
+        debits_pending: DECIMAL_OR_NULL,
+        credits_pending: DECIMAL_OR_NULL,
+        version: NUMBER,
       }),
       description: 'In the order of the request. The ledger and amounts are null for an account that does not exist.',
     },
@@ -143,7 +149,7 @@ export const SCHEMAS: Readonly<Record<string, object>> = {
     'offset',
     'token',
   ]),
-  ...PAST_SCHEMAS,
+  ...HISTORY_SCHEMAS,
   Head: HEAD,
   Proof: object({
     format: TEXT,

@@ -123,8 +123,12 @@ function listStreams(): object {
 
 function describeStream(): object {
   const partition = {
-    ...{ partition: 0, group: 65536, leader: 'node-2', members: ['node-1', 'node-2', 'node-3'] },
-    ...{ first_offset: 0, next_offset: 42 },
+    partition: 0,
+    group: 65536,
+    leader: 'node-2',
+    members: ['node-1', 'node-2', 'node-3'],
+    first_offset: 0,
+    next_offset: 42,
   };
   const positions = [{ consumer: 'billing', partition: 0, next_offset: 40, lag: 2 }];
   return {
@@ -173,7 +177,11 @@ function consumerErrors(): object {
   return {
     400: json('Error', 'The request is invalid.', error('consumer_name_invalid', 'The consumer name is invalid.')),
     404: json('Error', 'No such consumer.', error('consumer_not_found', 'This stream has no consumer "billing".')),
-    422: json('Error', 'The consumer has active members.', error('consumer_active', 'The consumer "billing" has members.')),
+    422: json(
+      'Error',
+      'The consumer has active members.',
+      error('consumer_active', 'The consumer "billing" has members.'),
+    ),
     ...unavailable(),
   };
 }

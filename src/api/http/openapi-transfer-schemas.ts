@@ -23,7 +23,7 @@ const KIND = optionalField({ type: 'string', enum: ['plain', 'pending', 'post', 
 const PAYMENT = { request_id: UUID, from: TEXT, amount: DECIMAL, to: TEXT };
 
 /** Fields that the ledger stores without interpreting them. */
-const KEPT = {
+const STORED_FIELDS = {
   code: optionalField({ type: 'integer', description: 'An unsigned 32-bit integer.' }, 0),
   user_data: USER_DATA,
   metadata: METADATA,
@@ -34,7 +34,7 @@ const KEPT = {
   imported_time: { ...MICROSECONDS, description: 'For imports: when the transfer happened in the source system.' },
 };
 
-const NEW = {
+const NEW_TRANSFER_FIELDS = {
   timeout_ms: {
     type: 'integer',
     description: 'A pending transfer expires this many milliseconds after its timestamp.',
@@ -45,7 +45,7 @@ const NEW = {
   ),
 };
 
-const DONE = {
+const COMPLETED_TRANSFER_FIELDS = {
   request_id: ID,
   kind: { type: 'string', enum: ['plain', 'pending', 'post', 'void', 'reversal'] },
   result: { type: 'string', enum: ['ok'] },
@@ -72,7 +72,7 @@ const HOLD = {
 };
 
 /** Fields by which a transfer refers to another transfer. */
-const REFERS = {
+const REFERENCE_FIELDS = {
   pending_id: { ...ID, description: 'For a post or a void: the id of the pending transfer.' },
   reverses: { ...ID, description: 'The transfer that is reversed.' },
 };
@@ -91,9 +91,9 @@ export const TRANSFER_SCHEMAS: Readonly<Record<string, object>> = {
             'Defaults to the ledger of the accounts if both exist, otherwise USD. A post, void or reversal uses the ledger of the original transfer.',
         },
         kind: KIND,
-        ...REFERS,
-        ...NEW,
-        ...KEPT,
+        ...REFERENCE_FIELDS,
+        ...NEW_TRANSFER_FIELDS,
+        ...STORED_FIELDS,
       },
       ['request_id'],
     ),
@@ -101,7 +101,7 @@ export const TRANSFER_SCHEMAS: Readonly<Record<string, object>> = {
       'from, to and amount are required, except in a post, void or reversal, where they default to those of the original transfer.',
   },
   Payment: object(PAYMENT),
-  DoneTransfer: object({ ...DONE, token: TOKEN }),
+  DoneTransfer: object({ ...COMPLETED_TRANSFER_FIELDS, token: TOKEN }),
   Transfer: { anyOf: [ref('Payment'), ref('DoneTransfer')] },
   FollowRequest: request(
     {
@@ -110,7 +110,7 @@ export const TRANSFER_SCHEMAS: Readonly<Record<string, object>> = {
       from: TEXT,
       to: TEXT,
       ledger: TEXT,
-      ...KEPT,
+      ...STORED_FIELDS,
     },
     ['request_id'],
   ),
@@ -130,30 +130,36 @@ export const TRANSFER_SCHEMAS: Readonly<Record<string, object>> = {
       to: TEXT,
       amount: AMOUNT,
       ledger: { type: 'string', description: 'Required if the transfer opens an account.' },
-      ...REFERS,
-      ...NEW,
-      ...KEPT,
+      ...REFERENCE_FIELDS,
+      ...NEW_TRANSFER_FIELDS,
+      ...STORED_FIELDS,
     },
     ['request_id'],
   ),
   Transaction: object({
     id: ID,
     result: { type: 'string', enum: ['ok'] },
-    transfers: { type: 'array', items: object(DONE) },
+    transfers: { type: 'array', items: object(COMPLETED_TRANSFER_FIELDS) },
     offset: OFFSET,
     token: TOKEN,
   }),
   TransactionDryRun: object({
     id: ID,
     dry_run: { type: 'boolean', enum: [true] },
-    result: { type: 'string', description: 'The result that the transaction would have: `ok`, or the `code` of its refusal.' },
+    result: {
+      type: 'string',
+      description: 'The result that the transaction would have: `ok`, or the `code` of its refusal.',
+    },
     message: TEXT,
     replayed: { type: 'boolean', description: 'The transaction was already processed, so nothing would change.' },
     transfers: {
       type: 'array',
       items: object({
-        ...{ request_id: TEXT, result: TEXT, message: TEXT },
-        ...{ amount_moved: TEXT_OR_NULL, amount_held: TEXT_OR_NULL },
+        request_id: TEXT,
+        result: TEXT,
+        message: TEXT,
+        amount_moved: TEXT_OR_NULL,
+        amount_held: TEXT_OR_NULL,
       }),
     },
     balances: {
@@ -177,14 +183,14 @@ export const TRANSFER_SCHEMAS: Readonly<Record<string, object>> = {
   TransferView: object({
     ...PAYMENT,
     ledger: TEXT_OR_NULL,
-    kind: DONE.kind,
+    kind: COMPLETED_TRANSFER_FIELDS.kind,
     balancing: { type: 'boolean' },
     result: TEXT,
     amount_moved: TEXT_OR_NULL,
     code: NUMBER,
     user_data: USER_DATA,
     metadata: METADATA,
-    offset: DONE.offset,
+    offset: COMPLETED_TRANSFER_FIELDS.offset,
     timestamp: MICROSECONDS,
     effective_time: MICROSECONDS_OR_NULL,
     imported_time: MICROSECONDS_OR_NULL,

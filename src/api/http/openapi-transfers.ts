@@ -9,17 +9,19 @@ export function transferPaths(): Record<string, object> {
   return {
     '/api/v1/transfers': { get: listTransfers(), post: createTransfer() },
     '/api/v1/transfers/{request_id}': { get: getTransfer() },
-    '/api/v1/transfers/{request_id}/post': { post: follow('postTransfer', 'Post a hold in full or in part', 'post') },
-    '/api/v1/transfers/{request_id}/void': { post: follow('voidTransfer', 'Void a hold', 'void') },
+    '/api/v1/transfers/{request_id}/post': {
+      post: followUpOperation('postTransfer', 'Post a hold in full or in part', 'post'),
+    },
+    '/api/v1/transfers/{request_id}/void': { post: followUpOperation('voidTransfer', 'Void a hold', 'void') },
     '/api/v1/transfers/{request_id}/reverse': {
-      post: follow('reverseTransfer', 'Reverse a transfer in full or in part', 'reversal'),
+      post: followUpOperation('reverseTransfer', 'Reverse a transfer in full or in part', 'reversal'),
     },
     '/api/v1/transactions': { post: createTransaction() },
   };
 }
 
 /** Example of a completed transfer in the detailed response format. */
-function done(id: string, kind: string, moved: string): object {
+function completedTransferExample(id: string, kind: string, moved: string): object {
   const names = { from: 'Alice', to: 'Bob', ledger: 'USD' };
   const amounts = { amount_moved: moved, amount_held: '0.00' };
   return { request_id: id, kind, result: 'ok', ...names, ...amounts, offset: 41, timestamp: TIMESTAMP };
@@ -106,7 +108,7 @@ function getTransfer(): object {
   };
 }
 
-function follow(operationId: string, summary: string, kind: string): object {
+function followUpOperation(operationId: string, summary: string, kind: string): object {
   const request = { request_id: OTHER_UUID, ...(kind === 'void' ? {} : { amount: '0.30' }) };
   const moved = kind === 'void' ? '0.00' : '0.30';
   const refused =
@@ -122,7 +124,7 @@ function follow(operationId: string, summary: string, kind: string): object {
     responses: {
       201: {
         ...json('DoneTransfer', 'Completed, by this request or by an identical earlier one.', {
-          ...done(OTHER_UUID, kind, moved),
+          ...completedTransferExample(OTHER_UUID, kind, moved),
           token: POSITION.token,
         }),
         headers: REPLAYED,
@@ -136,11 +138,14 @@ function follow(operationId: string, summary: string, kind: string): object {
 }
 
 /** Example of the response to a dry run. */
-function wouldBe(): object {
+function dryRunExample(): object {
   const ok = { result: 'ok', message: '' };
   const totals = { debits_posted: '10.00', credits_posted: '10.00', debits_pending: '0.00', credits_pending: '0.00' };
   return {
-    ...{ id: 'sale-1', dry_run: true, ...ok, replayed: false },
+    id: 'sale-1',
+    dry_run: true,
+    ...ok,
+    replayed: false,
     transfers: [{ request_id: UUID, ...ok, amount_moved: '10.00', amount_held: '0.00' }],
     balances: [{ account: 'Alice', ledger: 'USD', posted: '0.00', available: '0.00', ...totals, version: 2 }],
     ...POSITION,
@@ -152,7 +157,10 @@ function createTransaction(): object {
     { request_id: UUID, from: 'Alice', to: 'Shop', amount: '10', ledger: 'USD' },
     { request_id: OTHER_UUID, from: 'Shop', to: 'Fees', amount: '0.30', ledger: 'USD' },
   ];
-  const answers = [done(UUID, 'plain', '10.00'), done(OTHER_UUID, 'plain', '0.30')];
+  const answers = [
+    completedTransferExample(UUID, 'plain', '10.00'),
+    completedTransferExample(OTHER_UUID, 'plain', '0.30'),
+  ];
   const failed = {
     ...refusal('insufficient_funds'),
     id: 'sale-1',
@@ -166,7 +174,11 @@ function createTransaction(): object {
     summary: 'Apply several transfers of any kind atomically',
     requestBody: { required: true, content: content('TransactionRequest', { id: 'sale-1', transfers }) },
     responses: {
-      200: json('TransactionDryRun', 'With `dry_run`: the result that it would have. Nothing was committed.', wouldBe()),
+      200: json(
+        'TransactionDryRun',
+        'With `dry_run`: the result that it would have. Nothing was committed.',
+        dryRunExample(),
+      ),
       201: {
         ...json('Transaction', 'Completed, by this request or by an identical earlier one.', {
           id: 'sale-1',

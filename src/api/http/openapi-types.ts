@@ -11,7 +11,10 @@ export const OFFSET = {
   type: 'integer',
   description: 'Offset of the last record that the response reflects; -1 before the first.',
 };
-export const TOKEN = { type: 'string', description: 'Opaque consistency token. A read with it, on any node, is at least as new as this response.' };
+export const TOKEN = {
+  type: 'string',
+  description: 'Opaque consistency token. A read with it, on any node, is at least as new as this response.',
+};
 export const MICROSECONDS = { type: 'integer', description: 'Microseconds since the Unix epoch.' };
 export const MICROSECONDS_OR_NULL = {
   type: ['integer', 'null'],

@@ -9,7 +9,11 @@ const FILTER = {
   ...request(
     {
       types: { type: 'array', items: NUMBER },
-      ...{ commands: TEXTS, ledgers: TEXTS, accounts: TEXTS, handles: TEXTS, results: TEXTS },
+      commands: TEXTS,
+      ledgers: TEXTS,
+      accounts: TEXTS,
+      handles: TEXTS,
+      results: TEXTS,
     },
     [],
   ),
@@ -26,7 +30,10 @@ export const WEBHOOK_SCHEMAS: Readonly<Record<string, object>> = {
     },
     ['name', 'url'],
   ),
-  NewWebhook: object({ name: NAME, secret: { ...TEXT, description: 'The secret that signs deliveries. It is shown only once.' } }),
+  NewWebhook: object({
+    name: NAME,
+    secret: { ...TEXT, description: 'The secret that signs deliveries. It is shown only once.' },
+  }),
   Webhooks: object({
     webhooks: {
       type: 'array',
@@ -38,7 +45,10 @@ export const WEBHOOK_SCHEMAS: Readonly<Record<string, object>> = {
           state: { type: 'string', enum: ['active', 'failing', 'paused'] },
           reason: { ...TEXT, description: 'Why it is not active.' },
           since: { ...MICROSECONDS, description: 'When it entered this state, in microseconds since the Unix epoch.' },
-          next_offset: { type: 'integer', description: 'All earlier records of partition 0 of the ledger have been processed.' },
+          next_offset: {
+            type: 'integer',
+            description: 'All earlier records of partition 0 of the ledger have been processed.',
+          },
           next_offsets: {
             type: 'array',
             items: { type: 'integer' },
@@ -70,15 +80,17 @@ export const WEBHOOK_SCHEMAS: Readonly<Record<string, object>> = {
 const SECRET = 'whsec_Dg4ODg4ODg4ODg4ODg4ODg4ODg4ODg4ODg4ODg4ODg4=';
 
 const EXAMPLE = {
-  ...{ name: 'shop', url: 'https://shop.example/ledger', filter: { accounts: ['Bob'] }, state: 'active', reason: '' },
-  ...{
-    since: 1700000000000000,
-    next_offset: 42,
-    next_offsets: [42],
-    lag: 0,
-    created_at: 1700000000000000,
-    created_by: 'root',
-  },
+  name: 'shop',
+  url: 'https://shop.example/ledger',
+  filter: { accounts: ['Bob'] },
+  state: 'active',
+  reason: '',
+  since: 1700000000000000,
+  next_offset: 42,
+  next_offsets: [42],
+  lag: 0,
+  created_at: 1700000000000000,
+  created_by: 'root',
 };
 
 export function webhookPaths(): Record<string, object> {
@@ -91,7 +103,9 @@ export function webhookPaths(): Record<string, object> {
       post: change('pauseWebhook', 'Pause the deliveries of a webhook', 'PausedWebhook', { paused: 'shop' }),
     },
     '/api/v1/webhooks/{name}/resume': {
-      post: change('resumeWebhook', 'Resume deliveries from where they were paused', 'ResumedWebhook', { resumed: 'shop' }),
+      post: change('resumeWebhook', 'Resume deliveries from where they were paused', 'ResumedWebhook', {
+        resumed: 'shop',
+      }),
     },
     '/api/v1/webhooks/{name}/rotate-secret': { post: rotateSecret() },
   };
@@ -132,7 +146,8 @@ function listWebhooks(): object {
 
 function change(operationId: string, summary: string, schema: string, example: object): object {
   return {
-    ...{ operationId, summary },
+    operationId,
+    summary,
     parameters: [path('name', 'The name.', 'shop')],
     responses: {
       200: json(schema, 'Done.', example),

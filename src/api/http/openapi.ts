@@ -99,7 +99,11 @@ function openAccount(): object {
     responses: {
       201: json('Account', 'The account.', { ...ACCOUNT, ...POSITION }),
       400: json('Error', 'The request is invalid.', refusal('account_name_invalid')),
-      409: json('Error', 'An account with this name exists with different settings.', refusal('exists_with_different_limits')),
+      409: json(
+        'Error',
+        'An account with this name exists with different settings.',
+        refusal('exists_with_different_limits'),
+      ),
       422: json('Error', 'There is no such ledger.', refusal('ledger_not_found')),
       ...unavailable(),
     },
@@ -113,7 +117,7 @@ function listAccounts(): object {
     parameters: [
       query('page_size', 'At most 1,000; 100 if left out.', { type: 'integer', maximum: 1000 }, 100),
       query('page_token', '`next_page_token` of the previous response.', { type: 'string' }),
-      query('ledger', "Only accounts of this ledger.", { type: 'string' }, 'USD'),
+      query('ledger', 'Only accounts of this ledger.', { type: 'string' }, 'USD'),
       query('prefix', 'Only names with this prefix. Pages may then be short.', { type: 'string' }, 'users:'),
       ...consistency(),
     ],

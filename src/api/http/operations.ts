@@ -21,7 +21,7 @@ function readiness(port: NodePort, stopping: boolean): Reply {
     ? { ready: false, why: 'The node is stopping.' }
     : port.readiness();
   if (ready) return ok({ status: 'ok', ...(warning !== undefined && { warning }) });
-  return ok({ status: 'unavailable', message: why, code: 'not_ready' }, 503, RETRY);
+  return ok({ status: 'unavailable', message: why, code: 'not_ready' }, 503, RETRY_HEADERS);
 }
 
-const RETRY = { 'Retry-After': '1' };
+const RETRY_HEADERS = { 'Retry-After': '1' };

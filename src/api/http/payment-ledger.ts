@@ -3,7 +3,7 @@ import { type NodePort } from '../../group/node-port';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type Transfer } from '../../proto/ledger-v1';
 import { type CallContext } from '../call-context';
-import { within } from '../deadline';
+import { withTimeout } from '../deadline';
 
 /** The ledger for requests that do not specify one, unless it can be inferred from their accounts. */
 export const DEFAULT_LEDGER = 'USD';
@@ -17,9 +17,9 @@ export async function ledgerOfAccounts(port: NodePort, item: Transfer, context: 
   const from = normaliseName(item.debit_account);
   const to = normaliseName(item.credit_account);
   if (from === undefined || to === undefined) return DEFAULT_LEDGER;
-  const ledgerOf = (deed: 'debit' | 'credit', name: string): string | undefined => {
+  const ledgerOf = (side: 'debit' | 'credit', name: string): string | undefined => {
     const account = port.ledger.account(name);
-    return account && access.grants.allowsAccount(deed, account) ? account.ledger.code : undefined;
+    return account && access.grants.allowsAccount(side, account) ? account.ledger.code : undefined;
   };
   // An account never changes its ledger, so a local match is final. Undefined means that this node may lack an account.
   const decide = (): string | undefined => {
@@ -30,6 +30,6 @@ export async function ledgerOfAccounts(port: NodePort, item: Transfer, context: 
   };
   const known = decide();
   if (known !== undefined) return known;
-  await within(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.patienceMs, 'read');
+  await withTimeout(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
   return decide() ?? DEFAULT_LEDGER;
 }

@@ -6,12 +6,12 @@ import { type ProducedRecord } from '../../log/produced-record';
 import { streamObject } from '../../security/rights/objects';
 import { appendRecords, checkProduced } from '../append-records';
 import { invalid } from '../errors';
-import { type Partitions, type RecordPlace } from '../partitions';
+import { type Partitions, type RecordDestination } from '../partitions';
 import {
   asObject,
   base64Bytes,
   type JsonObject,
-  notTheJson,
+  invalidJson,
   optionalInteger,
   optionalText,
   parseObject,
@@ -39,20 +39,22 @@ export function produceRoutes(port: NodePort, limits: Limits, partitions: Partit
 
 async function produce(port: NodePort, limits: Limits, partitions: Partitions, request: HttpRequest): Promise<Reply> {
   const stream = request.params['name'] ?? '';
-  request.access.demand('produce', streamObject(stream));
+  request.access.authorize('produce', streamObject(stream));
   const body = parseObject(request.body);
   const given = body['records'];
   refuseUnknownFields(body, ['records']);
-  if (!Array.isArray(given)) throw notTheJson('records must be a list');
+  if (!Array.isArray(given)) throw invalidJson('records must be a list');
   if (given.length === 0) throw invalid('records', 'RECORD_REQUIRED', 'Give at least one record.');
   if (request.idempotencyKey !== undefined && given.length > 1) {
-    throw invalidIdempotencyKey('Idempotency-Key applies to a single record. With several records, give each its own idempotency_key.');
+    throw invalidIdempotencyKey(
+      'Idempotency-Key applies to a single record. With several records, give each its own idempotency_key.',
+    );
   }
-  const places: RecordPlace[] = [];
+  const places: RecordDestination[] = [];
   const records = given.map((item: unknown, i) => {
     const fields = withIdempotencyKey(asObject(item), 'idempotency_key', request.idempotencyKey);
     refuseUnknownFields(fields, FIELDS, `in records[${i}]`);
-    const record = recordIn(fields);
+    const record = parseRecord(fields);
     checkProduced(record, limits);
     // Without a key, route by the idempotency key, because only the partition that has a record can detect its
     // duplicate.
@@ -71,42 +73,42 @@ async function produce(port: NodePort, limits: Limits, partitions: Partitions, r
   await Promise.all(
     [...groups.values()].map(async (indexes) => {
       const { port: to, partition } = chosen[indexes[0]!]!;
-      const together = indexes.map((i) => records[i]!);
-      const done = await appendRecords(port, to, together, request);
-      for (const [n, i] of indexes.entries()) appended[i] = placeJson(done[n]!, partition);
+      const batch = indexes.map((i) => records[i]!);
+      const done = await appendRecords(port, to, batch, request);
+      for (const [n, i] of indexes.entries()) appended[i] = appendedJson(done[n]!, partition);
     }),
   );
   return ok({ records: appended }, 201, appended.every((place) => 'replayed' in place) ? REPLAYED : {});
 }
 
-function recordIn(fields: JsonObject): ProducedRecord {
+function parseRecord(fields: JsonObject): ProducedRecord {
   return {
-    value: bytesIn(fields, 'value'),
-    key: bytesIn(fields, 'key'),
-    idempotencyKey: utf8TextIn(fields, 'idempotency_key') ?? '',
+    value: parseBytes(fields, 'value'),
+    key: parseBytes(fields, 'key'),
+    idempotencyKey: parseUtf8Text(fields, 'idempotency_key') ?? '',
   };
 }
 
 /**
  * Reads a field given as text, or as `<name>_base64` for bytes that are not UTF-8. Consumers see the same field names.
  */
-function bytesIn(fields: JsonObject, name: string): Buffer {
-  const text = utf8TextIn(fields, name);
+function parseBytes(fields: JsonObject, name: string): Buffer {
+  const text = parseUtf8Text(fields, name);
   const encoded = `${name}_base64`;
   if (text === undefined) return base64Bytes(fields, encoded);
   if (optionalText(fields, encoded) === undefined) return Buffer.from(text, 'utf8');
-  throw notTheJson(`a record has ${name} or ${encoded}, not both`);
+  throw invalidJson(`a record has ${name} or ${encoded}, not both`);
 }
 
 /**
  * Refuses unpaired surrogates. JSON allows them, but UTF-8 cannot encode them, so different keys would become equal.
  */
-function utf8TextIn(fields: JsonObject, name: string): string | undefined {
+function parseUtf8Text(fields: JsonObject, name: string): string | undefined {
   const text = optionalText(fields, name);
-  if (text !== undefined && /\p{Surrogate}/u.test(text)) throw notTheJson(`${name} has an unpaired surrogate`);
+  if (text !== undefined && /\p{Surrogate}/u.test(text)) throw invalidJson(`${name} has an unpaired surrogate`);
   return text;
 }
 
-function placeJson({ offset, replayed }: AppendedRecord, partition: number): object {
+function appendedJson({ offset, replayed }: AppendedRecord, partition: number): object {
   return { partition, offset, ...(replayed && { replayed }) };
 }

@@ -2,23 +2,25 @@
 import { type NodePort } from '../../group/node-port';
 import { continuationJson } from '../../proof/consistency-proof';
 import { headJson, proofJson } from '../../proof/transfer-proof';
-import { checkpointOf, continuationOf, headOf, proofOf } from '../proofs';
+import { checkpointOf, consistencyProofOf, headOf, proofOf } from '../proofs';
 import { CONSISTENCY, CONSISTENCY_ONLY, consistencyOf, wholeNumber } from './query';
 import { ok, type Reply, text } from './reply';
 import { endpoint, type HttpRequest, type Methods } from './router';
 
-const PARTITION = { once: ['partition'] };
-const SIZES = { once: ['partition', 'from', 'to', ...CONSISTENCY] };
+const PARTITION_PARAMETERS = { once: ['partition'] };
+const CONSISTENCY_PROOF_PARAMETERS = { once: ['partition', 'from', 'to', ...CONSISTENCY] };
 
 export function proofRoutes(port: NodePort): Record<string, Methods> {
   return {
     '/api/v1/transfers/{request_id}/proof': { GET: endpoint(CONSISTENCY_ONLY, (request) => getProof(port, request)) },
     '/api/v1/head': {
-      GET: endpoint(PARTITION, ({ query }) => ok(headJson(headOf(port, wholeNumber(query, 'partition'))))),
+      GET: endpoint(PARTITION_PARAMETERS, ({ query }) => ok(headJson(headOf(port, wholeNumber(query, 'partition'))))),
     },
-    '/api/v1/head/consistency': { GET: endpoint(SIZES, (request) => getConsistency(port, request)) },
+    '/api/v1/head/consistency': {
+      GET: endpoint(CONSISTENCY_PROOF_PARAMETERS, (request) => getConsistency(port, request)),
+    },
     '/api/v1/checkpoint': {
-      GET: endpoint(PARTITION, ({ query }) =>
+      GET: endpoint(PARTITION_PARAMETERS, ({ query }) =>
         text(checkpointOf(port, wholeNumber(query, 'partition')), 'text/plain; charset=utf-8'),
       ),
     },
@@ -37,5 +39,5 @@ async function getConsistency(port: NodePort, { query, budget }: HttpRequest): P
     to: wholeNumber(query, 'to'),
     fromField: 'from',
   };
-  return ok(continuationJson(await continuationOf(port, sizes, consistencyOf(query), budget)));
+  return ok(continuationJson(await consistencyProofOf(port, sizes, consistencyOf(query), budget)));
 }

@@ -1,5 +1,5 @@
 /** Parses the query parameters that reads have in common. */
-import { type Fault, invalid } from '../errors';
+import { type ApiError, invalid } from '../errors';
 import { MAX_TEXT_BYTES } from '../../proto/field-limits';
 import { type Consistency } from '../../group/node-port';
 import { atLeast } from '../reads';
@@ -25,8 +25,8 @@ export function refuseUnknownParameters(query: URLSearchParams, { once, lists = 
     if (lists.includes(name)) continue;
     if (!once.includes(name)) {
       const known = [...once, ...lists];
-      const those = known.length === 0 ? '; this call takes none' : `, only ${known.join(', ')}`;
-      throw invalid(name, 'QUERY_INVALID', `There is no parameter ${quoted(name)} here${those}.`);
+      const hint = known.length === 0 ? '; this call takes none' : `, only ${known.join(', ')}`;
+      throw invalid(name, 'QUERY_INVALID', `There is no parameter ${quoted(name)} here${hint}.`);
     }
     if (query.getAll(name).length > 1) throw invalid(name, 'QUERY_INVALID', `${name} is given more than once.`);
   }
@@ -43,7 +43,7 @@ export function refuseLongParameters(parameters: Iterable<readonly [string, stri
   }
 }
 
-export function fieldTooLarge(name: string, limit: number): Fault {
+export function fieldTooLarge(name: string, limit: number): ApiError {
   return invalid(name, 'FIELD_TOO_LARGE', `${name} has more than ${limit} characters.`);
 }
 

@@ -8,7 +8,7 @@ import { RecordType } from '../../log/chunk';
 import { publishedPackage } from '../../proto/load';
 import { type LogRecordView } from '../../group/node-port';
 
-type Plain = string | number | boolean;
+type JsonScalar = string | number | boolean;
 type WireMessage = Readonly<Record<string, unknown>>;
 
 const AMOUNTS_OF_OUTCOME: ReadonlySet<string> = new Set(['amount_moved', 'amount_held', 'amount_released']);
@@ -23,7 +23,10 @@ export function recordJson(
   start?: LogRecordView,
 ): object {
   return {
-    ...{ offset, term, timestamp, type },
+    offset,
+    term,
+    timestamp,
+    type,
     ...(subject !== undefined && { subject }),
     ...(key && bytesJson('key', key)),
     ...(type === RecordType.Ledger ? ledgerJson(value, start?.value) : bytesJson('value', value)),
@@ -46,8 +49,8 @@ function ledgerJson(value: Buffer, start: Buffer | undefined): object {
   return {
     command,
     fields: {
-      ...transferIn(start ? decode(start)['start_crossing'] : fields),
-      ...plain(fields as WireMessage),
+      ...embeddedTransferFields(start ? decode(start)['start_crossing'] : fields),
+      ...scalarFields(fields as WireMessage),
       ...(command === 'undecodable' && bytes),
     },
     ...(isMessage(outcome) && { outcome: outcomeJson(outcome) }),
@@ -57,26 +60,26 @@ function ledgerJson(value: Buffer, start: Buffer | undefined): object {
 /**
  * Returns the fields of the transfer embedded in a cross-partition step, in the same form as for any other transfer.
  */
-function transferIn(step: unknown): Record<string, Plain> {
-  return isMessage(step) && isMessage(step['transfer']) ? plain(step['transfer']) : {};
+function embeddedTransferFields(step: unknown): Record<string, JsonScalar> {
+  return isMessage(step) && isMessage(step['transfer']) ? scalarFields(step['transfer']) : {};
 }
 
 function isMessage(value: unknown): value is WireMessage {
   return typeof value === 'object' && value !== null && !Buffer.isBuffer(value) && !Array.isArray(value);
 }
 
-function outcomeJson(outcome: WireMessage): Record<string, Plain> {
+function outcomeJson(outcome: WireMessage): Record<string, JsonScalar> {
   const scale = Number(outcome['scale']);
   const amounts = Object.entries(outcome).flatMap(([name, value]) => {
     if (!AMOUNTS_OF_OUTCOME.has(name) || !Buffer.isBuffer(value) || value.length !== 16) return [];
     return [[name, formatMinor(u128FromBytes(value), scale)] as const];
   });
-  return { ...plain(outcome), ...Object.fromEntries(amounts), result: resultName(Number(outcome['result'])) };
+  return { ...scalarFields(outcome), ...Object.fromEntries(amounts), result: resultName(Number(outcome['result'])) };
 }
 
 /** Converts the scalar fields of a message to JSON values, omitting empty ones. */
-function plain(message: WireMessage): Record<string, Plain> {
-  const out: Record<string, Plain> = {};
+function scalarFields(message: WireMessage): Record<string, JsonScalar> {
+  const out: Record<string, JsonScalar> = {};
   for (const [name, value] of Object.entries(message)) {
     if (Buffer.isBuffer(value)) {
       if (value.length > 0 && !AMOUNTS_OF_OUTCOME.has(name)) out[name] = bytesText(name, value);

@@ -1,6 +1,6 @@
 /** The replies that route handlers return, and the code that sends them. */
 import { type ServerResponse } from 'node:http';
-import { type Fault } from '../errors';
+import { type ApiError } from '../errors';
 
 export interface Reply {
   readonly status: number;
@@ -22,13 +22,14 @@ export function text(body: string, contentType: string, headers: Readonly<Record
 const ALWAYS_RETRY = new Set([429, 503]);
 
 /** Builds the reply `{"message": …, "code": …}`, with Retry-After in whole seconds if a retry can help. */
-export function replyOfFault(fault: Fault, headers: Readonly<Record<string, string>> = {}): Reply {
-  const retry = fault.retryAfterMs ?? (ALWAYS_RETRY.has(fault.httpStatus) ? 1000 : undefined);
+export function errorReply(apiError: ApiError, headers: Readonly<Record<string, string>> = {}): Reply {
+  const retry = apiError.retryAfterMs ?? (ALWAYS_RETRY.has(apiError.httpStatus) ? 1000 : undefined);
   return {
-    status: fault.httpStatus,
+    status: apiError.httpStatus,
     body: {
-      ...{ message: fault.message, code: fault.reason.toLowerCase() },
-      ...(fault.detail === undefined ? {} : { detail: fault.detail }),
+      message: apiError.message,
+      code: apiError.reason.toLowerCase(),
+      ...(apiError.detail === undefined ? {} : { detail: apiError.detail }),
     },
     headers: {
       ...headers,

@@ -1,6 +1,6 @@
 /** Matches paths to routes and checks their parameters. */
 import { type CallContext } from '../call-context';
-import { Fault } from '../errors';
+import { ApiError } from '../errors';
 import { type Lease } from '../limits/lease';
 import { type EventReply } from './event-stream';
 import { type ANY_PARAMETERS, type QueryNames } from './query';
@@ -65,36 +65,36 @@ export class Router {
 
   /** Throws 404 for an unknown path, 405 with the allowed methods, or 400 for a path that cannot be decoded. */
   match(method: string, url: string): Match {
-    const mark = url.indexOf('?');
-    const path = mark < 0 ? url : url.slice(0, mark);
-    const query = new URLSearchParams(mark < 0 ? '' : url.slice(mark + 1));
+    const queryStart = url.indexOf('?');
+    const path = queryStart < 0 ? url : url.slice(0, queryStart);
+    const query = new URLSearchParams(queryStart < 0 ? '' : url.slice(queryStart + 1));
     const segments = path.split('/');
     for (const route of this.routes) {
-      if (!fits(route.segments, segments)) continue;
+      if (!matchesPattern(route.segments, segments)) continue;
       const verb = method === 'HEAD' ? 'GET' : method;
       const found = route.methods[verb as keyof Methods];
-      if (found === undefined) throw new MethodNotAllowed(allowed(route.methods));
+      if (found === undefined) throw new MethodNotAllowed(allowedMethods(route.methods));
       const call = `${verb} ${route.pattern}`;
       return { call, endpoint: found, params: paramsOf(route.segments, segments), query };
     }
-    throw new Fault('NOT_FOUND', 'NOT_FOUND', 'There is nothing at this path; /openapi.json lists the endpoints.');
+    throw new ApiError('NOT_FOUND', 'NOT_FOUND', 'There is nothing at this path; /openapi.json lists the endpoints.');
   }
 }
 
-export class MethodNotAllowed extends Fault {
+export class MethodNotAllowed extends ApiError {
   constructor(readonly allow: string) {
     const message = `This path takes ${allow}, not the method of the request.`;
     super('INVALID_ARGUMENT', 'METHOD_NOT_ALLOWED', message, { httpStatus: 405 });
   }
 }
 
-function allowed(methods: Methods): string {
+function allowedMethods(methods: Methods): string {
   return ['GET', 'HEAD', 'POST', 'PATCH', 'DELETE']
     .filter((name) => methods[(name === 'HEAD' ? 'GET' : name) as keyof Methods] !== undefined)
     .join(', ');
 }
 
-function fits(pattern: readonly string[], segments: readonly string[]): boolean {
+function matchesPattern(pattern: readonly string[], segments: readonly string[]): boolean {
   return (
     pattern.length === segments.length &&
     pattern.every((part, i) => (part.startsWith('{') ? segments[i] !== '' : part === segments[i]))
@@ -114,6 +114,6 @@ function percentDecoded(segment: string): string {
     return decodeURIComponent(segment);
   } catch {
     const message = 'The path has a percent-encoding that is not valid UTF-8.';
-    throw new Fault('INVALID_ARGUMENT', 'PATH_INVALID', message);
+    throw new ApiError('INVALID_ARGUMENT', 'PATH_INVALID', message);
   }
 }

@@ -12,7 +12,7 @@ export function sagaRoutes(port: NodePort): Record<string, Methods> {
 }
 
 async function listSagas(port: NodePort, { query, budget }: HttpRequest): Promise<Reply> {
-  const asked = { partition: wholeNumber(query, 'partition'), id: query.get('id') ?? '' };
-  const { value: sagas, position } = await sagasOf(port, asked, consistencyOf(query), budget);
+  const selector = { partition: wholeNumber(query, 'partition'), id: query.get('id') ?? '' };
+  const { value: sagas, position } = await sagasOf(port, selector, consistencyOf(query), budget);
   return ok({ sagas, ...position });
 }

@@ -9,8 +9,8 @@ import { type CallTracer, traced } from '../call-trace';
 import { type ConnectionCaller } from '../../security/connection-caller';
 import type { LiveCertificates } from '../../security/live-certificates';
 import { budgetOf } from '../deadline';
-import { shortened } from '../echoed-text';
-import { type Fault, faultOf, type OnUnforeseen, shuttingDown } from '../errors';
+import { truncateEcho } from '../echoed-text';
+import { type ApiError, toApiError, type OnUnexpectedError, shuttingDown } from '../errors';
 import { type Lease } from '../limits/lease';
 import { Limiter } from '../limits/limiter';
 import { DEFAULT_LIMITS, type Limits } from '../../group/limits';
@@ -20,24 +20,24 @@ import { quotaOwner, RefusalQuota } from '../refusal-quota';
 import { TransferWrites } from '../transfer-writes';
 import { accountRoutes } from './accounts';
 import { balanceRoutes } from './balances';
-import { announcedBytes, bodyTooLarge } from './body';
+import { declaredBodyBytes, bodyTooLarge } from './body';
 import { ClientSockets } from './client-sockets';
 import { clusterRoutes } from './cluster';
 import { consoleRoutes } from './console-page';
-import { EVENT_HEADERS, type EventReply, EventStream, type EventStreamTimes } from './event-stream';
+import { EVENT_HEADERS, type EventReply, EventStream, type EventStreamTimings } from './event-stream';
 import { eventRoutes } from './events';
 import { RequestGuard } from './guard';
 import { idempotencyKeyOf } from './idempotency-key';
 import { ledgerRoutes } from './ledgers';
 import { LimitedRequest } from './limited-request';
-import { MemberPages } from './member-pages';
+import { ConsoleCors } from './member-pages';
 import { openApiRoutes } from './openapi';
 import { operationRoutes } from './operations';
 import { produceRoutes } from './produce';
 import { proofRoutes } from './proofs';
 import { sagaRoutes } from './sagas';
 import { ANY_PARAMETERS, refuseLongParameters, refuseUnknownParameters } from './query';
-import { type Reply, replyOfFault, send } from './reply';
+import { type Reply, errorReply, send } from './reply';
 import { type Match, MethodNotAllowed, Router } from './router';
 import { streamRoutes } from './streams';
 import { transactionRoutes } from './transactions';
@@ -54,12 +54,12 @@ const REQUEST_TIMEOUT_MS = 30_000;
 const KEEP_ALIVE_MS = 75_000;
 const CHECK_INTERVAL_MS = 1_000;
 /** Safe methods, which a stopping node still answers. */
-const READING = new Set(['GET', 'HEAD']);
+const READ_METHODS = new Set(['GET', 'HEAD']);
 /**
  * Paths exempt from the Host and Origin checks. Probes and metrics collectors call them under any name or address, and
  * they expose no account data.
  */
-const FOR_ANY_HOST = /^\/(healthz|readyz|metrics)(\?|$)/;
+const UNGUARDED_PATHS = /^\/(healthz|readyz|metrics)(\?|$)/;
 
 export interface HttpServerOptions {
   /** Address to listen on. Port 0 selects a free port. */
@@ -74,7 +74,7 @@ export interface HttpServerOptions {
   /** Overrides how long a connection may wait for its next request. */
   readonly keepAliveMs?: number;
   /** Overrides the heartbeat interval and the stall timeout of event streams. */
-  readonly events?: EventStreamTimes;
+  readonly events?: EventStreamTimings;
   /** Authenticates callers and authorizes their calls. */
   readonly admission: Admission;
   /** Limits refused transfers, which use memory. It is shared with the node's gRPC server. */
@@ -86,7 +86,7 @@ export interface HttpServerOptions {
   /** If set, the server speaks HTTPS. */
   readonly tls?: LiveCertificates;
   /** Called for every unexpected exception. The caller receives status 500. */
-  readonly onUnforeseen: OnUnforeseen;
+  readonly onUnexpectedError: OnUnexpectedError;
 }
 
 export interface HttpServer {
@@ -98,7 +98,7 @@ export interface HttpServer {
 
 export function createHttpServer(port: NodePort, options: HttpServerOptions): HttpServer {
   const limits = { ...DEFAULT_LIMITS, ...options.limits };
-  const door = new HttpDoor(port, limits, options);
+  const api = new HttpApi(port, limits, options);
   const server = createServer(
     {
       headersTimeout: options.headersTimeoutMs ?? HEADERS_TIMEOUT_MS,
@@ -106,17 +106,17 @@ export function createHttpServer(port: NodePort, options: HttpServerOptions): Ht
       keepAliveTimeout: options.keepAliveMs ?? KEEP_ALIVE_MS,
       connectionsCheckingInterval: Math.min(CHECK_INTERVAL_MS, options.headersTimeoutMs ?? CHECK_INTERVAL_MS),
     },
-    (request, response) => door.serve(request, response),
+    (request, response) => api.serve(request, response),
   );
   // Register this before `addTls`, which takes over the existing listeners and calls them after the handshake.
-  server.on('connection', (socket) => door.sockets.add(socket));
-  server.on('checkContinue', (request, response) => door.serveAfterContinue(request, response));
+  server.on('connection', (socket) => api.sockets.add(socket));
+  server.on('checkContinue', (request, response) => api.serveAfterContinue(request, response));
   server.on('clientError', refuseConnection);
   const stopHandshakes = options.tls && addTls(server, options.tls);
   return {
     listen: () => listen(server, options),
     close: (graceMs) => {
-      door.close();
+      api.close();
       stopHandshakes?.();
       return close(server, graceMs);
     },
@@ -126,12 +126,12 @@ export function createHttpServer(port: NodePort, options: HttpServerOptions): Ht
 /** An EventReply with the lease that counts its buffers. */
 type LeasedEvents = EventReply & { readonly lease: Lease; readonly access: Access };
 
-class HttpDoor {
+class HttpApi {
   readonly sockets: ClientSockets;
   private readonly limiter: Limiter;
   private readonly stop = new AbortController();
   private readonly guard: RequestGuard;
-  private readonly pages: MemberPages;
+  private readonly cors: ConsoleCors;
   private readonly router: Router;
 
   constructor(
@@ -143,8 +143,8 @@ class HttpDoor {
     setMaxListeners(0, this.stop.signal);
     this.limiter = options.limiter ?? new Limiter();
     this.sockets = new ClientSockets(this.limiter);
-    this.pages = new MemberPages(port);
-    this.guard = new RequestGuard(this.pages, options.host, options.allowedHosts ?? []);
+    this.cors = new ConsoleCors(port);
+    this.guard = new RequestGuard(this.cors, options.host, options.allowedHosts ?? []);
     const partitions = new Partitions(port);
     const transfers = new TransferWrites(port, limits, options.refusalQuota ?? new RefusalQuota());
     this.router = new Router({
@@ -162,7 +162,7 @@ class HttpDoor {
       ...webhookRoutes(port),
       ...operationRoutes(port, () => this.stopping),
       ...openApiRoutes(port.info.version),
-      ...consoleRoutes(this.pages),
+      ...consoleRoutes(this.cors),
     });
   }
 
@@ -178,19 +178,19 @@ class HttpDoor {
   /** @param awaitsContinue whether the caller sends its body only after `100 Continue` */
   serve(request: IncomingMessage, response: ServerResponse, awaitsContinue = false): void {
     // Set the CORS headers on errors too, so that the console can see that it needs an access token.
-    for (const [name, value] of Object.entries(this.pages.headersFor(request))) response.setHeader(name, value);
+    for (const [name, value] of Object.entries(this.cors.headersFor(request))) response.setHeader(name, value);
     const { connection, caller } = this.sockets.of(response);
     const limited = new LimitedRequest(request, response, connection, this.limiter);
-    this.answer(limited, caller, awaitsContinue)
+    this.handle(limited, caller, awaitsContinue)
       .catch((error: unknown) => {
-        const fault = faultOf(error, placeOf(request), this.options.onUnforeseen);
-        if (fault.reason === 'TOO_MANY_CONNECTIONS') response.setHeader('Connection', 'close');
-        return replyOfFault(fault, faultHeaders(fault));
+        const apiError = toApiError(error, describeRequest(request), this.options.onUnexpectedError);
+        if (apiError.reason === 'TOO_MANY_CONNECTIONS') response.setHeader('Connection', 'close');
+        return errorReply(apiError, errorHeaders(apiError));
       })
       .then((reply) => ('follow' in reply ? this.stream(reply, request, response) : this.respond(reply, limited)))
       // This is reached only if the reply cannot be written, which makes the connection unusable.
       .catch((error: unknown) => {
-        this.options.onUnforeseen(error, placeOf(request));
+        this.options.onUnexpectedError(error, describeRequest(request));
         response.destroy();
       })
       .finally(() => limited.onResponded());
@@ -198,9 +198,9 @@ class HttpDoor {
 
   /** Refuses a body whose declared size is too large before the caller sends it (RFC 9110, 10.1.1). */
   serveAfterContinue(request: IncomingMessage, response: ServerResponse): void {
-    if ((announcedBytes(request) ?? 0) > this.limits.bodyBytes) {
+    if ((declaredBodyBytes(request) ?? 0) > this.limits.bodyBytes) {
       response.setHeader('Connection', 'close');
-      send(response, replyOfFault(bodyTooLarge(this.limits.bodyBytes)));
+      send(response, errorReply(bodyTooLarge(this.limits.bodyBytes)));
       return;
     }
     this.serve(request, response, true);
@@ -208,8 +208,8 @@ class HttpDoor {
 
   private respond(reply: Reply, limited: LimitedRequest): void {
     const { request, response } = limited;
-    if (this.stopping || (limited.isBodyTaken && !request.complete)) response.setHeader('Connection', 'close');
-    if (!limited.isBodyTaken) {
+    if (this.stopping || (limited.isBodyConsumed && !request.complete)) response.setHeader('Connection', 'close');
+    if (!limited.isBodyConsumed) {
       // Closing the connection while the body is still arriving could destroy the refusal before the caller reads it.
       limited.discardBody(this.limits.bodyBytes).catch(() => {
         if (!request.complete) request.socket.destroy();
@@ -226,13 +226,13 @@ class HttpDoor {
     }
     const stream = new EventStream(response, reply.lease, this.stop.signal, this.options.events);
     const permission = reply.access.watch();
-    permission.lost.addEventListener('abort', stream.leave, { once: true });
+    permission.lost.addEventListener('abort', stream.abort, { once: true });
     try {
       await reply.follow(stream);
     } catch (error) {
       // A stream that ends because the reader disconnected or the server is closing has not failed unexpectedly.
       const cause: unknown = permission.lost.reason ?? (stream.signal.aborted ? shuttingDown() : error);
-      stream.end(faultOf(cause, placeOf(request), this.options.onUnforeseen));
+      stream.end(toApiError(cause, describeRequest(request), this.options.onUnexpectedError));
     } finally {
       permission.release();
     }
@@ -240,11 +240,11 @@ class HttpDoor {
 
   /** Finds the endpoint, or the reply to a browser's preflight request. */
   private route(request: IncomingMessage): Match | Reply {
-    if (!FOR_ANY_HOST.test(request.url ?? '')) this.guard.check(request);
-    return this.pages.answerToPreflight(request) ?? this.router.match(request.method ?? '', request.url ?? '');
+    if (!UNGUARDED_PATHS.test(request.url ?? '')) this.guard.check(request);
+    return this.cors.preflightReply(request) ?? this.router.match(request.method ?? '', request.url ?? '');
   }
 
-  private async answer(
+  private async handle(
     limited: LimitedRequest,
     connection: ConnectionCaller,
     awaitsContinue: boolean,
@@ -270,15 +270,15 @@ class HttpDoor {
     }
     await limited.reserveItems(lease, body, endpoint.maxItems);
     // Recheck access, because a caller could delay its body until its credentials or permissions have been revoked.
-    access.renew();
-    if (this.stopping && !READING.has(request.method ?? '')) throw shuttingDown();
+    access.revalidate();
+    if (this.stopping && !READ_METHODS.has(request.method ?? '')) throw shuttingDown();
     const idempotencyKey = idempotencyKeyOf(request, match.call);
     const lastEventId = request.headers['last-event-id']?.toString();
     const context = this.contextOf(request, match.call, access);
     const reply = await traced(context.trace, () =>
       endpoint.handler({ params, query, lastEventId, idempotencyKey, body, lease, ...context }),
     );
-    await access.conclude();
+    await access.checkBeforeResponse();
     return 'follow' in reply ? { ...reply, lease, access } : limited.encode(reply);
   }
 
@@ -294,13 +294,13 @@ class HttpDoor {
 }
 
 /** Describes a request for log messages. */
-function placeOf({ method, url = '' }: IncomingMessage): string {
-  return `${method} ${shortened(url)}`;
+function describeRequest({ method, url = '' }: IncomingMessage): string {
+  return `${method} ${truncateEcho(url)}`;
 }
 
-function faultHeaders(fault: Fault): Record<string, string> {
-  if (fault.code === 'UNAUTHENTICATED') return { 'WWW-Authenticate': 'Bearer' };
-  return fault instanceof MethodNotAllowed ? { Allow: fault.allow } : {};
+function errorHeaders(apiError: ApiError): Record<string, string> {
+  if (apiError.code === 'UNAUTHENTICATED') return { 'WWW-Authenticate': 'Bearer' };
+  return apiError instanceof MethodNotAllowed ? { Allow: apiError.allow } : {};
 }
 
 function listen(server: Server, options: HttpServerOptions): Promise<AddressInfo> {
@@ -315,16 +315,16 @@ function listen(server: Server, options: HttpServerOptions): Promise<AddressInfo
 
 function close(server: Server, graceMs: number): Promise<void> {
   return new Promise((resolve) => {
-    const cut = setTimeout(() => server.closeAllConnections(), graceMs);
+    const graceTimer = setTimeout(() => server.closeAllConnections(), graceMs);
     server.close(() => {
-      clearTimeout(cut);
+      clearTimeout(graceTimer);
       resolve();
     });
     server.closeIdleConnections();
   });
 }
 
-const BROKEN: Readonly<Record<string, string>> = {
+const CLIENT_ERROR_STATUS: Readonly<Record<string, string>> = {
   ERR_HTTP_REQUEST_TIMEOUT: '408 Request Timeout',
   HPE_HEADER_OVERFLOW: '431 Request Header Fields Too Large',
   HPE_CHUNK_EXTENSIONS_OVERFLOW: '413 Payload Too Large',
@@ -336,7 +336,7 @@ function refuseConnection(error: NodeJS.ErrnoException, socket: Socket): void {
     socket.destroy();
     return;
   }
-  const line = BROKEN[error.code ?? ''] ?? '400 Bad Request';
+  const line = CLIENT_ERROR_STATUS[error.code ?? ''] ?? '400 Bad Request';
   const body = JSON.stringify({
     message: `The request is not valid HTTP/1.1, or came too slowly.`,
     code: 'http_invalid',

@@ -12,7 +12,7 @@ import { endpoint, type HttpRequest, type Methods } from './router';
 export function streamRoutes(port: NodePort, partitions: Partitions): Record<string, Methods> {
   const consumer: Methods = {
     DELETE: endpoint(NO_PARAMETERS, async (request) => {
-      const name = consumerIn(request);
+      const name = consumerNameOf(request);
       await deleteConsumer(port, name, request);
       return ok({ deleted: name.consumer });
     }),
@@ -32,7 +32,7 @@ export function streamRoutes(port: NodePort, partitions: Partitions): Record<str
     '/api/v1/streams/{name}': {
       GET: endpoint(NO_PARAMETERS, (request) => describe(port, partitions, request)),
       DELETE: endpoint(NO_PARAMETERS, async (request) => {
-        const name = nameIn(request);
+        const name = streamNameOf(request);
         await deleteStream(port, name, request);
         return ok({ deleted: name });
       }),
@@ -49,12 +49,20 @@ async function create(port: NodePort, request: HttpRequest): Promise<Reply> {
 }
 
 async function describe(port: NodePort, partitions: Partitions, request: HttpRequest): Promise<Reply> {
-  const { stream, partitions: views, positions } = await describeStream(port, partitions, nameIn(request), request);
+  const {
+    stream,
+    partitions: views,
+    positions,
+  } = await describeStream(port, partitions, streamNameOf(request), request);
   return ok({
     ...streamJson(stream),
     partitions: views.map(({ partition, group, leader, members, firstOffset, nextOffset }) => ({
-      ...{ partition, group, leader: leader === '' ? null : leader, members },
-      ...{ first_offset: firstOffset, next_offset: nextOffset },
+      partition,
+      group,
+      leader: leader === '' ? null : leader,
+      members,
+      first_offset: firstOffset,
+      next_offset: nextOffset,
     })),
     positions: positions.map(positionJson),
   });
@@ -66,19 +74,24 @@ async function reset(port: NodePort, partitions: Partitions, request: HttpReques
   const offset = optionalInteger(body, 'offset');
   const partition = optionalInteger(body, 'partition');
   refuseUnknownFields(body, ['to', 'offset', 'partition']);
-  const positions = await resetConsumer(port, partitions, { ...consumerIn(request), to, offset, partition }, request);
+  const positions = await resetConsumer(
+    port,
+    partitions,
+    { ...consumerNameOf(request), to, offset, partition },
+    request,
+  );
   return ok({ positions: positions.map(positionJson) });
 }
 
-function consumerIn(request: HttpRequest): ConsumerName {
-  return { consumer: request.params['consumer'] ?? '', stream: nameIn(request) };
+function consumerNameOf(request: HttpRequest): ConsumerName {
+  return { consumer: request.params['consumer'] ?? '', stream: streamNameOf(request) };
 }
 
 function positionJson({ nextOffset, ...position }: ConsumerPosition): object {
   return { ...position, next_offset: nextOffset };
 }
 
-function nameIn({ params }: HttpRequest): string {
+function streamNameOf({ params }: HttpRequest): string {
   return params['name'] ?? '';
 }
 

@@ -4,7 +4,7 @@ import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type Transfer } from '../../proto/ledger-v1';
 import { type CallContext } from '../call-context';
 import { dryRun } from '../dry-run';
-import { ItemFault } from '../item-fault';
+import { ItemError } from '../item-fault';
 import { type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
 import { decidingMember } from '../transfer-batch';
@@ -23,27 +23,33 @@ export async function dryRunTransaction(
   items: readonly Transfer[],
   context: CallContext,
 ): Promise<Reply> {
-  const asked = { accounts: [], transfers: items };
-  const answer = await dryRun(port, limits, asked, { level: 'LINEARIZABLE' }, context);
-  const [group] = answer.groups;
-  const deciding = group && answer.transfers[decidingMember(group, answer.transfers)];
-  if (group === undefined || deciding === undefined) throw new Error('The transfers do not form a transaction.');
+  const dryRunItems = { accounts: [], transfers: items };
+  const answer = await dryRun(port, limits, dryRunItems, { level: 'LINEARIZABLE' }, context);
+  const [transaction] = answer.groups;
+  const deciding = transaction && answer.transfers[decidingMember(transaction, answer.transfers)];
+  if (transaction === undefined || deciding === undefined) throw new Error('The transfers do not form a transaction.');
   const { name: result, message } = infoOf(deciding);
-  const replayed = !(deciding instanceof ItemFault) && deciding.replayed;
+  const replayed = !(deciding instanceof ItemError) && deciding.replayed;
   return ok({
-    ...{ id: group.id, dry_run: true, result, message, replayed },
-    transfers: answer.transfers.map((outcome, i) => wouldBeJson(items[i]?.id ?? '', outcome)),
+    id: transaction.id,
+    dry_run: true,
+    result,
+    message,
+    replayed,
+    transfers: answer.transfers.map((outcome, i) => dryRunTransferJson(items[i]?.id ?? '', outcome)),
     balances: answer.balances.map(namedBalanceJson),
     ...answer.position,
   });
 }
 
 /** Amounts are null if the transfer was refused before its ledger was known. */
-function wouldBeJson(id: string, outcome: OutcomeRow | ItemFault): object {
+function dryRunTransferJson(id: string, outcome: OutcomeRow | ItemError): object {
   const { name: result, message } = infoOf(outcome);
-  const known = outcome instanceof ItemFault || outcome.ledgerNumber === 0 ? undefined : outcome;
+  const known = outcome instanceof ItemError || outcome.ledgerNumber === 0 ? undefined : outcome;
   return {
-    ...{ request_id: id, result, message },
+    request_id: id,
+    result,
+    message,
     amount_moved: known === undefined ? null : formatMinor(known.amountMoved, known.scale),
     amount_held: known === undefined ? null : formatMinor(known.effect === 'held' ? known.amount : 0n, known.scale),
   };

@@ -2,31 +2,31 @@
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type ResultInfo } from '../../ledger/commands/result-codes';
 import { type Transfer } from '../../proto/ledger-v1';
-import { shortened } from '../echoed-text';
-import { Fault, faultOfResult, refusalInfo } from '../errors';
-import { ItemFault } from '../item-fault';
+import { truncateEcho } from '../echoed-text';
+import { ApiError, errorForResult, refusalInfo } from '../errors';
+import { ItemError } from '../item-fault';
 import { type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
 import { readAt } from '../reads';
 import { checkCount } from '../submit-items';
-import { decidingMember, type GroupRun, transferBatch } from '../transfer-batch';
+import { decidingMember, type TransactionSpan, transferBatch } from '../transfer-batch';
 import { type TransferItem } from '../transfer-item';
 import { type TransferWrites } from '../transfer-writes';
 import {
   asObject,
   type JsonObject,
-  notTheJson,
+  invalidJson,
   optionalFlag,
   optionalText,
   parseObject,
   refuseUnknownFields,
 } from './body';
 import { withIdempotencyKey } from './idempotency-key';
-import { ok, type Reply, replyOfFault } from './reply';
+import { ok, type Reply, errorReply } from './reply';
 import { NO_PARAMETERS } from './query';
 import { endpoint, type HttpRequest, type Methods } from './router';
 import { dryRunTransaction } from './transaction-dry-run';
-import { doneJson, infoOf, TRANSFER_FIELDS, transferIn } from './transfer-json';
+import { completedTransferJson, infoOf, TRANSFER_FIELDS, parseTransfer } from './transfer-json';
 import { REPLAYED } from './transfers';
 
 const FIELDS = ['id', 'transfers', 'dry_run'];
@@ -47,7 +47,7 @@ async function createTransaction(
 ): Promise<Reply> {
   const body = withIdempotencyKey(parseObject(request.body), 'id', request.idempotencyKey);
   const isDryRun = optionalFlag(body, 'dry_run');
-  const items = itemsIn(body);
+  const items = parseTransfers(body);
   checkCount(items.length, limits, 'transfers');
   if (isDryRun) return dryRunTransaction(port, limits, items, request);
   const { commands, groups } = transferBatch(items, port.ledger);
@@ -57,47 +57,47 @@ async function createTransaction(
   const deciding = outcomes[decidingMember(group, outcomes)];
   if (deciding === undefined) throw new Error('A transaction has no outcomes.');
   const info = infoOf(deciding);
-  const replayed = !(deciding instanceof ItemFault) && deciding.replayed ? REPLAYED : {};
-  if (info.name !== 'ok') return refusal(group, items, outcomes, info, replayed);
+  const replayed = !(deciding instanceof ItemError) && deciding.replayed ? REPLAYED : {};
+  if (info.name !== 'ok') return refusalReply(group, items, outcomes, info, replayed);
   // The leader has applied the write; wait until this node has too, so that it can look up the account names.
   const at = { level: 'AT_LEAST', token: position.token } as const;
   const { value } = await readAt(port, at, request.budget, (reader) =>
-    outcomes.map((outcome, i) => doneJson(commands[i] as TransferItem, outcome as OutcomeRow, reader)),
+    outcomes.map((outcome, i) => completedTransferJson(commands[i] as TransferItem, outcome as OutcomeRow, reader)),
   );
   const { offset, token } = position;
   return ok({ id: group.id, result: 'ok', transfers: value, offset, token }, 201, replayed);
 }
 
 /** Parses the transfers of the body as members of one transaction. */
-function itemsIn(body: JsonObject): Transfer[] {
+function parseTransfers(body: JsonObject): Transfer[] {
   const group = optionalText(body, 'id') ?? '';
   const transfers = Object.hasOwn(body, 'transfers') ? body['transfers'] : undefined;
-  if (!Array.isArray(transfers)) throw notTheJson('transfers must be a list');
+  if (!Array.isArray(transfers)) throw invalidJson('transfers must be a list');
   refuseUnknownFields(body, FIELDS);
-  if (group === '') throw faultOfResult(refusalInfo('group_invalid'), 'id');
-  return transfers.map((transfer: unknown, i) => ({ ...memberIn(transfer, `transfers[${i}]`), group }));
+  if (group === '') throw errorForResult(refusalInfo('group_invalid'), 'id');
+  return transfers.map((transfer: unknown, i) => ({ ...parseMember(transfer, `transfers[${i}]`), group }));
 }
 
 /** @param path location of the transfer in the body, such as `transfers[1]` */
-function memberIn(transfer: unknown, place: string): Transfer {
+function parseMember(transfer: unknown, path: string): Transfer {
   try {
-    return transferIn(asObject(transfer), TRANSFER_FIELDS, `in ${place}`);
+    return parseTransfer(asObject(transfer), TRANSFER_FIELDS, `in ${path}`);
   } catch (error) {
-    throw error instanceof Fault && error.detail !== undefined ? notTheJson(`${place}: ${error.detail}`) : error;
+    throw error instanceof ApiError && error.detail !== undefined ? invalidJson(`${path}: ${error.detail}`) : error;
   }
 }
 
 /** Builds the reply to a refused transaction, with the reason and the result of each transfer. */
-function refusal(
-  group: GroupRun,
+function refusalReply(
+  group: TransactionSpan,
   items: readonly Transfer[],
-  outcomes: readonly (OutcomeRow | ItemFault)[],
+  outcomes: readonly (OutcomeRow | ItemError)[],
   info: ResultInfo,
   replayed: Readonly<Record<string, string>>,
 ): Reply {
-  const reply = replyOfFault(faultOfResult(info), replayed);
+  const reply = errorReply(errorForResult(info), replayed);
   const results = outcomes.map((outcome, i) => ({
-    request_id: shortened(items[i]?.id ?? ''),
+    request_id: truncateEcho(items[i]?.id ?? ''),
     result: infoOf(outcome).name,
     message: infoOf(outcome).message,
   }));

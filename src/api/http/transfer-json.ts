@@ -6,13 +6,13 @@ import { type HoldView, type LedgerReader, type LedgerView, type TransferView } 
 import { type ResultInfo, resultInfo, resultName } from '../../ledger/commands/result-codes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type Transfer, TransferKind } from '../../proto/ledger-v1';
-import { faultOfResult, refusalInfo } from '../errors';
-import { ItemFault } from '../item-fault';
+import { errorForResult, refusalInfo } from '../errors';
+import { ItemError } from '../item-fault';
 import { type TransferItem } from '../transfer-item';
 import {
   base64Bytes,
   type JsonObject,
-  notTheJson,
+  invalidJson,
   optionalFlag,
   optionalInteger,
   optionalText,
@@ -28,18 +28,18 @@ const KINDS: ReadonlyMap<string, number> = new Map([
 ]);
 
 /** Fields that the ledger stores without interpreting them. */
-const KEPT_FIELDS = ['code', 'user_data', 'metadata', 'effective_time', 'imported_time'];
+const STORED_FIELDS = ['code', 'user_data', 'metadata', 'effective_time', 'imported_time'];
 /** Optional fields of a payment beyond the basic four. */
-const FURTHER_FIELDS = ['kind', 'timeout_ms', 'balancing', ...KEPT_FIELDS];
-const PARTIES = ['request_id', 'from', 'to', 'amount', 'ledger'];
-export const TRANSFER_FIELDS: readonly string[] = [...PARTIES, ...FURTHER_FIELDS, 'pending_id', 'reverses'];
+const EXTENDED_FIELDS = ['kind', 'timeout_ms', 'balancing', ...STORED_FIELDS];
+const BASIC_FIELDS = ['request_id', 'from', 'to', 'amount', 'ledger'];
+export const TRANSFER_FIELDS: readonly string[] = [...BASIC_FIELDS, ...EXTENDED_FIELDS, 'pending_id', 'reverses'];
 /** Fields of a post, void or reversal, whose action and target are in the path. */
-export const FOLLOWING_FIELDS: readonly string[] = [...PARTIES, ...KEPT_FIELDS];
+export const FOLLOW_UP_FIELDS: readonly string[] = [...BASIC_FIELDS, ...STORED_FIELDS];
 const MAX_U32 = 0xffff_ffff;
 
 /** Whether a payment uses more than the four basic fields, and so gets the detailed response. */
-export function saysMore(body: JsonObject): boolean {
-  return FURTHER_FIELDS.some((field) => Object.hasOwn(body, field) && body[field] !== null);
+export function hasExtendedFields(body: JsonObject): boolean {
+  return EXTENDED_FIELDS.some((field) => Object.hasOwn(body, field) && body[field] !== null);
 }
 
 /** Whether the transfer posts, voids or reverses another one, and so may omit accounts, ledger and amount. */
@@ -52,16 +52,16 @@ export function refersToAnother({ kind, reverses }: Transfer): boolean {
  *
  * @param where location of the transfer for error messages, such as `in transfers[1]`
  */
-export function transferIn(body: JsonObject, known = TRANSFER_FIELDS, where?: string): Transfer {
-  const transfer = fieldsIn(body);
+export function parseTransfer(body: JsonObject, known = TRANSFER_FIELDS, where?: string): Transfer {
+  const transfer = parseFields(body);
   refuseUnknownFields(body, known, where);
   // An empty id must not count as absent, or the reversal would be treated as an ordinary payment.
-  if (body['reverses'] === '') throw faultOfResult(refusalInfo('reverses_invalid'), 'reverses');
-  if (body['pending_id'] === '') throw faultOfResult(refusalInfo('pending_id_invalid'), 'pending_id');
+  if (body['reverses'] === '') throw errorForResult(refusalInfo('reverses_invalid'), 'reverses');
+  if (body['pending_id'] === '') throw errorForResult(refusalInfo('pending_id_invalid'), 'pending_id');
   return transfer;
 }
 
-function fieldsIn(body: JsonObject): Transfer {
+function parseFields(body: JsonObject): Transfer {
   const text = (field: string): string => optionalText(body, field) ?? '';
   const number = (field: string): string => String(optionalInteger(body, field) ?? 0);
   return {
@@ -72,10 +72,10 @@ function fieldsIn(body: JsonObject): Transfer {
     credit_handle: '0',
     amount: text('amount'),
     ledger: text('ledger'),
-    code: codeIn(body),
+    code: parseCode(body),
     user_data: uint64Text(body, 'user_data'),
     metadata: base64Bytes(body, 'metadata'),
-    kind: kindIn(body),
+    kind: parseKind(body),
     pending_id: text('pending_id'),
     timeout_ms: number('timeout_ms'),
     balancing: optionalFlag(body, 'balancing'),
@@ -85,25 +85,25 @@ function fieldsIn(body: JsonObject): Transfer {
   };
 }
 
-function codeIn(body: JsonObject): number {
+function parseCode(body: JsonObject): number {
   const code = optionalInteger(body, 'code') ?? 0;
-  if (code > MAX_U32) throw notTheJson('code must be below 2^32');
+  if (code > MAX_U32) throw invalidJson('code must be below 2^32');
   return code;
 }
 
-function kindIn(body: JsonObject): number {
+function parseKind(body: JsonObject): number {
   const kind = KINDS.get(optionalText(body, 'kind') ?? 'plain');
-  if (kind === undefined) throw notTheJson(`kind must be ${[...KINDS.keys()].join(', ')}`);
+  if (kind === undefined) throw invalidJson(`kind must be ${[...KINDS.keys()].join(', ')}`);
   return kind;
 }
 
 /** Returns the description of a transfer's result. */
-export function infoOf(outcome: OutcomeRow | ItemFault): ResultInfo {
-  return outcome instanceof ItemFault ? outcome.info : resultInfo(outcome.result);
+export function infoOf(outcome: OutcomeRow | ItemError): ResultInfo {
+  return outcome instanceof ItemError ? outcome.info : resultInfo(outcome.result);
 }
 
 /** Returns the JSON of a completed transfer. The response to a replay differs only in its consistency token. */
-export function doneJson(command: TransferItem, outcome: OutcomeRow, reader: LedgerReader): object {
+export function completedTransferJson(command: TransferItem, outcome: OutcomeRow, reader: LedgerReader): object {
   const { amount, amountMoved, debitHandle, creditHandle, effect, offset, scale, timestamp } = outcome;
   const name = (handle: number): string | null => reader.accountByHandle(handle)?.name ?? null;
   return {
@@ -112,7 +112,7 @@ export function doneJson(command: TransferItem, outcome: OutcomeRow, reader: Led
     result: resultName(outcome.result),
     from: name(debitHandle),
     // A payee in another partition may not be known here yet.
-    to: name(creditHandle) ?? nameIn(command.credit),
+    to: name(creditHandle) ?? accountNameOf(command.credit),
     ledger: reader.ledgerByNumber(outcome.ledgerNumber)?.code ?? null,
     amount_moved: formatMinor(amountMoved, scale),
     amount_held: formatMinor(effect === 'held' ? amount : 0n, scale),
@@ -121,7 +121,7 @@ export function doneJson(command: TransferItem, outcome: OutcomeRow, reader: Led
   };
 }
 
-function nameIn(account: TransferItem['credit']): string | null {
+function accountNameOf(account: TransferItem['credit']): string | null {
   return account && 'name' in account ? account.name : null;
 }
 

@@ -2,14 +2,14 @@
 import { formatMinor, MAX_SCALE, minorFromRest, normaliseAmount } from '../../ledger/commands/amounts';
 import { type TransferCommand } from '../../ledger/commands/command-codec';
 import { formatId, isLedgerCode, normaliseId, normaliseName, type TransferId } from '../../ledger/commands/identifiers';
-import { carriesTime } from '../../ledger/commands/id-time';
+import { hasTimestamp } from '../../ledger/commands/id-time';
 import { type LedgerView } from '../../ledger/reader';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { type Transfer, TransferKind } from '../../proto/ledger-v1';
 import { type CallContext } from '../call-context';
-import { type Budget, within } from '../deadline';
-import { type Fault, faultOfResult, refusalInfo } from '../errors';
-import { decisionOf, ItemFault } from '../item-fault';
+import { type Budget, withTimeout } from '../deadline';
+import { type ApiError, errorForResult, refusalInfo } from '../errors';
+import { singleOutcome, ItemError } from '../item-fault';
 import { type Limits } from '../../group/limits';
 import { type NodePort } from '../../group/node-port';
 import { readableTransfer } from '../readable';
@@ -23,16 +23,23 @@ import { LIST_PARAMETERS } from './history-query';
 import { withIdempotencyKey } from './idempotency-key';
 import { DEFAULT_LEDGER, ledgerOfAccounts } from './payment-ledger';
 import { CONSISTENCY_ONLY, consistencyOf, NO_PARAMETERS } from './query';
-import { ok, type Reply, replyOfFault } from './reply';
+import { ok, type Reply, errorReply } from './reply';
 import { endpoint, type HttpRequest, type Methods } from './router';
-import { doneJson, FOLLOWING_FIELDS, refersToAnother, saysMore, transferIn, viewJson } from './transfer-json';
+import {
+  completedTransferJson,
+  FOLLOW_UP_FIELDS,
+  refersToAnother,
+  hasExtendedFields,
+  parseTransfer,
+  viewJson,
+} from './transfer-json';
 
 /** Header that marks the response to a repeated request. */
 export const REPLAYED = { 'Idempotency-Replayed': 'true' };
 
 export function transferRoutes(port: NodePort, limits: Limits, transfers: TransferWrites): Record<string, Methods> {
-  const following = (action: Following): Methods => ({
-    POST: endpoint(NO_PARAMETERS, (request) => follow(port, transfers, request, action)),
+  const followUpEndpoint = (action: FollowUpAction): Methods => ({
+    POST: endpoint(NO_PARAMETERS, (request) => submitFollowUp(port, transfers, request, action)),
   });
   return {
     '/api/v1/transfers': {
@@ -40,34 +47,34 @@ export function transferRoutes(port: NodePort, limits: Limits, transfers: Transf
       POST: endpoint(NO_PARAMETERS, (request) => createTransfer(port, transfers, request)),
     },
     '/api/v1/transfers/{request_id}': { GET: endpoint(CONSISTENCY_ONLY, (request) => getTransfer(port, request)) },
-    '/api/v1/transfers/{request_id}/post': following('post'),
-    '/api/v1/transfers/{request_id}/void': following('void'),
-    '/api/v1/transfers/{request_id}/reverse': following('reverse'),
+    '/api/v1/transfers/{request_id}/post': followUpEndpoint('post'),
+    '/api/v1/transfers/{request_id}/void': followUpEndpoint('void'),
+    '/api/v1/transfers/{request_id}/reverse': followUpEndpoint('reverse'),
   };
 }
 
 async function createTransfer(port: NodePort, transfers: TransferWrites, request: HttpRequest): Promise<Reply> {
   const body = withIdempotencyKey(parseObject(request.body), 'request_id', request.idempotencyKey);
   // A field of the wrong type counts as invalid JSON, which is reported first.
-  const item = transferIn(body);
+  const item = parseTransfer(body);
   // The id is checked first for all kinds of transfers.
   const id = normaliseId(item.id);
-  if (id?.kind !== 'uuid') throw faultOfResult(refusalInfo('request_id_invalid'), 'request_id');
+  if (id?.kind !== 'uuid') throw errorForResult(refusalInfo('request_id_invalid'), 'request_id');
   if (refersToAnother(item)) return submitOne(port, transfers, request, transferCommand(item, port.ledger));
-  const named = optionalText(body, 'ledger');
-  const ledger = named ?? (await ledgerOfAccounts(port, item, request));
+  const explicitLedger = optionalText(body, 'ledger');
+  const ledger = explicitLedger ?? (await ledgerOfAccounts(port, item, request));
   const command = await readPayment(port, id, { ...item, ledger }, request.budget);
   let submitted = await transfers.submit([command], 'transfer', request);
-  const isInferred = named === undefined && ledger !== DEFAULT_LEDGER;
-  if (isInferred && decisionOf(submitted.outcomes).result === ResultCode.EXISTS_WITH_DIFFERENT_LEDGER) {
+  const isInferred = explicitLedger === undefined && ledger !== DEFAULT_LEDGER;
+  if (isInferred && singleOutcome(submitted.outcomes).result === ResultCode.EXISTS_WITH_DIFFERENT_LEDGER) {
     // An earlier attempt may have used the default ledger because its accounts did not exist yet. Resubmit with that
     // ledger to get its result. The id is already taken, so no money can move.
     submitted = await transfers.submit([{ ...command, ledger: DEFAULT_LEDGER }], 'transfer', request);
   }
-  if (saysMore(body)) return detailedReply(port, request, command, submitted);
-  const outcome = decisionOf(submitted.outcomes);
+  if (hasExtendedFields(body)) return detailedReply(port, request, command, submitted);
+  const outcome = singleOutcome(submitted.outcomes);
   const replayed = outcome.replayed ? REPLAYED : {};
-  if (outcome.result !== ResultCode.OK) return replyOfFault(faultOfResult(resultInfo(outcome.result)), replayed);
+  if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(resultInfo(outcome.result)), replayed);
   const { debit, credit } = command;
   const answer = {
     request_id: formatId(id),
@@ -78,21 +85,21 @@ async function createTransfer(port: NodePort, transfers: TransferWrites, request
   return ok(answer, 201, replayed);
 }
 
-type Following = 'post' | 'void' | 'reverse';
+type FollowUpAction = 'post' | 'void' | 'reverse';
 
 /** Posts, voids or reverses the transfer that the path names. */
-async function follow(
+async function submitFollowUp(
   port: NodePort,
   transfers: TransferWrites,
   request: HttpRequest,
-  action: Following,
+  action: FollowUpAction,
 ): Promise<Reply> {
   const body = withIdempotencyKey(parseObject(request.body), 'request_id', request.idempotencyKey);
   const to = request.params['request_id'] ?? '';
   const reverses = action === 'reverse' ? to : '';
   const pending = action === 'reverse' ? '' : to;
   const kind = { post: TransferKind.POST, void: TransferKind.VOID, reverse: TransferKind.PLAIN }[action];
-  const item = { ...transferIn(body, FOLLOWING_FIELDS), kind, pending_id: pending, reverses };
+  const item = { ...parseTransfer(body, FOLLOW_UP_FIELDS), kind, pending_id: pending, reverses };
   return submitOne(port, transfers, request, transferCommand(item, port.ledger));
 }
 
@@ -100,9 +107,9 @@ async function submitOne(
   port: NodePort,
   transfers: TransferWrites,
   context: CallContext,
-  command: TransferItem | ItemFault,
+  command: TransferItem | ItemError,
 ): Promise<Reply> {
-  if (command instanceof ItemFault) return refuseItem(port, command, context);
+  if (command instanceof ItemError) return refuseItem(port, command, context);
   return detailedReply(port, context, command, await transfers.submit([command], 'transfer', context));
 }
 
@@ -112,12 +119,12 @@ async function detailedReply(
   command: TransferItem,
   { outcomes, position }: SubmittedItems,
 ): Promise<Reply> {
-  const outcome = decisionOf(outcomes);
+  const outcome = singleOutcome(outcomes);
   const replayed = outcome.replayed ? REPLAYED : {};
-  if (outcome.result !== ResultCode.OK) return replyOfFault(faultOfResult(resultInfo(outcome.result)), replayed);
+  if (outcome.result !== ResultCode.OK) return errorReply(errorForResult(resultInfo(outcome.result)), replayed);
   // The leader has applied the write; wait until this node has too, so that it can look up the account names.
   const { value } = await readAt(port, { level: 'AT_LEAST', token: position.token }, context.budget, (reader) =>
-    doneJson(command, outcome, reader),
+    completedTransferJson(command, outcome, reader),
   );
   return ok({ ...value, token: position.token }, 201, replayed);
 }
@@ -132,25 +139,25 @@ async function readPayment(port: NodePort, id: TransferId, item: Transfer, budge
   const from = item.debit_account.trim();
   const to = item.credit_account.trim();
   const { ledger: code } = item;
-  if (from === '') throw faultOfResult(refusalInfo('from_required'), 'from');
+  if (from === '') throw errorForResult(refusalInfo('from_required'), 'from');
   const ledger = isLedgerCode(code) ? await findLedger(port, code, budget) : undefined;
   const amount = minorFromRest(item.amount, ledger?.scale ?? MAX_SCALE, ledger?.rounding ?? 'half_up');
-  if ('error' in amount) throw amountFault(amount.error, ledger);
-  if (to === '') throw faultOfResult(refusalInfo('to_required'), 'to');
+  if ('error' in amount) throw amountError(amount.error, ledger);
+  if (to === '') throw errorForResult(refusalInfo('to_required'), 'to');
   const debit = normaliseName(from);
-  if (debit === undefined) throw faultOfResult(refusalInfo('debit_account_invalid'), 'from');
+  if (debit === undefined) throw errorForResult(refusalInfo('debit_account_invalid'), 'from');
   const credit = normaliseName(to);
-  if (credit === undefined) throw faultOfResult(refusalInfo('credit_account_invalid'), 'to');
-  if (debit === credit) throw faultOfResult(refusalInfo('accounts_must_be_different'), 'to');
-  if (!isLedgerCode(code)) throw faultOfResult(refusalInfo('ledger_code_invalid'), 'ledger');
-  if (ledger === undefined) throw faultOfResult(resultInfo(ResultCode.LEDGER_NOT_FOUND), 'ledger');
-  if (port.ledger.dedupAgeMs() > 0 && !carriesTime(id)) throw faultOfResult(refusalInfo('id_must_carry_time'), 'id');
-  const normal = normaliseAmount(amount.text);
-  if ('error' in normal) throw amountFault(normal.error, ledger);
-  const parts = { id, debit: { name: debit }, credit: { name: credit }, amount: normal };
+  if (credit === undefined) throw errorForResult(refusalInfo('credit_account_invalid'), 'to');
+  if (debit === credit) throw errorForResult(refusalInfo('accounts_must_be_different'), 'to');
+  if (!isLedgerCode(code)) throw errorForResult(refusalInfo('ledger_code_invalid'), 'ledger');
+  if (ledger === undefined) throw errorForResult(resultInfo(ResultCode.LEDGER_NOT_FOUND), 'ledger');
+  if (port.ledger.dedupAgeMs() > 0 && !hasTimestamp(id)) throw errorForResult(refusalInfo('id_must_carry_time'), 'id');
+  const normalised = normaliseAmount(amount.text);
+  if ('error' in normalised) throw amountError(normalised.error, ledger);
+  const parts = { id, debit: { name: debit }, credit: { name: credit }, amount: normalised };
   const command = commandFromParts(item, parts);
-  if (command instanceof ItemFault) throw faultOfResult(command.info, command.field);
-  if (command.kind !== 'transfer') throw faultOfResult(refusalInfo('flags_invalid'), 'kind');
+  if (command instanceof ItemError) throw errorForResult(command.info, command.field);
+  if (command.kind !== 'transfer') throw errorForResult(refusalInfo('flags_invalid'), 'kind');
   return { ...command, debit: { name: debit }, credit: { name: credit } };
 }
 
@@ -158,20 +165,20 @@ async function readPayment(port: NodePort, id: TransferId, item: Transfer, budge
 async function findLedger(port: NodePort, code: string, budget: Budget): Promise<LedgerView | undefined> {
   const known = port.ledger.ledger(code);
   if (known !== undefined) return known;
-  await within(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.patienceMs, 'read');
+  await withTimeout(port.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget.timeoutMs, 'read');
   return port.ledger.ledger(code);
 }
 
-function amountFault(error: Parameters<typeof refusalInfo>[0], ledger: LedgerView | undefined): Fault {
+function amountError(error: Parameters<typeof refusalInfo>[0], ledger: LedgerView | undefined): ApiError {
   const info = refusalInfo(error);
-  if (error !== 'amount_lt_min') return faultOfResult(info, 'amount');
+  if (error !== 'amount_lt_min') return errorForResult(info, 'amount');
   const unit = formatMinor(1n, ledger?.scale ?? MAX_SCALE);
-  return faultOfResult(info, 'amount', `ensure this value is greater than ${unit}`);
+  return errorForResult(info, 'amount', `ensure this value is greater than ${unit}`);
 }
 
 async function getTransfer(port: NodePort, request: HttpRequest): Promise<Reply> {
   const id = normaliseId(request.params['request_id'] ?? '');
-  if (id === undefined) throw faultOfResult(refusalInfo('id_invalid'), 'request_id');
+  if (id === undefined) throw errorForResult(refusalInfo('id_invalid'), 'request_id');
   const { value, position } = await readAt(port, consistencyOf(request.query), request.budget, (reader) =>
     readableTransfer(reader, request.access, reader.transferById(id)),
   );

@@ -14,7 +14,7 @@ import {
 import {
   asObject,
   type JsonObject,
-  notTheJson,
+  invalidJson,
   optionalInteger,
   optionalText,
   parseObject,
@@ -47,7 +47,8 @@ export function webhookRoutes(port: NodePort): Record<string, Methods> {
 
 async function list(port: NodePort, request: HttpRequest): Promise<Reply> {
   const full = request.query.get('full_urls') ?? 'false';
-  if (full !== 'true' && full !== 'false') throw invalid('full_urls', 'QUERY_INVALID', 'full_urls must be true or false.');
+  if (full !== 'true' && full !== 'false')
+    throw invalid('full_urls', 'QUERY_INVALID', 'full_urls must be true or false.');
   return ok({ webhooks: (await listWebhooks(port, request, full === 'true')).map(viewJson) });
 }
 
@@ -87,13 +88,16 @@ function listOf(object: JsonObject, field: string): readonly (string | number)[]
   const value = object[field] ?? [];
   const isPlain = (item: unknown): item is string | number => typeof item === 'string' || typeof item === 'number';
   if (Array.isArray(value) && value.every(isPlain)) return value;
-  throw notTheJson(`filter.${field} must be a list`);
+  throw invalidJson(`filter.${field} must be a list`);
 }
 
 function viewJson({ filter, createdAt, createdBy, nextOffsets, ...webhook }: WebhookView): object {
   return {
     ...webhook,
     ...(filter && { filter: Object.fromEntries(Object.entries(filter).filter(([, list]) => (list as []).length > 0)) }),
-    ...{ created_at: createdAt, created_by: createdBy, next_offset: nextOffsets[0], next_offsets: nextOffsets },
+    created_at: createdAt,
+    created_by: createdBy,
+    next_offset: nextOffsets[0],
+    next_offsets: nextOffsets,
   };
 }

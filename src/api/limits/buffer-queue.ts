@@ -2,18 +2,18 @@
  * A FIFO queue of calls that wait for buffer space. A short wait absorbs bursts. While a buffer is short of space,
  * calls whose caller has stopped sending or reading are aborted to free it.
  */
-import { type Fault } from '../errors';
+import { type ApiError } from '../errors';
 import { BufferShare, type Lease, SMALL_MESSAGE_BYTES, type SpaceRequest } from './lease';
 import { type Usage } from './usage';
 
-export interface BufferTimes {
+export interface BufferTimeouts {
   /** Maximum wait of a refusable call while its queue makes no progress. The total wait is at most ten times this. */
   readonly maxWaitMs: number;
   /** A call counts as stalled once its caller has made no progress for this long. */
   readonly stallMs: number;
 }
 
-export const DEFAULT_BUFFER_TIMES: BufferTimes = { maxWaitMs: 3000, stallMs: 10_000 };
+export const DEFAULT_BUFFER_TIMEOUTS: BufferTimeouts = { maxWaitMs: 3000, stallMs: 10_000 };
 
 /**
  * Waiting time is measured in sweeps rather than by the clock. A node whose event loop is busy neither reads nor
@@ -26,11 +26,11 @@ const MIN_STALLED_SWEEPS = 20;
 const MAX_WAITING = { caller: 1024, public: 1024, node: 4096 } as const;
 
 export interface BufferQueueOptions {
-  readonly times: BufferTimes;
+  readonly times: BufferTimeouts;
   readonly now: () => number;
   /** All open leases. */
   readonly leases: ReadonlySet<Lease>;
-  readonly refuse: (fault: Fault, owner: string) => Fault;
+  readonly refuse: (apiError: ApiError, owner: string) => ApiError;
   readonly abort: (lease: Lease) => void;
 }
 
@@ -46,7 +46,7 @@ export class BufferQueue {
   /** For each call, when its current stall began and how many sweeps have observed that stall. */
   private readonly stalls = new WeakMap<Lease, { readonly since: number; sweeps: number }>();
   /** For each buffer, the sweep count when a waiting call last got space in it. */
-  private readonly movedAt = new WeakMap<Usage, number>();
+  private readonly lastProgressAt = new WeakMap<Usage, number>();
   private isWakeScheduled = false;
   private isSweepScheduled = false;
 
@@ -92,7 +92,7 @@ export class BufferQueue {
     for (const waiter of [...this.waiters]) {
       if (!waiter.lease.isClosed && waiter.lease.fullBuffer(waiter.share)) continue;
       this.remove(waiter);
-      for (const usage of waiter.lease.usages) this.movedAt.set(usage, this.sweeps);
+      for (const usage of waiter.lease.usages) this.lastProgressAt.set(usage, this.sweeps);
       waiter.proceed();
     }
   }
@@ -102,16 +102,16 @@ export class BufferQueue {
     for (const usage of waiter.lease.usages) usage.waiting--;
   }
 
-  private sweep(isPunctual: boolean): void {
+  private sweep(isOnTime: boolean): void {
     const now = ++this.sweeps;
     const maxWait = this.options.times.maxWaitMs / SWEEP_INTERVAL_MS;
-    const needsAnother = !isPunctual || this.abortStalled();
+    const needsAnother = !isOnTime || this.abortStalled();
     this.wake();
     for (const waiter of [...this.waiters]) {
       const { lease, share, since, refuse } = waiter;
       const full = lease.fullBuffer(share);
       if (!refuse || !full) continue;
-      const isMoving = now - Math.max(since, this.movedAt.get(full) ?? since) < maxWait;
+      const isMoving = now - Math.max(since, this.lastProgressAt.get(full) ?? since) < maxWait;
       if (isMoving && now - since < 10 * maxWait) continue;
       this.remove(waiter);
       refuse(this.options.refuse(full.refusal('bufferBytes'), lease.owner));

@@ -39,30 +39,30 @@ export class Connections {
     if (socket.destroyed) return connection;
     this.makeSpace(address);
     this.total++;
-    this.list(connection);
+    this.addUnclaimed(connection);
     socket.once('close', () => this.remove(connection));
     return connection;
   }
 
   /** Assigns an unclaimed connection to `owners`, which must each have a free slot. */
   claim(connection: Connection, owners: readonly Usage[]): void {
-    if (!this.unlist(connection)) return;
+    if (!this.removeUnclaimed(connection)) return;
     connection.owners = owners;
     for (const usage of owners) usage.connections++;
   }
 
   /** Makes an unclaimed connection the last one to be dropped. */
   touch(connection: Connection): void {
-    if (this.unlist(connection)) this.list(connection);
+    if (this.removeUnclaimed(connection)) this.addUnclaimed(connection);
   }
 
   private makeSpace(address: string): void {
     const { caller, node } = this.quotas;
-    const neighbours = this.unclaimedByAddress.get(address);
-    const isAddressFull = neighbours !== undefined && neighbours.size >= caller.connections + SPARE_CONNECTIONS;
+    const sameAddress = this.unclaimedByAddress.get(address);
+    const isAddressFull = sameAddress !== undefined && sameAddress.size >= caller.connections + SPARE_CONNECTIONS;
     const isNodeFull = this.total >= Math.ceil(node.connections * (1 + OPERATOR_RESERVE)) + SPARE_CONNECTIONS;
     if (!isAddressFull && !isNodeFull) return;
-    const [oldest] = isAddressFull ? neighbours : this.unclaimed;
+    const [oldest] = isAddressFull ? sameAddress : this.unclaimed;
     if (oldest === undefined) return;
     this.remove(oldest);
     oldest.socket.destroy();
@@ -70,23 +70,23 @@ export class Connections {
   }
 
   private remove(connection: Connection): void {
-    if (this.unlist(connection) || connection.owners) this.total--;
+    if (this.removeUnclaimed(connection) || connection.owners) this.total--;
     for (const usage of connection.owners ?? []) usage.connections--;
     connection.owners = undefined;
   }
 
-  private list(connection: Connection): void {
+  private addUnclaimed(connection: Connection): void {
     this.unclaimed.add(connection);
-    const neighbours = this.unclaimedByAddress.get(connection.address) ?? new Set();
-    this.unclaimedByAddress.set(connection.address, neighbours.add(connection));
+    const sameAddress = this.unclaimedByAddress.get(connection.address) ?? new Set();
+    this.unclaimedByAddress.set(connection.address, sameAddress.add(connection));
   }
 
   /** @returns whether the connection was open and unclaimed */
-  private unlist(connection: Connection): boolean {
+  private removeUnclaimed(connection: Connection): boolean {
     if (!this.unclaimed.delete(connection)) return false;
-    const neighbours = this.unclaimedByAddress.get(connection.address);
-    neighbours?.delete(connection);
-    if (neighbours?.size === 0) this.unclaimedByAddress.delete(connection.address);
+    const sameAddress = this.unclaimedByAddress.get(connection.address);
+    sameAddress?.delete(connection);
+    if (sameAddress?.size === 0) this.unclaimedByAddress.delete(connection.address);
     return true;
   }
 }

@@ -1,5 +1,5 @@
 /** A lease tracks one call's use of its caller's and the node's quotas, from admission until the call ends. */
-import { type Fault } from '../errors';
+import { type ApiError } from '../errors';
 import { type Claimant, type Usage } from './usage';
 
 export type CallKind = 'calls' | 'streams';
@@ -39,19 +39,19 @@ export interface SpaceRequest {
   /** Called when there is space. It must claim its bytes before it returns, so that the next waiting call sees them. */
   readonly proceed: () => void;
   /** If set, the call is refused through this callback instead of waiting indefinitely. */
-  readonly refuse?: ((fault: Fault) => void) | undefined;
+  readonly refuse?: ((apiError: ApiError) => void) | undefined;
 }
 
 /** The part of the limiter that leases report to. */
 export interface LeaseHost {
   now(): number;
   /** Counts and logs a refusal, and returns it. */
-  refuse(fault: Fault, owner: string): Fault;
+  refuse(apiError: ApiError, owner: string): ApiError;
   /** Whether any calls are waiting for buffer space. */
   hasQueue(): boolean;
   enqueue(lease: Lease, request: SpaceRequest): void;
   onSpaceFreed(): void;
-  onOverdrawn(): void;
+  onOverLimit(): void;
   onClosed(lease: Lease): void;
 }
 
@@ -127,7 +127,7 @@ export class Lease {
   requireSpace(): void {
     const full = this.fullBuffer(BufferShare.WORK);
     if (!full) return;
-    this.host.onOverdrawn();
+    this.host.onOverLimit();
     throw this.host.refuse(full.refusal('bufferBytes'), this.owner);
   }
 
@@ -142,7 +142,7 @@ export class Lease {
     this.bytes += bytes;
     for (const usage of this.usages) {
       usage.bufferBytes += bytes;
-      if (usage.bufferBytes > usage.quota.bufferBytes) this.host.onOverdrawn();
+      if (usage.bufferBytes > usage.quota.bufferBytes) this.host.onOverLimit();
     }
   }
 

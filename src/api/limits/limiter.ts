@@ -1,12 +1,12 @@
 /** Applies the quotas of callers and of the node. The gRPC and the HTTP server of a node share one limiter. */
 import { type Socket } from 'node:net';
 import { type EventLog } from '../../platform/environment';
-import { LogAllowance } from '../../platform/log-allowance';
+import { LogRateLimiter } from '../../platform/log-allowance';
 import { type Access } from '../../security/access';
 import { type Caller } from '../../security/caller';
-import { CALL_RIGHTS } from '../../security/rights/call-rights';
-import { type Fault } from '../errors';
-import { BufferQueue, type BufferTimes, DEFAULT_BUFFER_TIMES } from './buffer-queue';
+import { CALL_PERMISSIONS } from '../../security/rights/call-rights';
+import { type ApiError } from '../errors';
+import { BufferQueue, type BufferTimeouts, DEFAULT_BUFFER_TIMEOUTS } from './buffer-queue';
 import { type Connection, Connections } from './connections';
 import { type CallKind, Lease, type LeaseHolder, type LeaseHost, SMALL_MESSAGE_BYTES } from './lease';
 import { type QuotaOverrides, type Quotas, quotasOf } from './quotas';
@@ -34,7 +34,7 @@ const MIN_CALLERS_TO_PRUNE = 1024;
 /** @param call the name of the call, as in the table of required permissions */
 export function classOfCall(call: string): CallClass {
   if (HEALTH_CHECKS.has(call)) return 'health';
-  if (CALL_RIGHTS[call]?.needs === 'nothing') return 'public';
+  if (CALL_PERMISSIONS[call]?.needs === 'nothing') return 'public';
   return OPERATIONS.test(call) ? 'operations' : 'ordinary';
 }
 
@@ -49,7 +49,7 @@ export function mayUseReserve(access: Access, callClass: CallClass): boolean {
 
 export interface LimiterOptions {
   readonly quotas?: QuotaOverrides;
-  readonly times?: Partial<BufferTimes>;
+  readonly times?: Partial<BufferTimeouts>;
   readonly log?: Pick<EventLog, 'warn'>;
   /** Returns monotonic time in milliseconds. */
   readonly now?: () => number;
@@ -78,31 +78,31 @@ export class Limiter {
   private readonly healthChecks = new Set<Lease>();
   private readonly connections: Connections;
   private readonly refusals = new Map<string, number>();
-  private readonly warnings: LogAllowance | undefined;
+  private readonly warnings: LogRateLimiter | undefined;
   private readonly host: LeaseHost;
 
   constructor({ quotas, times, log, now = () => performance.now() }: LimiterOptions = {}) {
     this.quotas = quotasOf(quotas);
     this.node = new Usage('node', this.quotas.node, now());
     this.publicCalls = new Usage('public', this.quotas.caller, now());
-    this.warnings = log && new LogAllowance({ monotonicMillis: now }, log);
+    this.warnings = log && new LogRateLimiter({ monotonicMs: now }, log);
     this.connections = new Connections(this.quotas, ({ address }) =>
-      this.note('CONNECTION_DROPPED', address, 'closed an unauthenticated connection to admit a newer one'),
+      this.recordRefusal('CONNECTION_DROPPED', address, 'closed an unauthenticated connection to admit a newer one'),
     );
-    const refuse = (fault: Fault, owner: string): Fault => {
-      this.note(fault.reason, owner, `a call was refused: ${fault.message}`);
-      return fault;
+    const refuse = (apiError: ApiError, owner: string): ApiError => {
+      this.recordRefusal(apiError.reason, owner, `a call was refused: ${apiError.message}`);
+      return apiError;
     };
     const abort = (lease: Lease): void => this.abort(lease);
     const { leases } = this;
-    const queue = new BufferQueue({ times: { ...DEFAULT_BUFFER_TIMES, ...times }, now, leases, refuse, abort });
+    const queue = new BufferQueue({ times: { ...DEFAULT_BUFFER_TIMEOUTS, ...times }, now, leases, refuse, abort });
     this.host = {
       now,
       refuse,
       hasQueue: () => !queue.isEmpty,
       enqueue: (lease, request) => queue.add(lease, request),
       onSpaceFreed: () => queue.scheduleWake(),
-      onOverdrawn: () => queue.scheduleSweep(),
+      onOverLimit: () => queue.scheduleSweep(),
       onClosed: (lease) => leases.delete(lease) || this.healthChecks.delete(lease),
     };
   }
@@ -126,8 +126,8 @@ export class Limiter {
     const usages = this.usagesOf(call, now);
     const claimsConnection = connection.owners === undefined && callClass !== 'public';
     for (const usage of usages) {
-      const fault = refusalBy(usage, call, claimsConnection, now);
-      if (fault) throw this.host.refuse(fault, owner);
+      const apiError = quotaError(usage, call, claimsConnection, now);
+      if (apiError) throw this.host.refuse(apiError, owner);
     }
     for (const usage of usages) usage.countRequest();
     if (claimsConnection) this.connections.claim(connection, usages);
@@ -147,12 +147,13 @@ export class Limiter {
   ): Promise<T> {
     const usages = this.usagesAt(`admitting ${call.connection.address}`, this.host.now(), [this.node]);
     const full = usages.find(
-      (usage) => !usage.isBelow('calls', ANY_OPERATOR) || lacksHeaderSpace(usage, call.headerBytes, ANY_OPERATOR),
+      (usage) =>
+        !usage.isBelow('calls', POSSIBLE_OPERATOR) || lacksHeaderSpace(usage, call.headerBytes, POSSIBLE_OPERATOR),
     );
     if (full) {
       // Ignore the admission's result: it logs and counts its own refusal, and the caller gets the quota error below.
       admission.catch(() => undefined);
-      const resource = full.isBelow('calls', ANY_OPERATOR) ? 'bufferBytes' : 'calls';
+      const resource = full.isBelow('calls', POSSIBLE_OPERATOR) ? 'bufferBytes' : 'calls';
       throw this.host.refuse(full.refusal(resource), call.connection.address);
     }
     const lease = new Lease(this.host, call.connection.address, usages, call.holder, 'calls');
@@ -209,21 +210,21 @@ export class Limiter {
   }
 
   private abort(lease: Lease): void {
-    this.note('CALL_STALLED', lease.owner, `aborted a stalled call that held ${lease.bytes} bytes`);
+    this.recordRefusal('CALL_STALLED', lease.owner, `aborted a stalled call that held ${lease.bytes} bytes`);
     lease.close();
     lease.holder.abort();
   }
 
-  private note(reason: string, caller: string, message: string): void {
+  private recordRefusal(reason: string, caller: string, message: string): void {
     this.refusals.set(reason, (this.refusals.get(reason) ?? 0) + 1);
     this.warnings?.warn({ caller, reason }, message);
   }
 }
 
 /** A caller that has not been authenticated yet may turn out to be an operator. */
-const ANY_OPERATOR = { isOperator: (): boolean => true };
+const POSSIBLE_OPERATOR = { isOperator: (): boolean => true };
 
-function refusalBy(usage: Usage, call: NewCall, claimsConnection: boolean, now: number): Fault | undefined {
+function quotaError(usage: Usage, call: NewCall, claimsConnection: boolean, now: number): ApiError | undefined {
   const { kind, holder } = call;
   if (claimsConnection && !usage.isBelow('connections', holder)) return usage.refusal('connections');
   if (!usage.isBelow(kind, holder)) return usage.refusal(kind);

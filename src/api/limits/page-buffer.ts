@@ -13,29 +13,29 @@ const READ_BYTES = 2 * 1024 * 1024;
 const RECORD_BYTES = 256;
 
 export class PageBuffer {
-  private held = 0;
+  private claimedBytes = 0;
 
   /** @param signal aborted when the reader needs no more pages */
   constructor(
     private readonly lease: Lease,
     private readonly signal: AbortSignal,
   ) {
-    signal.addEventListener('abort', () => this.hold(0), { once: true });
+    signal.addEventListener('abort', () => this.setClaim(0), { once: true });
   }
 
   /** Reads the next page once the previous one has been sent. Rejects when the signal is aborted. */
   async next(fullPageBytes: number, read: (maxBytes: number) => Promise<RecordPage>): Promise<RecordPage> {
     const { lease } = this;
-    while (lease.isSending) await this.until((done) => lease.onceFlushed(done));
-    this.hold(0);
+    while (lease.isSending) await this.waitFor((done) => lease.onceFlushed(done));
+    this.setClaim(0);
     let maxBytes = fullPageBytes;
     const begin = (): void => {
       if (lease.fullBuffer(BufferShare.FULL_PAGE)) maxBytes = SMALL_PAGE_BYTES;
-      this.hold(READ_BYTES);
+      this.setClaim(READ_BYTES);
     };
     if (lease.hasSpace(BufferShare.RECEIVE)) begin();
     else {
-      await this.until((done) => {
+      await this.waitFor((done) => {
         const proceed = (): void => {
           begin();
           done();
@@ -44,17 +44,19 @@ export class PageBuffer {
       });
     }
     const page = await read(maxBytes);
-    this.hold(page.records.reduce((sum, { value, key }) => sum + value.length + (key?.length ?? 0) + RECORD_BYTES, 0));
+    this.setClaim(
+      page.records.reduce((sum, { value, key }) => sum + value.length + (key?.length ?? 0) + RECORD_BYTES, 0),
+    );
     return page;
   }
 
-  private hold(bytes: number): void {
-    this.lease.release(this.held);
-    this.held = this.signal.aborted ? 0 : bytes;
-    this.lease.claim(this.held);
+  private setClaim(bytes: number): void {
+    this.lease.release(this.claimedBytes);
+    this.claimedBytes = this.signal.aborted ? 0 : bytes;
+    this.lease.claim(this.claimedBytes);
   }
 
-  private async until(subscribe: (done: () => void) => void): Promise<void> {
+  private async waitFor(subscribe: (done: () => void) => void): Promise<void> {
     const { signal } = this;
     signal.throwIfAborted();
     await new Promise<void>((resolve) => {

@@ -1,8 +1,8 @@
 /** Tracks the current resource usage of one caller or of a whole node, and builds the errors for exceeding a quota. */
-import { Fault } from '../errors';
+import { ApiError } from '../errors';
 import { OPERATOR_RESERVE, type Quota } from './quotas';
 
-export type Counted = 'connections' | 'calls' | 'streams';
+export type CountedResource = 'connections' | 'calls' | 'streams';
 
 /** The scope of a usage. `public` covers all calls that need no credentials. */
 export type Scope = 'caller' | 'public' | 'node';
@@ -22,7 +22,7 @@ const REFUSALS = {
   bufferBytes: { reason: 'BUFFER_FULL', what: 'buffered bytes', advice: 'Send less at once, and read the responses.' },
 } as const;
 
-const OWNERS: Readonly<Record<Scope, string>> = {
+const LIMIT_MESSAGES: Readonly<Record<Scope, string>> = {
   caller: 'This caller has reached its limit',
   public: 'Calls without credentials have reached their limit',
   node: 'This node has reached its limit',
@@ -48,7 +48,7 @@ export class Usage {
   }
 
   /** Whether less than `share` of the limit is in use. */
-  isBelow(resource: Counted | 'bufferBytes', claimant: Claimant, share = 1): boolean {
+  isBelow(resource: CountedResource | 'bufferBytes', claimant: Claimant, share = 1): boolean {
     const used = this[resource];
     const limit = this.quota[resource];
     return used < limit * share || used < limit * (share + this.reserveOf(claimant));
@@ -75,11 +75,11 @@ export class Usage {
     return isRefilled && this.connections + this.calls + this.streams + this.bufferBytes + this.waiting === 0;
   }
 
-  refusal(resource: keyof Quota, retryAfterMs?: number): Fault {
+  refusal(resource: keyof Quota, retryAfterMs?: number): ApiError {
     const { reason, what, advice } = REFUSALS[resource];
     const limit = this.quota[resource];
-    const message = `${OWNERS[this.scope]} of ${limit} ${what}; nothing was done. ${advice}`;
-    return new Fault('RESOURCE_EXHAUSTED', reason, message, {
+    const message = `${LIMIT_MESSAGES[this.scope]} of ${limit} ${what}; nothing was done. ${advice}`;
+    return new ApiError('RESOURCE_EXHAUSTED', reason, message, {
       details: { scope: this.scope, limit: String(limit) },
       ...(retryAfterMs !== undefined && { retryAfterMs }),
     });

@@ -1,16 +1,16 @@
 import { type MethodDefinition } from '@grpc/grpc-js';
 
-const asIs = (bytes: Buffer): Buffer => bytes;
+const identity = (bytes: Buffer): Buffer => bytes;
 
 function method(path: string, stream: boolean): MethodDefinition<Buffer, Buffer> {
   return {
     path,
     requestStream: stream,
     responseStream: stream,
-    requestSerialize: asIs,
-    requestDeserialize: asIs,
-    responseSerialize: asIs,
-    responseDeserialize: asIs,
+    requestSerialize: identity,
+    requestDeserialize: identity,
+    responseSerialize: identity,
+    responseDeserialize: identity,
   };
 }
 

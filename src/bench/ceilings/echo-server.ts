@@ -11,7 +11,7 @@ import { ECHO } from './echo-methods';
 
 const server = new Server({ 'grpc-node.flow_control_window': 16 * 1024 * 1024, 'grpc.enable_channelz': 0 });
 server.addService(ECHO, {
-  unary: (call: ServerUnaryCall<Buffer, Buffer>, answer: sendUnaryData<Buffer>) => answer(null, call.request),
+  unary: (call: ServerUnaryCall<Buffer, Buffer>, callback: sendUnaryData<Buffer>) => callback(null, call.request),
   // Send a short response to each long message, as a node does for a batch of rows.
   stream: (call: ServerDuplexStream<Buffer, Buffer>) => {
     call.on('data', (message: Buffer) => call.write(message.subarray(0, 64)));

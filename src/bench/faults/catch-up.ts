@@ -12,10 +12,10 @@ const VALUE_BYTES = 900 * 1024;
 const VALUES_IN_FLIGHT = 8;
 const ROWS_PER_BATCH = 8_190;
 const CALLERS = 16;
-const PATIENCE = 60_000;
-const SAMPLE_MILLIS = 1_000;
+const TIMEOUT_MS = 60_000;
+const SAMPLE_INTERVAL_MS = 1_000;
 /** A node that lags by at most this many entries counts as caught up, since writes never pause. */
-const CAUGHT_UP = 64;
+const MAX_CAUGHT_UP_LAG = 64;
 /** These flags make the leader discard old log entries, so that the returning node needs a snapshot. */
 const FLAGS = ['--log-level', 'info', '--snapshot-bytes', '256MiB', '--retention-bytes', '256MiB'];
 
@@ -31,7 +31,7 @@ interface CatchUpOptions {
   /** How long the write rate is measured before and after the node catches up. */
   readonly seconds: number;
   /** Maximum time allowed for catching up. */
-  readonly patienceSeconds: number;
+  readonly timeoutSeconds: number;
   readonly signal: AbortSignal;
   readonly onStep: (name: string) => void;
 }
@@ -64,46 +64,47 @@ async function run(cluster: ClusterProcess, options: CatchUpOptions): Promise<Ca
   const { onStep, seconds } = options;
   await fillState(cluster, options);
   const leader = await cluster.leader();
-  const away = cluster.node((leader + 1) % NODES);
-  await away.stop();
+  const stoppedNode = cluster.node((leader + 1) % NODES);
+  await stoppedNode.stop();
   await growLog(cluster, options);
-  const writer = await SteadyWriter.start(cluster.addresses, CALLERS, PATIENCE);
+  const writer = await SteadyWriter.start(cluster.addresses, CALLERS, TIMEOUT_MS);
   onStep('writes while it is away');
   const before = await rateOver(writer, seconds);
   onStep('writes while it catches up');
   const started = performance.now();
   const done = writer.acknowledged;
-  let seen = { at: started, acknowledged: done };
-  away.start();
-  setPriority(away.pid!, options.nice);
-  await away.until('it to have caught up', options.patienceSeconds * 1_000, async () => {
-    const [own, first] = await Promise.all(
-      [away.metrics(), cluster.node(leader).metrics()].map((one) => one.catch(() => '')),
+  let lastSample = { at: started, acknowledged: done };
+  stoppedNode.start();
+  setPriority(stoppedNode.pid!, options.nice);
+  await stoppedNode.until('it to have caught up', options.timeoutSeconds * 1_000, async () => {
+    const [nodeMetrics, leaderMetrics] = await Promise.all(
+      [stoppedNode.metrics(), cluster.node(leader).metrics()].map((request) => request.catch(() => '')),
     );
-    const behind = valueOf(first!, 'ledger_raft_last_index') - valueOf(own!, 'ledger_raft_applied_index');
-    const { at, acknowledged } = seen;
-    if (performance.now() - at >= SAMPLE_MILLIS) {
-      seen = { at: performance.now(), acknowledged: writer.acknowledged };
-      const rate = ((seen.acknowledged - acknowledged) * 1_000) / (seen.at - at);
+    const behind =
+      valueOf(leaderMetrics!, 'ledger_raft_last_index') - valueOf(nodeMetrics!, 'ledger_raft_applied_index');
+    const { at, acknowledged } = lastSample;
+    if (performance.now() - at >= SAMPLE_INTERVAL_MS) {
+      lastSample = { at: performance.now(), acknowledged: writer.acknowledged };
+      const rate = ((lastSample.acknowledged - acknowledged) * 1_000) / (lastSample.at - at);
       onStep(
         `${Number.isNaN(behind) ? 'starting' : `${behind} entries behind`}, ${Math.round(rate)} transfers per second`,
       );
     }
-    return behind <= CAUGHT_UP || options.signal.aborted;
+    return behind <= MAX_CAUGHT_UP_LAG || options.signal.aborted;
   });
-  const took = (performance.now() - started) / 1_000;
-  const during = (writer.acknowledged - done) / took;
+  const elapsedSeconds = (performance.now() - started) / 1_000;
+  const during = (writer.acknowledged - done) / elapsedSeconds;
   onStep('writes after that');
   const after = await rateOver(writer, seconds);
   await writer.stop();
-  const installed = /"bytes":(\d+)[^\n]*installed a snapshot from the leader/.exec(away.log(1 << 20));
+  const installed = /"bytes":(\d+)[^\n]*installed a snapshot from the leader/.exec(stoppedNode.log(1 << 20));
   return {
     rates: { before, during, after },
-    seconds: took,
+    seconds: elapsedSeconds,
     bySnapshot: installed !== null,
     snapshotMegabytes: Number(installed?.[1] ?? 0) / 1e6,
     memory: cluster.nodes.map((node) => ({
-      name: `${node.name}${node === away ? ', away' : ''}`,
+      name: `${node.name}${node === stoppedNode ? ', away' : ''}`,
       ...memoryOf(node.pid),
     })),
     load: loadavg()[0]!,
@@ -116,7 +117,7 @@ async function fillState(cluster: ClusterProcess, { transfers, signal, onStep }:
     addresses: cluster.addresses,
     accounts: 1_000,
     signal,
-    timeoutMs: PATIENCE,
+    timeoutMs: TIMEOUT_MS,
   });
   try {
     for (let done = 0; done < transfers && !signal.aborted;) {
@@ -129,7 +130,7 @@ async function fillState(cluster: ClusterProcess, { transfers, signal, onStep }:
 
 async function growLog(cluster: ClusterProcess, { gigabytes, signal, onStep }: CatchUpOptions): Promise<void> {
   const values = Math.ceil((gigabytes * 1e9) / VALUE_BYTES);
-  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: PATIENCE });
+  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
   const value = randomBytes(VALUE_BYTES);
   const tenth = Math.ceil(values / 10);
   let next = 0;
@@ -157,7 +158,7 @@ async function rateOver(writer: SteadyWriter, seconds: number): Promise<number> 
 export function catchUpText(run: CatchUpRun, gigabytes: number): string {
   const { before, during, after } = run.rates;
   const how = run.bySnapshot ? `by a snapshot of ${run.snapshotMegabytes.toFixed(0)} MB` : 'without a snapshot';
-  const memory = run.memory.map(({ name, now, most }) => `  ${name}: ${now} MiB now, ${most} MiB at most`);
+  const memory = run.memory.map(({ name, now, peak: most }) => `  ${name}: ${now} MiB now, ${most} MiB at most`);
   return [
     `${gigabytes} GB behind: caught up after ${run.seconds.toFixed(1)} s, ${how}.`,
     `Transfers per second: ${Math.round(before)} while it was away, ${Math.round(during)} while it caught up, ${Math.round(after)} after that.`,

@@ -5,12 +5,12 @@ import { SteadyWriter } from '../load/steady-writer';
 const NODES = 3;
 const CALLERS = 16;
 /** The measurement fails if a write gets no response for this long. */
-const PATIENCE = 30_000;
+const TIMEOUT_MS = 30_000;
 /** The cluster counts as recovered after this many acknowledged transfers. */
-const RECOVERED = 200;
+const RECOVERY_TRANSFERS = 200;
 
 /** How the leader's process ends. */
-type Loss = 'killed' | 'stopped';
+type StopMethod = 'killed' | 'stopped';
 
 interface FailoverOptions {
   readonly kills: number;
@@ -22,7 +22,7 @@ interface FailoverOptions {
 }
 
 interface FailoverRun {
-  readonly loss: Loss;
+  readonly loss: StopMethod;
   /** For each leader failure, the longest time in milliseconds without an acknowledged write. */
   readonly silences: readonly number[];
   /** The machine's one-minute load average at the end. */
@@ -40,10 +40,10 @@ export async function measureFailover(options: FailoverOptions): Promise<Failove
     flags: ['--log-level', 'info', ...(options.flags ?? [])],
   });
   try {
-    const writer = await SteadyWriter.start(cluster.addresses, CALLERS, PATIENCE);
+    const writer = await SteadyWriter.start(cluster.addresses, CALLERS, TIMEOUT_MS);
     const runs = [
-      await endLeaders('killed', options.kills, cluster, writer, options),
-      await endLeaders('stopped', options.stops, cluster, writer, options),
+      await stopLeaders('killed', options.kills, cluster, writer, options),
+      await stopLeaders('stopped', options.stops, cluster, writer, options),
     ];
     await writer.stop();
     return runs.filter((run) => run.silences.length > 0);
@@ -54,8 +54,8 @@ export async function measureFailover(options: FailoverOptions): Promise<Failove
   }
 }
 
-async function endLeaders(
-  loss: Loss,
+async function stopLeaders(
+  loss: StopMethod,
   times: number,
   cluster: ClusterProcess,
   writer: SteadyWriter,
@@ -63,11 +63,11 @@ async function endLeaders(
 ): Promise<FailoverRun> {
   const silences: number[] = [];
   for (let n = 1; n <= times && !signal.aborted; n++) {
-    await writer.untilAcknowledged(RECOVERED, PATIENCE);
+    await writer.untilAcknowledged(RECOVERY_TRANSFERS, TIMEOUT_MS);
     const leader = await cluster.leader();
     writer.beginWatch();
     await (loss === 'killed' ? cluster.kill9(leader) : cluster.stop(leader));
-    await writer.untilAcknowledged(RECOVERED, PATIENCE);
+    await writer.untilAcknowledged(RECOVERY_TRANSFERS, TIMEOUT_MS);
     const { from, to } = writer.endWatch();
     silences.push(to - from);
     onStep(`leader ${loss}, ${n} of ${times}: ${Math.round(to - from)} ms`);
@@ -82,11 +82,11 @@ export function failoverText(runs: readonly FailoverRun[]): string {
   return runs
     .map(({ loss, silences, load }) => {
       const sorted = [...silences].sort((a, b) => a - b);
-      const at = (share: number): number => Math.round(sorted[Math.ceil(share * sorted.length) - 1]!);
+      const percentile = (share: number): number => Math.round(sorted[Math.ceil(share * sorted.length) - 1]!);
       const how = loss === 'killed' ? 'kill -9' : 'SIGTERM';
       return (
-        `${sorted.length} leaders, ${how}: without an acknowledged write for ${at(0.5)} ms (median), ` +
-        `${at(0.9)} ms (90th percentile), ${at(1)} ms (worst); load average ${load.toFixed(1)}`
+        `${sorted.length} leaders, ${how}: without an acknowledged write for ${percentile(0.5)} ms (median), ` +
+        `${percentile(0.9)} ms (90th percentile), ${percentile(1)} ms (worst); load average ${load.toFixed(1)}`
       );
     })
     .join('\n');

@@ -8,7 +8,7 @@ import { NodeProcess } from '../node-process';
 import { memoryOf } from '../process-memory';
 
 const ROWS_PER_BATCH = 8_190;
-const PATIENCE = 600_000;
+const TIMEOUT_MS = 600_000;
 const LOG_BYTES = 1 << 18;
 const NO_SNAPSHOTS = '1000GiB';
 const ROW_BYTES = 64;
@@ -48,16 +48,16 @@ export async function measureRestart(options: RestartOptions): Promise<RestartRu
     };
     const plain = withSnapshots(NO_SNAPSHOTS, ['--bootstrap']);
     await fill(plain, options);
-    const without = await startAgain(plain, false, options);
+    const without = await measureStarts(plain, false, options);
     // As in production, part of the log is newer than the latest snapshot. Here that is at most a quarter.
     const quarter = Math.max(1 << 20, (options.transfers * ROW_BYTES) / 4);
     const snapshotting = withSnapshots(String(Math.round(quarter)), []);
     options.onStep('taking a snapshot');
     snapshotting.start();
-    await snapshotting.untilReady(PATIENCE);
-    await snapshotting.until('a snapshot', PATIENCE, async () => snapshotting.log().includes('took a snapshot'));
+    await snapshotting.untilReady(TIMEOUT_MS);
+    await snapshotting.until('a snapshot', TIMEOUT_MS, async () => snapshotting.log().includes('took a snapshot'));
     await snapshotting.stop();
-    return [without, await startAgain(snapshotting, true, options)];
+    return [without, await measureStarts(snapshotting, true, options)];
   } finally {
     for (const node of nodes) await node.kill9();
     rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
@@ -66,9 +66,9 @@ export async function measureRestart(options: RestartOptions): Promise<RestartRu
 
 async function fill(node: NodeProcess, { transfers, signal, onStep }: RestartOptions): Promise<void> {
   node.start();
-  await node.untilReady(PATIENCE);
+  await node.untilReady(TIMEOUT_MS);
   const addresses = [node.addresses.rpc];
-  const workload = await Workload.prepare({ addresses, accounts: 10_000, signal, timeoutMs: PATIENCE });
+  const workload = await Workload.prepare({ addresses, accounts: 10_000, signal, timeoutMs: TIMEOUT_MS });
   try {
     for (let done = 0; done < transfers && !signal.aborted;) {
       onStep(`${done} of ${transfers} transfers`);
@@ -80,7 +80,7 @@ async function fill(node: NodeProcess, { transfers, signal, onStep }: RestartOpt
   await node.stop();
 }
 
-async function startAgain(node: NodeProcess, snapshot: boolean, options: RestartOptions): Promise<RestartRun> {
+async function measureStarts(node: NodeProcess, snapshot: boolean, options: RestartOptions): Promise<RestartRun> {
   const millis: number[] = [];
   const cpuSeconds: number[] = [];
   let memoryMebibytes = 0;
@@ -90,11 +90,11 @@ async function startAgain(node: NodeProcess, snapshot: boolean, options: Restart
     const from = performance.now();
     const started = Date.now();
     node.start();
-    await node.untilReady(PATIENCE);
+    await node.untilReady(TIMEOUT_MS);
     millis.push(performance.now() - from);
     cpuSeconds.push(valueOf(await node.metrics(), 'process_cpu_seconds_total'));
     steps = stepsSince(node, started);
-    memoryMebibytes = memoryOf(node.pid).most;
+    memoryMebibytes = memoryOf(node.pid).peak;
     await node.stop();
   }
   return { snapshot, millis, cpuSeconds, steps, memoryMebibytes, load: loadavg()[0]! };
@@ -124,8 +124,8 @@ function stepsSince(node: NodeProcess, started: number): RestartRun['steps'] {
 export function restartText(runs: readonly RestartRun[], transfers: number): string {
   return runs
     .map(({ snapshot, millis, cpuSeconds, steps, memoryMebibytes, load }) => {
-      const all = millis.map((one) => (one / 1_000).toFixed(1)).join(', ');
-      const cpu = cpuSeconds.map((one) => one.toFixed(1)).join(', ');
+      const all = millis.map((value) => (value / 1_000).toFixed(1)).join(', ');
+      const cpu = cpuSeconds.map((value) => value.toFixed(1)).join(', ');
       return (
         `${transfers} transfers, ${snapshot ? 'with' : 'without'} a snapshot: ready after ${all} s (${cpu} s of processor time); ` +
         `${memoryMebibytes} MiB at most; load average ${load.toFixed(1)}.\n` +

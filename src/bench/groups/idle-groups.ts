@@ -6,9 +6,9 @@ import { memoryOf } from '../process-memory';
 
 const NODES = 3;
 const STREAM = 'idle';
-const PATIENCE = 600_000;
+const TIMEOUT_MS = 600_000;
 const TICKS_PER_SECOND = 100;
-const POLL_MILLIS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 
 interface IdleGroupsOptions {
   readonly groups: number;
@@ -23,7 +23,7 @@ interface IdleGroupsOptions {
   readonly onStep: (name: string) => void;
 }
 
-interface NodeFigures {
+interface NodeUsage {
   /** Percent of one core. */
   readonly cpu: number;
   /** Resident memory in MiB. */
@@ -32,23 +32,23 @@ interface NodeFigures {
 
 interface IdleGroupsRun {
   readonly groups: number;
-  readonly empty: readonly NodeFigures[];
-  readonly full: readonly NodeFigures[];
+  readonly empty: readonly NodeUsage[];
+  readonly full: readonly NodeUsage[];
 }
 
 /** Measures the CPU and memory use of three idle nodes, before and after they create the partitions of a stream. */
 export async function measureIdleGroups(options: IdleGroupsOptions): Promise<IdleGroupsRun> {
   const { groups, onStep } = options;
   onStep(`start of ${NODES} nodes`);
-  const cluster = await ClusterProcess.start({ nodes: NODES, startTimeoutMs: PATIENCE });
+  const cluster = await ClusterProcess.start({ nodes: NODES, startTimeoutMs: TIMEOUT_MS });
   try {
-    const empty = await idle(cluster, options);
+    const empty = await measureIdle(cluster, options);
     onStep(`start of ${groups} groups`);
-    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: PATIENCE });
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
     await client.createStream(STREAM, groups);
-    await untilLed(client, options);
+    await waitForLeaders(client, options);
     await client.close();
-    return { groups, empty, full: await idle(cluster, options) };
+    return { groups, empty, full: await measureIdle(cluster, options) };
   } catch (error) {
     throw new Error(`The measurement failed.\n${cluster.logs()}`, { cause: error });
   } finally {
@@ -56,33 +56,33 @@ export async function measureIdleGroups(options: IdleGroupsOptions): Promise<Idl
   }
 }
 
-async function untilLed(client: LedgerClient, { groups, signal, onStep }: IdleGroupsOptions): Promise<void> {
-  const deadline = performance.now() + PATIENCE;
-  for (let led = -1; led < groups && !signal.aborted; await pause(POLL_MILLIS)) {
-    if (performance.now() > deadline) throw new Error(`Only ${led} of ${groups} groups have a leader.`);
+async function waitForLeaders(client: LedgerClient, { groups, signal, onStep }: IdleGroupsOptions): Promise<void> {
+  const deadline = performance.now() + TIMEOUT_MS;
+  for (let withLeader = -1; withLeader < groups && !signal.aborted; await pause(POLL_INTERVAL_MS)) {
+    if (performance.now() > deadline) throw new Error(`Only ${withLeader} of ${groups} groups have a leader.`);
     const { partitions } = await client.describeStream(STREAM);
-    led = partitions.filter(({ leader }) => leader !== '').length;
-    onStep(`${led} groups have a leader`);
+    withLeader = partitions.filter(({ leader }) => leader !== '').length;
+    onStep(`${withLeader} groups have a leader`);
   }
 }
 
-async function idle(cluster: ClusterProcess, options: IdleGroupsOptions): Promise<NodeFigures[]> {
+async function measureIdle(cluster: ClusterProcess, options: IdleGroupsOptions): Promise<NodeUsage[]> {
   const { seconds, settlingSeconds, signal, onStep } = options;
   onStep(`${settlingSeconds} s of settling, then ${seconds} s of measuring`);
   const wait = (duration: number): Promise<void> => pause(duration * 1_000, undefined, { signal });
   await wait(settlingSeconds);
-  const before = cluster.nodes.map(({ pid }) => processorSeconds(pid));
+  const before = cluster.nodes.map(({ pid }) => cpuSecondsOf(pid));
   const from = performance.now();
   await wait(seconds);
   const elapsed = (performance.now() - from) / 1_000;
   return cluster.nodes.map(({ pid }, i) => ({
-    cpu: (100 * (processorSeconds(pid) - before[i]!)) / elapsed,
+    cpu: (100 * (cpuSecondsOf(pid) - before[i]!)) / elapsed,
     memory: memoryOf(pid).now,
   }));
 }
 
 /** Returns the CPU time that the process has used since it started. Works only on Linux. */
-function processorSeconds(pid: number | undefined): number {
+function cpuSecondsOf(pid: number | undefined): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   // The program name, in parentheses, may contain spaces.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -91,11 +91,11 @@ function processorSeconds(pid: number | undefined): number {
 }
 
 export function idleGroupsText({ groups, empty, full }: IdleGroupsRun): string {
-  const figures = ({ cpu, memory }: NodeFigures): string => `${cpu.toFixed(2)} % of a core, ${memory} MiB`;
+  const figures = ({ cpu, memory }: NodeUsage): string => `${cpu.toFixed(2)} % of a core, ${memory} MiB`;
   const lines = empty.map(
     (before, i) => `node ${i + 1}: ${figures(before)}; with ${groups} groups ${figures(full[i]!)}`,
   );
-  const sum = (nodes: readonly NodeFigures[], of: keyof NodeFigures): number =>
+  const sum = (nodes: readonly NodeUsage[], of: keyof NodeUsage): number =>
     nodes.reduce((total, node) => total + node[of], 0);
   const more = { cpu: sum(full, 'cpu') - sum(empty, 'cpu'), memory: sum(full, 'memory') - sum(empty, 'memory') };
   return [...lines, `all three: ${figures(more)} more`].join('\n');

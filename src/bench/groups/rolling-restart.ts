@@ -4,12 +4,12 @@ import { ClusterProcess } from '../cluster-process';
 
 const NODES = 3;
 const STREAM = 'rolling';
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 /** Delay between two records of one partition. */
-const PACE = 20;
+const WRITE_INTERVAL_MS = 20;
 /** Number of records written to each partition between two steps of the restart. */
-const BETWEEN_STEPS = 20;
-const POLL = 50;
+const RECORDS_PER_STEP = 20;
+const POLL_INTERVAL_MS = 50;
 
 interface RollingRestartOptions {
   readonly partitions: number;
@@ -48,7 +48,7 @@ class PartitionWriter {
     const { stream, partition } = this;
     let last = performance.now();
     for (let i = 0; !this.stopped; i++) {
-      await pause(PACE);
+      await pause(WRITE_INTERVAL_MS);
       const value = `${partition}:${i}`;
       try {
         const { offset } = await stream.produce(value, { partition, idempotencyKey: value });
@@ -58,7 +58,7 @@ class PartitionWriter {
         continue;
       }
       const now = performance.now();
-      if (i > BETWEEN_STEPS) this.longestPause = Math.max(this.longestPause, now - last);
+      if (i > RECORDS_PER_STEP) this.longestPause = Math.max(this.longestPause, now - last);
       last = now;
     }
   }
@@ -73,7 +73,7 @@ export async function measureRollingRestart(options: RollingRestartOptions): Pro
   onStep(`start of ${NODES} nodes`);
   const cluster = await ClusterProcess.start({ nodes: NODES });
   try {
-    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: PATIENCE });
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
     await client.createStream(STREAM, partitions);
     const stream = client.stream(STREAM);
     const writers = Array.from({ length: partitions }, (_, partition) => new PartitionWriter(stream, partition));
@@ -88,7 +88,7 @@ export async function measureRollingRestart(options: RollingRestartOptions): Pro
     await Promise.all(writers.map((writer) => writer.stop()));
     onStep('reading all records at every node');
     let lost = 0;
-    for (const address of cluster.addresses) lost += await missingAt(address, writers);
+    for (const address of cluster.addresses) lost += await countMissing(address, writers);
     await client.close();
     const acknowledged = writers.reduce((sum, writer) => sum + writer.acknowledged.size, 0);
     return { acknowledged, lost, pauses: writers.map(({ longestPause }) => longestPause) };
@@ -101,21 +101,21 @@ export async function measureRollingRestart(options: RollingRestartOptions): Pro
 
 /** Resolves when each partition has acknowledged another RECORDS_PER_STEP records. */
 async function untilWritten(writers: readonly PartitionWriter[]): Promise<void> {
-  const wanted = writers.map(({ acknowledged }) => acknowledged.size + BETWEEN_STEPS);
-  const deadline = performance.now() + PATIENCE;
+  const wanted = writers.map(({ acknowledged }) => acknowledged.size + RECORDS_PER_STEP);
+  const deadline = performance.now() + TIMEOUT_MS;
   for (;;) {
     const waiting = writers.filter(({ acknowledged }, i) => acknowledged.size < wanted[i]!);
     if (waiting.length === 0) return;
     if (performance.now() > deadline) {
       const which = waiting.map(({ partition }) => partition).join(', ');
-      throw new Error(`These partitions took too few records within ${PATIENCE} ms: ${which}.`);
+      throw new Error(`These partitions took too few records within ${TIMEOUT_MS} ms: ${which}.`);
     }
-    await pause(POLL);
+    await pause(POLL_INTERVAL_MS);
   }
 }
 
-async function missingAt(address: string, writers: readonly PartitionWriter[]): Promise<number> {
-  const client = await LedgerClient.connect({ addresses: [address], timeoutMs: PATIENCE });
+async function countMissing(address: string, writers: readonly PartitionWriter[]): Promise<number> {
+  const client = await LedgerClient.connect({ addresses: [address], timeoutMs: TIMEOUT_MS });
   let missing = 0;
   try {
     const stream = client.stream(STREAM);
@@ -136,10 +136,10 @@ async function missingAt(address: string, writers: readonly PartitionWriter[]): 
 
 export function rollingRestartText({ acknowledged, lost, pauses }: RollingRestartRun): string {
   const sorted = [...pauses].sort((a, b) => a - b);
-  const at = (share: number): number => Math.round(sorted[Math.ceil(share * sorted.length) - 1]!);
+  const percentile = (share: number): number => Math.round(sorted[Math.ceil(share * sorted.length) - 1]!);
   return [
-    `longest pause of each partition in ms: ${pauses.map((millis) => Math.round(millis)).join(' ')}`,
-    `median ${at(0.5)}, 90th percentile ${at(0.9)}, worst ${at(1)}`,
+    `longest pause of each partition in ms: ${pauses.map((ms) => Math.round(ms)).join(' ')}`,
+    `median ${percentile(0.5)}, 90th percentile ${percentile(0.9)}, worst ${percentile(1)}`,
     `${acknowledged} records were acknowledged, ${lost} of them are missing at a node`,
   ].join('\n');
 }

@@ -12,7 +12,7 @@ export interface Rounds {
  * Runs the loads in alternation, so that they all see the same machine conditions. Returns, for each load, one result
  * per round.
  */
-export async function runByTurns(
+export async function runAlternating(
   loads: readonly ((seconds: number) => Promise<LoadResult>)[],
   { rounds, seconds, signal }: Rounds,
 ): Promise<LoadResult[][]> {
@@ -20,18 +20,18 @@ export async function runByTurns(
   for (let round = 0; round < rounds; round++) {
     // Reverse the order in every other round, because a later load benefits from a warmer machine.
     const order = round % 2 === 0 ? [...loads.keys()] : [...loads.keys()].reverse();
-    for (const which of order) {
+    for (const key of order) {
       if (signal.aborted) return results;
       await untilQuiet();
-      results[which]!.push(await loads[which]!(seconds));
+      results[key]!.push(await loads[key]!(seconds));
     }
   }
   return results;
 }
 
 /** Returns the median of one figure, or NaN if there are no results. */
-export function median(results: readonly LoadResult[], which: 'perSecond' | 'p50Ms' | 'p99Ms'): number {
-  return medianOf(results.map((result) => result[which]));
+export function median(results: readonly LoadResult[], key: 'perSecond' | 'p50Ms' | 'p99Ms'): number {
+  return medianOf(results.map((result) => result[key]));
 }
 
 /** Compares the rates of two loads round by round, which cancels out how the machine's speed changes between rounds. */

@@ -22,8 +22,8 @@ export class Latencies {
   /**
    * Returns the latency in milliseconds that this fraction of the operations did not exceed, or 0 if there were none.
    */
-  percentile(share: number): number {
-    const rank = Math.max(1, Math.ceil(this.total * share));
+  percentile(fraction: number): number {
+    const rank = Math.max(1, Math.ceil(this.total * fraction));
     let seen = 0;
     for (let bucket = 0; bucket < this.counts.length; bucket++) {
       seen += this.counts[bucket]!;

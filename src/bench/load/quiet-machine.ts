@@ -1,17 +1,17 @@
 import { cpus } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
 
-const LOOK_MILLIS = 300;
-const MOST_BUSY = 0.15;
-const PATIENCE_MILLIS = 10_000;
+const SAMPLE_INTERVAL_MS = 300;
+const MAX_BUSY_FRACTION = 0.15;
+const TIMEOUT_MS = 10_000;
 
 /** Waits until the background work of the previous load has finished, so that it doesn't slow down the next load. */
 export async function untilQuiet(): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MILLIS;
+  const deadline = performance.now() + TIMEOUT_MS;
   for (let before = processorTimes(); performance.now() < deadline;) {
-    await setTimeout(LOOK_MILLIS);
+    await setTimeout(SAMPLE_INTERVAL_MS);
     const now = processorTimes();
-    if ((now.busy - before.busy) / (now.all - before.all) < MOST_BUSY) return;
+    if ((now.busy - before.busy) / (now.all - before.all) < MAX_BUSY_FRACTION) return;
     before = now;
   }
 }

@@ -16,7 +16,7 @@ interface RowKind {
  * CPU that it uses lowers the result.
  */
 export class RowMaker {
-  private readonly run: readonly [number, number];
+  private readonly runBits: readonly [number, number];
   /** The account handles, as two words per account. */
   private readonly handles: Uint32Array;
 
@@ -24,10 +24,10 @@ export class RowMaker {
   constructor(
     prefix: Uint8Array,
     private readonly accounts: readonly bigint[],
-    private readonly nowMillis: () => number = Date.now,
+    private readonly nowMs: () => number = Date.now,
   ) {
     const [first, second] = new Uint32Array(Uint8Array.from(prefix).buffer);
-    this.run = [first!, second!];
+    this.runBits = [first!, second!];
     this.handles = new Uint32Array(BigUint64Array.from(accounts).buffer);
   }
 
@@ -35,8 +35,8 @@ export class RowMaker {
    * Returns rows `first` to `first + count - 1` of the run. Each row number has a unique id.
    * @param reusable a buffer of the same size from an earlier call, which is overwritten
    */
-  rows(first: number, count: number, { hot = false, ids = 'timed' }: RowKind = {}, used?: Buffer): Buffer {
-    const rows = used ?? Buffer.alloc(count * PACKED_ROW_BYTES);
+  rows(first: number, count: number, { hot = false, ids = 'timed' }: RowKind = {}, reusable?: Buffer): Buffer {
+    const rows = reusable ?? Buffer.alloc(count * PACKED_ROW_BYTES);
     const words = new Uint32Array(rows.buffer, rows.byteOffset, count * PACKED_ROW_WORDS);
     const { handles } = this;
     const accounts = this.accounts.length;
@@ -57,20 +57,20 @@ export class RowMaker {
 
   /** Each id consists of the time, the run's random bits and the row number. */
   private writeTimedIds(words: Uint32Array, first: number): void {
-    const millis = this.nowMillis();
-    const start = bigEndian(Math.floor(millis / 0x1_0000));
-    const next = bigEndian(((millis % 0x1_0000) << 16) | 0x7000 | (this.run[0] & 0xfff));
+    const timeMs = this.nowMs();
+    const start = bigEndian(Math.floor(timeMs / 0x1_0000));
+    const next = bigEndian(((timeMs % 0x1_0000) << 16) | 0x7000 | (this.runBits[0] & 0xfff));
     for (let at = 0, n = first; at < words.length; at += PACKED_ROW_WORDS, n++) {
       words[at] = start;
       words[at + 1] = next;
-      words[at + 2] = bigEndian(VARIANT | ((this.run[1] + Math.floor(n / 2 ** 32)) & VARIANT_REST));
+      words[at + 2] = bigEndian(VARIANT | ((this.runBits[1] + Math.floor(n / 2 ** 32)) & VARIANT_REST));
       words[at + 3] = bigEndian(n);
     }
   }
 
   /** Each word is a hash of the row number. The hash is bijective, so row numbers below 2^32 get distinct ids. */
   private writeRandomIds(words: Uint32Array, first: number): void {
-    const [a, b] = this.run;
+    const [a, b] = this.runBits;
     for (let at = 0, n = first; at < words.length; at += PACKED_ROW_WORDS, n++) {
       words[at] = mixed(n ^ a);
       words[at + 1] = bigEndian((mixed(n ^ b) & 0xffff_0fff) | 0x4000);

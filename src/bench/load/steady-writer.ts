@@ -5,7 +5,7 @@ const PAYER = 'bench:payer';
 const PAYEE = 'bench:payee';
 
 /** An interval without an acknowledged write, on the clock of `performance.now()`. */
-interface Silence {
+interface WriteGap {
   readonly from: number;
   readonly to: number;
 }
@@ -17,10 +17,10 @@ interface Silence {
 export class SteadyWriter {
   private stopped = false;
   private failure: Error | undefined;
-  private lastAnswer = performance.now();
-  private longest: Silence = { from: 0, to: 0 };
+  private lastAckAt = performance.now();
+  private longest: WriteGap = { from: 0, to: 0 };
   private watching = false;
-  private answers = 0;
+  private ackCount = 0;
   private readonly callers: Promise<void>[];
 
   private constructor(
@@ -40,30 +40,30 @@ export class SteadyWriter {
 
   /** Number of acknowledged transfers. */
   get acknowledged(): number {
-    return this.answers;
+    return this.ackCount;
   }
 
   /** Starts tracking the longest gap between acknowledgements. */
   beginWatch(): void {
     this.watching = true;
-    this.longest = { from: this.lastAnswer, to: this.lastAnswer };
+    this.longest = { from: this.lastAckAt, to: this.lastAckAt };
   }
 
   /** Returns the longest gap since `beginWatch`. A gap that started earlier is counted in full. */
-  endWatch(): Silence {
+  endWatch(): WriteGap {
     this.watching = false;
     return this.longest;
   }
 
   /** Resolves when another `count` transfers have been acknowledged. Rejects if writing has failed. */
   async untilAcknowledged(count: number, timeoutMs: number): Promise<void> {
-    const enough = this.answers + count;
+    const target = this.ackCount + count;
     const deadline = performance.now() + timeoutMs;
-    while (this.answers < enough) {
+    while (this.ackCount < target) {
       if (this.failure) throw this.failure;
       if (performance.now() > deadline) {
         throw new Error(
-          `Only ${count - enough + this.answers} of ${count} transfers were acknowledged within ${timeoutMs} ms.`,
+          `Only ${count - target + this.ackCount} of ${count} transfers were acknowledged within ${timeoutMs} ms.`,
         );
       }
       await new Promise((resolve) => setTimeout(resolve, 5));
@@ -93,16 +93,16 @@ export class SteadyWriter {
         this.failure ??= new Error(`Writing failed: ${(error as LedgerError).message}`, { cause: error });
         return;
       }
-      this.answered();
+      this.recordAck();
     }
   }
 
-  private answered(): void {
+  private recordAck(): void {
     const now = performance.now();
-    if (this.watching && now - this.lastAnswer > this.longest.to - this.longest.from) {
-      this.longest = { from: this.lastAnswer, to: now };
+    if (this.watching && now - this.lastAckAt > this.longest.to - this.longest.from) {
+      this.longest = { from: this.lastAckAt, to: now };
     }
-    this.lastAnswer = now;
-    this.answers += 1;
+    this.lastAckAt = now;
+    this.ackCount += 1;
   }
 }

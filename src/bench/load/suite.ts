@@ -81,7 +81,7 @@ export const STEP_NAMES: readonly string[] = STEPS.map((step) => step.name);
 
 /** Runs one step, without a warm-up. */
 export function runStep(workload: Workload, name: string, seconds: number): Promise<LoadResult> {
-  const step = STEPS.find((one) => one.name === name);
+  const step = STEPS.find((candidate) => candidate.name === name);
   if (!step) throw new RangeError(`"${name}" is not a step: ${STEP_NAMES.join(', ')}.`);
   return step.run(workload, seconds);
 }

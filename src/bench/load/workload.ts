@@ -4,7 +4,7 @@ import { runClosedLoop, type LoadResult } from './closed-loop';
 import { type IdKind, RowMaker } from './row-maker';
 
 const LEDGER = 'BENCH';
-const OPEN_AT_ONCE = 1_000;
+const OPEN_BATCH_SIZE = 1_000;
 /** Number of hex digits of the counter that follows the run's prefix in an id. */
 const COUNTER_HEX_DIGITS = 16;
 const VALUE_BYTES = 128;
@@ -53,7 +53,7 @@ export class Workload {
 
   /** Connects and creates the ledger and the accounts. */
   static async prepare(options: WorkloadOptions): Promise<Workload> {
-    const client = await LedgerClient.connect(connectionOf(options));
+    const client = await LedgerClient.connect(clientOptionsOf(options));
     const workload = new Workload(options, client);
     try {
       await workload.openAccounts();
@@ -67,8 +67,8 @@ export class Workload {
   private async openAccounts(): Promise<void> {
     const [ledger] = await this.client.createLedgers([{ code: LEDGER, scale: 2, defaultMinBalance: null }]);
     if (ledger?.result !== 'ok') throw new Error(`The ledger ${LEDGER} cannot be used: ${ledger?.message}`);
-    for (let at = 0; at < this.names.length; at += OPEN_AT_ONCE) {
-      const names = this.names.slice(at, at + OPEN_AT_ONCE);
+    for (let at = 0; at < this.names.length; at += OPEN_BATCH_SIZE) {
+      const names = this.names.slice(at, at + OPEN_BATCH_SIZE);
       const opened = await this.client.openAccounts(names.map((name) => ({ name, ledger: LEDGER })));
       const refused = opened.find((account) => account.result !== 'ok');
       if (refused) throw new Error(`An account could not be opened: ${refused.result}: ${refused.message}`);
@@ -97,15 +97,15 @@ export class Workload {
     const clients: LedgerClient[] = [];
     // Reuse the buffers of completed batches. Allocating one per batch would cause garbage collection on the CPUs that
     // the nodes need.
-    const answered: Buffer[] = [];
+    const freeBuffers: Buffer[] = [];
     try {
       for (let i = 0; i < streams; i++) {
-        clients.push(await LedgerClient.connect({ ...connectionOf(this.options), rowBatchesInFlight: inFlight }));
+        clients.push(await LedgerClient.connect({ ...clientOptionsOf(this.options), rowBatchesInFlight: inFlight }));
       }
       return await this.run(inFlight, seconds, async (n) => {
-        const rows = this.rows(rowsPerBatch, { hot, ids }, answered.pop());
+        const rows = this.rows(rowsPerBatch, { hot, ids }, freeBuffers.pop());
         const outcome = await clients[n % clients.length]!.submitRows(rows);
-        answered.push(rows);
+        freeBuffers.push(rows);
         const [refused] = outcome.refused;
         if (refused) throw new Error(`Row ${refused.row} was refused with result ${refused.result}.`);
         return outcome.count - outcome.repeats.length;
@@ -132,11 +132,11 @@ export class Workload {
     return runClosedLoop({ inFlight, seconds, signal: this.options.signal, call });
   }
 
-  private rows(count: number, kind: Parameters<RowMaker['rows']>[2], used: Buffer | undefined): Buffer {
+  private rows(count: number, kind: Parameters<RowMaker['rows']>[2], reusable: Buffer | undefined): Buffer {
     const first = this.counter;
     this.counter += count;
     this.rowMaker ??= new RowMaker(this.prefix, this.handles);
-    return this.rowMaker.rows(first, count, kind, used);
+    return this.rowMaker.rows(first, count, kind, reusable);
   }
 
   /** Returns the id of the n-th single transfer. */
@@ -146,6 +146,6 @@ export class Workload {
   }
 }
 
-function connectionOf({ addresses, credentials, timeoutMs }: WorkloadOptions): ClientOptions {
+function clientOptionsOf({ addresses, credentials, timeoutMs }: WorkloadOptions): ClientOptions {
   return { ...credentials, addresses, ...(timeoutMs !== undefined && { timeoutMs }) };
 }

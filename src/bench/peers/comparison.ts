@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Table from 'cli-table3';
 import { ClusterProcess } from '../cluster-process';
-import { median, runByTurns } from '../load/by-turns';
+import { median, runAlternating } from '../load/by-turns';
 import { type LoadResult } from '../load/closed-loop';
 import { runStep } from '../load/suite';
 import { Workload } from '../load/workload';
@@ -70,7 +70,7 @@ async function compareAt(nodes: number, peer: Peer, folder: string, options: Com
       options.onStep(step);
       const loads = sides.map((side) => (seconds: number) => side.run(step, inFlight, seconds));
       for (const load of loads) if (!options.signal.aborted) await load(warmUp(options.seconds));
-      const [ours = [], theirs = []] = await runByTurns(loads, options);
+      const [ours = [], theirs = []] = await runAlternating(loads, options);
       compared.push({ nodes, step, ours, theirs });
     }
   } finally {

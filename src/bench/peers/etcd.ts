@@ -12,7 +12,7 @@ const KEY_BYTES = 16;
 /** Protobuf tags of a PutRequest, in which field 1 is the key and field 2 the value. */
 const KEY_FIELD = 0x0a;
 const VALUE_FIELD = 0x12;
-const HTTP_TIMEOUT = 1_000;
+const HTTP_TIMEOUT_MS = 1_000;
 
 export const etcd: Peer = { command: 'etcd', steps: SINGLE_STEPS, start };
 
@@ -27,11 +27,11 @@ async function start({ nodes, folder, command, signal }: PeerOptions): Promise<P
   const processes = members.map(({ name, client, peer }) => {
     const urls = ['--listen-client-urls', `http://${client}`, '--advertise-client-urls', `http://${client}`];
     const peers = ['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer, '--initial-cluster', cluster];
-    const own = ['--name', name, '--data-dir', join(folder, name), '--log-level', 'error'];
-    return PeerProcess.start(command, [...own, ...urls, ...peers], join(folder, `${name}.log`));
+    const memberFlags = ['--name', name, '--data-dir', join(folder, name), '--log-level', 'error'];
+    return PeerProcess.start(command, [...memberFlags, ...urls, ...peers], join(folder, `${name}.log`));
   });
   const close = async (): Promise<void> => {
-    await Promise.all(processes.map((one) => one.kill()));
+    await Promise.all(processes.map((child) => child.kill()));
   };
   try {
     const leader = await processes[0]!.until('a leader', () => leaderOf(members.map(({ client }) => client)));
@@ -51,7 +51,7 @@ async function start({ nodes, folder, command, signal }: PeerOptions): Promise<P
 
 async function leaderOf(addresses: readonly string[]): Promise<string | undefined> {
   for (const address of addresses) {
-    const { text } = await httpGet(address, '/metrics', HTTP_TIMEOUT);
+    const { text } = await httpGet(address, '/metrics', HTTP_TIMEOUT_MS);
     if (/^etcd_server_is_leader 1$/m.test(text)) return address;
   }
   return undefined;

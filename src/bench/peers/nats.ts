@@ -35,7 +35,7 @@ async function start({ nodes, folder, command, signal }: PeerOptions): Promise<P
   let connection: NatsConnection | undefined;
   const close = async (): Promise<void> => {
     await connection?.close();
-    await Promise.all(processes.map((one) => one.kill()));
+    await Promise.all(processes.map((child) => child.kill()));
   };
   try {
     const addresses = servers.map(({ client }) => client);

@@ -2,8 +2,8 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 
-const START_DEADLINE = 30_000;
-const POLL = 50;
+const START_TIMEOUT_MS = 30_000;
+const POLL_INTERVAL_MS = 50;
 const LOG_TAIL = 2_000;
 
 /** Servers that still run are killed when this process ends. */
@@ -15,7 +15,7 @@ process.once('exit', () => {
 /** A server of another system, whose output goes to a file. */
 export class PeerProcess {
   private readonly ended: Promise<void>;
-  private fate: string | undefined;
+  private exitReason: string | undefined;
 
   private constructor(
     private readonly child: ChildProcess,
@@ -23,9 +23,9 @@ export class PeerProcess {
   ) {
     running.add(child);
     this.ended = new Promise((resolve) => {
-      const end = (fate: string): void => {
+      const end = (exitReason: string): void => {
         running.delete(child);
-        this.fate ??= fate;
+        this.exitReason ??= exitReason;
         resolve();
       };
       child.once('error', (error) => end(error.message));
@@ -41,16 +41,16 @@ export class PeerProcess {
   }
 
   /** Polls until `poll` resolves to a value other than undefined. */
-  async until<T>(what: string, ask: () => Promise<T | undefined>): Promise<T> {
-    const deadline = performance.now() + START_DEADLINE;
+  async until<T>(what: string, poll: () => Promise<T | undefined>): Promise<T> {
+    const deadline = performance.now() + START_TIMEOUT_MS;
     for (;;) {
-      const answer = await ask().catch(() => undefined);
-      if (answer !== undefined) return answer;
-      if (this.fate !== undefined || performance.now() > deadline) {
-        const why = this.fate ?? `it took longer than ${START_DEADLINE / 1000} s`;
-        throw new Error(`The peer does not have ${what}: ${why}.\n${this.log()}`);
+      const result = await poll().catch(() => undefined);
+      if (result !== undefined) return result;
+      if (this.exitReason !== undefined || performance.now() > deadline) {
+        const reason = this.exitReason ?? `it took longer than ${START_TIMEOUT_MS / 1000} s`;
+        throw new Error(`The peer does not have ${what}: ${reason}.\n${this.log()}`);
       }
-      await setTimeout(POLL);
+      await setTimeout(POLL_INTERVAL_MS);
     }
   }
 

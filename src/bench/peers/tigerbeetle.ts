@@ -9,7 +9,7 @@ import { PeerProcess } from './peer-process';
 
 const run = promisify(execFile);
 const ACCOUNTS = 1_000;
-const FIRST_TRANSFERS = 500_000;
+const CALIBRATION_TRANSFERS = 500_000;
 const BATCH = 8_190;
 
 export const tigerbeetle: Peer = { command: 'tigerbeetle', steps: [['packed-8', 8]], start };
@@ -31,13 +31,13 @@ async function start({ nodes, folder, command, signal }: PeerOptions): Promise<P
     run: async (inFlight, seconds) => {
       // TigerBeetle's load generator takes a number of transfers rather than a duration, so estimate the number from
       // the last rate.
-      perSecond ??= (await load(FIRST_TRANSFERS, inFlight)).perSecond;
+      perSecond ??= (await load(CALIBRATION_TRANSFERS, inFlight)).perSecond;
       const result = await load(Math.ceil(perSecond * seconds), inFlight);
       ({ perSecond } = result);
       return result;
     },
     close: async () => {
-      await Promise.all(processes.map((one) => one.kill()));
+      await Promise.all(processes.map((child) => child.kill()));
     },
   };
 }
@@ -51,11 +51,11 @@ async function measure(
   const size = [`--account-count=${ACCOUNTS}`, `--transfer-count=${transfers}`, `--clients=${clients}`];
   const args = ['benchmark', `--addresses=${addresses}`, ...size, '--query-count=0', '--no-history'];
   const { stdout } = await run(command, args, { signal });
-  return resultIn(stdout, transfers);
+  return parseBenchmarkOutput(stdout, transfers);
 }
 
 /** Parses the output of `tigerbeetle benchmark`. */
-export function resultIn(text: string, transfers: number): LoadResult {
+export function parseBenchmarkOutput(text: string, transfers: number): LoadResult {
   const numberAfter = (pattern: RegExp): number => {
     const [, found] = pattern.exec(text) ?? [];
     if (found === undefined) throw new Error(`TigerBeetle's benchmark printed no ${pattern.source}:\n${text}`);

@@ -3,14 +3,14 @@ import { encodeRows, encodeValues, RecordType } from '../../log/chunk';
 import { encodeCommand } from '../../ledger/commands/command-codec';
 import { type PackedTransfer, writePackedRow, PACKED_ROW_BYTES } from '../../ledger/commands/packed-rows';
 import { LedgerState } from '../../ledger/state';
-import { type Fetched, type FetchedBatch, type ProjectionSource } from '../../projection/source';
+import { type FetchResult, type FetchedBatch, type ProjectionSource } from '../../projection/source';
 
 const ROWS_PER_BATCH = 8_190;
 const BATCH_MICROS = 40_000;
-const BEGUN = 1_700_000_000_000_000;
+const START_TIME_MICROS = 1_700_000_000_000_000;
 const LEDGER = 'BENCH';
 /** How long a fetch at the end of the log waits before it returns nothing. */
-const LONG_POLL = 20;
+const LONG_POLL_MS = 20;
 
 export const accountName = (number: number): string => `account ${number}`;
 
@@ -23,8 +23,8 @@ export class GeneratedLog {
   private readonly state = new LedgerState();
   private hash = NO_HASH;
   private index = 0;
-  private made = 0;
-  private time = BEGUN;
+  private transferCount = 0;
+  private time = START_TIME_MICROS;
 
   /** Takes about 2 µs and 128 bytes per transfer. */
   constructor(
@@ -32,8 +32,9 @@ export class GeneratedLog {
     private readonly accounts: number,
     private readonly ids: IdOrder,
   ) {
-    this.batches.push(this.opening());
-    while (this.made < transfers) this.batches.push(this.batch(Math.min(ROWS_PER_BATCH, transfers - this.made)));
+    this.batches.push(this.openingBatch());
+    while (this.transferCount < transfers)
+      this.batches.push(this.batch(Math.min(ROWS_PER_BATCH, transfers - this.transferCount)));
   }
 
   get nextOffset(): number {
@@ -46,12 +47,12 @@ export class GeneratedLog {
   }
 
   /** Returns the offset that follows the batch at `index`. */
-  offsetBehind(index: number): number {
+  offsetAfter(index: number): number {
     const { baseOffset, count } = readHeader(this.batches[index - 1]!.batch);
     return baseOffset + count;
   }
 
-  private opening(): FetchedBatch {
+  private openingBatch(): FetchedBatch {
     const ledger = { kind: 'create_ledger', code: LEDGER, scale: 2, autoOpen: false, rounding: 0 } as const;
     const limits = { defaultMinBalance: undefined, defaultMaxBalance: undefined };
     const opened = Array.from({ length: this.accounts }, (_, i) =>
@@ -77,8 +78,8 @@ export class GeneratedLog {
   }
 
   private transfer(id: Buffer): PackedTransfer {
-    const number = ++this.made;
-    for (let word = 0; word < 4; word++) id.writeUInt32LE(scattered(number * 4 + word), word * 4);
+    const number = ++this.transferCount;
+    for (let word = 0; word < 4; word++) id.writeUInt32LE(mix32(number * 4 + word), word * 4);
     // RFC 9562, 5.7: milliseconds, then the version in four bits.
     if (this.ids === 'v7') {
       id.writeUIntBE(Math.floor(this.time / 1000), 0, 6);
@@ -93,13 +94,13 @@ export class GeneratedLog {
   private seal(payload: Buffer, count: number): FetchedBatch {
     const { state } = this;
     this.time += BATCH_MICROS;
-    const place = { index: ++this.index, term: 1, baseOffset: state.nextOffset, count, time: this.time, group: 0 };
+    const header = { index: ++this.index, term: 1, baseOffset: state.nextOffset, count, time: this.time, group: 0 };
     const batch = sealBatch(
-      { ...place, kind: BatchKind.Records, commitIndex: this.index - 1, previousHash: this.hash },
+      { ...header, kind: BatchKind.Records, commitIndex: this.index - 1, previousHash: this.hash },
       [payload],
     );
     this.hash = Buffer.from(readHeader(batch).hash);
-    const { baseOffset, time } = place;
+    const { baseOffset, time } = header;
     return {
       batch,
       outcomes: Buffer.from(state.apply({ kind: 'records', time, baseOffset, count }, payloadOf(batch))),
@@ -110,7 +111,7 @@ export class GeneratedLog {
 /** Serves a generated log to the projection, as a node does. */
 export class GeneratedSource implements ProjectionSource {
   /** Time of the first request. */
-  begun: number | undefined;
+  firstFetchAt: number | undefined;
 
   /**
    * @param last index of the last committed batch
@@ -123,19 +124,19 @@ export class GeneratedSource implements ProjectionSource {
     private readonly isBehind: boolean,
   ) {}
 
-  async fetch(fromIndex: number, maxBytes: number): Promise<Fetched> {
-    this.begun ??= performance.now();
+  async fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {
+    this.firstFetchAt ??= performance.now();
     let index = fromIndex - 1;
     for (let bytes = 0; bytes < maxBytes && index < this.last; index++) bytes += this.log.batches[index]!.batch.length;
     const batches = this.log.batches.slice(fromIndex - 1, index);
-    if (batches.length === 0) await new Promise((resolve) => setTimeout(resolve, LONG_POLL));
-    const nextOffset = this.log.offsetBehind(this.isBehind ? this.last : index);
+    if (batches.length === 0) await new Promise((resolve) => setTimeout(resolve, LONG_POLL_MS));
+    const nextOffset = this.log.offsetAfter(this.isBehind ? this.last : index);
     return { batches, commitIndex: this.last, nextOffset };
   }
 }
 
 /** Maps 32-bit numbers to distinct pseudo-random ones (the finalizer of MurmurHash3, by Austin Appleby). */
-function scattered(number: number): number {
+function mix32(number: number): number {
   let mixed = number >>> 0;
   mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b);
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);

@@ -6,7 +6,7 @@ import { type Database, type ProjectionTarget } from '../../projection/database'
 import { EmbeddedDatabase } from '../../projection/embedded-database';
 import { PostgresDatabase } from '../../projection/postgres-database';
 import { rebuild } from '../../projection/rebuild';
-import { balanceThen } from '../../projection/history/balance-then';
+import { queryBalance } from '../../projection/history/balance-then';
 import { type HistoryDatabase } from '../../projection/history/history-database';
 import { EmbeddedHistory } from '../../projection/history/embedded-history';
 import { ServerHistory } from '../../projection/history/server-history';
@@ -50,7 +50,7 @@ interface Percentiles {
 
 const IDENTITY = { clusterId: 'b'.repeat(32), group: 0, projector: 'bench' };
 /** The fraction of the log that exists when the projection starts. */
-const THERE_BEFORE = 0.9;
+const INITIAL_FRACTION = 0.9;
 
 export async function measureProjection(bench: ProjectionBench): Promise<ProjectionFigures> {
   const folder = mkdtempSync(join(tmpdir(), 'ledger-bench-'));
@@ -62,7 +62,7 @@ export async function measureProjection(bench: ProjectionBench): Promise<Project
   try {
     onStep(`${name}: generating ${transfers} transfers`);
     const log = new GeneratedLog(transfers, accounts, ids);
-    const before = Math.max(1, Math.floor(log.batches.length * THERE_BEFORE));
+    const before = Math.max(1, Math.floor(log.batches.length * INITIAL_FRACTION));
     const database = await open(target);
     await database.script('DROP SCHEMA IF EXISTS ledger CASCADE').finally(() => database.close());
     onStep(`${name}: catching up`);
@@ -97,16 +97,16 @@ async function project(
   const stop = (): void => done.abort();
   signal.addEventListener('abort', stop);
   let status: ProjectionStatus | undefined;
-  let until = 0;
+  let finishedAt = 0;
   const projector = new Projector({
     identity: IDENTITY,
     openDatabase: () => open(target),
-    openBeside: target.kind === 'postgres' ? () => open(target) : undefined,
+    openExtraConnection: target.kind === 'postgres' ? () => open(target) : undefined,
     source,
     onStatus: (now) => {
       status = now;
       if (now.state === 'paused' || now.checkpointIndex === to) stop();
-      if (now.checkpointIndex === to) until ||= performance.now();
+      if (now.checkpointIndex === to) finishedAt ||= performance.now();
     },
     monotonic: () => performance.now(),
     backoff: new Backoff(1, 1),
@@ -115,8 +115,8 @@ async function project(
   signal.removeEventListener('abort', stop);
   signal.throwIfAborted();
   if (status?.checkpointIndex !== to) throw new Error(`The projection is ${status?.state}: ${status?.why}.`);
-  const first = from === 0 ? 0 : log.offsetBehind(from);
-  return perSecond(log.offsetBehind(to) - first, until - (source.begun ?? until));
+  const first = from === 0 ? 0 : log.offsetAfter(from);
+  return perSecond(log.offsetAfter(to) - first, finishedAt - (source.firstFetchAt ?? finishedAt));
 }
 
 async function read(
@@ -127,17 +127,17 @@ async function read(
   const database = await open(target);
   const embedded = new EmbeddedHistory();
   embedded.use(database);
-  const past: HistoryDatabase = url ? new ServerHistory(url) : embedded;
-  const some = (limit: number): number => Math.floor(Math.random() * limit);
+  const history: HistoryDatabase = url ? new ServerHistory(url) : embedded;
+  const randomBelow = (limit: number): number => Math.floor(Math.random() * limit);
   const first = log.lastTime - 40_000 * (log.batches.length - 2);
-  const moment = (): number => first + some(log.lastTime - first);
-  const account = (): number => 1 + some(accounts);
-  const timed = async (ask: () => Promise<unknown>): Promise<Percentiles> => {
+  const randomTime = (): number => first + randomBelow(log.lastTime - first);
+  const account = (): number => 1 + randomBelow(accounts);
+  const timed = async (query: () => Promise<unknown>): Promise<Percentiles> => {
     const times: number[] = [];
     for (let i = 0; i < reads && !signal.aborted; i++) {
-      const begun = performance.now();
-      const answer = await ask();
-      times.push(performance.now() - begun);
+      const startedAt = performance.now();
+      const answer = await query();
+      times.push(performance.now() - startedAt);
       if (answer === undefined) throw new Error('A past balance was not found.');
     }
     times.sort((a, b) => a - b);
@@ -145,17 +145,19 @@ async function read(
     return { p50: at(0.5), p99: at(0.99) };
   };
   const balanceAt = async (at: { offset: number } | { time: number; by: 'posting' }): Promise<unknown> =>
-    (await balanceThen(past, IDENTITY.group, account(), at))?.balance;
+    (await queryBalance(history, IDENTITY.group, account(), at))?.balance;
   try {
-    const atOffset = await timed(() => balanceAt({ offset: accounts + 1 + some(log.nextOffset - accounts - 1) }));
-    const atTime = await timed(() => balanceAt({ time: moment(), by: 'posting' }));
+    const atOffset = await timed(() =>
+      balanceAt({ offset: accounts + 1 + randomBelow(log.nextOffset - accounts - 1) }),
+    );
+    const atTime = await timed(() => balanceAt({ time: randomTime(), by: 'posting' }));
     const inSql = await timed(async () => {
       const sql = `SELECT * FROM ledger.balance_at($1, timestamptz 'epoch' + $2::text::bigint * interval '1 microsecond')`;
-      return (await database.query(sql, [accountName(account()), String(moment())])).rows[0];
+      return (await database.query(sql, [accountName(account()), String(randomTime())])).rows[0];
     });
     return { atOffset, atTime, inSql };
   } finally {
-    if (url) await past.close();
+    if (url) await history.close();
     await database.close();
   }
 }
@@ -164,7 +166,7 @@ async function rebuildAll(bench: ProjectionBench, target: ProjectionTarget, log:
   const source = new GeneratedSource(log, log.batches.length, true);
   const onProgress = (): void => bench.signal.throwIfAborted();
   await rebuild({ identity: IDENTITY, target, source, onProgress });
-  return perSecond(log.nextOffset, performance.now() - (source.begun ?? 0));
+  return perSecond(log.nextOffset, performance.now() - (source.firstFetchAt ?? 0));
 }
 
 function perSecond(count: number, ms: number): number {
@@ -177,14 +179,14 @@ export function projectionText(
 ): string {
   const head = `Transfers between ${accounts} accounts, ids: ${ids}`;
   const ms = ({ p50, p99 }: Percentiles): string => `p50 ${p50.toFixed(2)} ms, p99 ${p99.toFixed(2)} ms`;
-  const lines = figures.flatMap((one) => [
-    `${one.database}, ${one.transfers} transfers (load average ${one.load.toFixed(1)})`,
-    `  rows, catching up       ${one.caughtUpPerSecond}/s`,
-    `  rows as they come       ${one.asTheyComePerSecond}/s`,
-    `  rebuild                 ${one.rebuiltPerSecond} records/s`,
-    `  balance at an offset    ${ms(one.atOffset)}`,
-    `  balance at a time       ${ms(one.atTime)}`,
-    `  the same in SQL         ${ms(one.inSql)}`,
+  const lines = figures.flatMap((entry) => [
+    `${entry.database}, ${entry.transfers} transfers (load average ${entry.load.toFixed(1)})`,
+    `  rows, catching up       ${entry.caughtUpPerSecond}/s`,
+    `  rows as they come       ${entry.asTheyComePerSecond}/s`,
+    `  rebuild                 ${entry.rebuiltPerSecond} records/s`,
+    `  balance at an offset    ${ms(entry.atOffset)}`,
+    `  balance at a time       ${ms(entry.atTime)}`,
+    `  the same in SQL         ${ms(entry.inSql)}`,
   ]);
   return [head, ...lines].join('\n');
 }

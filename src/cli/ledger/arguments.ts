@@ -9,8 +9,8 @@ const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h:
  *
  * @param minWithoutUnit smaller numbers require a unit, because a user who types `30` is unlikely to mean 30 ms
  */
-export function durationMs(name: string, value: string, leastBare = 1): number {
-  if (/^\d+$/.test(value.trim()) && Number(value) > 0 && Number(value) < leastBare) {
+export function durationMs(name: string, value: string, minWithoutUnit = 1): number {
+  if (/^\d+$/.test(value.trim()) && Number(value) > 0 && Number(value) < minWithoutUnit) {
     const number = value.trim();
     throw new UsageError(`${name}: ${number} has no unit: write ${number}s, ${number}m or ${number}ms`);
   }
@@ -58,12 +58,15 @@ export function rangeEnd(end: 'from' | 'to'): (value: string) => Point | undefin
 }
 
 /** Rejects a date without separators, such as `--from 20240531`, which would otherwise be read as an offset. */
-export function refuseTimesAsOffsets(range: { readonly from?: Point; readonly to?: Point }, lastOffset: number): void {
+export function rejectTimesParsedAsOffsets(
+  range: { readonly from?: Point; readonly to?: Point },
+  lastOffset: number,
+): void {
   for (const end of ['from', 'to'] as const) {
-    const meant = timeInsteadOfOffset(range[end], end, lastOffset);
-    if (meant === undefined) continue;
+    const suggestion = timeInsteadOfOffset(range[end], end, lastOffset);
+    if (suggestion === undefined) continue;
     throw new UsageError(
-      `--${end}: this is an offset, but the last record is at ${lastOffset}. Did you mean ${meant}?`,
+      `--${end}: this is an offset, but the last record is at ${lastOffset}. Did you mean ${suggestion}?`,
     );
   }
 }

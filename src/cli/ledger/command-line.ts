@@ -16,7 +16,7 @@ export function splitCommand(line: string): SplitLine | undefined {
   let rest = '';
   for (let at = 0; at < line.length; at++) {
     const char = line.charAt(at);
-    const isLastOfWord = line.charAt(at + 1).trim() === '';
+    const isAtWordEnd = line.charAt(at + 1).trim() === '';
     if (char === '\\' && quote !== "'") {
       at += 1;
       if (at === line.length) return undefined;
@@ -27,10 +27,10 @@ export function splitCommand(line: string): SplitLine | undefined {
     } else if (char === '"' || char === "'") {
       quote = char;
       word ??= '';
-    } else if (char === ';' && isLastOfWord) {
+    } else if (char === ';' && isAtWordEnd) {
       rest = line.slice(at + 1);
       break;
-    } else if (char === '#' && isLastOfWord && word === undefined) {
+    } else if (char === '#' && isAtWordEnd && word === undefined) {
       break;
     } else if (/\s/.test(char)) {
       if (word !== undefined) words.push(word);

@@ -11,18 +11,19 @@ export function completionsOf(program: Command, words: readonly string[]): strin
   for (const word of words.slice(0, -1)) {
     const wasValue: boolean = option !== undefined;
     option = wasValue ? undefined : optionWithValue([command, program], word);
-    if (!wasValue && !word.startsWith('-')) command = command.commands.find((one) => one.name() === word) ?? command;
+    if (!wasValue && !word.startsWith('-'))
+      command = command.commands.find((subcommand) => subcommand.name() === word) ?? command;
   }
   const found = option
     ? valuesOf(option)
     : typed.startsWith('-')
       ? [...command.options, ...program.options].flatMap(({ long }) => long ?? [])
-      : command.commands.map((one) => one.name()).filter((name) => name !== COMPLETE);
+      : command.commands.map((subcommand) => subcommand.name()).filter((name) => name !== COMPLETE_COMMAND);
   return [...new Set(found)].filter((word) => word.startsWith(typed)).sort();
 }
 
 /** Name of the hidden command that the completion scripts call. */
-export const COMPLETE = '__complete';
+export const COMPLETE_COMMAND = '__complete';
 
 function optionWithValue(commands: readonly Command[], word: string): Option | undefined {
   const options = commands.flatMap((command) => command.options);
@@ -38,21 +39,21 @@ function valuesOf({ flags }: Option): string[] {
 export const SCRIPTS: Readonly<Record<string, string>> = {
   bash: `_ledger() {
   local IFS=$'\\n'
-  COMPREPLY=($(ledger ${COMPLETE} -- "\${COMP_WORDS[@]:1:COMP_CWORD}" 2> /dev/null))
+  COMPREPLY=($(ledger ${COMPLETE_COMMAND} -- "\${COMP_WORDS[@]:1:COMP_CWORD}" 2> /dev/null))
 }
 complete -o default -F _ledger ledger
 `,
   zsh: `#compdef ledger
 _ledger() {
   local -a found
-  found=("\${(@f)$(ledger ${COMPLETE} -- "\${(@)words[2,CURRENT]}" 2> /dev/null)}")
+  found=("\${(@f)$(ledger ${COMPLETE_COMMAND} -- "\${(@)words[2,CURRENT]}" 2> /dev/null)}")
   if [[ -n "$found" ]]; then compadd -a found; else _files; fi
 }
 compdef _ledger ledger
 `,
   fish: `function __ledger_complete
   set -l words (commandline --tokenize --cut-at-cursor) (commandline --current-token --cut-at-cursor)
-  ledger ${COMPLETE} -- $words[2..-1] 2> /dev/null
+  ledger ${COMPLETE_COMMAND} -- $words[2..-1] 2> /dev/null
 end
 complete --command ledger --arguments '(__ledger_complete)'
 `,

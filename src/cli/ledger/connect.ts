@@ -31,7 +31,7 @@ export function addConnectOptions(program: Command): Command {
 }
 
 /** Returns only the settings given as command-line options, ignoring the environment and saved contexts. */
-export function givenIn({ accessToken, accessTokenFile, addr, ca, cert, key }: ConnectOptions): Context {
+export function contextFromOptions({ accessToken, accessTokenFile, addr, ca, cert, key }: ConnectOptions): Context {
   return {
     ...(addr !== undefined && { addr }),
     ...(ca !== undefined && { caFile: ca }),
@@ -44,5 +44,5 @@ export function givenIn({ accessToken, accessTokenFile, addr, ca, cert, key }: C
 
 /** Merges the connection settings. Options override environment variables, which override the context. */
 export function settingsOf(options: ConnectOptions, environment: Environment): ClientSettings {
-  return settingsWith(givenIn(options), { context: options.context, environment });
+  return settingsWith(contextFromOptions(options), { context: options.context, environment });
 }

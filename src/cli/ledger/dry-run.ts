@@ -9,7 +9,7 @@ import { Refused } from './terminal';
  * Runs a dry run and prints the outcomes. If a transfer would be refused, the command fails just as it would without
  * `--dry-run`.
  */
-export async function tryOut(session: Session, items: DryRunInput): Promise<void> {
+export async function runDryRun(session: Session, items: DryRunInput): Promise<void> {
   const outcome = await session.withClient((client) => client.dryRun(items));
   const { transfers, balances, position } = outcome;
   if (session.output.json) {
@@ -33,7 +33,7 @@ export async function tryOut(session: Session, items: DryRunInput): Promise<void
 export function printBalances(
   output: Output,
   { balances, position }: Pick<DryRunOutcome, 'balances' | 'position'>,
-  more = 0,
+  omitted = 0,
 ): void {
   output.line('');
   output.list(
@@ -45,7 +45,7 @@ export function printBalances(
       debitsPending,
     ]),
   );
-  if (more > 0) output.line(`and ${more} more accounts; --output json has all of them`);
+  if (omitted > 0) output.line(`and ${omitted} more accounts; --output json has all of them`);
   output.note(`a dry run on the state at offset ${position.offset}: nothing was done`);
 }
 

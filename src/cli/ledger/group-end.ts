@@ -2,9 +2,9 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type AssignedPartition, type ConsumedRecord, type StreamDescription } from '../../client';
 
-const LOOK_AGAIN_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 
-export class GroupEnd {
+export class ConsumerEndWatcher {
   /** Next offset to read in each partition assigned to this member. */
   private readonly positions = new Map<number, number>();
   private readonly reached = new AbortController();
@@ -16,10 +16,10 @@ export class GroupEnd {
   ) {}
 
   /** Creates a watcher whose end offsets are the current ends of the partitions. */
-  static async find(group: string, describe: () => Promise<StreamDescription>): Promise<GroupEnd> {
+  static async find(group: string, describe: () => Promise<StreamDescription>): Promise<ConsumerEndWatcher> {
     const { partitions } = await describe();
     const ends = partitions.map(({ nextOffset }) => nextOffset);
-    return new GroupEnd(ends, group, describe);
+    return new ConsumerEndWatcher(ends, group, describe);
   }
 
   /** Signal that is aborted once the end offsets are reached. */
@@ -27,13 +27,13 @@ export class GroupEnd {
     return this.reached.signal;
   }
 
-  assigned(partitions: readonly AssignedPartition[]): void {
+  onAssigned(partitions: readonly AssignedPartition[]): void {
     this.positions.clear();
     for (const { partition, nextOffset } of partitions) this.positions.set(partition, nextOffset);
     this.check();
   }
 
-  printed({ partition, offset }: ConsumedRecord): void {
+  onPrinted({ partition, offset }: ConsumedRecord): void {
     this.positions.set(partition, offset + 1);
     this.check();
   }
@@ -49,7 +49,7 @@ export class GroupEnd {
    */
   async watch(signal: AbortSignal): Promise<void> {
     for (;;) {
-      await pause(LOOK_AGAIN_MS, undefined, { signal }).catch(() => undefined);
+      await pause(POLL_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
       if (signal.aborted) return;
       if (this.positions.size === 0 && (await this.isDoneByOthers())) this.reached.abort();
     }
@@ -64,7 +64,7 @@ export class GroupEnd {
     const { positions } = await this.describe();
     const done = positions.filter(({ consumer }) => consumer === this.group);
     return this.ends.every((end, partition) => {
-      const position = done.find((one) => one.partition === partition);
+      const position = done.find((candidate) => candidate.partition === partition);
       return (position?.nextOffset ?? 0) >= end;
     });
   }

@@ -65,11 +65,11 @@ export class Output {
   ): Promise<void> {
     const { stdout } = this.terminal;
     stdout.write(`${json(head).slice(0, -1)},${JSON.stringify(name)}:[`);
-    let before = '';
+    let separator = '';
     for await (const page of pages) {
       if (page.length === 0) continue;
-      if (!stdout.write(before + page.map(json).join(','))) await once(stdout, 'drain');
-      before = ',';
+      if (!stdout.write(separator + page.map(json).join(','))) await once(stdout, 'drain');
+      separator = ',';
     }
     const end = json(rest()).slice(1);
     this.line(end === '}' ? ']}' : `],${end}`);
@@ -101,7 +101,7 @@ export class Output {
     this.terminal.stderr.write(`${this.colors.dim(line)}\n`);
   }
 
-  complain(line: string): void {
+  printError(line: string): void {
     const lines = line.split('\n').map(printable);
     this.terminal.stderr.write(`${this.colors.red('ledger:')} ${lines.join('\n')}\n`);
   }

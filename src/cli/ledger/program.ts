@@ -24,7 +24,7 @@ import { addTokenCommands } from './commands/tokens';
 import { addTopCommand } from './commands/top';
 import { addWatchCommand } from './commands/watch';
 import { addWebhookCommands } from './commands/webhooks';
-import { addGlobalOptions, refuseCsv, Session } from './session';
+import { addGlobalOptions, rejectUnsupportedCsv, Session } from './session';
 import { type Terminal } from './terminal';
 import { packageVersion } from './version';
 
@@ -39,7 +39,7 @@ export async function runLedger(args: readonly string[], terminal: Terminal): Pr
     await program.parseAsync([...args], { from: 'user' });
     return ExitCode.DONE;
   } catch (error) {
-    if (error instanceof CommanderError) return exitOfParser(error, terminal);
+    if (error instanceof CommanderError) return reportParserError(error, terminal);
     const { line, exitCode } = failureOf(error);
     terminal.stderr.write(`ledger: ${line}\n`);
     return exitCode;
@@ -59,7 +59,7 @@ function buildProgram(terminal: Terminal): Command {
     })
     .addHelpText('after', '\nExit status: 0 success, 1 refused by the ledger, 2 usage error, 3 cluster unreachable.');
   addGlobalOptions(program);
-  program.hook('preAction', (_, command) => refuseCsv(program, command));
+  program.hook('preAction', (_, command) => rejectUnsupportedCsv(program, command));
   const session = (): Session => new Session(terminal, program);
   addRecordCommands(program, session);
   addStreamCommands(program, session);
@@ -87,9 +87,9 @@ function buildProgram(terminal: Terminal): Command {
   return program;
 }
 
-function exitOfParser(error: CommanderError, terminal: Terminal): number {
+function reportParserError(error: CommanderError, terminal: Terminal): number {
   if (error.exitCode === 0) return ExitCode.DONE;
-  const what = error.code === 'commander.help' ? 'name a command' : error.message.replace(/^error: /, '');
-  terminal.stderr.write(`ledger: ${redactUsage(what).replaceAll('\n', ' ')}; see ledger --help\n`);
+  const problem = error.code === 'commander.help' ? 'name a command' : error.message.replace(/^error: /, '');
+  terminal.stderr.write(`ledger: ${redactUsage(problem).replaceAll('\n', ' ')}; see ledger --help\n`);
   return ExitCode.USAGE;
 }

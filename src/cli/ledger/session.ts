@@ -1,7 +1,7 @@
 import { type Writable } from 'node:stream';
 import { type Command } from 'commander';
 import { LedgerClient } from '../../client';
-import { repeatAdvice } from '../failure';
+import { retryAdvice } from '../failure';
 import { durationMs } from './arguments';
 import { type ClientSettings } from '../../client/settings';
 import { ProgressBar } from '../offline/progress-bar';
@@ -13,7 +13,7 @@ const OUTPUTS: readonly OutputFormat[] = ['table', 'json', 'csv'];
 
 const SHOW_WAITING_MS = 1_000;
 /** A `--timeout` value below this requires a unit, because a timeout under 0.1 s is almost certainly a mistake. */
-const LEAST_BARE_MS = 100;
+const MIN_MS_WITHOUT_UNIT = 100;
 
 interface GlobalOptions extends ConnectOptions {
   readonly output: OutputFormat;
@@ -38,7 +38,7 @@ export class Session {
     this.options = options;
     this.output = new Output(terminal, options.output);
     this.progress = new ProgressBar(options.quiet ? undefined : terminal.stderr);
-    this.timeoutMs = durationMs('--timeout', options.timeout, LEAST_BARE_MS);
+    this.timeoutMs = durationMs('--timeout', options.timeout, MIN_MS_WITHOUT_UNIT);
   }
 
   /** The cluster addresses and the credentials. */
@@ -66,12 +66,12 @@ export class Session {
    * For commands that stream their output: shows how many items have been printed, unless the output itself is visible
    * on the terminal.
    */
-  printed(count: number, what: string): void {
-    if (!this.printsToTerminal) this.progress.say(`${count} ${what}`);
+  reportPrinted(count: number, label: string): void {
+    if (!this.printsToTerminal) this.progress.showText(`${count} ${label}`);
   }
 
   /** Clears the progress line. Call this before printing while progress is shown. */
-  makeWay(): void {
+  clearProgressForOutput(): void {
     if (this.printsToTerminal) this.progress.clear();
   }
 
@@ -98,7 +98,7 @@ export class Session {
     } finally {
       this.progress.clear();
       await client.close();
-      if (client.newestToken !== '') this.terminal.seen?.see(client.newestToken);
+      if (client.newestToken !== '') this.terminal.seen?.observe(client.newestToken);
     }
   }
 
@@ -108,15 +108,15 @@ export class Session {
   }
 
   /** Like `withClient`, with a custom label for the waiting indicator. */
-  whileWaiting<T>(what: string, work: (client: LedgerClient) => Promise<T>): Promise<T> {
-    return this.connected((client) => this.waiting(what, () => work(client)));
+  whileWaiting<T>(label: string, work: (client: LedgerClient) => Promise<T>): Promise<T> {
+    return this.connected((client) => this.waiting(label, () => work(client)));
   }
 
   /** Runs `work`, which must not print anything. After one second, a terminal shows the label and the elapsed time. */
-  async waiting<T>(what: string, work: () => Promise<T>): Promise<T> {
+  async waiting<T>(label: string, work: () => Promise<T>): Promise<T> {
     const from = performance.now();
     const timer = setInterval(() => {
-      this.progress.say(`${what}: ${Math.round((performance.now() - from) / 1000)} s`);
+      this.progress.showText(`${label}: ${Math.round((performance.now() - from) / 1000)} s`);
     }, SHOW_WAITING_MS);
     try {
       return await work();
@@ -134,7 +134,7 @@ export class Session {
     const { signal } = this.terminal;
     const onInterrupt = (): void => {
       this.progress.clear();
-      this.output.complain(`still waiting for the answer; Ctrl-C again stops waiting. ${repeatAdvice(id)}`);
+      this.output.printError(`still waiting for the answer; Ctrl-C again stops waiting. ${retryAdvice(id)}`);
     };
     signal.addEventListener('abort', onInterrupt, { once: true });
     try {
@@ -146,7 +146,7 @@ export class Session {
 }
 
 /** Commands that support CSV output: read-only commands that print a table or a single record. */
-const WITH_CSV = [
+const CSV_COMMANDS = [
   ...[
     'account get',
     'account list',
@@ -172,12 +172,12 @@ const WITH_CSV = [
 ];
 
 /** Rejects `--output csv` for a command that does not support it, before the command has any effect. */
-export function refuseCsv(program: Command, command: Command): void {
+export function rejectUnsupportedCsv(program: Command, command: Command): void {
   if (program.opts<GlobalOptions>().output !== 'csv') return;
   const names = [];
   for (let part: Command | null = command; part && part !== program; part = part.parent) names.unshift(part.name());
   const name = names.join(' ');
-  if (!WITH_CSV.includes(name)) throw new UsageError(`--output csv: not for "${name}"; use table or json`);
+  if (!CSV_COMMANDS.includes(name)) throw new UsageError(`--output csv: not for "${name}"; use table or json`);
 }
 
 /** Adds the options that all commands share. */

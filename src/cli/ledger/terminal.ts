@@ -15,12 +15,12 @@ export interface Terminal {
    * Keeps the command running if stdout is closed. Commands that write use this, so that `ledger produce - | head -1`
    * still produces every line.
    */
-  finishWithoutReader(): void;
+  continueIfStdoutCloses(): void;
   /**
    * Set in the shell: the consistency token that covers all earlier commands, and a function with which a command
    * merges its own token into it.
    */
-  readonly seen?: { readonly token: string; see(token: string): void };
+  readonly seen?: { readonly token: string; observe(token: string): void };
 }
 
 /** A usage error, which results in exit status 2. */
@@ -42,6 +42,6 @@ export class Refused extends Error {
 }
 
 /** Stops a long listing after Ctrl-C, with an exit status that shows that the output is incomplete. */
-export function refuseIfInterrupted({ signal }: Terminal): void {
+export function throwIfInterrupted({ signal }: Terminal): void {
   if (signal.aborted) throw new Refused('interrupted', 'the list is incomplete');
 }

@@ -9,7 +9,7 @@ import { UsageError } from './terminal';
 type JsonObject = Readonly<Record<string, unknown>>;
 
 /** Maps JSON field names to the client's field names, grouped by value type. */
-const TEXTS = {
+const STRING_FIELDS = {
   request_id: 'id',
   from: 'debitAccount',
   to: 'creditAccount',
@@ -18,52 +18,52 @@ const TEXTS = {
   pending_id: 'pendingId',
   reverses: 'reverses',
 } as const;
-const NUMBERS = {
+const NUMBER_FIELDS = {
   code: 'code',
   timeout_ms: 'timeoutMs',
   effective_time: 'effectiveTime',
   imported_time: 'importedTime',
 } as const;
-const OF_THE_WHOLE: readonly string[] = ['id', 'transfers', 'dry_run'];
+const TRANSACTION_FIELDS: readonly string[] = ['id', 'transfers', 'dry_run'];
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 interface OtherField {
-  readonly what: string;
+  readonly expected: string;
   /** Returns undefined if the value is invalid. */
   readonly read: (value: unknown) => Partial<TransferInput> | undefined;
 }
 const KINDS: readonly unknown[] = ['plain', 'pending', 'post', 'void'];
-const OTHERS: Readonly<Record<string, OtherField>> = {
+const OTHER_FIELDS: Readonly<Record<string, OtherField>> = {
   kind: {
-    what: KINDS.join(', '),
+    expected: KINDS.join(', '),
     read: (value) => (KINDS.includes(value) ? { kind: value as NonNullable<TransferInput['kind']> } : undefined),
   },
   balancing: {
-    what: 'true or false',
+    expected: 'true or false',
     read: (value) => (typeof value === 'boolean' ? { balancing: value } : undefined),
   },
   user_data: {
-    what: 'a whole number as text, such as "42"',
+    expected: 'a whole number as text, such as "42"',
     read: (value) => (typeof value === 'string' && /^\d{1,20}$/.test(value) ? { userData: BigInt(value) } : undefined),
   },
   metadata: {
-    what: 'base64, such as "dmlw"',
+    expected: 'base64, such as "dmlw"',
     read: (value) =>
       typeof value === 'string' && BASE64.test(value) ? { metadata: Buffer.from(value, 'base64') } : undefined,
   },
 };
-const FIELDS = [TEXTS, NUMBERS, OTHERS].flatMap((fields) => Object.keys(fields)).join(', ');
+const FIELDS = [STRING_FIELDS, NUMBER_FIELDS, OTHER_FIELDS].flatMap((fields) => Object.keys(fields)).join(', ');
 
 /** A parsed transaction. The document itself may request a dry run. */
-export interface WrittenTransaction extends TransactionInput {
+export interface ParsedTransaction extends TransactionInput {
   readonly dryRun: boolean;
 }
 
 /** @param id the transaction id, which overrides the one in the text */
-export function readTransaction(text: string, id: string | undefined): WrittenTransaction {
-  const whole = parsed(text) ?? linesOf(text);
-  if (isObject(whole) && Array.isArray(whole['transfers'])) return documentOf(whole, whole['transfers'], id);
-  const given: readonly unknown[] = Array.isArray(whole) ? whole : [whole];
+export function readTransaction(text: string, id: string | undefined): ParsedTransaction {
+  const root = tryParseJson(text) ?? linesOf(text);
+  if (isObject(root) && Array.isArray(root['transfers'])) return documentOf(root, root['transfers'], id);
+  const given: readonly unknown[] = Array.isArray(root) ? root : [root];
   const transfers = given.map((transfer, i) => transferOf(transfer, `transfer ${i + 1}`));
   if (transfers.length === 0) throw new UsageError('transaction: it has no transfers');
   return { ...(id === undefined ? {} : { id }), transfers, dryRun: false };
@@ -73,7 +73,9 @@ export function readTransaction(text: string, id: string | undefined): WrittenTr
 export function transferJson(transfer: TransferInput): object {
   const { balancing, kind, metadata, userData } = transfer;
   return {
-    ...Object.fromEntries(Object.entries({ ...TEXTS, ...NUMBERS }).map(([name, field]) => [name, transfer[field]])),
+    ...Object.fromEntries(
+      Object.entries({ ...STRING_FIELDS, ...NUMBER_FIELDS }).map(([name, field]) => [name, transfer[field]]),
+    ),
     kind,
     balancing,
     user_data: userData?.toString(),
@@ -82,18 +84,19 @@ export function transferJson(transfer: TransferInput): object {
 }
 
 /** Accepts the same fields as the HTTP API, including `dry_run`: ignoring that field would move real money. */
-function documentOf(whole: JsonObject, transfers: readonly unknown[], id: string | undefined): WrittenTransaction {
-  const strange = Object.keys(whole).find((name) => !OF_THE_WHOLE.includes(name));
-  if (strange !== undefined) {
-    throw new UsageError(`transaction: "${strange}" is not one of its fields: ${OF_THE_WHOLE.join(', ')}`);
+function documentOf(root: JsonObject, transfers: readonly unknown[], id: string | undefined): ParsedTransaction {
+  const unknownField = Object.keys(root).find((name) => !TRANSACTION_FIELDS.includes(name));
+  if (unknownField !== undefined) {
+    throw new UsageError(`transaction: "${unknownField}" is not one of its fields: ${TRANSACTION_FIELDS.join(', ')}`);
   }
-  const { id: own, dry_run: dryRun = false } = whole;
-  if (own !== undefined && typeof own !== 'string') throw new UsageError('transaction: its id must be text');
-  if (own === '') throw new UsageError('transaction: its "id" is empty; an id has 1 to 64 bytes');
+  const { id: documentId, dry_run: dryRun = false } = root;
+  if (documentId !== undefined && typeof documentId !== 'string')
+    throw new UsageError('transaction: its id must be text');
+  if (documentId === '') throw new UsageError('transaction: its "id" is empty; an id has 1 to 64 bytes');
   if (typeof dryRun !== 'boolean') throw new UsageError('transaction: its dry_run must be true or false');
-  const known = id ?? own;
+  const effectiveId = id ?? documentId;
   return {
-    ...(known === undefined ? {} : { id: known }),
+    ...(effectiveId === undefined ? {} : { id: effectiveId }),
     transfers: transfers.map((transfer, i) => transferOf(transfer, `transfer ${i + 1}`)),
     dryRun,
   };
@@ -107,14 +110,14 @@ function linesOf(text: string): readonly object[] {
   const lines = [...text.split('\n').entries()].filter(([, line]) => line.trim() !== '');
   const [first = ''] = lines.map(([, line]) => line);
   return lines.map(([i, line]) => {
-    const transfer = parsed(line);
+    const transfer = tryParseJson(line);
     if (isObject(transfer)) return transfer;
-    if (line === first) throw brokenDocument(text);
+    if (line === first) throw malformedDocumentError(text);
     throw new UsageError(`transaction: line ${i + 1} is not a JSON object`);
   });
 }
 
-function brokenDocument(text: string): UsageError {
+function malformedDocumentError(text: string): UsageError {
   try {
     parseJsonText(text);
   } catch (error) {
@@ -124,7 +127,7 @@ function brokenDocument(text: string): UsageError {
 }
 
 /** Returns undefined if the text is not JSON. */
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -146,22 +149,23 @@ function transferOf(value: unknown, where: string): TransferInput {
 }
 
 function fieldOf(name: string, value: unknown, where: string): Partial<TransferInput> {
-  const fault = (what: string): UsageError => new UsageError(`transaction: ${where}: ${name} must be ${what}`);
+  const invalidField = (expected: string): UsageError =>
+    new UsageError(`transaction: ${where}: ${name} must be ${expected}`);
   if (value === null) return {};
-  if (Object.hasOwn(TEXTS, name)) {
-    if (typeof value !== 'string') throw fault(name === 'amount' ? 'text, such as "0.50"' : 'text');
+  if (Object.hasOwn(STRING_FIELDS, name)) {
+    if (typeof value !== 'string') throw invalidField(name === 'amount' ? 'text, such as "0.50"' : 'text');
     // With an empty reference to the earlier transfer, this would become an independent payment.
-    if (value === '' && (name === 'reverses' || name === 'pending_id')) throw fault('the id of a transfer');
-    if (value === '' && name === 'amount') throw fault('a decimal, such as "0.50"');
-    return { [TEXTS[name as keyof typeof TEXTS]]: value };
+    if (value === '' && (name === 'reverses' || name === 'pending_id')) throw invalidField('the id of a transfer');
+    if (value === '' && name === 'amount') throw invalidField('a decimal, such as "0.50"');
+    return { [STRING_FIELDS[name as keyof typeof STRING_FIELDS]]: value };
   }
-  if (Object.hasOwn(NUMBERS, name)) {
-    if (typeof value !== 'number') throw fault('a number');
-    return { [NUMBERS[name as keyof typeof NUMBERS]]: value };
+  if (Object.hasOwn(NUMBER_FIELDS, name)) {
+    if (typeof value !== 'number') throw invalidField('a number');
+    return { [NUMBER_FIELDS[name as keyof typeof NUMBER_FIELDS]]: value };
   }
-  const reader = Object.hasOwn(OTHERS, name) ? OTHERS[name] : undefined;
+  const reader = Object.hasOwn(OTHER_FIELDS, name) ? OTHER_FIELDS[name] : undefined;
   if (!reader) throw new UsageError(`transaction: ${where}: there is no field ${JSON.stringify(name)}, only ${FIELDS}`);
-  return reader.read(value) ?? raise(fault(reader.what));
+  return reader.read(value) ?? raise(invalidField(reader.expected));
 }
 
 function raise(error: Error): never {

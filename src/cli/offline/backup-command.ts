@@ -2,9 +2,9 @@ import { type Command, Option } from 'commander';
 import { NodeFiles } from '../../platform/node-files';
 import { formatAddress, OptionError, parseAddress } from '../../node/config/units';
 import { DirectorySource } from '../../offline/directory-source';
-import { withDirectory } from '../../offline/locked-directory';
+import { withDirectoryLock } from '../../offline/locked-directory';
 import { type BackupHeader, writeBackup } from '../../raft/backup';
-import { STANDARD, writeBackupTo } from './backup-file';
+import { STDIO_PATH, writeBackupTo } from './backup-file';
 import { onlineBackup } from './online-backup';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 import { bytesText } from './progress-bar';
@@ -27,19 +27,19 @@ export function addBackupCommand(program: Command): void {
 
 async function backup(options: BackupOptions): Promise<void> {
   // If the backup is written to stdout, messages go to stderr.
-  const printer = new Printer(options, options.to === STANDARD ? process.stderr : process.stdout);
+  const printer = new Printer(options, options.to === STDIO_PATH ? process.stderr : process.stdout);
   let done = 0;
   let expected = 0;
-  const counted = async function* (bytes: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, undefined> {
+  const withProgress = async function* (bytes: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, undefined> {
     for await (const piece of bytes) {
       done += piece.length;
       printer.progress(Math.min(done, expected || done), expected, 'backup');
       yield piece;
     }
   };
-  const header = await save(options, printer, counted, (bytes) => (expected = bytes));
+  const header = await save(options, printer, withProgress, (bytes) => (expected = bytes));
   const { clusterId, nodeName, lastIndex, nextOffset, snapshot } = header;
-  printer.say(
+  printer.print(
     { type: 'summary', to: options.to, bytes: done, ...header, before: undefined, firstIndex: header.before.index + 1 },
     `saved node ${nodeName} of cluster ${clusterId}: entries ${header.before.index + 1} to ${lastIndex}, next offset ${nextOffset}, ` +
       `${snapshot ? `with a snapshot at entry ${snapshot.index}` : 'no snapshot'}; ${bytesText(done)}`,
@@ -49,18 +49,18 @@ async function backup(options: BackupOptions): Promise<void> {
 async function save(
   { addr, dataDir, to }: BackupOptions,
   printer: Printer,
-  counted: (bytes: AsyncIterable<Buffer>) => AsyncIterable<Buffer>,
+  withProgress: (bytes: AsyncIterable<Buffer>) => AsyncIterable<Buffer>,
   onExpected: (bytes: number) => void,
 ): Promise<BackupHeader> {
   if (addr !== undefined) {
-    return writeBackupTo(to, counted(onlineBackup(formatAddress(parseAddress(addr)), onExpected)));
+    return writeBackupTo(to, withProgress(onlineBackup(formatAddress(parseAddress(addr)), onExpected)));
   }
   if (dataDir === undefined) {
     throw new OptionError('backup: give --addr HOST:PORT of a running node, or --data-dir DIR of a stopped one');
   }
-  return withDirectory(dataDir, async () => {
+  return withDirectoryLock(dataDir, async () => {
     const source = await DirectorySource.open(new NodeFiles(), dataDir, (finding) => printer.finding(finding));
     onExpected(source.expectedBytes);
-    return writeBackupTo(to, counted(writeBackup(source)));
+    return writeBackupTo(to, withProgress(writeBackup(source)));
   });
 }

@@ -9,8 +9,8 @@ import { StartupError } from '../../platform/startup-error';
 import { BackupReader, type BackupHeader } from '../../raft/backup';
 
 /** The file name that stands for stdin or stdout. */
-export const STANDARD = '-';
-const BEING_WRITTEN = '.part';
+export const STDIO_PATH = '-';
+const PARTIAL_SUFFIX = '.part';
 const READ_BYTES = 1024 * 1024;
 /** Readable only by the owner, because a backup contains all transfers. */
 const FILE_MODE = 0o600;
@@ -19,11 +19,11 @@ const FILE_MODE = 0o600;
  * Writes a backup to stdout or to a file. The file is renamed to its final name only once it is complete and durable.
  */
 export async function writeBackupTo(target: string, bytes: AsyncIterable<Buffer>): Promise<BackupHeader> {
-  if (target === STANDARD) return writeToStdout(bytes);
+  if (target === STDIO_PATH) return writeToStdout(bytes);
   if (await new NodeFiles().exists(target)) {
     throw new StartupError(`${target} already exists; choose a new file, since backups are never overwritten`, 2);
   }
-  const part = target + BEING_WRITTEN;
+  const part = target + PARTIAL_SUFFIX;
   const file = await open(part, 'w', FILE_MODE).catch((error: NodeJS.ErrnoException) => {
     const reason = error.code === 'ENOENT' ? `there is no folder ${dirname(target)}; make it first` : reasonOf(error);
     throw new StartupError(`backup: ${target} cannot be written: ${reason}`, 2);
@@ -33,7 +33,7 @@ export async function writeBackupTo(target: string, bytes: AsyncIterable<Buffer>
     throw new StartupError(`backup: ${target} cannot be written: ${reasonOf(error)}`, 1, { cause: error });
   };
   try {
-    const header = await verifiedOnTheWay(bytes, (piece) => writeAll(file, piece).catch(fail));
+    const header = await writeAndVerify(bytes, (piece) => writeAll(file, piece).catch(fail));
     await file.sync().catch(fail);
     await file.close();
     await rename(part, target);
@@ -53,12 +53,14 @@ export async function writeBackupTo(target: string, bytes: AsyncIterable<Buffer>
 async function writeToStdout(bytes: AsyncIterable<Buffer>): Promise<BackupHeader> {
   const onError = ({ code }: NodeJS.ErrnoException): void => {
     if (code !== 'EPIPE') return;
-    process.stderr.write('ledger-node: backup: the output pipe was closed early, so the reader did not get a whole backup\n');
+    process.stderr.write(
+      'ledger-node: backup: the output pipe was closed early, so the reader did not get a whole backup\n',
+    );
     process.exitCode = 1;
   };
   process.stdout.prependListener('error', onError);
   try {
-    return await verifiedOnTheWay(bytes, (piece) => writeOut(process.stdout, piece));
+    return await writeAndVerify(bytes, (piece) => writeOut(process.stdout, piece));
   } finally {
     process.stdout.off('error', onError);
   }
@@ -69,23 +71,23 @@ export async function* backupBytes(
   source: string,
   onBytes: (bytes: number) => void,
 ): AsyncGenerator<Buffer, void, undefined> {
-  const stream = source === STANDARD ? process.stdin : createReadStream(source, { highWaterMark: READ_BYTES });
+  const stream = source === STDIO_PATH ? process.stdin : createReadStream(source, { highWaterMark: READ_BYTES });
   try {
     for await (const piece of stream as AsyncIterable<Buffer>) {
       onBytes(piece.length);
       yield piece;
     }
   } catch (error) {
-    throw unreadable(source, error);
+    throw unreadableBackupError(source, error);
   }
 }
 
-export function unreadable(source: string, error: unknown): StartupError {
+export function unreadableBackupError(source: string, error: unknown): StartupError {
   return new StartupError(`--from ${source} cannot be read: ${reasonOf(error)}`, 2);
 }
 
 /** Parses the backup while writing it, to verify that it can be restored. */
-async function verifiedOnTheWay(
+async function writeAndVerify(
   bytes: AsyncIterable<Buffer>,
   write: (piece: Buffer) => Promise<void>,
 ): Promise<BackupHeader> {

@@ -16,8 +16,8 @@ interface CertsOptions {
  * Names are restricted because they become directory names, and because a certificate's common name is limited to 64
  * characters.
  */
-const NODE = /^([A-Za-z0-9][A-Za-z0-9._-]{0,62})(?:=(.+))?$/;
-const CLIENT = /^[A-Za-z0-9][A-Za-z0-9@._-]{0,63}$/;
+const NODE_ARGUMENT = /^([A-Za-z0-9][A-Za-z0-9._-]{0,62})(?:=(.+))?$/;
+const CLIENT_NAME = /^[A-Za-z0-9][A-Za-z0-9@._-]{0,63}$/;
 const HOST_NAME = /^(\*\.)?[A-Za-z0-9_][A-Za-z0-9._-]*$/;
 const MAX_DAYS = 3_650;
 /** Keeps each setting on one line, and quotes names such as `no` so that YAML 1.1 parsers also read them as strings. */
@@ -47,8 +47,8 @@ function add(certs: Command, kind: string, names: string): Command {
 }
 
 async function makeNodes(nodes: readonly string[], options: CertsOptions): Promise<void> {
-  const asked = nodes.map((text) => {
-    const [, name, hosts = ''] = NODE.exec(text) ?? [];
+  const requested = nodes.map((text) => {
+    const [, name, hosts = ''] = NODE_ARGUMENT.exec(text) ?? [];
     const list = hosts.split(',').filter((host) => host !== '');
     if (name === undefined || !list.every((host) => isIP(host) !== 0 || HOST_NAME.test(host))) {
       throw new StartupError(
@@ -61,19 +61,19 @@ async function makeNodes(nodes: readonly string[], options: CertsOptions): Promi
   const days = daysOf(options.days);
   const printer = new Printer(options);
   const folder = await open(options.dir);
-  for (const [index, { name, hosts }] of asked.entries()) {
+  for (const [index, { name, hosts }] of requested.entries()) {
     const { flags, folder: path } = await folder.addNode(name, hosts, days);
     const settings = stringify({ 'node-name': name, ...flags }, YAML_STYLE).trimEnd();
     // Each node has its own configuration file, so each gets a separate YAML document.
-    printer.say({ type: 'node', name, folder: path, flags }, index === 0 ? settings : `---\n${settings}`);
+    printer.print({ type: 'node', name, folder: path, flags }, index === 0 ? settings : `---\n${settings}`);
   }
 }
 
 async function makeClients(clients: readonly string[], options: CertsOptions): Promise<void> {
-  const wrong = clients.find((name) => !CLIENT.test(name));
-  if (wrong !== undefined) {
+  const invalidName = clients.find((name) => !CLIENT_NAME.test(name));
+  if (invalidName !== undefined) {
     throw new StartupError(
-      `"${wrong}" is not a name of a client: write 1 to 64 letters, digits, ".", "_", "-" or "@"`,
+      `"${invalidName}" is not a name of a client: write 1 to 64 letters, digits, ".", "_", "-" or "@"`,
       2,
     );
   }
@@ -83,7 +83,7 @@ async function makeClients(clients: readonly string[], options: CertsOptions): P
   for (const name of clients) {
     const { ca, cert, folder: path, key } = await folder.addClient(name, days);
     const line = `ledger --ca ${shellWord(ca)} --cert ${shellWord(cert)} --key ${shellWord(key)} status`;
-    printer.say({ type: 'client', name, folder: path, ca, cert, key }, line);
+    printer.print({ type: 'client', name, folder: path, ca, cert, key }, line);
   }
 }
 

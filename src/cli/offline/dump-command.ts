@@ -5,7 +5,7 @@ import { decodeLedgerRecord, type LedgerRecord } from '../../client/ledger-recor
 import { NodeFiles } from '../../platform/node-files';
 import { OptionError } from '../../node/config/units';
 import { type DumpedEntry, type DumpedRecord, type DumpItem, dumpLog } from '../../offline/dump';
-import { withDirectory } from '../../offline/locked-directory';
+import { withDirectoryLock } from '../../offline/locked-directory';
 import { REDACTED, redactUrl } from '../../platform/redact';
 import { StartupError } from '../../platform/startup-error';
 import { timeText } from '../ledger/output';
@@ -13,7 +13,7 @@ import { LEDGER_RECORD, recordJson } from '../record-json';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 import { ProgressBar } from './progress-bar';
 
-const DAMAGED = 1;
+const EXIT_DAMAGED = 1;
 const KINDS = ['records', 'no-op', 'configuration', 'system', 'version'];
 /** Longer values are truncated, except in JSON output. */
 const MAX_VALUE_CHARACTERS = 200;
@@ -32,7 +32,12 @@ export function addDumpCommand(program: Command): void {
     .description('print the log of a stopped node: every batch and record, with its outcome')
     .requiredOption('--data-dir <DIR>', 'the data directory')
     .option('--from <OFFSET>', 'first offset to print', offsetOf, 0)
-    .option('--group <NUMBER>', 'Raft group to print: 0 is the ledger, and the others are further partitions or streams', groupOf, 0)
+    .option(
+      '--group <NUMBER>',
+      'Raft group to print: 0 is the ledger, and the others are further partitions or streams',
+      groupOf,
+      0,
+    )
     .option('--show-secrets', 'also print the secrets and full URLs of webhooks, and the hashes of access keys', false);
   addOutputOptions(command).action((options: DumpCommandOptions) => dump(options));
 }
@@ -41,14 +46,14 @@ async function dump({ dataDir, from, group, showSecrets, ...output }: DumpComman
   const printer = new Printer(output);
   // No progress is needed if the entries themselves are printed to the terminal.
   const bar = new ProgressBar(output.quiet === true || process.stdout.isTTY ? undefined : process.stderr);
-  await withDirectory(dataDir, async () => {
+  await withDirectoryLock(dataDir, async () => {
     if (!(await new NodeFiles().exists(join(dataDir, 'groups', String(group))))) {
       throw new StartupError(`${dataDir} has no group ${group}; see its folder "groups"`, 2);
     }
     for await (const item of dumpLog({ dataDir, from, group, files: new NodeFiles() })) {
       print(printer, item, showSecrets);
-      if (item.kind === 'entry') bar.say(`entry ${item.header.index}`);
-      if (item.kind === 'damage') process.exitCode = DAMAGED;
+      if (item.kind === 'entry') bar.showText(`entry ${item.header.index}`);
+      if (item.kind === 'damage') process.exitCode = EXIT_DAMAGED;
       // Respect backpressure, because the reader of the output may be slower than the disk.
       if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain');
     }
@@ -70,7 +75,7 @@ function offsetOf(value: string): number {
 function print(printer: Printer, item: DumpItem, showSecrets: boolean): void {
   switch (item.kind) {
     case 'segment':
-      return printer.say({ type: 'segment', file: item.path }, `segment ${item.path}`);
+      return printer.print({ type: 'segment', file: item.path }, `segment ${item.path}`);
     case 'entry':
       return printEntry(printer, item);
     case 'record':
@@ -83,7 +88,7 @@ function print(printer: Printer, item: DumpItem, showSecrets: boolean): void {
 function printEntry(printer: Printer, { header, file, position, configuration, version }: DumpedEntry): void {
   const { index, term, baseOffset, count, time, commitIndex, length, hash } = header;
   const kind = KINDS[header.kind] ?? String(header.kind);
-  const what = [
+  const parts = [
     `entry ${index} term ${term} ${timeText(time)} ${kind}`,
     ...(count > 0 ? [`offsets ${baseOffset} to ${baseOffset + count - 1}`] : []),
     `committed ${commitIndex}`,
@@ -92,14 +97,14 @@ function printEntry(printer: Printer, { header, file, position, configuration, v
     ...(version === undefined ? [] : [`rules ${version}`]),
   ];
   const fields = { index, term, kind, baseOffset, count, time, commitIndex, file, position, bytes: length };
-  printer.say({ type: 'entry', ...fields, hash: hash.toString('hex'), configuration, version }, what.join('  '));
+  printer.print({ type: 'entry', ...fields, hash: hash.toString('hex'), configuration, version }, parts.join('  '));
 }
 
 function printRecord(printer: Printer, item: DumpedRecord, showSecrets: boolean): void {
   const { index, offset, subject, type, value, produced } = item;
   const decoded = type === LEDGER_RECORD ? decodeLedgerRecord(value) : undefined;
   const record = decoded && offset === undefined && !showSecrets ? withoutSecrets(decoded) : decoded;
-  const place = offset === undefined ? 'system' : String(offset);
+  const offsetLabel = offset === undefined ? 'system' : String(offset);
   const document = {
     type: 'record',
     offset,
@@ -109,7 +114,7 @@ function printRecord(printer: Printer, item: DumpedRecord, showSecrets: boolean)
     ...(record ? { record } : recordJson(type, value, produced?.key)),
     ...(produced && producedJson(produced)),
   };
-  printer.say(document, `  ${place.padStart(8)}  ${record ? ledgerText(record) : valueText(value)}`);
+  printer.print(document, `  ${offsetLabel.padStart(8)}  ${record ? ledgerText(record) : valueText(value)}`);
 }
 
 /**
@@ -136,8 +141,10 @@ function ledgerText({ command, fields, outcome }: LedgerRecord): string {
 
 /** Formats fields as `name=value`. Omits empty fields, because most transfers use only a few. */
 function pairs(fields: Readonly<Record<string, string | number | boolean>>): string {
-  const said = Object.entries(fields).filter(([, value]) => value !== '' && value !== false && value !== '0');
-  return said.map(([name, value]) => `${name}=${typeof value === 'string' ? JSON.stringify(value) : value}`).join(' ');
+  const nonEmpty = Object.entries(fields).filter(([, value]) => value !== '' && value !== false && value !== '0');
+  return nonEmpty
+    .map(([name, value]) => `${name}=${typeof value === 'string' ? JSON.stringify(value) : value}`)
+    .join(' ');
 }
 
 function valueText(value: Buffer): string {

@@ -7,7 +7,7 @@ import { StartupError } from '../../platform/startup-error';
 import { clientDefinition } from '../../proto/load';
 import type { BackupChunk } from '../../proto/cluster-v1';
 
-const CONNECT_MILLIS = 5_000;
+const CONNECT_TIMEOUT_MS = 5_000;
 
 /**
  * Streams the backup of a running node. There is no deadline, because the duration depends on the size of the log.
@@ -25,7 +25,7 @@ export async function* onlineBackup(
   const connection = new Connection(address, events, credentialsFor(address));
   let stream: ClientReadableStream<BackupChunk> | undefined;
   try {
-    await connection.untilReady(CONNECT_MILLIS);
+    await connection.untilReady(CONNECT_TIMEOUT_MS);
     stream = connection.openServerStream(clientDefinition('cluster.v1.Cluster').Backup, {});
     for await (const chunk of stream as AsyncIterable<BackupChunk>) {
       const expected = Number(chunk.expected_bytes);
@@ -33,9 +33,9 @@ export async function* onlineBackup(
       yield chunk.data;
     }
   } catch (error) {
-    const known = error instanceof LedgerError ? error : refusal(error, address);
-    if (!known) throw error;
-    throw new StartupError(`no backup from ${address}: ${known.reason.toLowerCase()}: ${known.message}`, 1);
+    const ledgerError = error instanceof LedgerError ? error : toLedgerError(error, address);
+    if (!ledgerError) throw error;
+    throw new StartupError(`no backup from ${address}: ${ledgerError.reason.toLowerCase()}: ${ledgerError.message}`, 1);
   } finally {
     stream?.cancel();
     connection.close();
@@ -54,7 +54,7 @@ function credentialsFor(address: string): ClientCredentials {
   }
 }
 
-function refusal(error: unknown, address: string): LedgerError | undefined {
+function toLedgerError(error: unknown, address: string): LedgerError | undefined {
   if (!(error instanceof Error) || !('code' in error) || !('details' in error)) return undefined;
   return fromServiceError(error as Parameters<typeof fromServiceError>[0], address);
 }

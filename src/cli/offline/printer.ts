@@ -41,14 +41,14 @@ export class Printer {
   finding(finding: Finding): void {
     const { kind, file, position, what, fromIndex, toIndex } = finding;
     const entries = fromIndex === undefined || toIndex === undefined ? '' : ` Entries ${fromIndex} to ${toIndex}.`;
-    this.say({ type: kind, ...finding, kind: undefined }, `${kind}: ${file} at byte ${position}: ${what}${entries}`);
+    this.print({ type: kind, ...finding, kind: undefined }, `${kind}: ${file} at byte ${position}: ${what}${entries}`);
   }
 
   /**
    * Prints either `document` or `line`, depending on the output format.
    * @param document its `type` field identifies the kind of document. Undefined fields are omitted.
    */
-  say(document: object, line: string): void {
+  print(document: object, line: string): void {
     this.bar.clear();
     this.stdout.write(`${this.json ? JSON.stringify(document) : line}\n`);
   }

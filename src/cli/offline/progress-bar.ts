@@ -2,7 +2,7 @@ import type { Writable } from 'node:stream';
 
 const WIDTH = 30;
 /** Redraws are throttled, because drawing takes longer than most of the steps being counted. */
-const DRAW_EVERY_MILLIS = 100;
+const REDRAW_INTERVAL_MS = 100;
 const CLEAR_LINE = '\r\u001b[2K';
 
 /** Shows progress on one line of a terminal, and nothing if the output is not a terminal. */
@@ -17,13 +17,13 @@ export class ProgressBar {
   ) {}
 
   /** @param total 0 if unknown */
-  show(done: number, total: number, what: string): void {
-    this.draw(() => line(done, total, what));
+  show(done: number, total: number, label: string): void {
+    this.draw(() => line(done, total, label));
   }
 
   /** Shows a status text instead of a bar, for progress that is not measured in bytes. */
-  say(what: string): void {
-    this.draw(() => what);
+  showText(label: string): void {
+    this.draw(() => label);
   }
 
   /** Clears the line, so that other text can be printed. */
@@ -34,19 +34,19 @@ export class ProgressBar {
   }
 
   private draw(text: () => string): void {
-    if (!this.stream?.isTTY || this.now() - this.drawnAt < DRAW_EVERY_MILLIS) return;
+    if (!this.stream?.isTTY || this.now() - this.drawnAt < REDRAW_INTERVAL_MS) return;
     this.drawnAt = this.now();
     this.isDrawn = true;
     this.stream.write(`${CLEAR_LINE}${text()}`);
   }
 }
 
-function line(done: number, total: number, what: string): string {
-  if (total === 0) return `${what} ${bytesText(done)}`;
+function line(done: number, total: number, label: string): string {
+  if (total === 0) return `${label} ${bytesText(done)}`;
   const part = Math.min(1, done / total);
   const filled = Math.round(part * WIDTH);
   const bar = '█'.repeat(filled) + '░'.repeat(WIDTH - filled);
-  return `${bar} ${String(Math.floor(part * 100)).padStart(3)} %  ${bytesText(done)} of ${bytesText(total)}  ${what}`;
+  return `${bar} ${String(Math.floor(part * 100)).padStart(3)} %  ${bytesText(done)} of ${bytesText(total)}  ${label}`;
 }
 
 export function bytesText(bytes: number): string {

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { NodeFiles } from '../../platform/node-files';
-import { withDirectory } from '../../offline/locked-directory';
+import { withDirectoryLock } from '../../offline/locked-directory';
 import { addDatabaseOption, databaseOf } from './database-option';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 
@@ -12,25 +12,27 @@ interface RebuildOptions extends OutputOptions {
 export function addRebuildCommand(program: Command): void {
   const command = program
     .command('rebuild-projection')
-    .description('rebuild the SQL projection of a stopped node from its log; the old rows are kept until the new ones are complete')
+    .description(
+      'rebuild the SQL projection of a stopped node from its log; the old rows are kept until the new ones are complete',
+    )
     .requiredOption('--data-dir <DIR>', 'the data directory');
   addOutputOptions(addDatabaseOption(command)).action(async ({ dataDir, databaseUrl, ...output }: RebuildOptions) => {
     const printer = new Printer(output);
     const database = databaseOf(databaseUrl);
     // Loaded lazily, so that it does not slow down node startup.
     const { rebuildProjection } = await import('../../offline/projection.js');
-    const begun = performance.now();
-    const rebuilt = await withDirectory(dataDir, () =>
+    const startedAt = performance.now();
+    const rebuilt = await withDirectoryLock(dataDir, () =>
       rebuildProjection({
         dataDir,
         files: new NodeFiles(),
         database,
-        onProgress: (done, total, what) => printer.progress(done, total, what),
+        onProgress: (done, total, label) => printer.progress(done, total, label),
       }),
     );
-    const seconds = (performance.now() - begun) / 1000;
+    const seconds = (performance.now() - startedAt) / 1000;
     const { index, offset, records } = rebuilt;
-    printer.say(
+    printer.print(
       { type: 'summary', index, offset, records, seconds: Number(seconds.toFixed(3)) },
       `${records} records in ${seconds.toFixed(1)} s; the rows reflect entry ${index}, offset ${offset}`,
     );

@@ -28,18 +28,19 @@ async function run({ dataDir, forceNewCluster, yes, ...output }: RecoverOptions)
   if (!forceNewCluster) throw new OptionError('recover: add --force-new-cluster; there is no other way to recover');
   const printer = new Printer(output);
   const recovered = await recover({
-    ...{ dataDir, files: new NodeFiles() },
+    dataDir,
+    files: new NodeFiles(),
     onFinding: (finding) => printer.finding(finding),
-    onProgress: (done, total, what) => printer.progress(done, total, what),
+    onProgress: (done, total, label) => printer.progress(done, total, label),
     confirm: (survivor) => {
       printer.end();
       process.stderr.write(`${warningFor(survivor)}\n`);
-      return yes ? Promise.resolve(true) : confirmed();
+      return yes ? Promise.resolve(true) : askForConfirmation();
     },
   });
   printer.end();
   if (!recovered) throw new StartupError('recover: nothing was done', 1);
-  printer.say(
+  printer.print(
     { type: 'summary', dataDir, ...recovered },
     [
       ...newClusterLines(recovered, dataDir),
@@ -63,7 +64,7 @@ function warningFor({ nodeName, clusterId, configuration, lastIndex, nextOffset 
   ].join('\n');
 }
 
-async function confirmed(): Promise<boolean> {
+async function askForConfirmation(): Promise<boolean> {
   if (!process.stdin.isTTY) {
     throw new OptionError('recover: there is no terminal to ask for confirmation; add --yes if you are sure');
   }

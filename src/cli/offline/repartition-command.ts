@@ -1,5 +1,5 @@
 import { type Command } from 'commander';
-import { MOST_POSITIONS } from '../../group/token';
+import { MAX_TOKEN_POSITIONS } from '../../group/token';
 import { NodeFiles } from '../../platform/node-files';
 import { StartupError } from '../../platform/startup-error';
 import { repartition, type Repartitioned } from '../../offline/repartition/repartition';
@@ -20,7 +20,7 @@ export function addRepartitionCommand(program: Command): void {
     .command('repartition')
     .description('create a new cluster from a backup, with a different number of ledger partitions')
     .requiredOption('--from <FILE>', 'backup file, or - for stdin')
-    .requiredOption('--partitions <N>', `number of partitions of the new ledger: 1 to ${MOST_POSITIONS}`)
+    .requiredOption('--partitions <N>', `number of partitions of the new ledger: 1 to ${MAX_TOKEN_POSITIONS}`)
     .requiredOption('--data-dir <DIR>', 'a new or empty directory')
     .option('--node-name <NAME>', 'name of the node (default: as in the backup)');
   addOutputOptions(command).action((options: RepartitionOptions) => run(options));
@@ -28,21 +28,25 @@ export function addRepartitionCommand(program: Command): void {
 
 async function run({ from, partitions: given, dataDir, nodeName, ...output }: RepartitionOptions): Promise<void> {
   const partitions = Number(given);
-  if (!/^\d+$/.test(given) || partitions < 1 || partitions > MOST_POSITIONS) {
-    throw new StartupError(`--partitions ${given}: expected a whole number from 1 to ${MOST_POSITIONS}`, 2);
+  if (!/^\d+$/.test(given) || partitions < 1 || partitions > MAX_TOKEN_POSITIONS) {
+    throw new StartupError(`--partitions ${given}: expected a whole number from 1 to ${MAX_TOKEN_POSITIONS}`, 2);
   }
   const printer = new Printer(output);
   const expectedBytes = await sizeOf(from);
   try {
     const source = await BackupReader.open(backupBytes(from, () => undefined));
-    const made = await repartition({
-      ...{ source, dataDir, expectedBytes, partitions, files: new NodeFiles() },
+    const result = await repartition({
+      source,
+      dataDir,
+      expectedBytes,
+      partitions,
+      files: new NodeFiles(),
       nodeName: nodeName ?? source.header.nodeName,
-      onProgress: (done, total, what) => printer.progress(done, total, what),
+      onProgress: (done, total, label) => printer.progress(done, total, label),
     });
-    printer.say(
-      { type: 'summary', dataDir, oldClusterId: source.header.clusterId, partitions, ...made },
-      [...reportLines(made, partitions), ...newClusterLines(made, dataDir)].join('\n'),
+    printer.print(
+      { type: 'summary', dataDir, oldClusterId: source.header.clusterId, partitions, ...result },
+      [...reportLines(result, partitions), ...newClusterLines(result, dataDir)].join('\n'),
     );
   } catch (error) {
     if (error instanceof BackupError) throw new StartupError(`${from}: ${error.message}`, 1);

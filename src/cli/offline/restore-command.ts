@@ -5,7 +5,7 @@ import { FIRST_STREAM_GROUP } from '../../ledger/tables/catalog-table';
 import { StartupError } from '../../platform/startup-error';
 import { restore, type Restored } from '../../offline/restore';
 import { BackupError, BackupReader } from '../../raft/backup';
-import { backupBytes, STANDARD, unreadable } from './backup-file';
+import { backupBytes, STDIO_PATH, unreadableBackupError } from './backup-file';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 
 interface RestoreOptions extends OutputOptions {
@@ -30,11 +30,14 @@ async function run({ from, dataDir, nodeName, ...output }: RestoreOptions): Prom
   try {
     const source = await BackupReader.open(backupBytes(from, () => undefined));
     const restored = await restore({
-      ...{ source, dataDir, expectedBytes, files: new NodeFiles() },
+      source,
+      dataDir,
+      expectedBytes,
+      files: new NodeFiles(),
       nodeName: nodeName ?? source.header.nodeName,
-      onProgress: (done, total, what) => printer.progress(done, total, what),
+      onProgress: (done, total, label) => printer.progress(done, total, label),
     });
-    printer.say(
+    printer.print(
       { type: 'summary', dataDir, oldClusterId: source.header.clusterId, ...restored },
       [
         `restored from node ${source.header.nodeName} of cluster ${source.header.clusterId}`,
@@ -70,10 +73,10 @@ function lostLines(groups: readonly number[]): string[] {
 
 /** Returns the size of the backup file, or 0 for stdin, whose size is unknown. */
 export async function sizeOf(path: string): Promise<number> {
-  if (path === STANDARD) return 0;
+  if (path === STDIO_PATH) return 0;
   try {
     return (await stat(path)).size;
   } catch (error) {
-    throw unreadable(path, error);
+    throw unreadableBackupError(path, error);
   }
 }

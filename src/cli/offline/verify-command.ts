@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import { NodeFiles } from '../../platform/node-files';
-import { withDirectory } from '../../offline/locked-directory';
+import { withDirectoryLock } from '../../offline/locked-directory';
 import { verifyDirectory, type VerifyReport } from '../../offline/verify';
 import { addDatabaseOption, databaseOf } from './database-option';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 
-const DAMAGED = 1;
+const EXIT_DAMAGED = 1;
 
 interface VerifyArguments extends OutputOptions {
   readonly dataDir: string;
@@ -16,7 +16,9 @@ interface VerifyArguments extends OutputOptions {
 export function addVerifyCommand(program: Command): void {
   const command = program
     .command('verify')
-    .description('check the data directory of a stopped node without changing it; exits with 0 if it is intact and 1 if it is damaged')
+    .description(
+      'check the data directory of a stopped node without changing it; exits with 0 if it is intact and 1 if it is damaged',
+    )
     .requiredOption('--data-dir <DIR>', 'the data directory')
     .option('--projection', 'compare the rows in Postgres with the log instead', false);
   addOutputOptions(addDatabaseOption(command)).action((options: VerifyArguments) =>
@@ -26,7 +28,7 @@ export function addVerifyCommand(program: Command): void {
 
 async function verifyData({ dataDir, ...output }: VerifyArguments): Promise<void> {
   const printer = new Printer(output);
-  const report = await withDirectory(dataDir, () =>
+  const report = await withDirectoryLock(dataDir, () =>
     verifyDirectory({
       dataDir,
       files: new NodeFiles(),
@@ -34,8 +36,8 @@ async function verifyData({ dataDir, ...output }: VerifyArguments): Promise<void
       onProgress: (done, total, what) => printer.progress(done, total, what),
     }),
   );
-  printer.say({ type: 'summary', ...report }, summaryOf(report));
-  if (!report.clean) process.exitCode = DAMAGED;
+  printer.print({ type: 'summary', ...report }, summaryOf(report));
+  if (!report.clean) process.exitCode = EXIT_DAMAGED;
 }
 
 async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments): Promise<void> {
@@ -43,28 +45,28 @@ async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments):
   const database = databaseOf(databaseUrl);
   const onProgress = (done: number, total: number, what: string): void => printer.progress(done, total, what);
   const { checkProjection } = await import('../../offline/projection.js');
-  const report = await withDirectory(dataDir, () =>
+  const report = await withDirectoryLock(dataDir, () =>
     checkProjection({ dataDir, files: new NodeFiles(), database, onProgress }),
   );
   if (!report) {
     const what = 'There are no rows to compare yet. The node makes them from the log when it runs.';
-    printer.say({ type: 'note', what }, `note: ${what}`);
+    printer.print({ type: 'note', what }, `note: ${what}`);
     return;
   }
   const { accounts, comparedFrom, differences, found, index, transfers } = report;
-  for (const what of differences) printer.say({ type: 'damage', what }, `damage: ${what}`);
+  for (const what of differences) printer.print({ type: 'damage', what }, `damage: ${what}`);
   if (comparedFrom > 0) {
     const what = `The log before offset ${comparedFrom} is missing or damaged, so for earlier rows only the sums were compared with the snapshot at that offset.`;
-    printer.say({ type: 'note', what }, `note: ${what}`);
+    printer.print({ type: 'note', what }, `note: ${what}`);
   }
   const clean = found === 0;
   const places = found === 1 ? '1 place' : `${found} places`;
   const verdict = clean ? 'equal' : `DIFFERENT in ${places}: rebuild them with "ledger-node rebuild-projection"`;
-  printer.say(
+  printer.print(
     { type: 'summary', clean, index, accounts, transfers, differences: found, comparedFrom },
     `rows at entry ${index}: ${accounts} accounts, ${transfers} transfers, ${verdict}`,
   );
-  if (!clean) process.exitCode = DAMAGED;
+  if (!clean) process.exitCode = EXIT_DAMAGED;
 }
 
 function summaryOf(report: VerifyReport): string {

@@ -3,10 +3,10 @@ import { dryRunEnded } from './dry-run-protocol';
 import { type DryRunSource, DryRunThread } from './dry-run-thread';
 
 /** Default maximum size of the state's snapshot. */
-const STATE_BYTES = 1 << 30;
+const DEFAULT_MAX_STATE_BYTES = 1 << 30;
 /** Default memory limit of the worker thread. It covers the copied state, its indexes and the writes applied to it. */
-const MEMORY_BYTES = 3 * (1 << 30);
-const RETRY_AFTER_MILLIS = 2_000;
+const DEFAULT_MAX_MEMORY_BYTES = 3 * (1 << 30);
+const RETRY_AFTER_MS = 2_000;
 
 export interface DryRunOptions {
   /** Path of the worker thread's entry point. */
@@ -24,56 +24,56 @@ interface DryRunNode {
 }
 
 /** Allows one dry run on a copy of the state at a time, because each copy takes as much memory as the state. */
-export class DryRunDesk {
-  private isTaken = false;
+export class DryRunManager {
+  private isBusy = false;
   private current: DryRunThread | undefined;
-  private stopping: NodeError | undefined;
+  private stopError: NodeError | undefined;
 
   constructor(private readonly options: DryRunOptions) {}
 
   async begin(request: DryRunStart, node: DryRunNode): Promise<DryRun> {
-    if (this.isTaken) throw underWay();
-    this.isTaken = true;
+    if (this.isBusy) throw dryRunInProgress();
+    this.isBusy = true;
     try {
       await node.barrier();
       request.signal.throwIfAborted();
-      if (this.stopping) throw this.stopping;
+      if (this.stopError) throw this.stopError;
       const thread = new DryRunThread(this.options.program);
       this.current = thread;
-      const leave = (): void => thread.end(dryRunEnded('the caller disconnected'));
-      request.signal.addEventListener('abort', leave, { once: true });
+      const onAbort = (): void => thread.end(dryRunEnded('the caller disconnected'));
+      request.signal.addEventListener('abort', onAbort, { once: true });
       try {
         await this.copy(thread, request, node);
       } catch (error) {
         await thread.close();
         throw error;
       } finally {
-        request.signal.removeEventListener('abort', leave);
+        request.signal.removeEventListener('abort', onAbort);
       }
       return {
         decide: (bytes) => thread.decide(bytes),
         balances: () => thread.balances(),
-        close: () => thread.close().finally(() => this.free()),
+        close: () => thread.close().finally(() => this.release()),
       };
     } catch (error) {
-      this.free();
+      this.release();
       throw error;
     }
   }
 
   /** Ends the current dry run with this error, and refuses new ones. */
-  stop(why: NodeError): void {
-    this.stopping = why;
-    this.current?.end(why);
+  stop(error: NodeError): void {
+    this.stopError = error;
+    this.current?.end(error);
   }
 
-  private free(): void {
-    this.isTaken = false;
+  private release(): void {
+    this.isBusy = false;
     this.current = undefined;
   }
 
   private copy(thread: DryRunThread, { limits }: DryRunStart, node: DryRunNode): Promise<void> {
-    const { stateBytes = STATE_BYTES, memoryBytes = MEMORY_BYTES } = this.options;
+    const { stateBytes = DEFAULT_MAX_STATE_BYTES, memoryBytes = DEFAULT_MAX_MEMORY_BYTES } = this.options;
     const { token, offset } = node.position();
     const source = node.source();
     const { hashSeed, archived, chain } = source;
@@ -82,8 +82,8 @@ export class DryRunDesk {
   }
 }
 
-function underWay(): NodeError {
+function dryRunInProgress(): NodeError {
   const message =
     'This node runs one dry run of this size at a time, and another is in progress. Wait, or ask another node.';
-  return new NodeError('RESOURCE_EXHAUSTED', 'DRY_RUN_UNDER_WAY', message, { retryAfterMs: RETRY_AFTER_MILLIS });
+  return new NodeError('RESOURCE_EXHAUSTED', 'DRY_RUN_UNDER_WAY', message, { retryAfterMs: RETRY_AFTER_MS });
 }

@@ -42,13 +42,13 @@ export type FromDryRun =
 /**
  * Error for a dry run that exceeds its memory limit. The code isn't RESOURCE_EXHAUSTED, because a retry wouldn't help.
  */
-export function tooLarge(what: string): NodeError {
-  const message = `${what} Nothing was done. Try a part of it, or ask a node with a smaller state.`;
+export function tooLarge(detail: string): NodeError {
+  const message = `${detail} Nothing was done. Try a part of it, or ask a node with a smaller state.`;
   return new NodeError('FAILED_PRECONDITION', 'DRY_RUN_TOO_LARGE', message);
 }
 
 /** Error for a dry run whose thread has exited, or whose source state was replaced by a snapshot. */
-export function dryRunEnded(why: string, cause?: unknown): NodeError {
-  const message = `The dry run has ended: ${why}. Nothing was done; begin it again.`;
+export function dryRunEnded(reason: string, cause?: unknown): NodeError {
+  const message = `The dry run has ended: ${reason}. Nothing was done; begin it again.`;
   return new NodeError('UNAVAILABLE', 'DRY_RUN_ENDED', message, { cause });
 }

@@ -61,7 +61,7 @@ export class DryRunState {
 
   private async applyBatch(chunk: Buffer, count: number): Promise<Buffer> {
     const { state, tables, rules } = this;
-    if (tables.transfers.rows.first > 0) state.recall(await this.lookUp(state.idsIn(chunk)));
+    if (tables.transfers.rows.first > 0) state.preload(await this.lookUp(state.collectIds(chunk)));
     const batch = { time: this.time(), baseOffset: state.nextOffset, kind: 'records', count } as const;
     return rules.apply(state, batch, chunk);
   }

@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import { NodeError, type DryRun } from '../node-port';
 import type { ArchivedRow } from '../../ledger/tables/row-archive';
-import { memoryOf, packFound } from './found-rows';
+import { transferListOf, packFound } from './found-rows';
 import { type FromDryRun, type DryRunSetup, dryRunEnded, tooLarge, type ToDryRun } from './dry-run-protocol';
 
 /** The state is copied in pieces of this size. Each piece blocks the main thread for about a millisecond. */
@@ -9,7 +9,7 @@ const PIECE_BYTES = 512 << 10;
 /** Maximum number of bytes that were sent to the worker but not yet acknowledged. */
 const MAX_UNREAD_BYTES = 8 << 20;
 /** Limit of the worker's JavaScript heap in MiB. The heap holds one batch as objects; the tables are off-heap. */
-const HEAP_LIMIT = 512;
+const HEAP_LIMIT_MIB = 512;
 
 /** A point-in-time view of the state, from which a dry run makes its copy. */
 export interface DryRunSource {
@@ -23,7 +23,7 @@ export interface DryRunSource {
   lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]>;
 }
 
-interface PendingAnswer {
+interface PendingResponse {
   readonly resolve: (bytes: Buffer | undefined) => void;
   readonly reject: (error: Error) => void;
 }
@@ -35,19 +35,19 @@ interface PendingAnswer {
 export class DryRunThread implements DryRun {
   private readonly worker: Worker;
   private source: DryRunSource | undefined;
-  private unread = 0;
-  private pending: PendingAnswer | undefined;
+  private unreadBytes = 0;
+  private pending: PendingResponse | undefined;
   private wake: (() => void) | undefined;
   private failure: NodeError | undefined;
 
   /** @param program path of the worker's entry point, which calls `runDryRunWorker` */
   constructor(program: string) {
     this.worker = new Worker(program, {
-      resourceLimits: { maxOldGenerationSizeMb: HEAP_LIMIT },
+      resourceLimits: { maxOldGenerationSizeMb: HEAP_LIMIT_MIB },
       name: 'dry run',
     });
     this.worker.on('message', (message: FromDryRun) => this.receive(message));
-    this.worker.on('error', (error) => this.fail(failureOf(error)));
+    this.worker.on('error', (error) => this.fail(toNodeError(error)));
     this.worker.on('exit', (status) => this.fail(dryRunEnded(`its thread ended with status ${status}`)));
   }
 
@@ -65,27 +65,27 @@ export class DryRunThread implements DryRun {
       if (copied > maxStateBytes) {
         throw tooLarge(`The state of this node has more than ${maxStateBytes} bytes, the most that a dry run copies.`);
       }
-      this.unread += bytes.length;
+      this.unreadBytes += bytes.length;
       this.post({ type: 'state', bytes }, [bytes.buffer as ArrayBuffer]);
       await nextTurn();
-      while (this.unread > MAX_UNREAD_BYTES && !this.failure) {
+      while (this.unreadBytes > MAX_UNREAD_BYTES && !this.failure) {
         await new Promise<void>((resolve) => (this.wake = resolve));
       }
       if (this.failure) throw this.failure;
     }
-    await this.ask({ type: 'complete' });
+    await this.sendAndWait({ type: 'complete' });
   }
 
   async decide(request: Buffer): Promise<Buffer> {
     // The buffer is transferred, so it must not share its memory with other data from the socket.
     const bytes = new Uint8Array(request);
-    const answer = await this.ask({ type: 'decide', request: bytes }, [bytes.buffer]);
-    if (!answer) throw dryRunEnded('its thread gave no answer');
-    return answer;
+    const reply = await this.sendAndWait({ type: 'decide', request: bytes }, [bytes.buffer]);
+    if (!reply) throw dryRunEnded('its thread gave no answer');
+    return reply;
   }
 
   balances(): Promise<Buffer | undefined> {
-    return this.ask({ type: 'balances' });
+    return this.sendAndWait({ type: 'balances' });
   }
 
   /** Resolves when the thread has ended and its memory is free. */
@@ -104,19 +104,19 @@ export class DryRunThread implements DryRun {
     wake?.();
   }
 
-  private ask(message: ToDryRun, moved: readonly ArrayBuffer[] = []): Promise<Buffer | undefined> {
+  private sendAndWait(message: ToDryRun, transferList: readonly ArrayBuffer[] = []): Promise<Buffer | undefined> {
     if (this.failure) return Promise.reject(this.failure);
     if (this.pending) return Promise.reject(new Error('A dry run handles one call at a time.'));
     return new Promise((resolve, reject) => {
       this.pending = { resolve, reject };
-      this.post(message, moved);
+      this.post(message, transferList);
     });
   }
 
   private receive(message: FromDryRun): void {
     switch (message.type) {
       case 'taken':
-        this.unread -= message.bytes;
+        this.unreadBytes -= message.bytes;
         this.wake?.();
         break;
       case 'lookUp':
@@ -126,10 +126,10 @@ export class DryRunThread implements DryRun {
         );
         break;
       case 'ready':
-        this.answer(undefined);
+        this.reply(undefined);
         break;
       case 'answer':
-        this.answer(message.bytes && Buffer.from(message.bytes.buffer, 0, message.bytes.length));
+        this.reply(message.bytes && Buffer.from(message.bytes.buffer, 0, message.bytes.length));
         break;
       case 'failed':
         this.fail(new NodeError(message.code, message.reason, message.message));
@@ -139,10 +139,10 @@ export class DryRunThread implements DryRun {
 
   private sendFound(rows: readonly ArchivedRow[]): void {
     const found = packFound(rows);
-    this.post({ type: 'found', found }, memoryOf(found));
+    this.post({ type: 'found', found }, transferListOf(found));
   }
 
-  private answer(bytes: Buffer | undefined): void {
+  private reply(bytes: Buffer | undefined): void {
     const { pending } = this;
     this.pending = undefined;
     pending?.resolve(bytes);
@@ -153,8 +153,8 @@ export class DryRunThread implements DryRun {
     void this.worker.terminate();
   }
 
-  private post(message: ToDryRun, moved: readonly ArrayBuffer[] = []): void {
-    this.worker.postMessage(message, moved);
+  private post(message: ToDryRun, transferList: readonly ArrayBuffer[] = []): void {
+    this.worker.postMessage(message, transferList);
   }
 }
 
@@ -166,14 +166,14 @@ function* piecesOf(frames: Iterable<Buffer>): Generator<Uint8Array> {
     parts.push(frame);
     size += frame.length;
     if (size < PIECE_BYTES) continue;
-    yield joined(parts, size);
+    yield concatParts(parts, size);
     parts = [];
     size = 0;
   }
-  if (size > 0) yield joined(parts, size);
+  if (size > 0) yield concatParts(parts, size);
 }
 
-function joined(parts: readonly Buffer[], size: number): Uint8Array {
+function concatParts(parts: readonly Buffer[], size: number): Uint8Array {
   const bytes = new Uint8Array(size);
   let at = 0;
   for (const part of parts) {
@@ -187,7 +187,7 @@ function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-function failureOf(error: unknown): NodeError {
+function toNodeError(error: unknown): NodeError {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code === 'ERR_WORKER_OUT_OF_MEMORY') return tooLarge('The thread of the dry run has used up its memory.');
   return dryRunEnded(message, error);

@@ -58,27 +58,30 @@ class DryRunWorker {
         this.send({ type: 'ready' });
         break;
       case 'decide':
-        this.answer(await this.running().decide(bufferOf(message.request)));
+        this.respond(await this.requireProgram().decide(bufferOf(message.request)));
         this.checkMemory();
         break;
       case 'found':
         this.found?.(unpackFound(message.found));
         break;
       case 'balances':
-        this.answer(this.running().balances());
+        this.respond(this.requireProgram().balances());
         break;
     }
   }
 
   private start(): void {
     const { reader, setup } = this;
-    invariant(reader !== undefined && setup !== undefined, 'The begin message must arrive before the complete message.');
+    invariant(
+      reader !== undefined && setup !== undefined,
+      'The begin message must arrive before the complete message.',
+    );
     const state = new DryRunState(reader.finish(), (ids) => this.lookUp(ids));
     this.reader = undefined;
     this.program = this.makeProgram(state, setup);
   }
 
-  private running(): DryRunProgram {
+  private requireProgram(): DryRunProgram {
     invariant(this.program !== undefined, 'A dry run needs a complete copy of the state.');
     return this.program;
   }
@@ -98,12 +101,12 @@ class DryRunWorker {
     throw tooLarge(`A dry run takes at most ${memoryBytes} bytes of memory, the copy of the state included.`);
   }
 
-  private answer(bytes: Buffer | undefined): void {
+  private respond(bytes: Buffer | undefined): void {
     this.send({ type: 'answer', ...(bytes && { bytes: new Uint8Array(bytes) }) });
   }
 
   private fail(error: unknown): void {
-    const { code, reason, message } = error instanceof NodeError ? error : failureOf(error);
+    const { code, reason, message } = error instanceof NodeError ? error : toNodeError(error);
     this.send({ type: 'failed', code, reason, message });
   }
 
@@ -120,7 +123,7 @@ function bufferOf(bytes: Uint8Array): Buffer {
  * Converts an exception to a NodeError. Running out of off-heap memory throws instead of ending the thread, so that
  * case is recognized here.
  */
-function failureOf(error: unknown): NodeError {
+function toNodeError(error: unknown): NodeError {
   const text = errorText(error);
   if (/array buffer allocation failed/i.test(text)) return tooLarge('The dry run could not allocate more memory.');
   return new NodeError('UNAVAILABLE', 'DRY_RUN_ENDED', `The dry run has ended: ${text}. Nothing was done.`);

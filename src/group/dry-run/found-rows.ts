@@ -31,7 +31,7 @@ export function packFound(found: readonly ArchivedRow[]): FoundRows {
 }
 
 /** Returns the buffers for the transfer list of `postMessage`, so that they are not copied. */
-export function memoryOf({ rows, words, lengths, extras }: FoundRows): ArrayBuffer[] {
+export function transferListOf({ rows, words, lengths, extras }: FoundRows): ArrayBuffer[] {
   return [rows.buffer, words.buffer, lengths.buffer, extras.buffer];
 }
 

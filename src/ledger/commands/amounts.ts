@@ -3,10 +3,10 @@
  * decimal.js. The state machine reads amounts with `DecimalBytes`.
  */
 import { Decimal } from 'decimal.js';
-import { type ShapeError } from './result-codes';
+import { type ValidationErrorName } from './result-codes';
 
 /** A precision of 60 digits is exact for every amount, which has at most 38 digits plus 18 for the largest scale. */
-const Exact = Decimal.clone({ precision: 60, rounding: Decimal.ROUND_HALF_UP, toExpNeg: -100, toExpPos: 100 });
+const ExactDecimal = Decimal.clone({ precision: 60, rounding: Decimal.ROUND_HALF_UP, toExpNeg: -100, toExpPos: 100 });
 
 export const MAX_DIGITS = 38;
 export const MAX_SCALE = 18;
@@ -15,21 +15,21 @@ export const MAX_MINOR = 10n ** 38n - 1n;
 
 export type Rounding = 'reject' | 'half_up';
 
-type AmountError = Extract<ShapeError, `amount_${string}`>;
+type AmountError = Extract<ValidationErrorName, `amount_${string}`>;
 
-const PLAIN = /^(\d+)(?:\.(\d+))?$/;
+const PLAIN_DECIMAL = /^(\d+)(?:\.(\d+))?$/;
 /** A plain decimal that is not zero and needs no normalising. */
-const NORMAL = /^(?:[1-9]\d*|(?:0|[1-9]\d*)\.\d*[1-9])$/;
-const SIGNED = /^(-?)(\d+(?:\.\d+)?)$/;
+const NORMALISED_DECIMAL = /^(?:[1-9]\d*|(?:0|[1-9]\d*)\.\d*[1-9])$/;
+const SIGNED_DECIMAL = /^(-?)(\d+(?:\.\d+)?)$/;
 /**
  * The REST endpoint also accepts a sign, a point at either end and an exponent, but no hexadecimal numbers or
  * "Infinity".
  */
 const WITH_EXPONENT = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 /** Longer text is refused without being parsed, to limit the work per request. */
-const MAX_TEXT = 128;
+const MAX_TEXT_LENGTH = 128;
 /** Text length limit for the REST endpoint, which rounds. It fits the exact digits of any floating-point number. */
-const MAX_REST_TEXT = 2048;
+const MAX_REST_TEXT_LENGTH = 2048;
 
 /**
  * Normalises a plain decimal, `digits[.digits]`: the log contains no leading zeros and no trailing zeros after the
@@ -38,9 +38,9 @@ const MAX_REST_TEXT = 2048;
  * than 38 digits in total, `amount_must_not_be_zero` or `amount_invalid`
  */
 export function normaliseAmount(text: string): { text: string } | { error: AmountError } {
-  if (text.length <= MAX_DIGITS && NORMAL.test(text)) return { text };
-  if (text.length > MAX_TEXT) return { error: errorOfLongText(text) };
-  const parts = PLAIN.exec(text);
+  if (text.length <= MAX_DIGITS && NORMALISED_DECIMAL.test(text)) return { text };
+  if (text.length > MAX_TEXT_LENGTH) return { error: errorOfLongText(text) };
+  const parts = PLAIN_DECIMAL.exec(text);
   if (parts === null) return { error: 'amount_invalid' };
   const whole = (parts[1] ?? '').replace(/^0+/, '');
   const fraction = (parts[2] ?? '').replace(/0+$/, '');
@@ -52,7 +52,7 @@ export function normaliseAmount(text: string): { text: string } | { error: Amoun
 
 /** Chooses the error for a text that is too long to be an amount, by looking only at its beginning. */
 function errorOfLongText(text: string): AmountError {
-  return /^\d+(?:\.\d*)?$/.test(text.slice(0, MAX_TEXT + 1)) ? 'amount_too_large' : 'amount_invalid';
+  return /^\d+(?:\.\d*)?$/.test(text.slice(0, MAX_TEXT_LENGTH + 1)) ? 'amount_too_large' : 'amount_invalid';
 }
 
 /**
@@ -69,7 +69,7 @@ export function minorFromText(
   if ('error' in normal) return normal;
   const point = normal.text.indexOf('.');
   const places = point < 0 ? 0 : normal.text.length - point - 1;
-  if (places > scale) return minorFromDecimal(new Exact(normal.text), scale, rounding);
+  if (places > scale) return minorFromDecimal(new ExactDecimal(normal.text), scale, rounding);
   // No rounding is needed, and shifting the decimal point in the string is ten times faster than decimal.js.
   const minor = BigInt(normal.text.replace('.', '') + '0'.repeat(scale - places));
   return minor > MAX_MINOR ? { error: 'amount_too_large' } : { minor };
@@ -86,14 +86,14 @@ export function minorFromRest(
   rounding: Rounding,
 ): { minor: bigint; text: string } | { error: AmountError } {
   assertScale(scale);
-  if (text.length > MAX_REST_TEXT) return { error: errorOfLongText(text) };
+  if (text.length > MAX_REST_TEXT_LENGTH) return { error: errorOfLongText(text) };
   const trimmed = text.trim();
   if (!WITH_EXPONENT.test(trimmed)) return { error: 'amount_invalid' };
-  const value = new Exact(trimmed);
+  const value = new ExactDecimal(trimmed);
   if (!value.isFinite()) return { error: 'amount_too_large' };
-  if (value.lessThan(new Exact(10).pow(-scale))) return { error: 'amount_lt_min' };
-  const read = minorFromDecimal(value, scale, rounding);
-  return 'error' in read ? read : { minor: read.minor, text: formatMinor(read.minor, scale) };
+  if (value.lessThan(new ExactDecimal(10).pow(-scale))) return { error: 'amount_lt_min' };
+  const converted = minorFromDecimal(value, scale, rounding);
+  return 'error' in converted ? converted : { minor: converted.minor, text: formatMinor(converted.minor, scale) };
 }
 
 function minorFromDecimal(
@@ -102,10 +102,10 @@ function minorFromDecimal(
   rounding: Rounding,
 ): { minor: bigint } | { error: AmountError } {
   // This must come first, because a number with an exponent of millions would take too long to write out.
-  if (value.greaterThanOrEqualTo(new Exact(10).pow(MAX_DIGITS - scale))) return { error: 'amount_too_large' };
+  if (value.greaterThanOrEqualTo(new ExactDecimal(10).pow(MAX_DIGITS - scale))) return { error: 'amount_too_large' };
   const rounded = value.toDecimalPlaces(scale, Decimal.ROUND_HALF_UP);
   if (rounding === 'reject' && !rounded.equals(value)) return { error: 'amount_precision' };
-  const minor = BigInt(rounded.times(new Exact(10).pow(scale)).toFixed(0));
+  const minor = BigInt(rounded.times(new ExactDecimal(10).pow(scale)).toFixed(0));
   if (minor === 0n) return { error: 'amount_must_not_be_zero' };
   return minor > MAX_MINOR ? { error: 'amount_too_large' } : { minor };
 }
@@ -124,7 +124,7 @@ export function formatMinor(minor: bigint, scale: number): string {
  * undefined for any other text, or for more than 38 digits (`limits_invalid`).
  */
 export function normaliseLimit(text: string, side: 'min' | 'max'): string | undefined {
-  const parts = text.length <= MAX_TEXT ? SIGNED.exec(text) : null;
+  const parts = text.length <= MAX_TEXT_LENGTH ? SIGNED_DECIMAL.exec(text) : null;
   if (parts === null) return undefined;
   const magnitude = normaliseAmount(parts[2] ?? '');
   if ('error' in magnitude) return magnitude.error === 'amount_must_not_be_zero' ? '0' : undefined;
@@ -146,9 +146,9 @@ export function minorFromLimit(
   const normal = normaliseLimit(text, side);
   if (normal === undefined) return 'limits_invalid';
   if (normal === '0') return 0n;
-  const read = minorFromText(normal.replace('-', ''), scale, 'reject');
-  if ('error' in read) return read.error;
-  return side === 'min' ? -read.minor : read.minor;
+  const converted = minorFromText(normal.replace('-', ''), scale, 'reject');
+  if ('error' in converted) return converted.error;
+  return side === 'min' ? -converted.minor : converted.minor;
 }
 
 /** Encodes an unsigned integer as 16 little-endian bytes. */

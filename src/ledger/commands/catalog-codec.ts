@@ -35,7 +35,7 @@ export function writeCatalogCommand(record: WireWriter, command: CatalogCommand)
     case 'commit_positions':
       out.string(1, command.consumer);
       out.string(2, command.stream);
-      for (const position of command.positions) out.message(3, positionBytes(position));
+      for (const position of command.positions) out.message(3, encodePosition(position));
       return record.message(CatalogField.COMMIT_POSITIONS, out.finish());
     case 'delete_consumer':
       out.string(1, command.consumer);
@@ -77,7 +77,7 @@ export function readCatalogCommand(
   }
 }
 
-function positionBytes({ partition, epoch, nextOffset }: PartitionPosition): Buffer {
+function encodePosition({ partition, epoch, nextOffset }: PartitionPosition): Buffer {
   const out = new WireWriter();
   out.uint(1, partition);
   out.uint(2, epoch);

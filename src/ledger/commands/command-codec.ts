@@ -11,19 +11,19 @@ import {
   type Command,
   type CreateAccessKeyCommand,
   type CreateLedgerCommand,
-  type CrossingCommand,
-  type CrossingTransfer,
-  type FinishCrossingsCommand,
+  type CrossTransferCommand,
+  type CrossTransferRequest,
+  type FinishCrossTransfersCommand,
   type LimitSpec,
   type OpenAccountCommand,
   type ReferringCommand,
-  type DecideCrossingCommand,
-  type ReserveCrossingCommand,
-  type ResolveCrossingCommand,
+  type DecideCrossTransferCommand,
+  type ReserveCrossTransferCommand,
+  type ResolveCrossTransferCommand,
   type SetDedupAgeCommand,
-  type SettleCrossingCommand,
-  type SpreadGroup,
-  type StartCrossingCommand,
+  type SettleCrossTransferCommand,
+  type MultiPayerTransaction,
+  type StartCrossTransferCommand,
   type TransferCommand,
   type UpdateAccountCommand,
 } from './commands';
@@ -74,13 +74,13 @@ export function encodeCommand(command: Command): Buffer {
   const record = new WireWriter();
   switch (command.kind) {
     case 'create_ledger':
-      record.message(LogRecordField.CREATE_LEDGER, createLedgerBytes(command));
+      record.message(LogRecordField.CREATE_LEDGER, encodeCreateLedger(command));
       break;
     case 'open_account':
-      record.message(LogRecordField.OPEN_ACCOUNT, openAccountBytes(command));
+      record.message(LogRecordField.OPEN_ACCOUNT, encodeOpenAccount(command));
       break;
     case 'update_account':
-      record.message(LogRecordField.UPDATE_ACCOUNT, updateAccountBytes(command));
+      record.message(LogRecordField.UPDATE_ACCOUNT, encodeUpdateAccount(command));
       break;
     case 'transfer':
     case 'refer':
@@ -90,16 +90,16 @@ export function encodeCommand(command: Command): Buffer {
       record.message(LogRecordField.EXPIRE_HOLD, EMPTY);
       break;
     case 'set_dedup_age':
-      record.message(LogRecordField.SET_DEDUP_AGE, dedupAgeBytes(command));
+      record.message(LogRecordField.SET_DEDUP_AGE, encodeSetDedupAge(command));
       break;
     case 'create_access_key':
-      record.message(LogRecordField.CREATE_ACCESS_KEY, accessKeyBytes(command));
+      record.message(LogRecordField.CREATE_ACCESS_KEY, encodeCreateAccessKey(command));
       break;
     case 'revoke_access_key':
-      record.message(LogRecordField.REVOKE_ACCESS_KEY, textBytes(command.name));
+      record.message(LogRecordField.REVOKE_ACCESS_KEY, encodeTextMessage(command.name));
       break;
     case 'set_access_policy':
-      record.message(LogRecordField.SET_ACCESS_POLICY, textBytes(command.policy));
+      record.message(LogRecordField.SET_ACCESS_POLICY, encodeTextMessage(command.policy));
       break;
     case 'create_stream':
     case 'delete_stream':
@@ -115,12 +115,12 @@ export function encodeCommand(command: Command): Buffer {
       writeWebhookCommand(record, command);
       break;
     default:
-      record.message(CROSSING_FIELDS[command.kind], crossingBytes(command));
+      record.message(CROSS_TRANSFER_FIELDS[command.kind], encodeCrossTransferCommand(command));
   }
   return record.finish();
 }
 
-function createLedgerBytes(command: CreateLedgerCommand): Buffer {
+function encodeCreateLedger(command: CreateLedgerCommand): Buffer {
   const out = new WireWriter();
   out.string(1, command.code);
   out.uint(2, command.scale);
@@ -135,7 +135,7 @@ const LIMIT_KINDS = ['default', 'none', 'given'] as const;
 /** Limit kinds in UpdateAccount, indexed by wire value. Unlike OpenAccount, it can leave a limit unchanged. */
 const CHANGE_KINDS = ['keep', 'none', 'given', 'default'] as const;
 
-function openAccountBytes(command: OpenAccountCommand): Buffer {
+function encodeOpenAccount(command: OpenAccountCommand): Buffer {
   const out = new WireWriter();
   out.string(1, command.name);
   out.string(2, command.ledger);
@@ -149,10 +149,10 @@ function openAccountBytes(command: OpenAccountCommand): Buffer {
   return out.finish();
 }
 
-const CLOSES = 1;
-const REOPENS = 2;
+const CLOSE_ACCOUNT = 1;
+const REOPEN_ACCOUNT = 2;
 
-function updateAccountBytes({ account, min, max, closed }: UpdateAccountCommand): Buffer {
+function encodeUpdateAccount({ account, min, max, closed }: UpdateAccountCommand): Buffer {
   const out = new WireWriter();
   if ('name' in account) out.string(1, account.name);
   else out.uint(2, account.handle);
@@ -160,7 +160,7 @@ function updateAccountBytes({ account, min, max, closed }: UpdateAccountCommand)
   out.uint(4, CHANGE_KINDS.indexOf(max?.kind ?? 'keep'));
   if (min?.kind === 'given') out.string(5, min.text);
   if (max?.kind === 'given') out.string(6, max.text);
-  if (closed !== undefined) out.uint(7, closed ? CLOSES : REOPENS);
+  if (closed !== undefined) out.uint(7, closed ? CLOSE_ACCOUNT : REOPEN_ACCOUNT);
   return out.finish();
 }
 
@@ -206,13 +206,13 @@ function id(out: WireWriter, uuidField: number, textField: number, value: Transf
   else out.string(textField, value.text);
 }
 
-function dedupAgeBytes(command: SetDedupAgeCommand): Buffer {
+function encodeSetDedupAge(command: SetDedupAgeCommand): Buffer {
   const out = new WireWriter();
   out.uint(1, command.ageMs);
   return out.finish();
 }
 
-function accessKeyBytes({ name, hash, createdBy }: CreateAccessKeyCommand): Buffer {
+function encodeCreateAccessKey({ name, hash, createdBy }: CreateAccessKeyCommand): Buffer {
   const out = new WireWriter();
   out.string(1, name);
   out.bytes(2, hash);
@@ -220,13 +220,13 @@ function accessKeyBytes({ name, hash, createdBy }: CreateAccessKeyCommand): Buff
   return out.finish();
 }
 
-function textBytes(text: string): Buffer {
+function encodeTextMessage(text: string): Buffer {
   const out = new WireWriter();
   out.string(1, text);
   return out.finish();
 }
 
-const CROSSING_FIELDS = {
+const CROSS_TRANSFER_FIELDS = {
   start_crossing: LogRecordField.START_CROSSING,
   reserve_crossing: LogRecordField.RESERVE_CROSSING,
   decide_crossing: LogRecordField.DECIDE_CROSSING,
@@ -237,25 +237,25 @@ const CROSSING_FIELDS = {
 const OFFSET_BYTES = 8;
 const DIGEST_BYTES = 32;
 
-function spreadGroupBytes(out: WireWriter, { digest, proposal }: SpreadGroup): void {
+function writeMultiPayerTransaction(out: WireWriter, { digest, proposal }: MultiPayerTransaction): void {
   out.bytes(5, digest);
   if (proposal === undefined) return;
-  const place = new WireWriter();
-  place.uint(1, proposal.partition);
-  place.uint(2, proposal.start);
-  place.uint(3, proposal.oldest);
-  place.string(4, proposal.subject);
-  out.message(6, place.finish());
+  const proposalMessage = new WireWriter();
+  proposalMessage.uint(1, proposal.partition);
+  proposalMessage.uint(2, proposal.start);
+  proposalMessage.uint(3, proposal.oldest);
+  proposalMessage.string(4, proposal.subject);
+  out.message(6, proposalMessage.finish());
 }
 
-function crossingBytes(command: CrossingCommand): Buffer {
+function encodeCrossTransferCommand(command: CrossTransferCommand): Buffer {
   const out = new WireWriter();
   if (command.kind === 'start_crossing') {
     out.message(1, encodeTransfer(command.transfer));
     out.uint(2, command.from);
     out.uint(3, command.to);
     out.uint(4, command.reversed ?? 0);
-    if (command.spread) spreadGroupBytes(out, command.spread);
+    if (command.multiPayer) writeMultiPayerTransaction(out, command.multiPayer);
   } else if (command.kind === 'decide_crossing') {
     out.uint(1, command.start);
     out.uint(2, command.result);
@@ -330,8 +330,8 @@ export class CommandRange {
 
 function isCommandField(field: number): boolean {
   if (field <= LogRecordField.SET_ACCESS_POLICY) return field !== LogRecordField.UNDECODABLE;
-  const isCrossing = field >= LogRecordField.START_CROSSING && field <= LogRecordField.RESOLVE_CROSSING;
-  return isCrossing || isCatalogField(field) || isWebhookField(field);
+  const isCrossTransfer = field >= LogRecordField.START_CROSSING && field <= LogRecordField.RESOLVE_CROSSING;
+  return isCrossTransfer || isCatalogField(field) || isWebhookField(field);
 }
 
 /** Decodes a LogRecord that has no outcome. Returns undefined if it contains no valid command. */
@@ -345,7 +345,7 @@ export function decodeCommand(bytes: Uint8Array): Command | undefined {
     case 0:
       return undefined;
     default:
-      return decodeOther(field, bytes, start, end);
+      return decodeNonTransfer(field, bytes, start, end);
   }
 }
 
@@ -361,25 +361,25 @@ export function decodeTransferCommand(
   const fields = new TransferFields();
   if (!decodeTransfer(new WireReader(), fields, bytes, start, end)) return undefined;
   const { flags } = fields;
-  const own = idOf(fields, fields.id);
+  const transferId = idOf(fields, fields.id);
   const debit = accountRef(fields, fields.debit);
   const credit = accountRef(fields, fields.credit);
   const amount = amountOf(fields);
   const to = idOf(fields, fields.reference);
-  if (own === undefined) return undefined;
-  const rest = { id: own, ...restOf(fields) };
-  if (fields.refers) {
+  if (transferId === undefined) return undefined;
+  const commonFields = { id: transferId, ...commonFieldsOf(fields) };
+  if (fields.hasReference) {
     if (to === undefined) return undefined;
     const resolving = (flags & TransferFlag.POST) !== 0 ? 'post' : 'void';
     const action = (flags & RESOLVING_FLAGS) !== 0 ? resolving : 'reverse';
-    return { kind: 'refer', action, to, debit, credit, amount, ...rest };
+    return { kind: 'refer', action, to, debit, credit, amount, ...commonFields };
   }
   if (debit === undefined || credit === undefined || amount === undefined) return undefined;
   const timeout = fields.timeout === 0 ? {} : { timeoutMs: fields.timeout };
-  return { kind: 'transfer', debit, credit, amount, flags, ...timeout, ...rest };
+  return { kind: 'transfer', debit, credit, amount, flags, ...timeout, ...commonFields };
 }
 
-function restOf(
+function commonFieldsOf(
   fields: TransferFields,
 ): Omit<ReferringCommand, 'kind' | 'action' | 'to' | 'id' | 'debit' | 'credit' | 'amount'> {
   const { code, metadataStart, metadataLength } = fields;
@@ -397,10 +397,11 @@ function restOf(
   };
 }
 
-function idOf(fields: TransferFields, given: IdFields): TransferId | undefined {
-  if (given.kind === IdKind.NONE) return undefined;
-  if (given.kind === IdKind.TEXT) return { kind: 'text', text: fields.text(given.textStart, given.textLength) };
-  return { kind: 'uuid', bytes: Buffer.from(given.words.slice().buffer) };
+function idOf(fields: TransferFields, idFields: IdFields): TransferId | undefined {
+  if (idFields.kind === IdKind.NONE) return undefined;
+  if (idFields.kind === IdKind.TEXT)
+    return { kind: 'text', text: fields.text(idFields.textStart, idFields.textLength) };
+  return { kind: 'uuid', bytes: Buffer.from(idFields.words.slice().buffer) };
 }
 
 function accountRef(fields: TransferFields, account: AccountFields): AccountRef | undefined {
@@ -415,7 +416,7 @@ function amountOf(fields: TransferFields): AmountSpec | undefined {
 }
 
 /** Decodes a command other than a transfer, as located by `CommandRange`. Returns undefined if it is malformed. */
-export function decodeOther(
+export function decodeNonTransfer(
   field: number,
   bytes: Uint8Array,
   start: number,
@@ -426,13 +427,13 @@ export function decodeOther(
   const message = new MessageFields();
   switch (field) {
     case LogRecordField.CREATE_LEDGER:
-      return message.read(bytes, start, end, 'bnnnbb') ? createLedger(message) : undefined;
+      return message.read(bytes, start, end, 'bnnnbb') ? decodeCreateLedger(message) : undefined;
     case LogRecordField.OPEN_ACCOUNT:
-      return message.read(bytes, start, end, 'bbnnbbnbn') ? openAccount(message) : undefined;
+      return message.read(bytes, start, end, 'bbnnbbnbn') ? decodeOpenAccount(message) : undefined;
     case LogRecordField.UPDATE_ACCOUNT:
-      return message.read(bytes, start, end, 'bnnnbbn') ? updateAccount(message) : undefined;
+      return message.read(bytes, start, end, 'bnnnbbn') ? decodeUpdateAccount(message) : undefined;
     case LogRecordField.SET_DEDUP_AGE:
-      return message.read(bytes, start, end, 'n') ? dedupAge(message) : undefined;
+      return message.read(bytes, start, end, 'n') ? decodeSetDedupAge(message) : undefined;
     case LogRecordField.CREATE_ACCESS_KEY:
       return message.read(bytes, start, end, 'bbb') && message.isText(1, 3)
         ? { kind: 'create_access_key', name: message.text(1), hash: message.bytes(2), createdBy: message.text(3) }
@@ -446,25 +447,27 @@ export function decodeOther(
         ? { kind: 'set_access_policy', policy: message.text(1) }
         : undefined;
     case LogRecordField.START_CROSSING:
-      return message.read(bytes, start, end, 'bnnnbb') ? startCrossing(message) : undefined;
+      return message.read(bytes, start, end, 'bnnnbb') ? decodeStartCrossTransfer(message) : undefined;
     case LogRecordField.RESERVE_CROSSING:
-      return message.read(bytes, start, end, 'nnnnbbnbbn') ? reserveCrossing(message) : undefined;
+      return message.read(bytes, start, end, 'nnnnbbnbbn') ? decodeReserveCrossTransfer(message) : undefined;
     case LogRecordField.DECIDE_CROSSING:
-      return message.read(bytes, start, end, 'nnn') && message.areSafe(1) ? decideCrossing(message) : undefined;
+      return message.read(bytes, start, end, 'nnn') && message.areSafeIntegers(1)
+        ? decodeDecideCrossTransfer(message)
+        : undefined;
     case LogRecordField.SETTLE_CROSSING:
-      return message.read(bytes, start, end, 'nnnn') && message.areSafe(1, 2, 3)
-        ? { kind: 'settle_crossing', ...placeOf(message), posts: message.number(4) !== 0 }
+      return message.read(bytes, start, end, 'nnnn') && message.areSafeIntegers(1, 2, 3)
+        ? { kind: 'settle_crossing', ...decodeOrigin(message), posts: message.number(4) !== 0 }
         : undefined;
     case LogRecordField.RESOLVE_CROSSING:
-      return message.read(bytes, start, end, 'nnnnbbb') ? resolveCrossing(message) : undefined;
+      return message.read(bytes, start, end, 'nnnnbbb') ? decodeResolveCrossTransfer(message) : undefined;
     case LogRecordField.FINISH_CROSSINGS:
-      return message.read(bytes, start, end, 'b') ? finishCrossings(message) : undefined;
+      return message.read(bytes, start, end, 'b') ? decodeFinishCrossTransfers(message) : undefined;
     default:
       return message.read(bytes, start, end, '') ? { kind: 'expire_hold' } : undefined;
   }
 }
 
-function createLedger(message: MessageFields): CreateLedgerCommand | undefined {
+function decodeCreateLedger(message: MessageFields): CreateLedgerCommand | undefined {
   const [min, max] = [message.bytes(5), message.bytes(6)];
   if (!message.isText(1) || ![0, 16].includes(min.length) || ![0, 16].includes(max.length)) return undefined;
   return {
@@ -478,7 +481,7 @@ function createLedger(message: MessageFields): CreateLedgerCommand | undefined {
   };
 }
 
-function openAccount(message: MessageFields): OpenAccountCommand | undefined {
+function decodeOpenAccount(message: MessageFields): OpenAccountCommand | undefined {
   const min = limitSpec(LIMIT_KINDS[message.number(3)], message.text(5));
   const max = limitSpec(LIMIT_KINDS[message.number(4)], message.text(6));
   const importedTime = message.number(9);
@@ -496,12 +499,12 @@ function openAccount(message: MessageFields): OpenAccountCommand | undefined {
   };
 }
 
-function updateAccount(message: MessageFields): UpdateAccountCommand | undefined {
+function decodeUpdateAccount(message: MessageFields): UpdateAccountCommand | undefined {
   const min = limitSpec(CHANGE_KINDS[message.number(3)], message.text(5));
   const max = limitSpec(CHANGE_KINDS[message.number(4)], message.text(6));
   const closing = message.number(7);
   const [name, handle] = [message.text(1), message.number(2)];
-  if (!message.isText(1, 5, 6) || min === undefined || max === undefined || closing > REOPENS) return undefined;
+  if (!message.isText(1, 5, 6) || min === undefined || max === undefined || closing > REOPEN_ACCOUNT) return undefined;
   if ((name === '') === (handle === 0)) return undefined;
   const account: AccountRef = name === '' ? { handle } : { name };
   return {
@@ -509,48 +512,62 @@ function updateAccount(message: MessageFields): UpdateAccountCommand | undefined
     account,
     min: min.kind === 'keep' ? undefined : min,
     max: max.kind === 'keep' ? undefined : max,
-    closed: closing === 0 ? undefined : closing === CLOSES,
+    closed: closing === 0 ? undefined : closing === CLOSE_ACCOUNT,
   };
 }
 
-function dedupAge(message: MessageFields): SetDedupAgeCommand | undefined {
+function decodeSetDedupAge(message: MessageFields): SetDedupAgeCommand | undefined {
   const ageMs = message.number(1);
   return Number.isSafeInteger(ageMs * 1000) ? { kind: 'set_dedup_age', ageMs } : undefined;
 }
 
-function placeOf(message: MessageFields): Pick<SettleCrossingCommand, 'from' | 'start' | 'oldest'> {
+function decodeOrigin(message: MessageFields): Pick<SettleCrossTransferCommand, 'from' | 'start' | 'oldest'> {
   return { from: message.number(1), start: message.number(2), oldest: message.number(3) };
 }
 
-function startCrossing(message: MessageFields): StartCrossingCommand | undefined {
-  const transfer = crossingTransfer(message.bytes(1));
+function decodeStartCrossTransfer(message: MessageFields): StartCrossTransferCommand | undefined {
+  const transfer = decodeCrossTransferRequest(message.bytes(1));
   const [from, to, reversed] = [message.number(2), message.number(3), message.number(4)];
-  if (!transfer || !message.areSafe(2, 3, 4)) return undefined;
+  if (!transfer || !message.areSafeIntegers(2, 3, 4)) return undefined;
   const reverses = transfer.kind === 'refer' && transfer.action === 'reverse';
-  const spread = spreadGroup(message.bytes(5), message.all(6).at(-1));
-  if (spread === 'malformed') return undefined;
-  return { kind: 'start_crossing', transfer, from, to, ...(reverses && { reversed }), ...(spread && { spread }) };
+  const multiPayer = decodeMultiPayerTransaction(message.bytes(5), message.all(6).at(-1));
+  if (multiPayer === 'malformed') return undefined;
+  return {
+    kind: 'start_crossing',
+    transfer,
+    from,
+    to,
+    ...(reverses && { reversed }),
+    ...(multiPayer && { multiPayer }),
+  };
 }
 
-function spreadGroup(digest: Buffer, bytes: Buffer | undefined): SpreadGroup | 'malformed' | undefined {
+function decodeMultiPayerTransaction(
+  digest: Buffer,
+  bytes: Buffer | undefined,
+): MultiPayerTransaction | 'malformed' | undefined {
   if (digest.length === 0 && bytes === undefined) return undefined;
   if (digest.length !== DIGEST_BYTES) return 'malformed';
   if (bytes === undefined) return { digest };
-  const place = new MessageFields();
-  const isPlace = place.read(bytes, 0, bytes.length, 'nnnb') && place.areSafe(1, 2, 3) && place.isText(4);
-  if (!isPlace) return 'malformed';
-  const [partition, start, oldest] = [place.number(1), place.number(2), place.number(3)];
-  return { digest, proposal: { partition, start, oldest, subject: place.text(4) } };
+  const proposalMessage = new MessageFields();
+  const isValidProposal =
+    proposalMessage.read(bytes, 0, bytes.length, 'nnnb') &&
+    proposalMessage.areSafeIntegers(1, 2, 3) &&
+    proposalMessage.isText(4);
+  if (!isValidProposal) return 'malformed';
+  const [partition, start, oldest] = [proposalMessage.number(1), proposalMessage.number(2), proposalMessage.number(3)];
+  return { digest, proposal: { partition, start, oldest, subject: proposalMessage.text(4) } };
 }
 
-function reserveCrossing(message: MessageFields): ReserveCrossingCommand | undefined {
-  const transfer = crossingTransfer(message.bytes(5));
+function decodeReserveCrossTransfer(message: MessageFields): ReserveCrossTransferCommand | undefined {
+  const transfer = decodeCrossTransferRequest(message.bytes(5));
   const amount = message.bytes(8);
   const settles = message.number(10) !== 0;
-  if (!transfer || !message.isText(6, 9) || !message.areSafe(1, 2, 3, 4, 7) || amount.length !== 16) return undefined;
+  if (!transfer || !message.isText(6, 9) || !message.areSafeIntegers(1, 2, 3, 4, 7) || amount.length !== 16)
+    return undefined;
   return {
     kind: 'reserve_crossing',
-    ...placeOf(message),
+    ...decodeOrigin(message),
     to: message.number(4),
     transfer,
     ledger: message.text(6),
@@ -561,7 +578,7 @@ function reserveCrossing(message: MessageFields): ReserveCrossingCommand | undef
   };
 }
 
-function decideCrossing(message: MessageFields): DecideCrossingCommand {
+function decodeDecideCrossTransfer(message: MessageFields): DecideCrossTransferCommand {
   const finishes = message.number(3) !== 0;
   return {
     kind: 'decide_crossing',
@@ -571,26 +588,29 @@ function decideCrossing(message: MessageFields): DecideCrossingCommand {
   };
 }
 
-function resolveCrossing(message: MessageFields): ResolveCrossingCommand | undefined {
+function decodeResolveCrossTransfer(message: MessageFields): ResolveCrossTransferCommand | undefined {
   const [amount, bytes] = [message.bytes(5), message.bytes(6)];
-  const transfer = bytes.length === 0 ? undefined : crossingTransfer(bytes);
-  if (!message.isText(7) || !message.areSafe(1, 2, 3, 4) || amount.length !== 16) return undefined;
+  const transfer = bytes.length === 0 ? undefined : decodeCrossTransferRequest(bytes);
+  if (!message.isText(7) || !message.areSafeIntegers(1, 2, 3, 4) || amount.length !== 16) return undefined;
   if (bytes.length > 0 && !transfer) return undefined;
   const [hold, subject] = [message.number(4), message.text(7)];
   return {
     kind: 'resolve_crossing',
-    ...placeOf(message),
-    ...{ hold, amount: u128FromBytes(amount), transfer, subject },
+    ...decodeOrigin(message),
+    hold,
+    amount: u128FromBytes(amount),
+    transfer,
+    subject,
   };
 }
 
-function crossingTransfer(bytes: Buffer): CrossingTransfer | undefined {
+function decodeCrossTransferRequest(bytes: Buffer): CrossTransferRequest | undefined {
   const command = decodeTransferCommand(bytes, 0, bytes.length);
   if (command?.debit === undefined || command.credit === undefined) return undefined;
-  return command as CrossingTransfer;
+  return command as CrossTransferRequest;
 }
 
-function finishCrossings(message: MessageFields): FinishCrossingsCommand | undefined {
+function decodeFinishCrossTransfers(message: MessageFields): FinishCrossTransfersCommand | undefined {
   const bytes = message.bytes(1);
   if (bytes.length === 0 || bytes.length % OFFSET_BYTES !== 0) return undefined;
   const starts = Array.from({ length: bytes.length / OFFSET_BYTES }, (_, i) =>

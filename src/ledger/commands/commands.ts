@@ -48,7 +48,7 @@ export interface UpdateAccountCommand {
 export type AmountSpec = { readonly text: string } | { readonly minor: bigint };
 
 /** The position of a transfer in a transaction. The records of a transaction are consecutive and in a single chunk. */
-export interface GroupPlace {
+export interface TransactionPosition {
   readonly id: TransferId;
   /** From 0 to `size` - 1. */
   readonly index: number;
@@ -70,7 +70,7 @@ interface CommonFields {
   readonly effectiveTime?: number | undefined;
   /** When the transfer happened in the system that it is imported from, in microseconds since the Unix epoch. */
   readonly importedTime?: number | undefined;
-  readonly group?: GroupPlace | undefined;
+  readonly group?: TransactionPosition | undefined;
 }
 
 /** A plain transfer, or a pending one (`TransferFlag.PENDING`), which only puts the amount on hold. */
@@ -225,26 +225,26 @@ export type WebhookCommand =
   CreateWebhookCommand | DeleteWebhookCommand | ReportWebhookCommand | RotateWebhookSecretCommand;
 
 /** A post, void or reversal of a cross-partition transfer. */
-export interface CrossingReference extends ReferringCommand {
+export interface ReferringCrossTransfer extends ReferringCommand {
   readonly debit: AccountRef;
   readonly credit: AccountRef;
 }
 
 /** A transfer command that involves two partitions. Both accounts are given by name. */
-export type CrossingTransfer = TransferCommand | CrossingReference;
+export type CrossTransferRequest = TransferCommand | ReferringCrossTransfer;
 
 /**
  * A transaction whose payers are in several partitions. The first payer's partition coordinates it, and first records
  * each transfer as a proposal.
  */
-export interface SpreadGroup {
+export interface MultiPayerTransaction {
   /** SHA-256 hash of all transfers in the transaction; see src/partitions/transaction-digest.ts. */
   readonly digest: Buffer;
   /** In the payer's partition, identifies the record that proposed the transfer. Undefined in the proposal itself. */
-  readonly proposal?: ProposalPlace | undefined;
+  readonly proposal?: ProposalRef | undefined;
 }
 
-export interface ProposalPlace {
+export interface ProposalRef {
   /** The coordinating partition, and the offset of the proposal in its log. */
   readonly partition: number;
   readonly start: number;
@@ -257,29 +257,29 @@ export interface ProposalPlace {
 /**
  * Starts a cross-partition transfer. Requires rules version 3. src/partitions/cross-transfer.ts describes the protocol.
  */
-export interface StartCrossingCommand {
+export interface StartCrossTransferCommand {
   readonly kind: 'start_crossing';
-  readonly transfer: CrossingTransfer;
+  readonly transfer: CrossTransferRequest;
   /** The partitions of the payer and of the payee. */
   readonly from: number;
   readonly to: number;
   /** For a reversal: the offset in partition `to` at which the reversed transfer started. */
   readonly reversed?: number | undefined;
-  readonly spread?: SpreadGroup | undefined;
+  readonly multiPayer?: MultiPayerTransaction | undefined;
 }
 
 /** Identifies an incoming transfer by the payer's partition and the offset of its `start_crossing` record there. */
-interface ArrivingPlace {
+interface CrossTransferOrigin {
   readonly from: number;
   readonly start: number;
   /** All transfers that `from` started before this offset have finished, so the payee's partition can discard them. */
   readonly oldest: number;
 }
 
-export interface ReserveCrossingCommand extends ArrivingPlace {
+export interface ReserveCrossTransferCommand extends CrossTransferOrigin {
   readonly kind: 'reserve_crossing';
   readonly to: number;
-  readonly transfer: CrossingTransfer;
+  readonly transfer: CrossTransferRequest;
   /** Code and scale of the payer's ledger, and the amount on hold in the payer's partition, in minor units. */
   readonly ledger: string;
   readonly scale: number;
@@ -293,7 +293,7 @@ export interface ReserveCrossingCommand extends ArrivingPlace {
   readonly settles?: boolean;
 }
 
-export interface DecideCrossingCommand {
+export interface DecideCrossTransferCommand {
   readonly kind: 'decide_crossing';
   readonly start: number;
   /** A result code. 0 posts the transfer, and any other code cancels it and gives the reason. */
@@ -302,36 +302,36 @@ export interface DecideCrossingCommand {
   readonly finishes?: boolean;
 }
 
-export interface SettleCrossingCommand extends ArrivingPlace {
+export interface SettleCrossTransferCommand extends CrossTransferOrigin {
   readonly kind: 'settle_crossing';
   /** True posts the amount on hold, and false releases it. */
   readonly posts: boolean;
 }
 
 /** Posts or releases a hold in the payee's partition in the same way as the payer's partition did. */
-export interface ResolveCrossingCommand extends ArrivingPlace {
+export interface ResolveCrossTransferCommand extends CrossTransferOrigin {
   readonly kind: 'resolve_crossing';
   /** Offset in the payer's partition at which the pending transfer started. */
   readonly hold: number;
   /** Amount to post, in minor units. The remainder is released, so 0 releases the whole hold. */
   readonly amount: bigint;
   /** The post or void; undefined if the hold has expired. */
-  readonly transfer: CrossingTransfer | undefined;
+  readonly transfer: CrossTransferRequest | undefined;
   readonly subject: string;
 }
 
-export interface FinishCrossingsCommand {
+export interface FinishCrossTransfersCommand {
   readonly kind: 'finish_crossings';
   readonly starts: readonly number[];
 }
 
-export type CrossingCommand =
-  | StartCrossingCommand
-  | ReserveCrossingCommand
-  | DecideCrossingCommand
-  | SettleCrossingCommand
-  | ResolveCrossingCommand
-  | FinishCrossingsCommand;
+export type CrossTransferCommand =
+  | StartCrossTransferCommand
+  | ReserveCrossTransferCommand
+  | DecideCrossTransferCommand
+  | SettleCrossTransferCommand
+  | ResolveCrossTransferCommand
+  | FinishCrossTransfersCommand;
 
 export type Command =
   | CreateLedgerCommand
@@ -344,4 +344,4 @@ export type Command =
   | AccessCommand
   | CatalogCommand
   | WebhookCommand
-  | CrossingCommand;
+  | CrossTransferCommand;

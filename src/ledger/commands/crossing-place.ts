@@ -7,7 +7,7 @@ import { hash } from 'node:crypto';
  * @param from the payer's partition
  * @param start offset of the `start_crossing` record in that partition
  */
-export function placeWords(from: number, start: number, target: Uint32Array): void {
+export function writeOriginKey(from: number, start: number, target: Uint32Array): void {
   const digest = hash('sha256', `ledger-node/crossing/v1\0${from}:${start}`, 'hex');
   for (let i = 0; i < target.length; i++) target[i] = parseInt(digest.slice(8 * i, 8 * i + 8), 16);
 }

@@ -11,7 +11,7 @@ const ZERO = 48;
 const NINE = 57;
 const FIVE = 53;
 /** Longer text is never a valid amount. */
-const MAX_TEXT = 128;
+const MAX_TEXT_LENGTH = 128;
 
 /** A decimal that was found in a record's bytes. Instances are reused. */
 export class DecimalBytes {
@@ -25,7 +25,7 @@ export class DecimalBytes {
 
   /** @returns false if the bytes are not a plain decimal */
   scan(bytes: Uint8Array, start: number, length: number): boolean {
-    if (length === 0 || length > MAX_TEXT) return false;
+    if (length === 0 || length > MAX_TEXT_LENGTH) return false;
     const end = start + length;
     let at = start;
     while (at < end && isDigit(bytes[at])) at++;
@@ -89,13 +89,13 @@ export class DecimalBytes {
 
   private appendDigits(target: Uint32Array, at: number, start: number, end: number): void {
     for (let i = start; i < end;) {
-      let group = 0;
+      let digits = 0;
       let factor = 1;
       for (; i < end && factor < 1_000_000; i++) {
-        group = group * 10 + (this.bytes[i] as number) - ZERO;
+        digits = digits * 10 + (this.bytes[i] as number) - ZERO;
         factor *= 10;
       }
-      multiplyAdd128(target, at, factor, group);
+      multiplyAdd128(target, at, factor, digits);
     }
   }
 }

@@ -18,7 +18,7 @@ const KSUID_LENGTH = 27;
 const BASE_62 = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 const KSUID_EPOCH_SECONDS = 1_400_000_000;
 /** The lower 128 of a KSUID's 160 bits are random. */
-const KSUID_CHANCE_BITS = 128n;
+const KSUID_RANDOM_BITS = 128n;
 const KSUID_END = 1n << 160n;
 
 /** Returns the id's creation time in microseconds since the Unix epoch, or undefined if the id contains no time. */
@@ -30,12 +30,12 @@ export function timeOfId(source: Uint8Array, id: IdFields): number | undefined {
 }
 
 /** Whether an id contains its time of creation. */
-export function carriesTime(id: TransferId): boolean {
-  return millisOfId(id) !== undefined;
+export function hasTimestamp(id: TransferId): boolean {
+  return timeOfIdMs(id) !== undefined;
 }
 
 /** Returns the id's creation time in milliseconds since the Unix epoch, or undefined if the id contains no time. */
-export function millisOfId(id: TransferId): number | undefined {
+export function timeOfIdMs(id: TransferId): number | undefined {
   const fields = new IdFields();
   let micros: number | undefined;
   if (id.kind === 'text') {
@@ -79,7 +79,7 @@ function timeOfKsuid(text: string): number | undefined {
     value = value * 62n + BigInt(digit);
   }
   if (value >= KSUID_END) return undefined;
-  return (Number(value >> KSUID_CHANCE_BITS) + KSUID_EPOCH_SECONDS) * 1_000_000;
+  return (Number(value >> KSUID_RANDOM_BITS) + KSUID_EPOCH_SECONDS) * 1_000_000;
 }
 
 function swapBytes(value: number): number {

@@ -68,7 +68,7 @@ export class MessageFields {
   }
 
   /** Whether these fields are safe integers. */
-  areSafe(...fields: number[]): boolean {
+  areSafeIntegers(...fields: number[]): boolean {
     return fields.every((field) => Number.isSafeInteger(this.number(field)));
   }
 }

@@ -30,7 +30,7 @@ import { highWord, joinSigned, joinWords, lowWord } from './words';
 export const OUTCOME_ROW_BYTES = 64;
 export const OUTCOME_ROW_WORDS = 16;
 /** Multiplier for the upper 8 bits of the 32-bit hold number. The lower 24 bits are stored next to the scale. */
-const HOLD_UPPER = 1 << 24;
+const HOLD_UPPER_FACTOR = 1 << 24;
 
 export const OutcomeFlag = {
   /** The command is a retry of one that already succeeded or was refused, and this is the original outcome. */
@@ -60,7 +60,7 @@ export const OutcomeFlag = {
  * The first 32 bits of the most common row: a successful record that involves no hold, no new account and no retry.
  * Code that searches for other rows needs to read only this word of each row.
  */
-export const DONE_WORD = ((OutcomeFlag.ROW_IS_SET << 16) | ResultCode.OK) >>> 0;
+export const PLAIN_OK_WORD = ((OutcomeFlag.ROW_IS_SET << 16) | ResultCode.OK) >>> 0;
 
 /** What a record did with a hold. `posted_part`: less than the whole hold was posted. */
 export type HoldEffect = 'none' | 'held' | 'posted' | 'posted_part' | 'released';
@@ -110,7 +110,7 @@ export function decodeOutcomeRow(rows: Buffer, at = 0): OutcomeRow {
     timestamp: readUnsigned(rows, at + 48),
     scale: rows.readUInt8(at + 56),
     effect,
-    hold: rows.readUInt8(at + 1) * HOLD_UPPER + rows.readUIntLE(at + 57, 3),
+    hold: rows.readUInt8(at + 1) * HOLD_UPPER_FACTOR + rows.readUIntLE(at + 57, 3),
   };
 }
 
@@ -125,18 +125,18 @@ function effectOf(flags: number): HoldEffect {
   return (flags & OutcomeFlag.POSTS_PART) === 0 ? 'posted' : 'posted_part';
 }
 
-const SEAL_AT = OUTCOME_ROW_WORDS - 1;
+const CHECKSUM_INDEX = OUTCOME_ROW_WORDS - 1;
 
 /**
  * Writes the checksum of every row that is set. The rows must not change afterwards.
  * @param rows outcome rows of consecutive records
  * @param firstOffset offset of the first record
  */
-export function sealOutcomes(rows: Buffer, firstOffset: number): void {
+export function writeOutcomeChecksums(rows: Buffer, firstOffset: number): void {
   invariant(isAligned(rows), 'Outcome checksums are written in place, so the rows must be aligned to four bytes.');
   const words = wordsOf(rows);
   for (let at = 0, offset = firstOffset; at < words.length; at += OUTCOME_ROW_WORDS, offset++) {
-    if (words[at] !== 0) words[at + SEAL_AT] = checkWord(words, at, offset);
+    if (words[at] !== 0) words[at + CHECKSUM_INDEX] = rowChecksum(words, at, offset);
   }
 }
 
@@ -144,10 +144,10 @@ export function sealOutcomes(rows: Buffer, firstOffset: number): void {
  * Returns the index of the first row whose checksum does not match its offset and content, or -1. Rows of zeros count
  * as missing, not as corrupt.
  */
-export function firstUnsoundOutcome(rows: Buffer, firstOffset: number): number {
+export function firstCorruptOutcome(rows: Buffer, firstOffset: number): number {
   const words = wordsOf(rows);
   for (let at = 0, offset = firstOffset; at < words.length; at += OUTCOME_ROW_WORDS, offset++) {
-    if (words[at + SEAL_AT] === checkWord(words, at, offset)) continue;
+    if (words[at + CHECKSUM_INDEX] === rowChecksum(words, at, offset)) continue;
     for (let word = at; word < at + OUTCOME_ROW_WORDS; word++) {
       if (words[word] !== 0) return at / OUTCOME_ROW_WORDS;
     }
@@ -160,9 +160,9 @@ export function firstUnsoundOutcome(rows: Buffer, firstOffset: number): number {
  * changes go undetected with probability 2^-32. This runs for every write, and a CRC over so few bytes would take ten
  * times as long.
  */
-function checkWord(words: Uint32Array, at: number, offset: number): number {
+function rowChecksum(words: Uint32Array, at: number, offset: number): number {
   let mixed = 0x9e3779b9 ^ lowWord(offset) ^ Math.imul(highWord(offset), 0xc2b2ae35);
-  for (let word = at; word < at + SEAL_AT; word++) {
+  for (let word = at; word < at + CHECKSUM_INDEX; word++) {
     mixed = Math.imul(mixed ^ words[word]!, 0x85ebca6b);
     mixed ^= mixed >>> 15;
   }

@@ -7,8 +7,8 @@
  * ```
  */
 import { MAX_MINOR, u128FromBytes } from './amounts';
-import { carriesTime } from './id-time';
-import { type ShapeError } from './result-codes';
+import { hasTimestamp } from './id-time';
+import { type ValidationErrorName } from './result-codes';
 import { TransferFlag } from './transfer-fields';
 import { toBigInt128, word, wordsOf } from './words';
 
@@ -36,9 +36,9 @@ export interface PackedTransfer {
 }
 
 /** A validation error and the first row that has it. `row` is undefined if the error concerns the whole batch. */
-export interface RowFault {
+export interface PackedRowError {
   readonly row: number | undefined;
-  readonly error: ShapeError;
+  readonly error: ValidationErrorName;
 }
 
 /** Writes one row at `at`. Throws a RangeError if a number does not fit its field. */
@@ -74,20 +74,20 @@ export function readPackedRow(rows: Buffer, at = 0): PackedTransfer {
  * Runs all stateless checks on a packed batch before it is written to the log. Each row is checked in the order given
  * in docs/rules-of-money.md: id, handles, amount (zero, too large), flags, different accounts.
  */
-export function validateRows(rows: Buffer): RowFault | undefined {
+export function validateRows(rows: Buffer): PackedRowError | undefined {
   if (rows.length === 0 || rows.length % PACKED_ROW_BYTES !== 0)
     return { row: undefined, error: 'rows_length_invalid' };
   const count = rows.length / PACKED_ROW_BYTES;
   if (count > MAX_ROWS) return { row: undefined, error: 'batch_too_large' };
   const words = wordsOf(rows, rows.length);
   for (let row = 0; row < count; row++) {
-    const error = rowFault(words, row * PACKED_ROW_WORDS);
+    const error = validateRow(words, row * PACKED_ROW_WORDS);
     if (error !== undefined) return { row, error };
   }
   return undefined;
 }
 
-function rowFault(words: Uint32Array, at: number): ShapeError | undefined {
+function validateRow(words: Uint32Array, at: number): ValidationErrorName | undefined {
   const id0 = word(words, at);
   if ((id0 === 0 || id0 === ALL_ONES) && words[at + 1] === id0 && words[at + 2] === id0 && words[at + 3] === id0) {
     return 'id_invalid';
@@ -109,10 +109,10 @@ function rowFault(words: Uint32Array, at: number): ShapeError | undefined {
 /**
  * Finds the first row whose id contains no creation time, which is an error if ids are remembered for a limited time.
  */
-export function rowWithoutTime(rows: Buffer): RowFault | undefined {
+export function findRowWithoutTimestamp(rows: Buffer): PackedRowError | undefined {
   for (let at = 0, row = 0; at < rows.length; at += PACKED_ROW_BYTES, row++) {
     const bytes = rows.subarray(at, at + 16);
-    if (!carriesTime({ kind: 'uuid', bytes })) return { row, error: 'id_must_carry_time' };
+    if (!hasTimestamp({ kind: 'uuid', bytes })) return { row, error: 'id_must_carry_time' };
   }
   return undefined;
 }

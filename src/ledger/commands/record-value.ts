@@ -12,15 +12,15 @@ import { ResultCode } from './result-codes';
 import { WireReader, WireType, WireWriter } from './wire';
 
 /** Looks up a ledger's code by its number, e.g. with `LedgerReader.ledgerByNumber`. */
-export type LedgerCodes = (number: number) => string | undefined;
+export type LedgerCodeLookup = (number: number) => string | undefined;
 
 /**
  * Looks up a hold by its number, e.g. with `LedgerReader.hold`. These fields never change, so any later state works.
  */
-export type Holds = (number: number) => { readonly amount: bigint; readonly transferId: string } | undefined;
+export type HoldLookup = (number: number) => { readonly amount: bigint; readonly transferId: string } | undefined;
 
 /** Looks up an account's name by its handle. Names never change, so any later state works. */
-export type AccountNames = (handle: number) => string | undefined;
+export type AccountNameLookup = (handle: number) => string | undefined;
 
 /** Field numbers of ledger.v1.Outcome. */
 const Field = {
@@ -59,9 +59,9 @@ export function recordValue(
   bytes: Buffer,
   outcomes: Buffer,
   at: number,
-  ledgerCodes: LedgerCodes,
-  holds?: Holds,
-  names?: AccountNames,
+  ledgerCodes: LedgerCodeLookup,
+  holds?: HoldLookup,
+  names?: AccountNameLookup,
 ): Buffer {
   if (type === 0) return bytes;
   invariant(isOutcomeRowSet(outcomes, at), 'A record can only be returned after its outcome is known.');
@@ -76,7 +76,7 @@ export function recordValue(
 }
 
 /** Extracts the command from a ledger record built by {@link recordValue}. Returns undefined if it is malformed. */
-export function commandIn(value: Buffer): Command | undefined {
+export function commandOfRecordValue(value: Buffer): Command | undefined {
   const reader = new WireReader();
   const record = new WireWriter();
   reader.reset(value, 0, value.length);
@@ -111,8 +111,8 @@ function encodePackedCommand(bytes: Buffer): Buffer {
 function encodeOutcome(
   row: OutcomeRow,
   ledger: string,
-  holds: Holds | undefined,
-  names: AccountNames | undefined,
+  holds: HoldLookup | undefined,
+  names: AccountNameLookup | undefined,
 ): Buffer {
   const out = new WireWriter();
   out.uint(Field.RESULT, row.result);
@@ -133,7 +133,7 @@ function encodeOutcome(
   return out.finish();
 }
 
-function encodeHold(out: WireWriter, row: OutcomeRow, holds: Holds | undefined): void {
+function encodeHold(out: WireWriter, row: OutcomeRow, holds: HoldLookup | undefined): void {
   // The temporary hold of a cross-partition transfer in progress has no hold number.
   const hold = row.hold === 0 ? undefined : holds?.(row.hold);
   invariant(

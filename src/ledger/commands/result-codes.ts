@@ -20,21 +20,21 @@ export interface ResultInfo {
   readonly burns: boolean;
 }
 
-type Answer = Omit<ResultInfo, 'name'>;
+type ResultDetails = Omit<ResultInfo, 'name'>;
 
-const refused = (message: string): Answer => ({ message, grpc: 'FAILED_PRECONDITION', http: 422, burns: false });
-const burned = (message: string): Answer => ({ ...refused(message), burns: true });
-const notFound = (message: string, burns: boolean): Answer => ({ message, grpc: 'NOT_FOUND', http: 422, burns });
-const exists = (what: string): Answer => ({
-  message: `This already exists with ${what}; nothing was changed.`,
+const refused = (message: string): ResultDetails => ({ message, grpc: 'FAILED_PRECONDITION', http: 422, burns: false });
+const burned = (message: string): ResultDetails => ({ ...refused(message), burns: true });
+const notFound = (message: string, burns: boolean): ResultDetails => ({ message, grpc: 'NOT_FOUND', http: 422, burns });
+const exists = (difference: string): ResultDetails => ({
+  message: `This already exists with ${difference}; nothing was changed.`,
   grpc: 'ALREADY_EXISTS',
   http: 409,
   burns: false,
 });
-const notYet = (message: string): Answer => ({ message, grpc: 'UNAVAILABLE', http: 503, burns: false });
-const malformed = (message: string): Answer => ({ message, grpc: 'INVALID_ARGUMENT', http: 400, burns: false });
+const unavailable = (message: string): ResultDetails => ({ message, grpc: 'UNAVAILABLE', http: 503, burns: false });
+const malformed = (message: string): ResultDetails => ({ message, grpc: 'INVALID_ARGUMENT', http: 400, burns: false });
 
-const SHAPE_MESSAGES = {
+const VALIDATION_MESSAGES = {
   id_invalid: 'An id is a UUID (not all zeros or all ones) or any other text of 1 to 64 bytes.',
   account_name_invalid: 'An account name is 1 to 128 bytes of UTF-8 without U+0000.',
   debit_account_required: 'Give the debit account by name or by handle, not both.',
@@ -76,12 +76,12 @@ const SHAPE_MESSAGES = {
   amount_lt_min: 'The amount is below the smallest unit of the ledger.',
 } as const;
 
-export type ShapeError = keyof typeof SHAPE_MESSAGES;
+export type ValidationErrorName = keyof typeof VALIDATION_MESSAGES;
 
 /** Errors that can be detected without reading the state. The command is refused before it reaches the log. */
-export const SHAPE_ERRORS = Object.fromEntries(
-  Object.entries(SHAPE_MESSAGES).map(([name, message]) => [name, { name, ...malformed(message) }]),
-) as Readonly<Record<ShapeError, ResultInfo>>;
+export const VALIDATION_ERRORS = Object.fromEntries(
+  Object.entries(VALIDATION_MESSAGES).map(([name, message]) => [name, { name, ...malformed(message) }]),
+) as Readonly<Record<ValidationErrorName, ResultInfo>>;
 
 export enum ResultCode {
   OK = 0,
@@ -144,7 +144,7 @@ export enum ResultCode {
  */
 export const RESULT_CODE_COUNT = 50;
 
-const ANSWERS: Record<ResultCode, Answer> = {
+const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
   [ResultCode.OK]: { message: '', grpc: 'OK', http: 201, burns: false },
   [ResultCode.DEBIT_ACCOUNT_NOT_FOUND]: notFound('The debit account does not exist.', true),
   [ResultCode.CREDIT_ACCOUNT_NOT_FOUND]: notFound('The credit account does not exist.', true),
@@ -169,18 +169,22 @@ const ANSWERS: Record<ResultCode, Answer> = {
   [ResultCode.EXISTS_WITH_DIFFERENT_SCALE]: exists('another scale'),
   [ResultCode.EXISTS_WITH_DIFFERENT_OPTIONS]: exists('another auto_open or rounding'),
   [ResultCode.MALFORMED_RECORD]: malformed('The record could not be decoded and changed nothing.'),
-  [ResultCode.AMOUNT_PRECISION]: SHAPE_ERRORS.amount_precision,
-  [ResultCode.AMOUNT_MUST_NOT_BE_ZERO]: SHAPE_ERRORS.amount_must_not_be_zero,
-  [ResultCode.AMOUNT_TOO_LARGE]: SHAPE_ERRORS.amount_too_large,
-  [ResultCode.ACCOUNTS_MUST_BE_DIFFERENT]: SHAPE_ERRORS.accounts_must_be_different,
+  [ResultCode.AMOUNT_PRECISION]: VALIDATION_ERRORS.amount_precision,
+  [ResultCode.AMOUNT_MUST_NOT_BE_ZERO]: VALIDATION_ERRORS.amount_must_not_be_zero,
+  [ResultCode.AMOUNT_TOO_LARGE]: VALIDATION_ERRORS.amount_too_large,
+  [ResultCode.ACCOUNTS_MUST_BE_DIFFERENT]: VALIDATION_ERRORS.accounts_must_be_different,
   [ResultCode.PENDING_TRANSFER_NOT_FOUND]: refused('There is no pending transfer with this id.'),
   [ResultCode.PENDING_TRANSFER_NOT_PENDING]: refused('The transfer with this id is not a pending one.'),
-  [ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS]: refused('The hold is between different accounts than the ones given.'),
+  [ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS]: refused(
+    'The hold is between different accounts than the ones given.',
+  ),
   [ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED]: refused('The amount exceeds what is held.'),
   [ResultCode.PENDING_TRANSFER_ALREADY_POSTED]: refused('The hold has already been posted.'),
   [ResultCode.PENDING_TRANSFER_ALREADY_VOIDED]: refused('The hold has already been voided.'),
   [ResultCode.PENDING_TRANSFER_EXPIRED]: refused('The hold has expired.'),
-  [ResultCode.LINKED_TRANSFER_FAILED]: refused('Another transfer in the transaction failed, so none of its transfers were applied.'),
+  [ResultCode.LINKED_TRANSFER_FAILED]: refused(
+    'Another transfer in the transaction failed, so none of its transfers were applied.',
+  ),
   [ResultCode.LIMIT_VIOLATED]: refused("The account's balance, including holds, is outside the new limits."),
   [ResultCode.ID_EXPIRED]: refused('The id is older than the cluster remembers ids, so it may have been used before.'),
   [ResultCode.ACCOUNT_NOT_FOUND]: notFound('The account does not exist.', false),
@@ -204,22 +208,25 @@ const ANSWERS: Record<ResultCode, Answer> = {
   [ResultCode.EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME]: exists('another effective time'),
   [ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME]: exists('another imported time'),
   [ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS]: exists('other transfers, or in another order'),
-  [ResultCode.ID_MUST_CARRY_TIME]: SHAPE_ERRORS.id_must_carry_time,
+  [ResultCode.ID_MUST_CARRY_TIME]: VALIDATION_ERRORS.id_must_carry_time,
   [ResultCode.IMPORTED_TIME_IN_FUTURE]: refused("The imported time is later than the ledger's own time."),
-  [ResultCode.TRANSFER_UNDER_WAY]: notYet(
+  [ResultCode.TRANSFER_UNDER_WAY]: unavailable(
     'The cross-partition transfer is in progress and may still succeed. Retry with the same id to get its result.',
   ),
-  [ResultCode.PARTITION_UNAVAILABLE]: notYet(
+  [ResultCode.PARTITION_UNAVAILABLE]: unavailable(
     'Another partition of the ledger did not answer in time, so nothing was done. Try again.',
   ),
 };
 
 const BY_CODE = Object.fromEntries(
-  Object.entries(ANSWERS).map(([code, answer]) => [code, { ...answer, name: ResultCode[Number(code)]?.toLowerCase() }]),
+  Object.entries(RESULT_DETAILS).map(([code, details]) => [
+    code,
+    { ...details, name: ResultCode[Number(code)]?.toLowerCase() },
+  ]),
 ) as Record<ResultCode, ResultInfo>;
 
 const BY_NAME = new Map<string, ResultInfo>(
-  [...Object.values(SHAPE_ERRORS), ...Object.values(BY_CODE)].map((info) => [info.name, info]),
+  [...Object.values(VALIDATION_ERRORS), ...Object.values(BY_CODE)].map((info) => [info.name, info]),
 );
 const CODE_BY_NAME = new Map<string, ResultCode>(
   Object.entries(BY_CODE).map(([code, info]) => [info.name, Number(code) as ResultCode]),

@@ -13,32 +13,32 @@ export interface SeenOffset {
 }
 
 /** Returns a copy of an encoded LogRecord with the seen offsets appended. */
-export function withSeen(record: Buffer, seen: readonly SeenOffset[]): Buffer {
+export function withSeenOffsets(record: Buffer, seen: readonly SeenOffset[]): Buffer {
   const out = new WireWriter();
   out.raw(record);
   for (const { partition, nextOffset } of seen) {
-    const one = new WireWriter();
-    one.uint(1, partition);
-    one.uint(2, nextOffset);
-    out.message(LogRecordField.SEEN, one.finish());
+    const message = new WireWriter();
+    message.uint(1, partition);
+    message.uint(2, nextOffset);
+    out.message(LogRecordField.SEEN, message.finish());
   }
   return out.finish();
 }
 
 /** Reads the seen offsets of an encoded LogRecord. Returns an empty list if the record is malformed. */
-export function seenIn(record: Buffer): readonly SeenOffset[] {
+export function readSeenOffsets(record: Buffer): readonly SeenOffset[] {
   const seen: SeenOffset[] = [];
   const reader = new WireReader();
   reader.reset(record, 0, record.length);
   while (reader.next()) {
     if (reader.field === LogRecordField.SEEN && reader.type === WireType.BYTES) {
-      seen.push(seenOffset(record, reader.start, reader.start + reader.length));
+      seen.push(decodeSeenOffset(record, reader.start, reader.start + reader.length));
     }
   }
   return reader.malformed ? [] : seen;
 }
 
-function seenOffset(record: Buffer, start: number, end: number): SeenOffset {
+function decodeSeenOffset(record: Buffer, start: number, end: number): SeenOffset {
   const reader = new WireReader();
   reader.reset(record, start, end);
   let [partition, nextOffset] = [0, 0];

@@ -10,17 +10,17 @@ export const EARLIEST_TIME = 5_097_600_000_000;
  * Some programs use 1, 2, 3… just to order transfers. These are allowed, because no real time is this small in any
  * unit.
  */
-const LARGEST_RANK = 999;
+const MAX_ORDINAL = 999;
 
 /** Range of times written as 14 digits, such as 20240531120000. */
-const LEAST_COMPACT = 19_000_101_000_000;
-const MOST_COMPACT = 21_001_231_235_959;
+const MIN_COMPACT_TIME = 19_000_101_000_000;
+const MAX_COMPACT_TIME = 21_001_231_235_959;
 
 /** Whether `micros` is plausible as a time in microseconds. Zero, which means no time, is accepted. */
-export function isTimeNumber(micros: number): boolean {
+export function isPlausibleMicros(micros: number): boolean {
   if (!Number.isSafeInteger(micros) || micros < 0) return false;
-  if (micros < EARLIEST_TIME) return micros <= LARGEST_RANK;
-  return micros > MOST_COMPACT || micros < LEAST_COMPACT || !isCompactTime(micros);
+  if (micros < EARLIEST_TIME) return micros <= MAX_ORDINAL;
+  return micros > MAX_COMPACT_TIME || micros < MIN_COMPACT_TIME || !isCompactTime(micros);
 }
 
 /** Whether 14 digits are a date and time, rather than a moment in August 1970. */

@@ -43,7 +43,7 @@ const VARINT_FIELDS =
   (1 << Field.GROUP_INDEX) |
   (1 << Field.GROUP_SIZE);
 /** A command may contain at most one field of each pair. */
-const ALTERNATIVES = [
+const EXCLUSIVE_FIELD_PAIRS = [
   (1 << Field.ID) | (1 << Field.TEXT_ID),
   (1 << Field.AMOUNT) | (1 << Field.AMOUNT_MINOR),
   (1 << Field.PENDING_ID) | (1 << Field.PENDING_TEXT_ID),
@@ -74,23 +74,23 @@ export function decodeTransfer(
 ): boolean {
   fields.clear(bytes);
   reader.reset(bytes, start, end);
-  let given = 0;
+  let presentFields = 0;
   while (reader.next()) {
     const field = reader.field;
     if (field > LAST_FIELD) return false;
     if (((VARINT_FIELDS >>> field) & 1) !== 0) {
-      if (reader.type !== WireType.VARINT || !takeNumber(fields, reader)) return false;
+      if (reader.type !== WireType.VARINT || !readNumberField(fields, reader)) return false;
     } else {
       if (reader.type !== WireType.BYTES) return false;
       // In proto3, an empty field is the same as an absent one.
       if (reader.length === 0) continue;
-      given |= 1 << field;
-      if (!takeBytes(fields, reader)) return false;
+      presentFields |= 1 << field;
+      if (!readBytesField(fields, reader)) return false;
     }
   }
   return (
     !reader.malformed &&
-    !givesBoth(given) &&
+    !hasConflictingFields(presentFields) &&
     fields.id.isGiven &&
     fields.group.isGiven === fields.groupSize > 0 &&
     (fields.groupSize === 0 ? fields.groupIndex === 0 : fields.groupIndex < fields.groupSize) &&
@@ -99,12 +99,12 @@ export function decodeTransfer(
   );
 }
 
-function givesBoth(given: number): boolean {
-  for (const pair of ALTERNATIVES) if ((given & pair) === pair) return true;
+function hasConflictingFields(presentFields: number): boolean {
+  for (const pair of EXCLUSIVE_FIELD_PAIRS) if ((presentFields & pair) === pair) return true;
   return false;
 }
 
-function takeNumber(fields: TransferFields, reader: WireReader): boolean {
+function readNumberField(fields: TransferFields, reader: WireReader): boolean {
   const { low, high } = reader;
   switch (reader.field) {
     case Field.DEBIT_HANDLE:
@@ -132,11 +132,11 @@ function takeNumber(fields: TransferFields, reader: WireReader): boolean {
       fields.importedHigh = high;
       return high < UNSAFE_HIGH;
     default:
-      return takeWord(fields, reader.field, low) && high === 0;
+      return setWordField(fields, reader.field, low) && high === 0;
   }
 }
 
-function takeWord(fields: TransferFields, field: number, value: number): boolean {
+function setWordField(fields: TransferFields, field: number, value: number): boolean {
   if (field === Field.CODE) fields.code = value;
   else if (field === Field.FLAGS) fields.flags = value;
   else if (field === Field.GROUP_INDEX) fields.groupIndex = value;
@@ -144,7 +144,7 @@ function takeWord(fields: TransferFields, field: number, value: number): boolean
   return true;
 }
 
-function takeBytes(fields: TransferFields, reader: WireReader): boolean {
+function readBytesField(fields: TransferFields, reader: WireReader): boolean {
   const { start, length } = reader;
   switch (reader.field) {
     case Field.DEBIT_ACCOUNT:
@@ -172,37 +172,37 @@ function takeBytes(fields: TransferFields, reader: WireReader): boolean {
       fields.metadataLength = length;
       return true;
     default:
-      return takeId(fields, reader);
+      return readIdField(fields, reader);
   }
 }
 
-function takeId(fields: TransferFields, reader: WireReader): boolean {
+function readIdField(fields: TransferFields, reader: WireReader): boolean {
   switch (reader.field) {
     case Field.ID:
-      return takeUuid(fields.id, reader);
+      return readUuid(fields.id, reader);
     case Field.TEXT_ID:
-      return takeText(fields.id, reader);
+      return readTextId(fields.id, reader);
     case Field.PENDING_ID:
-      return takeUuid(fields.pending, reader);
+      return readUuid(fields.pending, reader);
     case Field.PENDING_TEXT_ID:
-      return takeText(fields.pending, reader);
+      return readTextId(fields.pending, reader);
     case Field.REVERSES:
-      return takeUuid(fields.reverses, reader);
+      return readUuid(fields.reverses, reader);
     case Field.REVERSES_TEXT_ID:
-      return takeText(fields.reverses, reader);
+      return readTextId(fields.reverses, reader);
     case Field.GROUP_ID:
-      return takeUuid(fields.group, reader);
+      return readUuid(fields.group, reader);
     default:
-      return takeText(fields.group, reader);
+      return readTextId(fields.group, reader);
   }
 }
 
-function takeUuid(id: IdFields, reader: WireReader): boolean {
+function readUuid(id: IdFields, reader: WireReader): boolean {
   id.kind = IdKind.UUID;
   return readWords(reader.bytes, reader.start, reader.length, id.words);
 }
 
-function takeText(id: IdFields, reader: WireReader): boolean {
+function readTextId(id: IdFields, reader: WireReader): boolean {
   id.kind = IdKind.TEXT;
   id.textStart = reader.start;
   id.textLength = reader.length;

@@ -155,7 +155,7 @@ export class TransferFields {
   }
 
   /** Whether this transfer posts, voids or reverses another one, from which it may inherit its accounts and amount. */
-  get refers(): boolean {
+  get hasReference(): boolean {
     return (this.flags & RESOLVING_FLAGS) !== 0 || this.reverses.isGiven;
   }
 

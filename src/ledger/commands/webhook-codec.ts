@@ -48,7 +48,7 @@ export function readWebhookCommand(
 ): WebhookCommand | undefined {
   const message = new MessageFields();
   if (field === WebhookField.CREATE) {
-    if (!message.read(bytes, start, end, 'bbbbnbb') || !message.isText(1, 2, 6) || !message.areSafe(5))
+    if (!message.read(bytes, start, end, 'bbbbnbb') || !message.isText(1, 2, 6) || !message.areSafeIntegers(5))
       return undefined;
     const from = message.number(5);
     const others = decodeOffsets(message.bytes(7));
@@ -70,7 +70,7 @@ export function readWebhookCommand(
       : undefined;
   }
   if (field === WebhookField.ROTATE_SECRET) {
-    return message.read(bytes, start, end, 'bbn') && message.isText(1) && message.areSafe(3)
+    return message.read(bytes, start, end, 'bbn') && message.isText(1) && message.areSafeIntegers(3)
       ? { kind: 'rotate_webhook_secret', name: message.text(1), secret: message.bytes(2), overlapMs: message.number(3) }
       : undefined;
   }

@@ -50,13 +50,13 @@ export class WireReader {
     if (this.type === WireType.VARINT) return this.readVarint();
     if (this.type === WireType.BYTES) {
       if (!this.readVarint() || this.high !== 0) return false;
-      return this.take(this.low);
+      return this.consumeBytes(this.low);
     }
-    if (this.type === WireType.FIXED64) return this.take(8);
-    return this.type === WireType.FIXED32 && this.take(4);
+    if (this.type === WireType.FIXED64) return this.consumeBytes(8);
+    return this.type === WireType.FIXED32 && this.consumeBytes(4);
   }
 
-  private take(length: number): boolean {
+  private consumeBytes(length: number): boolean {
     if (length > this.end - this.at) return false;
     this.start = this.at;
     this.length = length;
@@ -121,7 +121,7 @@ export class WireWriter {
   }
 
   string(field: number, value: string): void {
-    if (value === '' || this.shortAscii(field, value)) return;
+    if (value === '' || this.tryWriteShortAscii(field, value)) return;
     this.message(field, Buffer.from(value, 'utf8'));
   }
 
@@ -154,7 +154,7 @@ export class WireWriter {
   }
 
   raw(value: Uint8Array): void {
-    this.ensure(value.length);
+    this.ensureCapacity(value.length);
     this.buffer.set(value, this.used);
     this.used += value.length;
   }
@@ -162,12 +162,12 @@ export class WireWriter {
   /**
    * Fast path for short ASCII strings that avoids a call into C++. Returns false and writes nothing for other strings.
    */
-  private shortAscii(field: number, value: string): boolean {
+  private tryWriteShortAscii(field: number, value: string): boolean {
     if (value.length >= ONE_BYTE_LENGTHS) return false;
     const start = this.used;
     this.tag(field, WireType.BYTES);
     this.varint(value.length);
-    this.ensure(value.length);
+    this.ensureCapacity(value.length);
     const { buffer, used } = this;
     let bits = 0;
     for (let i = 0; i < value.length; i++) bits |= buffer[used + i] = value.charCodeAt(i);
@@ -180,7 +180,7 @@ export class WireWriter {
   }
 
   private varint(value: number | bigint): void {
-    this.ensure(10);
+    this.ensureCapacity(10);
     let small = typeof value === 'number' && value <= 0x7fff_ffff ? value : 0;
     if (small !== value) {
       let rest = BigInt(value);
@@ -193,9 +193,9 @@ export class WireWriter {
     this.buffer[this.used++] = small;
   }
 
-  private ensure(more: number): void {
-    if (this.used + more <= this.buffer.length) return;
-    const grown = Buffer.allocUnsafe(Math.max(this.buffer.length * 2, this.used + more));
+  private ensureCapacity(extraBytes: number): void {
+    if (this.used + extraBytes <= this.buffer.length) return;
+    const grown = Buffer.allocUnsafe(Math.max(this.buffer.length * 2, this.used + extraBytes));
     this.buffer.copy(grown, 0, 0, this.used);
     this.buffer = grown;
   }

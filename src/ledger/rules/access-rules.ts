@@ -9,7 +9,7 @@ import { ResultCode } from '../commands/result-codes';
 import { type AccessTable } from '../tables/access-table';
 import { type ApplyContext } from './apply-context';
 
-export const MOST_ACCESS_KEYS = 1_000;
+export const MAX_ACCESS_KEYS = 1_000;
 export const POLICY_MAX_BYTES = 256 << 10;
 export const KEY_HASH_BYTES = 32;
 
@@ -25,31 +25,31 @@ export class AccessRules {
     const { access } = this;
     const bytes = Buffer.byteLength(name);
     const isValid = bytes > 0 && bytes <= NAME_MAX_BYTES && hash.length === KEY_HASH_BYTES;
-    const existing = access.named(name);
-    if (!isValid) answer(context, ResultCode.MALFORMED_RECORD);
-    else if (existing?.hash.equals(hash) === true) answer(context, ResultCode.OK, OutcomeFlag.REPLAYED);
-    else if (existing || access.withHash(hash)) answer(context, ResultCode.EXISTS);
-    else if (access.count >= MOST_ACCESS_KEYS) answer(context, ResultCode.LIMIT_VIOLATED);
+    const existing = access.findByName(name);
+    if (!isValid) writeResult(context, ResultCode.MALFORMED_RECORD);
+    else if (existing?.hash.equals(hash) === true) writeResult(context, ResultCode.OK, OutcomeFlag.REPLAYED);
+    else if (existing || access.findByHash(hash)) writeResult(context, ResultCode.EXISTS);
+    else if (access.count >= MAX_ACCESS_KEYS) writeResult(context, ResultCode.LIMIT_VIOLATED);
     else {
       access.add({ name, hash, createdBy, createdAt: context.time });
-      answer(context, ResultCode.OK);
+      writeResult(context, ResultCode.OK);
     }
   }
 
   revokeKey({ name }: RevokeAccessKeyCommand, context: ApplyContext): void {
-    const key = this.access.named(name);
-    if (!key) return answer(context, ResultCode.ACCOUNT_NOT_FOUND);
+    const key = this.access.findByName(name);
+    if (!key) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
     this.access.remove(key);
-    answer(context, ResultCode.OK);
+    writeResult(context, ResultCode.OK);
   }
 
   setPolicy({ policy }: SetAccessPolicyCommand, context: ApplyContext): void {
-    if (Buffer.byteLength(policy) > POLICY_MAX_BYTES) return answer(context, ResultCode.MALFORMED_RECORD);
+    if (Buffer.byteLength(policy) > POLICY_MAX_BYTES) return writeResult(context, ResultCode.MALFORMED_RECORD);
     this.access.policy = policy;
-    answer(context, ResultCode.OK);
+    writeResult(context, ResultCode.OK);
   }
 }
 
-function answer(context: ApplyContext, result: ResultCode, flags = 0): void {
+function writeResult(context: ApplyContext, result: ResultCode, flags = 0): void {
   context.write(result, flags, 0, 0, undefined);
 }

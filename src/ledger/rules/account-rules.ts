@@ -32,7 +32,7 @@ export class AccountRules {
   createLedger(command: CreateLedgerCommand, context: ApplyContext): void {
     const { code, scale, autoOpen, rounding, defaultMinBalance: min, defaultMaxBalance: max } = command;
     const { ledgers, limits } = this.tables;
-    if (!isLedgerCode(code) || scale > MAX_SCALE || rounding > 1 || !isLimit(min, -1n) || !isLimit(max, 1n)) {
+    if (!isLedgerCode(code) || scale > MAX_SCALE || rounding > 1 || !isValidLimit(min, -1n) || !isValidLimit(max, 1n)) {
       context.write(ResultCode.MALFORMED_RECORD, 0, 0, 0, undefined);
       return;
     }
@@ -47,7 +47,7 @@ export class AccountRules {
       else if (!sameLimits) context.write(ResultCode.EXISTS_WITH_DIFFERENT_LIMITS, 0, 0, 0, existing);
       else {
         context.write(ResultCode.OK, OutcomeFlag.REPLAYED, 0, 0, existing);
-        context.setPlace(existing.offset, existing.createdAt);
+        context.setOffsetAndTime(existing.offset, existing.createdAt);
       }
       return;
     }
@@ -64,8 +64,8 @@ export class AccountRules {
       !isAccountName(name, 0, name.length) ||
       !isLedgerCode(command.ledger) ||
       command.metadata.length > METADATA_MAX_BYTES ||
-      !isLimitSpec(command.min, 'min') ||
-      !isLimitSpec(command.max, 'max')
+      !isValidLimitSpec(command.min, 'min') ||
+      !isValidLimitSpec(command.max, 'max')
     ) {
       context.write(ResultCode.MALFORMED_RECORD, 0, 0, 0, undefined);
       return;
@@ -73,7 +73,7 @@ export class AccountRules {
     const ledger = ledgers.find(command.ledger);
     const handle = accounts.findName(name, 0, name.length);
     if (handle !== 0) {
-      this.answerExisting(handle, ledger, command, context);
+      this.writeExistingAccountOutcome(handle, ledger, command, context);
       return;
     }
     if (ledger === undefined) {
@@ -98,7 +98,7 @@ export class AccountRules {
    */
   updateAccount(command: UpdateAccountCommand, context: ApplyContext): void {
     const { accounts, ledgers, limits } = this.tables;
-    if (!isUpdate(command)) {
+    if (!isValidUpdate(command)) {
       context.write(ResultCode.MALFORMED_RECORD, 0, 0, 0, undefined);
       return;
     }
@@ -112,18 +112,19 @@ export class AccountRules {
       context.write(ResultCode.CREDIT_ACCOUNT_CLOSED, 0, 0, handle, ledger);
       return;
     }
-    const present = accounts.limitsOf(handle);
-    const asked = this.readLimits(command, ledger, present);
-    if (typeof asked === 'number') {
-      context.write(asked, 0, 0, handle, ledger);
+    const currentLimits = accounts.limitsOf(handle);
+    const requested = this.readLimits(command, ledger, currentLimits);
+    if (typeof requested === 'number') {
+      context.write(requested, 0, 0, handle, ledger);
       return;
     }
-    const isChanged = asked.min !== limits.minimum(present) || asked.max !== limits.maximum(present);
-    if (isChanged && !this.isWithin(handle, asked)) {
+    const isChanged =
+      requested.min !== limits.minimum(currentLimits) || requested.max !== limits.maximum(currentLimits);
+    if (isChanged && !this.isWithinLimits(handle, requested)) {
       context.write(ResultCode.LIMIT_VIOLATED, 0, 0, handle, ledger);
       return;
     }
-    if (isChanged) accounts.setLimits(handle, this.limitRow(asked, ledger));
+    if (isChanged) accounts.setLimits(handle, this.limitRow(requested, ledger));
     if (command.closed !== undefined) accounts.setClosed(handle, command.closed);
     context.write(ResultCode.OK, 0, 0, handle, ledger);
   }
@@ -138,11 +139,11 @@ export class AccountRules {
   }
 
   /** Whether the balance is within the limits, and would still be if all holds were posted. */
-  private isWithin(handle: number, { min, max }: Limits): boolean {
+  private isWithinLimits(handle: number, { min, max }: Limits): boolean {
     const { accounts } = this.tables;
     const posted = accounts.creditsPosted(handle) - accounts.debitsPosted(handle);
-    const isAbove = min === undefined || posted - accounts.debitsPending(handle) >= min;
-    return isAbove && (max === undefined || posted + accounts.creditsPending(handle) <= max);
+    const meetsMinimum = min === undefined || posted - accounts.debitsPending(handle) >= min;
+    return meetsMinimum && (max === undefined || posted + accounts.creditsPending(handle) <= max);
   }
 
   /** Opens an account with the default limits of its ledger, for the first transfer that uses it (auto_open). */
@@ -178,9 +179,9 @@ export class AccountRules {
    * Writes the outcome of opening an account that already exists. The fields are compared in a fixed order (ledger,
    * limits, user data, metadata, imported time), and the first difference determines the result.
    */
-  private answerExisting(
+  private writeExistingAccountOutcome(
     handle: number,
-    named: LedgerEntry | undefined,
+    requestedLedger: LedgerEntry | undefined,
     command: OpenAccountCommand,
     context: ApplyContext,
   ): void {
@@ -188,12 +189,12 @@ export class AccountRules {
     const ledger = ledgers.byNumber(accounts.ledgerOf(handle)) as LedgerEntry;
     const metadata = accounts.metadataRef(handle);
     let result = ResultCode.OK;
-    if (named !== ledger) result = ResultCode.EXISTS_WITH_DIFFERENT_LEDGER;
+    if (requestedLedger !== ledger) result = ResultCode.EXISTS_WITH_DIFFERENT_LEDGER;
     else {
-      const asked = this.readLimits(command, ledger);
+      const requested = this.readLimits(command, ledger);
       const row = accounts.limitsOf(handle);
       const sameLimits =
-        typeof asked !== 'number' && asked.min === limits.minimum(row) && asked.max === limits.maximum(row);
+        typeof requested !== 'number' && requested.min === limits.minimum(row) && requested.max === limits.maximum(row);
       const sameMetadata =
         metadata === 0
           ? command.metadata.length === 0
@@ -206,7 +207,7 @@ export class AccountRules {
       }
     }
     context.write(result, result === ResultCode.OK ? OutcomeFlag.REPLAYED : 0, 0, handle, ledger);
-    if (result === ResultCode.OK) context.setPlace(accounts.offset(handle), accounts.openedAt(handle));
+    if (result === ResultCode.OK) context.setOffsetAndTime(accounts.offset(handle), accounts.openedAt(handle));
   }
 
   /**
@@ -217,21 +218,21 @@ export class AccountRules {
   private readLimits(
     { min, max }: Pick<UpdateAccountCommand, 'min' | 'max'>,
     ledger: LedgerEntry,
-    present = ledger.defaultLimits,
+    currentLimits = ledger.defaultLimits,
   ): Limits | ResultCode {
     const { limits } = this.tables;
     const { defaultLimits, scale } = ledger;
-    const lower = min ? readLimit(min, 'min', scale, limits.minimum(defaultLimits)) : limits.minimum(present);
-    const upper = max ? readLimit(max, 'max', scale, limits.maximum(defaultLimits)) : limits.maximum(present);
+    const lower = min ? readLimit(min, 'min', scale, limits.minimum(defaultLimits)) : limits.minimum(currentLimits);
+    const upper = max ? readLimit(max, 'max', scale, limits.maximum(defaultLimits)) : limits.maximum(currentLimits);
     if (typeof lower === 'number') return lower;
     return typeof upper === 'number' ? upper : { min: lower, max: upper };
   }
 
-  private limitRow(asked: Limits, ledger: LedgerEntry): number {
+  private limitRow(requested: Limits, ledger: LedgerEntry): number {
     const { limits } = this.tables;
     const defaults = ledger.defaultLimits;
-    const isDefault = asked.min === limits.minimum(defaults) && asked.max === limits.maximum(defaults);
-    return isDefault ? defaults : limits.add(asked.min, asked.max);
+    const isDefault = requested.min === limits.minimum(defaults) && requested.max === limits.maximum(defaults);
+    return isDefault ? defaults : limits.add(requested.min, requested.max);
   }
 }
 
@@ -240,20 +241,20 @@ function readLimit(
   spec: LimitSpec,
   side: 'min' | 'max',
   scale: number,
-  byDefault: bigint | undefined,
+  defaultLimit: bigint | undefined,
 ): bigint | undefined | ResultCode {
-  if (spec.kind === 'default') return byDefault;
+  if (spec.kind === 'default') return defaultLimit;
   if (spec.kind === 'none') return undefined;
   const minor = minorFromLimit(spec.text, side, scale);
   if (typeof minor === 'bigint') return minor;
   return minor === 'amount_too_large' ? ResultCode.AMOUNT_TOO_LARGE : ResultCode.AMOUNT_PRECISION;
 }
 
-function isLimitSpec(spec: LimitSpec, side: 'min' | 'max'): boolean {
+function isValidLimitSpec(spec: LimitSpec, side: 'min' | 'max'): boolean {
   return spec.kind !== 'given' || normaliseLimit(spec.text, side) !== undefined;
 }
 
-function isLimit(limit: bigint | undefined, sign: bigint): boolean {
+function isValidLimit(limit: bigint | undefined, sign: bigint): boolean {
   return limit === undefined || (limit * sign >= 0n && limit * sign <= MAX_MINOR);
 }
 
@@ -268,10 +269,10 @@ export function isAccountName(bytes: Uint8Array, start: number, length: number):
   return isUtf8(name) && !name.includes(0);
 }
 
-function isUpdate({ account, min, max }: UpdateAccountCommand): boolean {
+function isValidUpdate({ account, min, max }: UpdateAccountCommand): boolean {
   if ('name' in account) {
     const name = Buffer.from(account.name, 'utf8');
     if (!isAccountName(name, 0, name.length)) return false;
   }
-  return (min === undefined || isLimitSpec(min, 'min')) && (max === undefined || isLimitSpec(max, 'max'));
+  return (min === undefined || isValidLimitSpec(min, 'min')) && (max === undefined || isValidLimitSpec(max, 'max'));
 }

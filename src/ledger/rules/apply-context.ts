@@ -17,26 +17,26 @@ export class ApplyContext {
   at = 0;
   /** Number of the subject (caller) that wrote the current record, already shifted into its position in Row.EXTRAS. */
   subject = 0;
-  private step = 0;
+  private offsetStep = 0;
 
   begin(time: number, firstOffset: number, takesOffsets: boolean, records: number): void {
     this.time = time;
     this.timeLow = lowWord(time);
     this.timeHigh = highWord(time);
     this.offset = takesOffsets ? firstOffset : -1;
-    this.step = takesOffsets ? 1 : 0;
+    this.offsetStep = takesOffsets ? 1 : 0;
     this.rows = new Uint32Array(rarelyCountedMemory(records * OUTCOME_ROW_BYTES));
     this.at = 0;
   }
 
   nextRecord(): void {
-    this.offset += this.step;
+    this.offset += this.offsetStep;
     this.at += OUTCOME_ROW_WORDS;
   }
 
   /** Skips records that are not ledger commands. Their outcome rows stay zero. */
   skip(records: number): void {
-    this.offset += this.step * records;
+    this.offset += this.offsetStep * records;
     this.at += OUTCOME_ROW_WORDS * records;
   }
 
@@ -54,7 +54,7 @@ export class ApplyContext {
       rows[at + 1] = ledger.number;
       rows[at + 14] = ledger.scale;
     }
-    this.setPlace(this.offset, this.time);
+    this.setOffsetAndTime(this.offset, this.time);
   }
 
   /** Sets the amount that was moved, held or released. The outcome's flags say which of these applies. */
@@ -70,13 +70,13 @@ export class ApplyContext {
   }
 
   /** Moves back by `records` records and clears their outcome rows, so that the rows can be rewritten. */
-  goBack(records: number): void {
-    this.offset -= this.step * records;
+  rewind(records: number): void {
+    this.offset -= this.offsetStep * records;
     this.at -= OUTCOME_ROW_WORDS * records;
     this.rows.fill(0, this.at, this.at + OUTCOME_ROW_WORDS * records);
   }
 
-  setPlace(offset: number, time: number): void {
+  setOffsetAndTime(offset: number, time: number): void {
     this.rows[this.at + 6] = lowWord(offset);
     this.rows[this.at + 7] = highWord(offset);
     this.rows[this.at + 12] = lowWord(time);

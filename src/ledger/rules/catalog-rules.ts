@@ -6,11 +6,11 @@ import { type CatalogTable, FIRST_STREAM_GROUP } from '../tables/catalog-table';
 import { type PositionTable } from '../tables/position-table';
 import { type ApplyContext } from './apply-context';
 
-export const MOST_STREAMS = 10_000;
-export const MOST_PARTITIONS = 1_024;
+export const MAX_STREAMS = 10_000;
+export const MAX_STREAM_PARTITIONS = 1_024;
 /** Maximum number of Raft groups in the catalog, counting the partitions of all streams and of the ledger. */
-export const MOST_GROUPS = 16_384;
-export const MOST_GROUP_MEMBERS = 16;
+export const MAX_GROUPS = 16_384;
+export const MAX_GROUP_MEMBERS = 16;
 const NODE_ID_MAX_BYTES = 128;
 
 /**
@@ -27,24 +27,24 @@ export class CatalogRules {
   /** The command is idempotent, so it can be retried if its outcome is unknown. */
   createStream({ name, partitions }: CreateStreamCommand, context: ApplyContext): void {
     const { catalog } = this;
-    if (!isStreamName(name) || !(partitions >= 1 && partitions <= MOST_PARTITIONS)) {
-      return answer(context, ResultCode.MALFORMED_RECORD);
+    if (!isStreamName(name) || !(partitions >= 1 && partitions <= MAX_STREAM_PARTITIONS)) {
+      return writeResult(context, ResultCode.MALFORMED_RECORD);
     }
     const existing = catalog.stream(name);
-    if (existing?.partitions.length === partitions) return answer(context, ResultCode.OK, OutcomeFlag.REPLAYED);
-    if (existing) return answer(context, ResultCode.EXISTS);
-    if (catalog.streamCount >= MOST_STREAMS || catalog.groupCount + partitions > MOST_GROUPS) {
-      return answer(context, ResultCode.LIMIT_VIOLATED);
+    if (existing?.partitions.length === partitions) return writeResult(context, ResultCode.OK, OutcomeFlag.REPLAYED);
+    if (existing) return writeResult(context, ResultCode.EXISTS);
+    if (catalog.streamCount >= MAX_STREAMS || catalog.groupCount + partitions > MAX_GROUPS) {
+      return writeResult(context, ResultCode.LIMIT_VIOLATED);
     }
     catalog.create(name, partitions, context.time);
-    answer(context, ResultCode.OK);
+    writeResult(context, ResultCode.OK);
   }
 
   deleteStream({ name }: DeleteStreamCommand, context: ApplyContext): void {
-    if (!this.catalog.stream(name)) return answer(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (!this.catalog.stream(name)) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
     this.catalog.delete(name);
     this.positions.deleteStream(name);
-    answer(context, ResultCode.OK);
+    writeResult(context, ResultCode.OK);
   }
 
   /** A ledger partition is added to the catalog by its first placement. A stream's partition must already be there. */
@@ -52,23 +52,23 @@ export class CatalogRules {
     const { catalog } = this;
     const sorted = [...new Set(members)].sort();
     const areValid = sorted.every((id) => id !== '' && Buffer.byteLength(id) <= NODE_ID_MAX_BYTES);
-    if (group < 1 || sorted.length === 0 || sorted.length > MOST_GROUP_MEMBERS || !areValid) {
-      return answer(context, ResultCode.MALFORMED_RECORD);
+    if (group < 1 || sorted.length === 0 || sorted.length > MAX_GROUP_MEMBERS || !areValid) {
+      return writeResult(context, ResultCode.MALFORMED_RECORD);
     }
     const existing = catalog.group(group);
-    if (!existing && group >= FIRST_STREAM_GROUP) return answer(context, ResultCode.ACCOUNT_NOT_FOUND);
-    if (!existing && catalog.groupCount >= MOST_GROUPS) return answer(context, ResultCode.LIMIT_VIOLATED);
-    const place = existing ?? { group, stream: '', partition: group, members: [] };
-    if (sameTexts(place.members, sorted)) return answer(context, ResultCode.OK, OutcomeFlag.REPLAYED);
-    catalog.setGroup({ ...place, members: sorted, isFounding: place.members.length === 0 });
-    answer(context, ResultCode.OK);
+    if (!existing && group >= FIRST_STREAM_GROUP) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (!existing && catalog.groupCount >= MAX_GROUPS) return writeResult(context, ResultCode.LIMIT_VIOLATED);
+    const placement = existing ?? { group, stream: '', partition: group, members: [] };
+    if (areEqualLists(placement.members, sorted)) return writeResult(context, ResultCode.OK, OutcomeFlag.REPLAYED);
+    catalog.setGroup({ ...placement, members: sorted, isBootstrap: placement.members.length === 0 });
+    writeResult(context, ResultCode.OK);
   }
 }
 
-function sameTexts(some: readonly string[], others: readonly string[]): boolean {
-  return some.length === others.length && some.every((text, i) => text === others[i]);
+function areEqualLists(left: readonly string[], right: readonly string[]): boolean {
+  return left.length === right.length && left.every((text, i) => text === right[i]);
 }
 
-function answer(context: ApplyContext, result: ResultCode, flags = 0): void {
+function writeResult(context: ApplyContext, result: ResultCode, flags = 0): void {
   context.write(result, flags, 0, 0, undefined);
 }

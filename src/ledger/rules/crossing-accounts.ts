@@ -7,16 +7,16 @@ import { type ApplyContext } from './apply-context';
  * and debits the matching account in the payee's, so the balances in each partition sum to zero. The two accounts
  * cancel out when no transfer is in progress.
  */
-export class AccountsInTransit {
+export class InTransitAccounts {
   constructor(private readonly tables: Tables) {}
 
   /**
    * Returns the handle of the in-transit account between this partition and another one. The account is opened on first
    * use, without limits. Returns 0 if a user has already opened an account with the same name.
    */
-  between(own: number, other: number, ledger: LedgerEntry, context: ApplyContext): number {
+  findOrOpen(localPartition: number, remotePartition: number, ledger: LedgerEntry, context: ApplyContext): number {
     const { accounts, arena, limits } = this.tables;
-    const name = Buffer.from(nameInTransit(own, other, ledger.code), 'utf8');
+    const name = Buffer.from(inTransitAccountName(localPartition, remotePartition, ledger.code), 'utf8');
     const found = accounts.findName(name, 0, name.length);
     if (found !== 0) return accounts.isInTransit(found) ? found : 0;
     const opened = accounts.open({
@@ -36,6 +36,6 @@ export class AccountsInTransit {
 }
 
 /** @param localPartition the partition that contains the account */
-export function nameInTransit(own: number, other: number, ledger: string): string {
-  return `in-transit:${own}:${other}:${ledger}`;
+export function inTransitAccountName(localPartition: number, remotePartition: number, ledger: string): string {
+  return `in-transit:${localPartition}:${remotePartition}:${ledger}`;
 }

@@ -5,12 +5,12 @@ import { AmountForm, type IdFields, IdKind, TransferFields } from '../commands/t
 import { WireReader } from '../commands/wire';
 import { copy128, joinWords, toBigInt128 } from '../commands/words';
 import { sameBytes } from '../tables/byte-arena';
-import { type OpenCrossing } from '../tables/crossing-table';
+import { type OpenCrossTransfer } from '../tables/crossing-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 
 /** The debit account and the ledger that a command currently resolves to; see TransferValidator. */
-interface NamedNow {
+interface ResolvedReferences {
   readonly debit: number;
   readonly ledger: LedgerEntry | undefined;
 }
@@ -19,8 +19,8 @@ interface NamedNow {
  * Implements rule 2 (duplicate ids) for an id that belongs to an undecided cross-partition transfer. Once the transfer
  * is decided and has a row, RepeatRules handles its id. Both classes compare the fields in the same order.
  */
-export class CrossingRepeats {
-  private readonly first = new TransferFields();
+export class CrossTransferRepeats {
+  private readonly original = new TransferFields();
   private readonly wire = new WireReader();
   private readonly minor = new Uint32Array(4);
 
@@ -30,39 +30,40 @@ export class CrossingRepeats {
   ) {}
 
   /** @param hash hash of the id; see TransferTable */
-  find(hash: number, id: IdFields): OpenCrossing | undefined {
-    const found = this.tables.crossings.undecidedWith(hash);
-    return found.find((crossing) => {
-      if (crossing.id.some((part, i) => part !== id.words[i])) return false;
-      this.read(crossing);
-      return this.first.id.kind === id.kind;
+  find(hash: number, id: IdFields): OpenCrossTransfer | undefined {
+    const found = this.tables.crossTransfers.undecidedWith(hash);
+    return found.find((crossTransfer) => {
+      if (crossTransfer.id.some((part, i) => part !== id.words[i])) return false;
+      this.read(crossTransfer);
+      return this.original.id.kind === id.kind;
     });
   }
 
-  private read({ transfer }: OpenCrossing): void {
-    decodeTransfer(this.wire, this.first, transfer, 0, transfer.length);
+  private read({ transfer }: OpenCrossTransfer): void {
+    decodeTransfer(this.wire, this.original, transfer, 0, transfer.length);
   }
 
   /**
    * Returns TRANSFER_UNDER_WAY if the command is the same transfer, or else the result code for the first difference.
    */
-  compare(crossing: OpenCrossing, fields: TransferFields, now: NamedNow): ResultCode {
-    const { first, tables } = this;
-    this.read(crossing);
-    if (first.flags !== fields.flags) return ResultCode.EXISTS_WITH_DIFFERENT_FLAGS;
-    if (!isSameId(first.pending, first.source, fields.pending, fields.source))
+  compare(crossTransfer: OpenCrossTransfer, fields: TransferFields, resolved: ResolvedReferences): ResultCode {
+    const { original, tables } = this;
+    this.read(crossTransfer);
+    if (original.flags !== fields.flags) return ResultCode.EXISTS_WITH_DIFFERENT_FLAGS;
+    if (!isSameId(original.pending, original.source, fields.pending, fields.source))
       return ResultCode.EXISTS_WITH_DIFFERENT_PENDING_ID;
-    if (!isSameId(first.reverses, first.source, fields.reverses, fields.source))
+    if (!isSameId(original.reverses, original.source, fields.reverses, fields.source))
       return ResultCode.EXISTS_WITH_DIFFERENT_REVERSES;
-    if (now.debit !== crossing.debit) return ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT;
-    const { nameStart, nameLength } = first.credit;
+    if (resolved.debit !== crossTransfer.debit) return ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT;
+    const { nameStart, nameLength } = original.credit;
     const isSamePayee =
       fields.credit.nameLength === nameLength &&
-      sameBytes(fields.source, fields.credit.nameStart, first.source, nameStart, nameLength);
+      sameBytes(fields.source, fields.credit.nameStart, original.source, nameStart, nameLength);
     if (!isSamePayee) return ResultCode.EXISTS_WITH_DIFFERENT_CREDIT_ACCOUNT;
-    const ledger = tables.ledgers.byNumber(tables.accounts.ledgerOf(crossing.debit)) as LedgerEntry;
-    if (now.ledger !== ledger) return ResultCode.EXISTS_WITH_DIFFERENT_LEDGER;
-    if (this.minorOf(fields, ledger, crossing.hold) !== crossing.amount) return ResultCode.EXISTS_WITH_DIFFERENT_AMOUNT;
+    const ledger = tables.ledgers.byNumber(tables.accounts.ledgerOf(crossTransfer.debit)) as LedgerEntry;
+    if (resolved.ledger !== ledger) return ResultCode.EXISTS_WITH_DIFFERENT_LEDGER;
+    if (this.minorOf(fields, ledger, crossTransfer.hold) !== crossTransfer.amount)
+      return ResultCode.EXISTS_WITH_DIFFERENT_AMOUNT;
     return this.compareDetails(fields);
   }
 
@@ -80,29 +81,31 @@ export class CrossingRepeats {
   }
 
   private compareDetails(fields: TransferFields): ResultCode {
-    const { first } = this;
-    if (first.code !== fields.code) return ResultCode.EXISTS_WITH_DIFFERENT_CODE;
-    if (first.userDataLow !== fields.userDataLow || first.userDataHigh !== fields.userDataHigh) {
+    const { original } = this;
+    if (original.code !== fields.code) return ResultCode.EXISTS_WITH_DIFFERENT_CODE;
+    if (original.userDataLow !== fields.userDataLow || original.userDataHigh !== fields.userDataHigh) {
       return ResultCode.EXISTS_WITH_DIFFERENT_USER_DATA;
     }
     const isSameMetadata =
-      first.metadataLength === fields.metadataLength &&
-      sameBytes(first.source, first.metadataStart, fields.source, fields.metadataStart, fields.metadataLength);
+      original.metadataLength === fields.metadataLength &&
+      sameBytes(original.source, original.metadataStart, fields.source, fields.metadataStart, fields.metadataLength);
     if (!isSameMetadata) return ResultCode.EXISTS_WITH_DIFFERENT_METADATA;
-    if (first.timeout !== fields.timeout) return ResultCode.EXISTS_WITH_DIFFERENT_TIMEOUT;
-    if (joinWords(first.effectiveLow, first.effectiveHigh) !== joinWords(fields.effectiveLow, fields.effectiveHigh)) {
+    if (original.timeout !== fields.timeout) return ResultCode.EXISTS_WITH_DIFFERENT_TIMEOUT;
+    if (
+      joinWords(original.effectiveLow, original.effectiveHigh) !== joinWords(fields.effectiveLow, fields.effectiveHigh)
+    ) {
       return ResultCode.EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME;
     }
-    return joinWords(first.importedLow, first.importedHigh) === joinWords(fields.importedLow, fields.importedHigh)
+    return joinWords(original.importedLow, original.importedHigh) === joinWords(fields.importedLow, fields.importedHigh)
       ? ResultCode.TRANSFER_UNDER_WAY
       : ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME;
   }
 }
 
 /** Compares text ids by their bytes, because `words` is computed only when an id is validated. */
-function isSameId(one: IdFields, source: Uint8Array, other: IdFields, otherSource: Uint8Array): boolean {
-  if (one.kind !== other.kind) return false;
-  if (one.kind !== IdKind.TEXT) return one.words.every((word, i) => word === other.words[i]);
-  const { textStart, textLength } = one;
+function isSameId(id: IdFields, source: Uint8Array, other: IdFields, otherSource: Uint8Array): boolean {
+  if (id.kind !== other.kind) return false;
+  if (id.kind !== IdKind.TEXT) return id.words.every((word, i) => word === other.words[i]);
+  const { textStart, textLength } = id;
   return textLength === other.textLength && sameBytes(source, textStart, otherSource, other.textStart, textLength);
 }

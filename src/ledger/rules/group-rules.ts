@@ -20,21 +20,21 @@ const NO_BYTES = new Uint8Array(0);
  * of a transaction are consecutive and in a single chunk. Each record contains the transaction's id, its own index and
  * the transaction's size.
  */
-export class GroupRules {
+export class TransactionRules {
   private readonly fields = new TransferFields();
   private readonly range = new CommandRange();
   private readonly wire = new WireReader();
-  private readonly digest: GroupDigest;
+  private readonly digest: TransactionDigest;
   /** Start and end of each transfer's TransferCommand in the chunk, as two entries per transfer. */
-  private readonly places: number[] = [];
+  private readonly commandRanges: number[] = [];
   /** Id of the transaction, taken from its first transfer. */
-  private groupId: Uint8Array = NO_BYTES;
+  private transactionId: Uint8Array = NO_BYTES;
 
   constructor(
     private readonly tables: Tables,
     private readonly rules: TransferRules,
   ) {
-    this.digest = new GroupDigest(rules.decimal);
+    this.digest = new TransactionDigest(rules.decimal);
   }
 
   /**
@@ -44,26 +44,26 @@ export class GroupRules {
    * @returns the number of records in the transaction, or 0 if they do not form a valid transaction, in which case
    * nothing is changed and no outcome is written
    */
-  apply(body: Buffer, at: number, left: number, context: ApplyContext): number {
-    const size = this.readMembers(body, at, left);
+  apply(body: Buffer, at: number, remaining: number, context: ApplyContext): number {
+    const size = this.readMembers(body, at, remaining);
     if (size === 0) return 0;
     const { fields, rules, tables } = this;
     const digest = this.digest.finish();
     this.decode(body, 0);
     const ageResult = rules.checkAge(fields.source, fields.group, context.time);
-    const known = tables.groups.find(fields.source, fields.group);
+    const known = tables.transactions.find(fields.source, fields.group);
     if (ageResult !== ResultCode.OK) this.refuseAll(size, ageResult, context);
-    else if (known < 0) this.perform(body, size, digest, context);
-    else if (tables.groups.hasDigest(known, digest) || this.isSameGroup(body, known, size, context)) {
-      this.repeatAnswers(known, context);
+    else if (known < 0) this.execute(body, size, digest, context);
+    else if (tables.transactions.hasDigest(known, digest) || this.isSameTransaction(body, known, size, context)) {
+      this.replayOutcomes(known, context);
     } else this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
     return size;
   }
 
   /** Checks that the transaction is complete and computes its digest. Returns its size, or 0 if it is not valid. */
-  private readMembers(body: Buffer, at: number, left: number): number {
-    const { fields, digest, places } = this;
-    places.length = 0;
+  private readMembers(body: Buffer, at: number, remaining: number): number {
+    const { fields, digest, commandRanges } = this;
+    commandRanges.length = 0;
     digest.begin();
     let size = 1;
     for (let i = 0, next = at; i < size; i++) {
@@ -71,59 +71,79 @@ export class GroupRules {
       next = start + body.readUInt32LE(next);
       this.range.find(body, start, next);
       if (this.range.field !== LogRecordField.TRANSFER) return 0;
-      places.push(this.range.start, this.range.end);
+      commandRanges.push(this.range.start, this.range.end);
       if (!this.decode(body, i) || fields.groupIndex !== i) return 0;
       if (i === 0) {
         size = fields.groupSize;
-        if (size > left || !fields.isIdValid(fields.group)) return 0;
-        this.groupId = idBytes(fields, fields.group);
-      } else if (fields.groupSize !== size || !this.hasGroupId()) return 0;
+        if (size > remaining || !fields.isIdValid(fields.group)) return 0;
+        this.transactionId = idBytes(fields, fields.group);
+      } else if (fields.groupSize !== size || !this.hasTransactionId()) return 0;
       digest.add(fields);
     }
     return size;
   }
 
-  private hasGroupId(): boolean {
-    return Buffer.compare(idBytes(this.fields, this.fields.group), this.groupId) === 0;
+  private hasTransactionId(): boolean {
+    return Buffer.compare(idBytes(this.fields, this.fields.group), this.transactionId) === 0;
   }
 
   private decode(body: Buffer, member: number): boolean {
-    const start = this.places[2 * member] as number;
-    const end = this.places[2 * member + 1] as number;
+    const start = this.commandRanges[2 * member] as number;
+    const end = this.commandRanges[2 * member + 1] as number;
     const isTransfer = decodeTransfer(this.wire, this.fields, body, start, end);
     // This call computes the words of a text id, which are needed to look up the transaction.
     if (isTransfer) this.fields.isIdValid(this.fields.group);
     return isTransfer;
   }
 
-  private perform(body: Buffer, size: number, digest: Uint32Array, context: ApplyContext): void {
+  private execute(body: Buffer, size: number, digest: Uint32Array, context: ApplyContext): void {
     const { fields, rules, tables } = this;
     const mark = tables.begin();
     const { offset, time } = context;
     const firstRow = tables.transfers.count;
-    const number = tables.groups.count + 1;
+    const number = tables.transactions.count + 1;
     for (let i = 0; i < size; i++) {
       this.decode(body, i);
       const result = this.decideMember(context);
       if (result === ResultCode.OK) {
-        rules.perform(fields, context, number);
+        rules.execute(fields, context, number);
         context.nextRecord();
         continue;
       }
       tables.rollBack(mark);
       tables.uncount(ResultCode.OK, i);
-      context.goBack(i);
+      context.rewind(i);
       this.refuse(i, size, result, context);
       // Store the transaction only if this failure newly uses up the transfer's id. An id that was used before fails
       // again on a retry anyway.
-      if (!burnsId(result) || rules.first >= 0) return;
-      tables.groups.add({ id: fields.group, source: body, digest, offset, time, firstRow, size, failed: i, result });
+      if (!burnsId(result) || rules.originalRow >= 0) return;
+      tables.transactions.add({
+        id: fields.group,
+        source: body,
+        digest,
+        offset,
+        time,
+        firstRow,
+        size,
+        failed: i,
+        result,
+      });
       return;
     }
     tables.commit(mark);
     this.decode(body, 0);
     const result = ResultCode.OK;
-    tables.groups.add({ id: fields.group, source: body, digest, offset, time, firstRow, size, failed: -1, result });
+    tables.transactions.add({
+      id: fields.group,
+      source: body,
+      digest,
+      offset,
+      time,
+      firstRow,
+      size,
+      failed: -1,
+      result,
+    });
   }
 
   /**
@@ -133,9 +153,9 @@ export class GroupRules {
   private decideMember(context: ApplyContext): ResultCode {
     const { rules, tables } = this;
     const result = rules.decide(this.fields, context.time);
-    if (rules.first < 0 || result !== ResultCode.OK) return result;
-    const before: ResultCode = tables.transfers.result(rules.first);
-    return before === ResultCode.OK ? ResultCode.EXISTS : before;
+    if (rules.originalRow < 0 || result !== ResultCode.OK) return result;
+    const earlierResult: ResultCode = tables.transfers.result(rules.originalRow);
+    return earlierResult === ResultCode.OK ? ResultCode.EXISTS : earlierResult;
   }
 
   /**
@@ -150,8 +170,9 @@ export class GroupRules {
         tables.count(ResultCode.LINKED_TRANSFER_FAILED);
       } else {
         // If the id was already known, its result is already in the table.
-        if (burnsId(result) && rules.first < 0) rules.remember(result, fields, context, tables.groups.count + 1);
-        rules.answerRefusal(result, context);
+        if (burnsId(result) && rules.originalRow < 0)
+          rules.storeTransfer(result, fields, context, tables.transactions.count + 1);
+        rules.writeRefusal(result, context);
       }
       context.nextRecord();
     }
@@ -169,31 +190,31 @@ export class GroupRules {
    * Whether this transaction equals an earlier successful one although their digests differ. An account may be given by
    * handle instead of by name, or an amount in minor units instead of as a decimal.
    */
-  private isSameGroup(body: Buffer, group: number, size: number, context: ApplyContext): boolean {
+  private isSameTransaction(body: Buffer, transaction: number, size: number, context: ApplyContext): boolean {
     const { rules } = this;
-    const { groups } = this.tables;
-    if (groups.failed(group) >= 0 || groups.size(group) !== size) return false;
+    const { transactions } = this.tables;
+    if (transactions.failed(transaction) >= 0 || transactions.size(transaction) !== size) return false;
     for (let i = 0; i < size; i++) {
       this.decode(body, i);
       const isSame = rules.decide(this.fields, context.time) === ResultCode.OK;
-      if (!isSame || rules.first !== groups.firstRow(group) + i) return false;
+      if (!isSame || rules.originalRow !== transactions.firstRow(transaction) + i) return false;
     }
     return true;
   }
 
   /** Writes the original outcome of every transfer in the transaction. */
-  private repeatAnswers(group: number, context: ApplyContext): void {
-    const { groups } = this.tables;
-    const failed = groups.failed(group);
-    const first = groups.firstRow(group);
-    const offset = groups.offset(group);
-    for (let i = 0; i < groups.size(group); i++) {
-      if (failed < 0) this.rules.repeats.answer(first + i, context);
-      else if (failed === i) this.rules.repeats.answer(first, context);
+  private replayOutcomes(transaction: number, context: ApplyContext): void {
+    const { transactions } = this.tables;
+    const failed = transactions.failed(transaction);
+    const first = transactions.firstRow(transaction);
+    const offset = transactions.offset(transaction);
+    for (let i = 0; i < transactions.size(transaction); i++) {
+      if (failed < 0) this.rules.repeats.replayOutcome(first + i, context);
+      else if (failed === i) this.rules.repeats.replayOutcome(first, context);
       else {
         const refused = OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE;
         context.write(ResultCode.LINKED_TRANSFER_FAILED, refused, 0, 0, undefined);
-        context.setPlace(offset < 0 ? offset : offset + i, groups.timestamp(group));
+        context.setOffsetAndTime(offset < 0 ? offset : offset + i, transactions.timestamp(transaction));
         this.tables.replayed++;
       }
       context.nextRecord();
@@ -207,7 +228,7 @@ const DIGEST_DOMAIN = 'ledger-node/linked-group/v1\0';
  * SHA-256 over the fields of all transfers, in order. It uses only the content of the commands and no ledger state, so
  * it never changes. Only insignificant zeros of a decimal amount are ignored.
  */
-class GroupDigest {
+class TransactionDigest {
   private hash: Hash = createHash('sha256');
   private readonly coefficient = new Uint32Array(4);
 

@@ -9,12 +9,12 @@ import { type ApplyContext } from './apply-context';
 import { type Posting } from './posting';
 import { type TransferPlan } from './transfer-plan';
 
-const MICROS_PER_MILLI = 1000;
+const MICROS_PER_MS = 1000;
 
 /** Creates, posts, voids and expires holds (docs/rules-of-money.md, "Holds"). */
 export class HoldRules {
   /** Amount of the hold that is being resolved. */
-  private readonly held = new Uint32Array(4);
+  private readonly heldAmount = new Uint32Array(4);
   private readonly extras = new TransferExtras();
 
   constructor(
@@ -35,7 +35,7 @@ export class HoldRules {
     }
     if ((transfers.transferFlags(row) & TransferFlag.PENDING) === 0) return ResultCode.PENDING_TRANSFER_NOT_PENDING;
     const debit = transfers.debit(row);
-    const accountResult = plan.takeAccounts(
+    const accountResult = plan.inheritAccounts(
       debit,
       transfers.credit(row),
       ledgers.byNumber(accounts.ledgerOf(debit)),
@@ -45,12 +45,12 @@ export class HoldRules {
     const hold = transfers.hold(row);
     // A cross-partition hold must be resolved in both partitions, so only a cross-partition transfer can post or void
     // it.
-    const isBetween = transfers.readExtras(row, this.extras).crossingStart >= 0;
-    if (isBetween !== (plan.remote !== undefined)) return ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS;
-    holds.copyAmount(hold, this.held);
-    const amountResult = plan.readAmount(fields, this.held);
+    const isCrossPartition = transfers.readExtras(row, this.extras).crossTransferStart >= 0;
+    if (isCrossPartition !== (plan.remote !== undefined)) return ResultCode.PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS;
+    holds.copyAmount(hold, this.heldAmount);
+    const amountResult = plan.readAmount(fields, this.heldAmount);
     if (amountResult !== ResultCode.OK) return amountResult;
-    if (compare128(plan.amount, 0, this.held, 0) > 0) return ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED;
+    if (compare128(plan.amount, 0, this.heldAmount, 0) > 0) return ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED;
     plan.hold = hold;
     return this.checkStatus(hold, time);
   }
@@ -82,14 +82,14 @@ export class HoldRules {
    */
   create(row: number, fields: TransferFields, plan: TransferPlan, time: number): void {
     const { timeout } = fields;
-    const expiresAt = timeout === 0 ? 0 : time + timeout * MICROS_PER_MILLI;
+    const expiresAt = timeout === 0 ? 0 : time + timeout * MICROS_PER_MS;
     this.posting.hold(plan.debit, plan.credit, plan.moved);
     plan.hold = this.tables.holds.add(row, plan.debit, plan.credit, plan.moved, expiresAt);
   }
 
   /** Creates the hold entry for a pending cross-partition transfer, whose amount is already in the pending totals. */
-  keep(row: number, timeout: number, plan: TransferPlan, time: number): void {
-    const expiresAt = timeout === 0 ? 0 : time + timeout * MICROS_PER_MILLI;
+  createFromReservation(row: number, timeout: number, plan: TransferPlan, time: number): void {
+    const expiresAt = timeout === 0 ? 0 : time + timeout * MICROS_PER_MS;
     plan.hold = this.tables.holds.add(row, plan.debit, plan.credit, plan.moved, expiresAt);
     this.tables.queueExpiry(plan.hold);
   }
@@ -100,25 +100,25 @@ export class HoldRules {
    */
   post(row: number, plan: TransferPlan, offset: number): boolean {
     const { holds } = this.tables;
-    holds.copyAmount(plan.hold, this.held);
-    this.posting.release(plan.debit, plan.credit, this.held, false);
+    holds.copyAmount(plan.hold, this.heldAmount);
+    this.posting.release(plan.debit, plan.credit, this.heldAmount, false);
     this.posting.post(plan.debit, plan.credit, plan.moved);
     holds.resolve(plan.hold, HoldStatus.POSTED, row, offset);
-    return compare128(plan.moved, 0, this.held, 0) < 0;
+    return compare128(plan.moved, 0, this.heldAmount, 0) < 0;
   }
 
   /** Releases the whole hold for the transfer in `row`. */
   void(row: number, plan: TransferPlan, offset: number): void {
-    this.tables.holds.copyAmount(plan.hold, this.held);
-    this.posting.release(plan.debit, plan.credit, this.held, true);
+    this.tables.holds.copyAmount(plan.hold, this.heldAmount);
+    this.posting.release(plan.debit, plan.credit, this.heldAmount, true);
     this.tables.holds.resolve(plan.hold, HoldStatus.VOIDED, row, offset);
   }
 
   /** Releases a hold that has expired. */
   release(hold: number, offset: number): void {
     const { holds } = this.tables;
-    holds.copyAmount(hold, this.held);
-    this.posting.release(holds.debit(hold), holds.credit(hold), this.held, true);
+    holds.copyAmount(hold, this.heldAmount);
+    this.posting.release(holds.debit(hold), holds.credit(hold), this.heldAmount, true);
     holds.resolve(hold, HoldStatus.EXPIRED, -1, offset);
   }
 
@@ -138,7 +138,7 @@ export class HoldRules {
     const credit = holds.credit(hold);
     this.release(hold, context.offset);
     context.write(ResultCode.OK, OutcomeFlag.RELEASES, debit, credit, ledgers.byNumber(accounts.ledgerOf(debit)));
-    context.setAmount(this.held, 0);
+    context.setAmount(this.heldAmount, 0);
     context.setHold(hold);
     return hold;
   }

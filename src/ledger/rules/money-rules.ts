@@ -1,7 +1,7 @@
 import { type Tables } from '../tables/tables';
 import { AccountRules } from './account-rules';
-import { CrossingRules } from './crossing-rules';
-import { GroupRules } from './group-rules';
+import { CrossTransferRules } from './crossing-rules';
+import { TransactionRules } from './group-rules';
 import { PackedRules } from './packed-rules';
 import { Posting } from './posting';
 import { TransferRules } from './transfer-rules';
@@ -10,16 +10,16 @@ import { TransferRules } from './transfer-rules';
 export class MoneyRules {
   readonly accounts: AccountRules;
   readonly transfers: TransferRules;
-  readonly groups: GroupRules;
+  readonly transactions: TransactionRules;
   readonly packed: PackedRules;
-  readonly crossings: CrossingRules;
+  readonly crossTransfers: CrossTransferRules;
 
   constructor(tables: Tables) {
     const posting = new Posting(tables);
     this.accounts = new AccountRules(tables);
     this.transfers = new TransferRules(tables, this.accounts, posting);
-    this.groups = new GroupRules(tables, this.transfers);
+    this.transactions = new TransactionRules(tables, this.transfers);
     this.packed = new PackedRules(tables, posting, this.transfers);
-    this.crossings = new CrossingRules(tables, this.accounts, posting, this.transfers);
+    this.crossTransfers = new CrossTransferRules(tables, this.accounts, posting, this.transfers);
   }
 }

@@ -11,7 +11,7 @@ import { Row, TRANSFER_PAGE_SHIFT, TRANSFER_WORDS } from '../tables/transfer-row
 import { word } from '../commands/words';
 
 /** Number of rows to prefetch at a time: enough to overlap cache misses, and few enough to stay in the cache. */
-const BLOCK = 64;
+const PREFETCH_ROWS = 64;
 const HOT_MASK = (1 << HOT_PAGE_SHIFT) - 1;
 const TRANSFER_MASK = (1 << TRANSFER_PAGE_SHIFT) - 1;
 /** An amount is small if it is below 2^52: its second word is below this and its upper words are zero. */
@@ -25,10 +25,10 @@ const IS_REPLAYED = (OutcomeFlag.ROW_IS_SET | OutcomeFlag.REPLAYED) << 16;
  * other row. The fast path changes nothing until it is certain that it applies, so the two cannot disagree.
  */
 export class PackedRules {
-  private readonly hashes = new Int32Array(BLOCK);
+  private readonly hashes = new Int32Array(PREFETCH_ROWS);
   private readonly fields = new TransferFields();
   /** Written by `prefetch`, so that its reads are not optimised away. */
-  touched = 0;
+  prefetchSink = 0;
 
   constructor(
     private readonly tables: Tables,
@@ -37,12 +37,12 @@ export class PackedRules {
   ) {}
 
   apply(words: Uint32Array, rows: number, context: ApplyContext): void {
-    for (let first = 0; first < rows; first += BLOCK) {
-      const count = Math.min(BLOCK, rows - first);
-      this.touch(words, first * PACKED_ROW_WORDS, count);
+    for (let first = 0; first < rows; first += PREFETCH_ROWS) {
+      const count = Math.min(PREFETCH_ROWS, rows - first);
+      this.prefetch(words, first * PACKED_ROW_WORDS, count);
       for (let i = 0; i < count; i++) {
         const at = (first + i) * PACKED_ROW_WORDS;
-        if (!this.applySmall(words, at, this.hashes[i] as number, context)) {
+        if (!this.tryFastPath(words, at, this.hashes[i] as number, context)) {
           this.fields.readRow(words, at);
           this.rules.apply(this.fields, context);
         }
@@ -55,15 +55,15 @@ export class PackedRules {
    * Hashes the ids of a block, and reads one word from each index slot and account row that the block will need. Each
    * loop does very little, so that the processor can overlap the cache misses of many iterations.
    */
-  private touch(words: Uint32Array, start: number, count: number): void {
+  private prefetch(words: Uint32Array, start: number, count: number): void {
     const { accounts, transfers } = this.tables;
     const hashes = this.hashes;
-    let touched = 0;
+    let prefetchSink = 0;
     for (let i = 0; i < count; i++) hashes[i] = transfers.hashOf(words, start + i * PACKED_ROW_WORDS);
     for (let i = 0; i < count; i++) {
       const hash = hashes[i] as number;
       const slots = transfers.slotsOf(hash);
-      touched ^= slots[(hash & ((slots.length >>> 1) - 1)) * 2] as number;
+      prefetchSink ^= slots[(hash & ((slots.length >>> 1) - 1)) * 2] as number;
     }
     const pages = accounts.hot.pages;
     const last = accounts.count;
@@ -71,13 +71,13 @@ export class PackedRules {
       const at = start + i * PACKED_ROW_WORDS;
       const debit = word(words, at + 4);
       const credit = word(words, at + 6);
-      if (debit <= last) touched ^= hotWord(pages, debit);
-      if (credit <= last) touched ^= hotWord(pages, credit);
+      if (debit <= last) prefetchSink ^= hotWord(pages, debit);
+      if (credit <= last) prefetchSink ^= hotWord(pages, credit);
     }
-    this.touched = touched;
+    this.prefetchSink = prefetchSink;
   }
 
-  private applySmall(words: Uint32Array, at: number, hash: number, context: ApplyContext): boolean {
+  private tryFastPath(words: Uint32Array, at: number, hash: number, context: ApplyContext): boolean {
     const { accounts, transfers } = this.tables;
     const id0 = word(words, at);
     const debit = word(words, at + 4);
@@ -106,18 +106,18 @@ export class PackedRules {
       // If ids are remembered for a limited time, their age has to be checked first.
       this.tables.dedupAge !== 0 ||
       // The id may belong to a cross-partition transfer that is not decided yet.
-      this.tables.crossings.mayHave(hash)
+      this.tables.crossTransfers.hasUndecided(hash)
     ) {
       return false;
     }
     const first = transfers.findUuid(hash, words, at);
-    if (first >= 0) return this.answerSame(first, words, at, context);
+    if (first >= 0) return this.replayIfIdentical(first, words, at, context);
     if (!this.posting.postSmall(debit, credit, amountHigh * 0x1_0000_0000 + amountLow)) return false;
-    this.remember(words, at, hash, context);
+    this.storeTransfer(words, at, hash, context);
     this.tables.transfersByResult[ResultCode.OK] = (this.tables.transfersByResult[ResultCode.OK] as number) + 1;
     const { rows, at: out, offset } = context;
     rows[out] = ROW_IS_SET;
-    this.writeParties(words, at, context);
+    this.writeAccountsAndAmount(words, at, context);
     rows[out + 6] = offset >>> 0;
     rows[out + 7] = Math.floor(offset / 0x1_0000_0000);
     rows[out + 12] = context.timeLow;
@@ -126,7 +126,7 @@ export class PackedRules {
   }
 
   /** Writes the part of the outcome that follows from the row: the accounts, their ledger and the amount. */
-  private writeParties(words: Uint32Array, at: number, { rows, at: out }: ApplyContext): void {
+  private writeAccountsAndAmount(words: Uint32Array, at: number, { rows, at: out }: ApplyContext): void {
     const debit = word(words, at + 4);
     const ledger = this.tables.ledgers.byNumber(this.tables.accounts.ledgerOf(debit));
     rows[out + 1] = ledger === undefined ? 0 : ledger.number;
@@ -141,14 +141,14 @@ export class PackedRules {
    * Writes the original outcome if the original transfer with this id succeeded, has no flags or extras, and is
    * identical to this row. Returns false otherwise.
    */
-  private answerSame(first: number, words: Uint32Array, at: number, context: ApplyContext): boolean {
+  private replayIfIdentical(first: number, words: Uint32Array, at: number, context: ApplyContext): boolean {
     const { transfers } = this.tables;
     const page = transfers.pageOf(first);
     const from = transfers.startOf(first);
-    const place = word(page, from + Row.OFFSET_HIGH_RESULT_FLAGS);
+    const offsetHighResultFlags = word(page, from + Row.OFFSET_HIGH_RESULT_FLAGS);
     const isSame =
       // The result is OK, there are no flags, the offset is not -1, and there are no extras.
-      place >>> 15 === 0 &&
+      offsetHighResultFlags >>> 15 === 0 &&
       !transfers.extras.has(first, word(page, from + Row.EXTRAS)) &&
       page[from + Row.DEBIT] === words[at + 4] &&
       page[from + Row.CREDIT] === words[at + 6] &&
@@ -161,16 +161,16 @@ export class PackedRules {
     if (!isSame) return false;
     const { rows, at: out } = context;
     rows[out] = IS_REPLAYED;
-    this.writeParties(words, at, context);
+    this.writeAccountsAndAmount(words, at, context);
     rows[out + 6] = word(page, from + Row.OFFSET);
-    rows[out + 7] = place;
+    rows[out + 7] = offsetHighResultFlags;
     rows[out + 12] = word(page, from + Row.TIMESTAMP);
     rows[out + 13] = word(page, from + Row.TIMESTAMP + 1);
     this.tables.replayed++;
     return true;
   }
 
-  private remember(words: Uint32Array, at: number, hash: number, context: ApplyContext): void {
+  private storeTransfer(words: Uint32Array, at: number, hash: number, context: ApplyContext): void {
     const { transfers } = this.tables;
     const row = transfers.appendEmpty(hash);
     const page = transfers.rows.pages[row >>> TRANSFER_PAGE_SHIFT] as Uint32Array;

@@ -6,12 +6,12 @@ import { type PositionTable } from '../tables/position-table';
 import { type ApplyContext } from './apply-context';
 
 /** Maximum number of stored positions (one per consumer and partition), across all streams. */
-export const MOST_POSITIONS = 100_000;
+export const MAX_POSITIONS = 100_000;
 /**
  * Maximum number of partitions of the ledger, and thus of the default stream. The state does not store the actual
  * number.
  */
-export const MOST_LEDGER_PARTITIONS = 64;
+export const MAX_LEDGER_PARTITIONS = 64;
 const MAX_EPOCH = 0xffff_ffff;
 
 /**
@@ -27,18 +27,18 @@ export class PositionRules {
 
   commit({ consumer, stream, positions }: CommitPositionsCommand, context: ApplyContext): void {
     const partitions = stream === '' ? ledgerPartitions(positions) : this.catalog.partitionsOf(stream);
-    if (!isStreamName(consumer)) return answer(context, ResultCode.MALFORMED_RECORD);
-    if (partitions === undefined) return answer(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (!isStreamName(consumer)) return writeResult(context, ResultCode.MALFORMED_RECORD);
+    if (partitions === undefined) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
     const isValid = ({ partition, epoch, nextOffset }: PartitionPosition): boolean =>
       partition < partitions && epoch <= MAX_EPOCH && Number.isSafeInteger(nextOffset);
-    if (!positions.every(isValid)) return answer(context, ResultCode.MALFORMED_RECORD);
+    if (!positions.every(isValid)) return writeResult(context, ResultCode.MALFORMED_RECORD);
     const known = this.table.find(consumer, stream);
-    const more = partitions - (known?.epochs.length ?? 0);
-    if (more > 0 && this.table.partitions + more > MOST_POSITIONS) {
-      return answer(context, ResultCode.LIMIT_VIOLATED);
+    const addedPartitions = partitions - (known?.epochs.length ?? 0);
+    if (addedPartitions > 0 && this.table.partitions + addedPartitions > MAX_POSITIONS) {
+      return writeResult(context, ResultCode.LIMIT_VIOLATED);
     }
     const { epochs, offsets } = known
-      ? this.table.widen(known, partitions)
+      ? this.table.extend(known, partitions)
       : this.table.add(consumer, stream, partitions);
     let result = ResultCode.OK;
     for (const { partition, epoch, nextOffset } of positions) {
@@ -47,22 +47,22 @@ export class PositionRules {
       else if (epoch > current) epochs[partition] = epoch;
       else offsets[partition] = nextOffset;
     }
-    answer(context, result);
+    writeResult(context, result);
   }
 
   delete({ consumer, stream }: DeleteConsumerCommand, context: ApplyContext): void {
-    if (!this.table.find(consumer, stream)) return answer(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (!this.table.find(consumer, stream)) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
     this.table.delete(consumer, stream);
-    answer(context, ResultCode.OK);
+    writeResult(context, ResultCode.OK);
   }
 }
 
 /** Returns the smallest partition count that includes every partition in the command, capped at the maximum. */
 function ledgerPartitions(positions: readonly PartitionPosition[]): number {
-  const named = Math.max(0, ...positions.map(({ partition }) => partition)) + 1;
-  return Math.min(named, MOST_LEDGER_PARTITIONS);
+  const required = Math.max(0, ...positions.map(({ partition }) => partition)) + 1;
+  return Math.min(required, MAX_LEDGER_PARTITIONS);
 }
 
-function answer(context: ApplyContext, result: ResultCode): void {
+function writeResult(context: ApplyContext, result: ResultCode): void {
   context.write(result, 0, 0, 0, undefined);
 }

@@ -18,13 +18,13 @@ const SMALL_HIGH = 1 << 20;
  * After every change both balances are read back from the table. Otherwise a write to a page that the table no longer
  * uses would silently create or lose money.
  */
-const NOT_POSTED = 'After a transfer is posted, the table must contain the new totals of both accounts.';
-const NOT_HELD = 'After a hold is changed, the table must contain the new totals of both accounts.';
+const POST_CHECK_MESSAGE = 'After a transfer is posted, the table must contain the new totals of both accounts.';
+const HOLD_CHECK_MESSAGE = 'After a hold is changed, the table must contain the new totals of both accounts.';
 
 /** Indexes into `scratch` of the operands of a comparison. */
 const LEFT = 0;
 const RIGHT = 4;
-const LARGEST = 8;
+const MAX_TOTAL = 8;
 
 /**
  * Checks the balance limits (rule 7 of docs/rules-of-money.md), and makes every change to an account's posted and
@@ -35,7 +35,7 @@ export class Posting {
   private readonly scratch = new Uint32Array(12);
 
   constructor(private readonly tables: Tables) {
-    fromBigInt128(this.scratch, LARGEST, MAX_MINOR);
+    fromBigInt128(this.scratch, MAX_TOTAL, MAX_MINOR);
   }
 
   /**
@@ -50,34 +50,34 @@ export class Posting {
       hot.writablePageOf(debit);
       hot.writablePageOf(credit);
     }
-    const dp = hot.pages[debit >>> HOT_PAGE_SHIFT] as Uint32Array;
-    const cp = hot.pages[credit >>> HOT_PAGE_SHIFT] as Uint32Array;
+    const debitPage = hot.pages[debit >>> HOT_PAGE_SHIFT] as Uint32Array;
+    const creditPage = hot.pages[credit >>> HOT_PAGE_SHIFT] as Uint32Array;
     const d = (debit & HOT_MASK) * HOT_WORDS;
     const c = (credit & HOT_MASK) * HOT_WORDS;
     if (
-      dp[d + Hot.LEDGER] !== cp[c + Hot.LEDGER] ||
-      ((word(dp, d + Hot.FLAGS) | word(cp, c + Hot.FLAGS)) & (ACCOUNT_CLOSED | ACCOUNT_HAS_HOLDS)) !== 0
+      debitPage[d + Hot.LEDGER] !== creditPage[c + Hot.LEDGER] ||
+      ((word(debitPage, d + Hot.FLAGS) | word(creditPage, c + Hot.FLAGS)) & (ACCOUNT_CLOSED | ACCOUNT_HAS_HOLDS)) !== 0
     ) {
       return false;
     }
-    const debitDebits = small(dp, d + Hot.DEBITS_POSTED);
-    const debitCredits = small(dp, d + Hot.CREDITS_POSTED);
-    const creditDebits = small(cp, c + Hot.DEBITS_POSTED);
-    const creditCredits = small(cp, c + Hot.CREDITS_POSTED);
+    const debitDebits = readSmall(debitPage, d + Hot.DEBITS_POSTED);
+    const debitCredits = readSmall(debitPage, d + Hot.CREDITS_POSTED);
+    const creditDebits = readSmall(creditPage, c + Hot.DEBITS_POSTED);
+    const creditCredits = readSmall(creditPage, c + Hot.CREDITS_POSTED);
     if (debitDebits < 0 || debitCredits < 0 || creditDebits < 0 || creditCredits < 0) return false;
-    const floor = this.smallLimit(word(dp, d + Hot.LIMITS), HAS_MINIMUM, MINIMUM);
-    const ceiling = this.smallLimit(word(cp, c + Hot.LIMITS), HAS_MAXIMUM, MAXIMUM);
+    const floor = this.smallLimit(word(debitPage, d + Hot.LIMITS), HAS_MINIMUM, MINIMUM);
+    const ceiling = this.smallLimit(word(creditPage, c + Hot.LIMITS), HAS_MAXIMUM, MAXIMUM);
     const debits = debitDebits + amount;
     const credits = creditCredits + amount;
     if (debits > debitCredits + floor || credits > creditDebits + ceiling) return false;
-    setSmall(dp, d + Hot.DEBITS_POSTED, debits);
-    setSmall(cp, c + Hot.CREDITS_POSTED, credits);
-    countVersion(dp, d);
-    countVersion(cp, c);
-    const kept =
+    setSmall(debitPage, d + Hot.DEBITS_POSTED, debits);
+    setSmall(creditPage, c + Hot.CREDITS_POSTED, credits);
+    incrementVersion(debitPage, d);
+    incrementVersion(creditPage, c);
+    const isStored =
       lowerHalf(hot.pages[debit >>> HOT_PAGE_SHIFT] as Uint32Array, d + Hot.DEBITS_POSTED) === debits &&
       lowerHalf(hot.pages[credit >>> HOT_PAGE_SHIFT] as Uint32Array, c + Hot.CREDITS_POSTED) === credits;
-    invariant(kept, NOT_POSTED);
+    invariant(isStored, POST_CHECK_MESSAGE);
     return true;
   }
 
@@ -149,32 +149,32 @@ export class Posting {
     copy128(s, RIGHT, hot.pageOf(credit), hot.startOf(credit) + Hot.CREDITS_POSTED);
     add128(s, RIGHT, cold.pageOf(credit), cold.startOf(credit) + Cold.CREDITS_PENDING);
     add128(s, RIGHT, amount, 0);
-    return compare128(s, LEFT, s, LARGEST) > 0 || compare128(s, RIGHT, s, LARGEST) > 0;
+    return compare128(s, LEFT, s, MAX_TOTAL) > 0 || compare128(s, RIGHT, s, MAX_TOTAL) > 0;
   }
 
   /** Moves an amount from one account to the other. The caller has checked the limits. */
   post(debit: number, credit: number, amount: Uint32Array): void {
     const { journal } = this.tables;
     const hot = this.tables.accounts.hot;
-    journal.keep(hot, debit);
-    journal.keep(hot, credit);
-    const dp = hot.writablePageOf(debit);
+    journal.saveRow(hot, debit);
+    journal.saveRow(hot, credit);
+    const debitPage = hot.writablePageOf(debit);
     const d = hot.startOf(debit);
     const s = this.scratch;
-    copy128(s, LEFT, dp, d + Hot.DEBITS_POSTED);
+    copy128(s, LEFT, debitPage, d + Hot.DEBITS_POSTED);
     add128(s, LEFT, amount, 0);
-    copy128(dp, d + Hot.DEBITS_POSTED, s, LEFT);
-    countVersion(dp, d);
-    const cp = hot.writablePageOf(credit);
+    copy128(debitPage, d + Hot.DEBITS_POSTED, s, LEFT);
+    incrementVersion(debitPage, d);
+    const creditPage = hot.writablePageOf(credit);
     const c = hot.startOf(credit);
-    copy128(s, RIGHT, cp, c + Hot.CREDITS_POSTED);
+    copy128(s, RIGHT, creditPage, c + Hot.CREDITS_POSTED);
     add128(s, RIGHT, amount, 0);
-    copy128(cp, c + Hot.CREDITS_POSTED, s, RIGHT);
-    countVersion(cp, c);
-    const kept =
+    copy128(creditPage, c + Hot.CREDITS_POSTED, s, RIGHT);
+    incrementVersion(creditPage, c);
+    const isStored =
       compare128(hot.pageOf(debit), d + Hot.DEBITS_POSTED, s, LEFT) === 0 &&
       compare128(hot.pageOf(credit), c + Hot.CREDITS_POSTED, s, RIGHT) === 0;
-    invariant(kept, NOT_POSTED);
+    invariant(isStored, POST_CHECK_MESSAGE);
   }
 
   /** Adds an amount to the pending totals of both accounts. The caller has checked the limits. */
@@ -192,60 +192,60 @@ export class Posting {
    * Subtracts an amount from the pending totals of both accounts.
    * @param bumpsVersion whether to increment the balance versions; false if a post follows, which increments them
    */
-  release(debit: number, credit: number, amount: Uint32Array, counts: boolean): void {
+  release(debit: number, credit: number, amount: Uint32Array, bumpsVersion: boolean): void {
     const { cold } = this.tables.accounts;
     const s = this.scratch;
     copy128(s, LEFT, cold.pageOf(debit), cold.startOf(debit) + Cold.DEBITS_PENDING);
     copy128(s, RIGHT, cold.pageOf(credit), cold.startOf(credit) + Cold.CREDITS_PENDING);
-    const holdsThat = compare128(s, LEFT, amount, 0) >= 0 && compare128(s, RIGHT, amount, 0) >= 0;
-    invariant(holdsThat, 'An account must have at least as much on hold as is released.');
+    const hasEnoughOnHold = compare128(s, LEFT, amount, 0) >= 0 && compare128(s, RIGHT, amount, 0) >= 0;
+    invariant(hasEnoughOnHold, 'An account must have at least as much on hold as is released.');
     subtract128(s, LEFT, amount, 0);
     subtract128(s, RIGHT, amount, 0);
-    this.writePending(debit, credit, counts);
+    this.writePending(debit, credit, bumpsVersion);
   }
 
-  private writePending(debit: number, credit: number, counts: boolean): void {
+  private writePending(debit: number, credit: number, bumpsVersion: boolean): void {
     const { accounts, journal } = this.tables;
     const { cold } = accounts;
-    journal.keep(cold, debit);
-    journal.keep(cold, credit);
+    journal.saveRow(cold, debit);
+    journal.saveRow(cold, credit);
     copy128(cold.writablePageOf(debit), cold.startOf(debit) + Cold.DEBITS_PENDING, this.scratch, LEFT);
     copy128(cold.writablePageOf(credit), cold.startOf(credit) + Cold.CREDITS_PENDING, this.scratch, RIGHT);
-    const kept =
+    const isStored =
       compare128(cold.pageOf(debit), cold.startOf(debit) + Cold.DEBITS_PENDING, this.scratch, LEFT) === 0 &&
       compare128(cold.pageOf(credit), cold.startOf(credit) + Cold.CREDITS_PENDING, this.scratch, RIGHT) === 0;
-    invariant(kept, NOT_HELD);
-    this.markHolds(debit, counts);
-    this.markHolds(credit, counts);
+    invariant(isStored, HOLD_CHECK_MESSAGE);
+    this.markHolds(debit, bumpsVersion);
+    this.markHolds(credit, bumpsVersion);
   }
 
   /** Updates the account's ACCOUNT_HAS_HOLDS flag, which makes the fast path skip the account. */
-  private markHolds(handle: number, counts: boolean): void {
+  private markHolds(handle: number, bumpsVersion: boolean): void {
     const { accounts, journal } = this.tables;
     const { cold, hot } = accounts;
     const pending = cold.pageOf(handle);
     const at = cold.startOf(handle);
     const hasHolds = !isZero128(pending, at + Cold.DEBITS_PENDING) || !isZero128(pending, at + Cold.CREDITS_PENDING);
-    journal.keep(hot, handle);
+    journal.saveRow(hot, handle);
     const page = hot.writablePageOf(handle);
     const start = hot.startOf(handle);
     const flags = word(page, start + Hot.FLAGS);
     page[start + Hot.FLAGS] = hasHolds ? flags | ACCOUNT_HAS_HOLDS : flags & ~ACCOUNT_HAS_HOLDS;
-    if (counts) countVersion(page, start);
+    if (bumpsVersion) incrementVersion(page, start);
   }
 
   /** Returns Infinity if there is no limit, and -Infinity if the limit is not small, so that `postSmall` declines. */
-  private smallLimit(row: number, has: number, at: number): number {
+  private smallLimit(row: number, presenceFlag: number, at: number): number {
     const page = this.tables.limits.rows.pages[row >>> LIMIT_PAGE_SHIFT] as Uint32Array;
     const start = (row & LIMIT_MASK) * LIMIT_WORDS;
-    if ((word(page, start) & has) === 0) return Infinity;
-    const limit = small(page, start + at);
+    if ((word(page, start) & presenceFlag) === 0) return Infinity;
+    const limit = readSmall(page, start + at);
     return limit < 0 ? -Infinity : limit;
   }
 }
 
 /** Returns a 128-bit number as a double if it is small, and -1 otherwise. */
-function small(page: Uint32Array, at: number): number {
+function readSmall(page: Uint32Array, at: number): number {
   const high = word(page, at + 1);
   if ((word(page, at + 2) | word(page, at + 3)) !== 0 || high >= SMALL_HIGH) return -1;
   return high * WORD + word(page, at);
@@ -262,7 +262,7 @@ function setSmall(page: Uint32Array, at: number, value: number): void {
   page[at + 1] = (value - low) / WORD;
 }
 
-function countVersion(page: Uint32Array, row: number): void {
+function incrementVersion(page: Uint32Array, row: number): void {
   const version = word(page, row + Hot.VERSION) + 1;
   page[row + Hot.VERSION] = version;
   if (version === WORD) page[row + Hot.VERSION_HIGH] = word(page, row + Hot.VERSION_HIGH) + 1;

@@ -12,7 +12,7 @@ import { compare128, fromBigInt128, joinWords, toBigInt128 } from '../commands/w
 import { sameBytes } from '../tables/byte-arena';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { RefKind, REMOTE_PLACE_BYTES, TransferExtras } from '../tables/transfer-extras';
+import { RefKind, REMOTE_LOCATION_BYTES, TransferExtras } from '../tables/transfer-extras';
 import { Row, RowFlag } from '../tables/transfer-row';
 import { type ApplyContext } from './apply-context';
 
@@ -27,7 +27,7 @@ import { type ApplyContext } from './apply-context';
  */
 export class RepeatRules {
   /** Extras of the original transfer. */
-  private readonly first = new TransferExtras();
+  private readonly original = new TransferExtras();
   private readonly minor = new Uint32Array(4);
 
   constructor(
@@ -48,13 +48,13 @@ export class RepeatRules {
     ledger: LedgerEntry | undefined,
   ): ResultCode {
     const { transfers } = this.tables;
-    const first = transfers.readExtras(row, this.first);
+    const original = transfers.readExtras(row, this.original);
     if (transfers.transferFlags(row) !== fields.flags) return ResultCode.EXISTS_WITH_DIFFERENT_FLAGS;
-    if (!first.refersTo(fields.source, fields.reference)) {
+    if (!original.refersTo(fields.source, fields.reference)) {
       const pending = fields.pending.isGiven || (transfers.transferFlags(row) & RESOLVING_FLAGS) !== 0;
       return pending ? ResultCode.EXISTS_WITH_DIFFERENT_PENDING_ID : ResultCode.EXISTS_WITH_DIFFERENT_REVERSES;
     }
-    const { debitKind, debitStart, debitLength, creditKind, creditStart, creditLength } = first;
+    const { debitKind, debitStart, debitLength, creditKind, creditStart, creditLength } = original;
     if (!this.isSameAccount(transfers.debit(row), debitKind, debitStart, debitLength, fields.debit, debit, fields)) {
       return ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT;
     }
@@ -71,21 +71,21 @@ export class RepeatRules {
   /** Compares the fields that do not affect balances. */
   private compareDetails(row: number, fields: TransferFields): ResultCode {
     const { transfers } = this.tables;
-    const { first } = this;
+    const { original } = this;
     if (transfers.wordOf(row, Row.CODE) !== fields.code) return ResultCode.EXISTS_WITH_DIFFERENT_CODE;
     const sameUserData =
       transfers.wordOf(row, Row.USER_DATA) === fields.userDataLow &&
       transfers.wordOf(row, Row.USER_DATA + 1) === fields.userDataHigh;
     if (!sameUserData) return ResultCode.EXISTS_WITH_DIFFERENT_USER_DATA;
     const sameMetadata =
-      fields.metadataLength === first.metadataLength &&
-      sameBytes(fields.source, fields.metadataStart, first.page, first.metadataStart, first.metadataLength);
+      fields.metadataLength === original.metadataLength &&
+      sameBytes(fields.source, fields.metadataStart, original.page, original.metadataStart, original.metadataLength);
     if (!sameMetadata) return ResultCode.EXISTS_WITH_DIFFERENT_METADATA;
-    if (first.timeout !== fields.timeout) return ResultCode.EXISTS_WITH_DIFFERENT_TIMEOUT;
-    if (first.effectiveTime !== joinWords(fields.effectiveLow, fields.effectiveHigh)) {
+    if (original.timeout !== fields.timeout) return ResultCode.EXISTS_WITH_DIFFERENT_TIMEOUT;
+    if (original.effectiveTime !== joinWords(fields.effectiveLow, fields.effectiveHigh)) {
       return ResultCode.EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME;
     }
-    return first.importedTime === joinWords(fields.importedLow, fields.importedHigh)
+    return original.importedTime === joinWords(fields.importedLow, fields.importedHigh)
       ? ResultCode.OK
       : ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME;
   }
@@ -93,7 +93,7 @@ export class RepeatRules {
   /**
    * Writes the outcome of the original transfer: result, offset, time, and the amount that was moved, held or released.
    */
-  answer(row: number, context: ApplyContext): void {
+  replayOutcome(row: number, context: ApplyContext): void {
     const { holds, transfers } = this.tables;
     const result: ResultCode = transfers.result(row);
     const debit = transfers.debit(row);
@@ -104,18 +104,18 @@ export class RepeatRules {
     } else {
       const hold = transfers.hold(row);
       const kind = transfers.transferFlags(row);
-      const isPart = (kind & TransferFlag.POST) !== 0 && transfers.amount(row) < holds.amount(hold);
-      const flags = OutcomeFlag.REPLAYED | effectOf(kind) | (isPart ? OutcomeFlag.POSTS_PART : 0);
+      const isPartial = (kind & TransferFlag.POST) !== 0 && transfers.amount(row) < holds.amount(hold);
+      const flags = OutcomeFlag.REPLAYED | effectOf(kind) | (isPartial ? OutcomeFlag.POSTS_PART : 0);
       context.write(result, flags, debit, credit, this.ledgerOf(row));
       context.setHold(hold);
       if ((kind & TransferFlag.BALANCING) === 0) {
         context.setAmount(transfers.pageOf(row), transfers.startOf(row) + Row.AMOUNT);
       } else {
-        transfers.readExtras(row, this.first).copyMoved(this.minor, 0);
+        transfers.readExtras(row, this.original).copyMoved(this.minor, 0);
         context.setAmount(this.minor, 0);
       }
     }
-    context.setPlace(transfers.offset(row), transfers.timestamp(row));
+    context.setOffsetAndTime(transfers.offset(row), transfers.timestamp(row));
     this.tables.replayed++;
   }
 
@@ -124,7 +124,7 @@ export class RepeatRules {
     const { accounts, ledgers, transfers } = this.tables;
     const debit = transfers.debit(row);
     if (debit !== 0 && transfers.credit(row) !== 0) return ledgers.byNumber(accounts.ledgerOf(debit));
-    return ledgers.byNumber(transfers.readExtras(row, this.first).ledgerNumber);
+    return ledgers.byNumber(transfers.readExtras(row, this.original).ledgerNumber);
   }
 
   private isSameAccount(
@@ -132,37 +132,37 @@ export class RepeatRules {
     kind: number,
     start: number,
     length: number,
-    given: AccountFields,
+    account: AccountFields,
     handle: number,
     fields: TransferFields,
   ): boolean {
     // The command inherits the account from the referenced transfer, which `compare` has already found to be the same.
-    if (!given.isGiven) return kind === RefKind.IN_ROW || kind === RefKind.NONE;
+    if (!account.isGiven) return kind === RefKind.IN_ROW || kind === RefKind.NONE;
     if (kind === RefKind.IN_ROW) return handle === stored;
     if (kind === RefKind.NONE) return false;
     const { accounts, arena } = this.tables;
     if (kind === RefKind.HANDLE) {
-      const { low, high } = this.first.handleAt(start);
-      return given.hasHandle
-        ? given.handleLow === low && given.handleHigh === high
+      const { low, high } = this.original.handleAt(start);
+      return account.hasHandle
+        ? account.handleLow === low && account.handleHigh === high
         : handle !== 0 && high === 0 && handle === low;
     }
-    const page = this.first.page;
+    const page = this.original.page;
     if (kind === RefKind.REMOTE) {
-      const [name, bytes] = [start + REMOTE_PLACE_BYTES, length - REMOTE_PLACE_BYTES];
-      return given.nameLength === bytes && sameBytes(fields.source, given.nameStart, page, name, bytes);
+      const [name, bytes] = [start + REMOTE_LOCATION_BYTES, length - REMOTE_LOCATION_BYTES];
+      return account.nameLength === bytes && sameBytes(fields.source, account.nameStart, page, name, bytes);
     }
-    if (given.hasHandle) return handle !== 0 && arena.equals(accounts.nameRef(handle), page, start, length);
-    return given.nameLength === length && sameBytes(fields.source, given.nameStart, page, start, length);
+    if (account.hasHandle) return handle !== 0 && arena.equals(accounts.nameRef(handle), page, start, length);
+    return account.nameLength === length && sameBytes(fields.source, account.nameStart, page, start, length);
   }
 
   /** A command without a ledger code uses the ledger of its accounts, so there is nothing to compare. */
   private isSameLedger(row: number, fields: TransferFields): boolean {
     if (fields.ledgerLength === 0) return true;
-    const named = this.tables.ledgers.findBytes(fields.source, fields.ledgerStart, fields.ledgerLength);
+    const requestedLedger = this.tables.ledgers.findBytes(fields.source, fields.ledgerStart, fields.ledgerLength);
     const known = this.ledgerOf(row);
-    if (known !== undefined) return named === known;
-    const { page, ledgerStart, ledgerLength } = this.first;
+    if (known !== undefined) return requestedLedger === known;
+    const { page, ledgerStart, ledgerLength } = this.original;
     if (ledgerLength === 0) return true;
     return (
       fields.ledgerLength === ledgerLength &&
@@ -170,40 +170,43 @@ export class RepeatRules {
     );
   }
 
-  private isSameAmount(row: number, fields: TransferFields, ledgerNow: LedgerEntry | undefined): boolean {
+  private isSameAmount(row: number, fields: TransferFields, currentLedger: LedgerEntry | undefined): boolean {
     const { transfers } = this.tables;
     const page = transfers.pageOf(row);
     const at = transfers.startOf(row) + Row.AMOUNT;
     const isDecimal = (transfers.flags(row) & RowFlag.DECIMAL_AMOUNT) !== 0;
-    if (fields.amountForm === AmountForm.NONE) return this.isAll(row, fields);
+    if (fields.amountForm === AmountForm.NONE) return this.isFullAmount(row, fields);
     const isText = fields.amountForm === AmountForm.TEXT;
     if (isDecimal && isText) {
       // Compare as decimals, because the original was refused before its amount was rounded to a ledger's scale.
       this.decimal.readCoefficient(this.minor, 0);
-      return this.decimal.fractionDigits === this.first.decimalDigits && compare128(this.minor, 0, page, at) === 0;
+      return this.decimal.fractionDigits === this.original.decimalDigits && compare128(this.minor, 0, page, at) === 0;
     }
     if (!isDecimal && !isText) return compare128(fields.amount, 0, page, at) === 0;
-    const ledger = this.ledgerOf(row) ?? ledgerNow;
+    const ledger = this.ledgerOf(row) ?? currentLedger;
     if (ledger === undefined) return false;
     if (isText) {
       const result = this.decimal.readMinor(ledger.scale, ledger.halfUp, this.minor, 0);
       return result === ResultCode.OK && compare128(this.minor, 0, page, at) === 0;
     }
-    return this.decimalEqualsMinor(toBigInt128(page, at), this.first.decimalDigits, ledger, fields.amount);
+    return this.decimalEqualsMinor(toBigInt128(page, at), this.original.decimalDigits, ledger, fields.amount);
   }
 
   /**
    * Whether the original transfer was for the full amount of the referenced transfer, which is what a command without
    * an amount requests.
    */
-  private isAll(row: number, fields: TransferFields): boolean {
+  private isFullAmount(row: number, fields: TransferFields): boolean {
     const { holds, transfers } = this.tables;
     const amount = transfers.amount(row);
     if (amount === 0n) return true;
     const { reference, source } = fields;
-    const other = transfers.find(transfers.hashOf(reference.words, 0), source, reference);
-    if (other < 0 || (transfers.result(other) as ResultCode) !== ResultCode.OK) return false;
-    return amount === (fields.reverses.isGiven ? transfers.moved(other) : holds.amount(transfers.hold(other)));
+    const referencedRow = transfers.find(transfers.hashOf(reference.words, 0), source, reference);
+    if (referencedRow < 0 || (transfers.result(referencedRow) as ResultCode) !== ResultCode.OK) return false;
+    return (
+      amount ===
+      (fields.reverses.isGiven ? transfers.moved(referencedRow) : holds.amount(transfers.hold(referencedRow)))
+    );
   }
 
   /** For a refusal that was stored as a decimal and is retried in minor units. This is rare enough to use bigints. */

@@ -2,7 +2,7 @@ import { formatUuid } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
 import { IdKind, type TransferFields } from '../commands/transfer-fields';
 import { add128, compare128, fromBigInt128 } from '../commands/words';
-import { findArrived } from '../tables/arrived-transfer';
+import { findIncomingTransfer } from '../tables/arrived-transfer';
 import { type Tables } from '../tables/tables';
 import { type TransferPlan } from './transfer-plan';
 
@@ -26,12 +26,12 @@ export class ReversalRules {
     const row =
       start === undefined || plan.remote === undefined
         ? transfers.find(transfers.hashOf(fields.reverses.words, 0), fields.source, fields.reverses)
-        : this.findArrived(fields, plan.remote.partition, start);
+        : this.findIncoming(fields, plan.remote.partition, start);
     if (row < 0) return ResultCode.REVERSED_TRANSFER_NOT_FOUND;
     const moved = transfers.moved(row);
     if (moved === 0n) return ResultCode.REVERSED_TRANSFER_NOT_POSTED;
     const debit = transfers.credit(row);
-    const accountResult = plan.takeAccounts(
+    const accountResult = plan.inheritAccounts(
       debit,
       transfers.debit(row),
       ledgers.byNumber(accounts.ledgerOf(debit)),
@@ -44,29 +44,29 @@ export class ReversalRules {
     return this.checkSum(row, plan);
   }
 
-  private findArrived({ source, reverses }: TransferFields, from: number, start: number): number {
+  private findIncoming({ source, reverses }: TransferFields, from: number, start: number): number {
     const { transfers } = this.tables;
     const { kind, textStart, textLength, words } = reverses;
     const isText = kind === IdKind.TEXT;
     const id = isText
       ? source.subarray(textStart, textStart + textLength)
       : Buffer.from(formatUuid(Buffer.from(words.slice().buffer)), 'utf8');
-    return findArrived(transfers, from, start, id);
+    return findIncomingTransfer(transfers, from, start, id);
   }
 
   /** Checks that this reversal and all earlier ones together do not exceed the amount that the transfer moved. */
   private checkSum(row: number, plan: TransferPlan): ResultCode {
-    const { crossings, reversals } = this.tables;
+    const { crossTransfers, reversals } = this.tables;
     const entry = reversals.find(row);
     plan.reversed = row;
     // Undecided cross-partition reversals count as well.
-    fromBigInt128(this.sum, 0, crossings.reversedSoon(row));
+    fromBigInt128(this.sum, 0, crossTransfers.undecidedReversalTotal(row));
     add128(this.sum, 0, plan.amount, 0);
     if (entry >= 0) {
       plan.previousReversal = reversals.newest(entry) + 1;
       reversals.addSum(entry, this.sum);
     }
-    const isTooMuch = compare128(this.sum, 0, this.moved, 0) > 0;
-    return isTooMuch ? ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED : ResultCode.OK;
+    const exceedsOriginal = compare128(this.sum, 0, this.moved, 0) > 0;
+    return exceedsOriginal ? ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED : ResultCode.OK;
   }
 }

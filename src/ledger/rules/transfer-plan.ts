@@ -20,7 +20,7 @@ export class TransferPlan {
   /** The amount to move or hold, in minor units. A balancing transfer moves less than `amount` if less is available. */
   readonly moved = new Uint32Array(4);
   /** True for a balancing transfer, which is stored with both `amount` and `moved`. */
-  movesOther = false;
+  isBalancing = false;
   /** Number of the hold that is created, posted or voided; 0 if there is none. */
   hold = 0;
   /** Row of the transfer that is reversed; -1 if there is none. */
@@ -38,7 +38,7 @@ export class TransferPlan {
     this.debit = debit;
     this.credit = credit;
     this.ledger = ledger;
-    this.movesOther = false;
+    this.isBalancing = false;
     this.hold = this.previousReversal = 0;
     this.reversed = -1;
     this.remote = undefined;
@@ -50,8 +50,14 @@ export class TransferPlan {
    * match.
    * @param mismatchResult the result to return if the command specifies different accounts
    */
-  takeAccounts(debit: number, credit: number, ledger: LedgerEntry | undefined, ifDifferent: ResultCode): ResultCode {
-    if ((this.debit !== 0 && this.debit !== debit) || (this.credit !== 0 && this.credit !== credit)) return ifDifferent;
+  inheritAccounts(
+    debit: number,
+    credit: number,
+    ledger: LedgerEntry | undefined,
+    mismatchResult: ResultCode,
+  ): ResultCode {
+    if ((this.debit !== 0 && this.debit !== debit) || (this.credit !== 0 && this.credit !== credit))
+      return mismatchResult;
     if (this.ledger !== undefined && this.ledger !== ledger) return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
     this.debit = debit;
     this.credit = credit;
@@ -63,12 +69,12 @@ export class TransferPlan {
    * Reads the amount at the scale of the ledger, which must be known by now.
    * @param fullAmount the amount to use if the command has none
    */
-  readAmount(fields: TransferFields, all = fields.amount): ResultCode {
+  readAmount(fields: TransferFields, fullAmount = fields.amount): ResultCode {
     if (fields.amountForm === AmountForm.TEXT) {
       const { scale, halfUp } = this.ledger as LedgerEntry;
       const result = this.decimal.readMinor(scale, halfUp, this.amount, 0);
       if (result !== ResultCode.OK) return result;
-    } else copy128(this.amount, 0, fields.amountForm === AmountForm.NONE ? all : fields.amount, 0);
+    } else copy128(this.amount, 0, fields.amountForm === AmountForm.NONE ? fullAmount : fields.amount, 0);
     copy128(this.moved, 0, this.amount, 0);
     return ResultCode.OK;
   }
@@ -78,10 +84,10 @@ export class TransferPlan {
    * the transaction opened no longer exist, so their handles are cleared too.
    * @param accountCount number of accounts that exist now
    */
-  refuse(accounts: number): void {
-    if (this.debit > accounts) this.debit = 0;
-    if (this.credit > accounts) this.credit = 0;
-    this.movesOther = false;
+  clearEffects(accountCount: number): void {
+    if (this.debit > accountCount) this.debit = 0;
+    if (this.credit > accountCount) this.credit = 0;
+    this.isBalancing = false;
     this.hold = this.previousReversal = 0;
     this.reversed = -1;
   }

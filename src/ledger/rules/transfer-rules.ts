@@ -12,25 +12,25 @@ import {
   TransferFlag,
 } from '../commands/transfer-fields';
 import { compare128, copy128, isZero128, joinWords } from '../commands/words';
-import { type OpenCrossing } from '../tables/crossing-table';
+import { type OpenCrossTransfer } from '../tables/crossing-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { type RemoteSide, storeExtras } from '../tables/transfer-extras';
 import { Row, ROW_TRANSFER_FLAGS_SHIFT, RowFlag, SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type AccountRules } from './account-rules';
 import { type ApplyContext } from './apply-context';
-import { CrossingRepeats } from './crossing-repeats';
+import { CrossTransferRepeats } from './crossing-repeats';
 import { HoldRules } from './hold-rules';
 import { type Posting } from './posting';
 import { RepeatRules } from './repeat-rules';
 import { ReversalRules } from './reversal-rules';
 import { TransferPlan } from './transfer-plan';
-import { TransferShape } from './transfer-shape';
+import { TransferValidator } from './transfer-shape';
 
 /** A payee in another partition. */
 export interface RemotePayee extends RemoteSide {
   /** Returns the handle of the in-transit account for that partition, or 0 if a user's account has taken its name. */
-  accountIn(ledger: LedgerEntry): number;
+  inTransitAccount(ledger: LedgerEntry): number;
   /** For a reversal: the offset in the payee's partition at which the reversed transfer started. */
   readonly reversed?: number | undefined;
 }
@@ -42,48 +42,49 @@ export interface RemotePayee extends RemoteSide {
  */
 export class TransferRules {
   readonly decimal = new DecimalBytes();
-  readonly shape: TransferShape;
+  readonly validator: TransferValidator;
   readonly holds: HoldRules;
   readonly repeats: RepeatRules;
   /** Set by `decide`: the row of the original transfer with this id, or -1 if the id is new. */
-  first = -1;
+  originalRow = -1;
   readonly plan = new TransferPlan(this.decimal);
   /** Set by `decide`: the undecided cross-partition transfer that has this id, if any. */
-  private underWay: OpenCrossing | undefined;
+  private inProgress: OpenCrossTransfer | undefined;
   private readonly reversals: ReversalRules;
-  private readonly crossings: CrossingRepeats;
+  private readonly crossTransferRepeats: CrossTransferRepeats;
   /** Hash of the id. */
   private hash = 0;
-  private reversedPlace: number | undefined;
+  private reversedStart: number | undefined;
 
   constructor(
     private readonly tables: Tables,
     private readonly accountRules: AccountRules,
     private readonly posting: Posting,
   ) {
-    this.shape = new TransferShape(tables, this.decimal);
+    this.validator = new TransferValidator(tables, this.decimal);
     this.holds = new HoldRules(tables, posting);
     this.reversals = new ReversalRules(tables);
     this.repeats = new RepeatRules(tables, this.decimal);
-    this.crossings = new CrossingRepeats(tables, this.decimal);
+    this.crossTransferRepeats = new CrossTransferRepeats(tables, this.decimal);
   }
 
   apply(fields: TransferFields, context: ApplyContext): void {
     const result = this.decide(fields, context.time);
-    if (!this.answerAtOnce(result, fields, context)) this.perform(fields, context, 0);
+    if (!this.writeRetryOrRefusal(result, fields, context)) this.execute(fields, context, 0);
   }
 
   /**
    * Writes the outcome of a retry or a refusal. Returns false if the transfer is new and accepted, and must be
    * executed.
    */
-  answerAtOnce(result: ResultCode, fields: TransferFields, context: ApplyContext): boolean {
-    if (this.first >= 0) this.answerRepeat(result, context);
+  writeRetryOrRefusal(result: ResultCode, fields: TransferFields, context: ApplyContext): boolean {
+    if (this.originalRow >= 0) this.writeRetryOutcome(result, context);
     else if (result === ResultCode.OK) return false;
-    else if (result === ResultCode.TRANSFER_UNDER_WAY) this.answerUnderWay(this.underWay as OpenCrossing, context);
+    else if (result === ResultCode.TRANSFER_UNDER_WAY)
+      this.writeInProgress(this.inProgress as OpenCrossTransfer, context);
     else {
-      if (burnsId(result)) this.remember(result, fields, context, 0);
-      this.answerRefusal(result, context);
+      if (burnsId(result)) this.storeTransfer(result, fields, context, 0);
+      this.writeRefusal(result, context);
     }
     return true;
   }
@@ -94,22 +95,23 @@ export class TransferRules {
    * @param payee set if the payee is in another partition
    */
   decide(fields: TransferFields, time: number, payee?: RemotePayee): ResultCode {
-    const { shape, plan, tables } = this;
-    this.first = -1;
-    const shapeResult = shape.check(fields);
-    plan.begin(shape.debit, shape.credit, shape.ledger);
-    if (shapeResult !== ResultCode.OK) return shapeResult;
+    const { validator, plan, tables } = this;
+    this.originalRow = -1;
+    const validationResult = validator.check(fields);
+    plan.begin(validator.debit, validator.credit, validator.ledger);
+    if (validationResult !== ResultCode.OK) return validationResult;
     const ageResult = this.checkAge(fields.source, fields.id, time);
     if (ageResult !== ResultCode.OK) return ageResult;
     this.hash = tables.transfers.hashOf(fields.id.words, 0);
-    this.first = tables.transfers.find(this.hash, fields.source, fields.id);
-    if (this.first >= 0) return this.repeats.compare(this.first, fields, shape.debit, shape.credit, shape.ledger);
-    this.underWay = this.crossings.find(this.hash, fields.id);
-    if (this.underWay !== undefined) return this.crossings.compare(this.underWay, fields, shape);
-    this.reversedPlace = payee?.reversed;
+    this.originalRow = tables.transfers.find(this.hash, fields.source, fields.id);
+    if (this.originalRow >= 0)
+      return this.repeats.compare(this.originalRow, fields, validator.debit, validator.credit, validator.ledger);
+    this.inProgress = this.crossTransferRepeats.find(this.hash, fields.id);
+    if (this.inProgress !== undefined) return this.crossTransferRepeats.compare(this.inProgress, fields, validator);
+    this.reversedStart = payee?.reversed;
     if (payee !== undefined && plan.ledger !== undefined) {
       plan.remote = payee;
-      plan.credit = payee.accountIn(plan.ledger);
+      plan.credit = payee.inTransitAccount(plan.ledger);
       if (plan.credit === 0) return ResultCode.EXISTS_WITH_DIFFERENT_LIMITS;
     }
     return this.checkNew(fields, time);
@@ -137,7 +139,7 @@ export class TransferRules {
     if (joinWords(fields.importedLow, fields.importedHigh) > time) return ResultCode.IMPORTED_TIME_IN_FUTURE;
     if ((fields.flags & RESOLVING_FLAGS) !== 0) return this.holds.check(fields, plan, time);
     const amountResult = fields.reverses.isGiven
-      ? this.reversals.check(fields, plan, this.reversedPlace)
+      ? this.reversals.check(fields, plan, this.reversedStart)
       : plan.readAmount(fields);
     if (amountResult !== ResultCode.OK) return amountResult;
     const { accounts } = this.tables;
@@ -154,7 +156,7 @@ export class TransferRules {
     if (debit === 0 && this.isMissing(fields, fields.debit)) return ResultCode.DEBIT_ACCOUNT_NOT_FOUND;
     if (credit === 0 && this.isMissing(fields, fields.credit)) return ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
     // A transfer that refers to another one may omit both the accounts and the ledger.
-    if (ledger === undefined && fields.refers && fields.ledgerLength === 0) return ResultCode.OK;
+    if (ledger === undefined && fields.hasReference && fields.ledgerLength === 0) return ResultCode.OK;
     const differs =
       ledger === undefined ||
       (debit !== 0 && accounts.ledgerOf(debit) !== ledger.number) ||
@@ -168,8 +170,8 @@ export class TransferRules {
    * opens accounts, because the referenced transfer's accounts already exist.
    */
   private isMissing(fields: TransferFields, account: AccountFields): boolean {
-    if (fields.refers) return account.isGiven;
-    return !account.hasName || this.shape.named === undefined || !this.shape.named.autoOpen;
+    if (fields.hasReference) return account.isGiven;
+    return !account.hasName || this.validator.requestedLedger === undefined || !this.validator.requestedLedger.autoOpen;
   }
 
   /** An account that the transfer would open has a balance of zero and the default limits of its ledger. */
@@ -177,7 +179,7 @@ export class TransferRules {
     const { limits } = this.tables;
     const { plan, posting } = this;
     const { debit, credit, moved } = plan;
-    if ((fields.flags & TransferFlag.BALANCING) !== 0) this.balance(ledger);
+    if ((fields.flags & TransferFlag.BALANCING) !== 0) this.capAtAvailable(ledger);
     const mayDebit =
       debit === 0 ? limits.allowsFirstDebit(ledger.defaultLimits, moved, 0) : posting.mayDebit(debit, moved);
     if (!mayDebit || isZero128(moved, 0)) return ResultCode.INSUFFICIENT_FUNDS;
@@ -188,22 +190,22 @@ export class TransferRules {
   }
 
   /** Sets `moved` to what is available, at most the requested amount. It may be zero. */
-  private balance(ledger: LedgerEntry): void {
+  private capAtAvailable(ledger: LedgerEntry): void {
     const { limits } = this.tables;
     const { amount, debit, moved } = this.plan;
-    this.plan.movesOther = true;
+    this.plan.isBalancing = true;
     const isLimited =
       debit === 0 ? limits.firstAvailable(ledger.defaultLimits, moved) : this.posting.available(debit, moved);
     if (!isLimited || compare128(moved, 0, amount, 0) > 0) copy128(moved, 0, amount, 0);
   }
 
   /** Executes a transfer that `decide` has accepted. */
-  perform(fields: TransferFields, context: ApplyContext, group: number): void {
+  execute(fields: TransferFields, context: ApplyContext, group: number): void {
     const { plan } = this;
-    const opened = this.openMissing(fields, context);
+    const opened = this.openMissingAccounts(fields, context);
     const row = this.tables.transfers.count;
     const flags = opened | this.move(row, fields, context);
-    this.remember(ResultCode.OK, fields, context, group);
+    this.storeTransfer(ResultCode.OK, fields, context, group);
     context.write(ResultCode.OK, flags, plan.debit, plan.credit, plan.ledger);
     context.setAmount(plan.moved, 0);
     context.setHold(plan.hold);
@@ -214,7 +216,7 @@ export class TransferRules {
    * Opens the missing accounts of a transfer that `decide` has accepted, and returns the corresponding outcome flags.
    * Accounts are opened this late so that a refused transfer never opens any.
    */
-  openMissing(fields: TransferFields, context: ApplyContext): number {
+  openMissingAccounts(fields: TransferFields, context: ApplyContext): number {
     const { plan } = this;
     const ledger = plan.ledger as LedgerEntry;
     let flags = 0;
@@ -254,18 +256,18 @@ export class TransferRules {
     return this.accountRules.openByTransfer(fields.source, account.nameStart, account.nameLength, ledger, context);
   }
 
-  answerRefusal(result: ResultCode, context: ApplyContext): void {
-    this.plan.refuse(this.tables.accounts.count);
+  writeRefusal(result: ResultCode, context: ApplyContext): void {
+    this.plan.clearEffects(this.tables.accounts.count);
     const { debit, credit, ledger } = this.plan;
     context.write(result, 0, debit, credit, ledger);
     this.tables.count(result);
   }
 
   /** Writes the outcome for a retry of an unsettled cross-partition transfer, with the offset of its start record. */
-  answerUnderWay({ start, time, debit, credit }: OpenCrossing, context: ApplyContext): void {
+  writeInProgress({ start, time, debit, credit }: OpenCrossTransfer, context: ApplyContext): void {
     const ledger = this.tables.ledgers.byNumber(this.tables.accounts.ledgerOf(debit));
     context.write(ResultCode.TRANSFER_UNDER_WAY, OutcomeFlag.REPLAYED, debit, credit, ledger);
-    context.setPlace(start, time);
+    context.setOffsetAndTime(start, time);
     this.tables.replayed++;
   }
 
@@ -273,27 +275,27 @@ export class TransferRules {
    * Stores a cross-partition transfer once it is decided. The plan describes its effect in this partition.
    * @param subject subject number of the original caller, because the decision record is written by the system
    */
-  rememberDecided(result: ResultCode, fields: TransferFields, subject: number, context: ApplyContext): void {
-    const { subject: writer } = context;
+  storeDecided(result: ResultCode, fields: TransferFields, subject: number, context: ApplyContext): void {
+    const { subject: recordSubject } = context;
     this.hash = this.tables.transfers.hashOf(fields.id.words, 0);
     context.subject = subject << SUBJECT_SHIFT;
-    this.remember(result, fields, context, 0);
-    context.subject = writer;
+    this.storeTransfer(result, fields, context, 0);
+    context.subject = recordSubject;
   }
 
   /** Stores the transfer and its result under its id. For a refused transfer, only the command's fields are stored. */
-  remember(result: ResultCode, fields: TransferFields, context: ApplyContext, group: number): void {
+  storeTransfer(result: ResultCode, fields: TransferFields, context: ApplyContext, group: number): void {
     const { transfers } = this.tables;
     const { plan } = this;
-    if (result !== ResultCode.OK) plan.refuse(this.tables.accounts.count);
+    if (result !== ResultCode.OK) plan.clearEffects(this.tables.accounts.count);
     // These refusals happen before the ledger is known, so a decimal amount has not been converted to minor units.
-    const isBeforeLedger =
+    const isLedgerUnknown =
       !plan.isInMinorUnits &&
       (result === ResultCode.DEBIT_ACCOUNT_NOT_FOUND || result === ResultCode.CREDIT_ACCOUNT_NOT_FOUND);
-    const isDecimal = isBeforeLedger && fields.amountForm === AmountForm.TEXT;
+    const isDecimal = isLedgerUnknown && fields.amountForm === AmountForm.TEXT;
     if (isDecimal) this.decimal.readCoefficient(plan.amount, 0);
     // The amount is zero if the command inherits it from the referenced transfer.
-    else if (isBeforeLedger) copy128(plan.amount, 0, fields.amount, 0);
+    else if (isLedgerUnknown) copy128(plan.amount, 0, fields.amount, 0);
     const row = transfers.append(this.hash, fields);
     const page = transfers.rows.pageOf(row);
     const at = transfers.rows.startOf(row);
@@ -311,8 +313,8 @@ export class TransferRules {
   }
 
   /** Rule 2: writes the original outcome, or a refusal if the transfer differs from the original with this id. */
-  private answerRepeat(difference: ResultCode, context: ApplyContext): void {
-    if (difference !== ResultCode.OK) return this.answerRefusal(difference, context);
-    this.repeats.answer(this.first, context);
+  private writeRetryOutcome(difference: ResultCode, context: ApplyContext): void {
+    if (difference !== ResultCode.OK) return this.writeRefusal(difference, context);
+    this.repeats.replayOutcome(this.originalRow, context);
   }
 }

@@ -27,12 +27,12 @@ export const MAX_TIMEOUT_MS = 100 * 366 * 24 * 3600 * 1000;
  * anything that is in the log. This class also looks up the accounts and the ledger, because a name that is found needs
  * no further validation.
  */
-export class TransferShape {
+export class TransferValidator {
   /** Handles, or 0 for an account that does not exist. Valid after `check` returned OK. */
   debit = 0;
   credit = 0;
   /** The ledger that the command specifies, if it exists. */
-  named: LedgerEntry | undefined;
+  requestedLedger: LedgerEntry | undefined;
   /** The ledger that the command specifies, or else the ledger of one of its existing accounts. */
   ledger: LedgerEntry | undefined;
 
@@ -46,24 +46,25 @@ export class TransferShape {
     const result = this.checkFields(fields);
     if (result !== ResultCode.OK) {
       this.debit = this.credit = 0;
-      this.named = this.ledger = undefined;
+      this.requestedLedger = this.ledger = undefined;
       return result;
     }
     const { accounts, ledgers } = this.tables;
-    const known = this.debit !== 0 ? this.debit : this.credit;
-    this.ledger = this.named;
-    if (fields.ledgerLength === 0 && known !== 0) this.ledger = ledgers.byNumber(accounts.ledgerOf(known));
+    const existingHandle = this.debit !== 0 ? this.debit : this.credit;
+    this.ledger = this.requestedLedger;
+    if (fields.ledgerLength === 0 && existingHandle !== 0)
+      this.ledger = ledgers.byNumber(accounts.ledgerOf(existingHandle));
     // The same account can be given once by name and once by handle.
-    return known !== 0 && this.debit === this.credit ? ResultCode.ACCOUNTS_MUST_BE_DIFFERENT : ResultCode.OK;
+    return existingHandle !== 0 && this.debit === this.credit ? ResultCode.ACCOUNTS_MUST_BE_DIFFERENT : ResultCode.OK;
   }
 
   private checkFields(fields: TransferFields): ResultCode {
     const { debit, credit } = fields;
-    if (!fields.isIdValid(fields.id) || !this.findNames(fields)) return ResultCode.MALFORMED_RECORD;
+    if (!fields.isIdValid(fields.id) || !this.resolveNames(fields)) return ResultCode.MALFORMED_RECORD;
     const amountResult = this.checkAmount(fields);
     if (amountResult !== ResultCode.OK) return amountResult;
     if (!this.areFlagsValid(fields) || fields.metadataLength > METADATA_MAX_BYTES) return ResultCode.MALFORMED_RECORD;
-    if (!fields.refers && !(debit.isGiven && credit.isGiven)) return ResultCode.MALFORMED_RECORD;
+    if (!fields.hasReference && !(debit.isGiven && credit.isGiven)) return ResultCode.MALFORMED_RECORD;
     const sameHandle =
       debit.hasHandle && debit.handleLow === credit.handleLow && debit.handleHigh === credit.handleHigh;
     return sameHandle || hasSameName(fields) ? ResultCode.ACCOUNTS_MUST_BE_DIFFERENT : ResultCode.OK;
@@ -74,7 +75,7 @@ export class TransferShape {
     const { amount } = fields;
     switch (fields.amountForm) {
       case AmountForm.NONE:
-        return fields.refers ? ResultCode.OK : ResultCode.MALFORMED_RECORD;
+        return fields.hasReference ? ResultCode.OK : ResultCode.MALFORMED_RECORD;
       case AmountForm.TEXT:
         return this.decimal.scan(fields.source, fields.amountStart, fields.amountLength)
           ? this.decimal.checkAtAnyScale()
@@ -90,14 +91,14 @@ export class TransferShape {
     const { flags, timeout } = fields;
     const kind = flags & KIND_FLAGS;
     const resolves = (flags & RESOLVING_FLAGS) !== 0;
-    const balances = (flags & TransferFlag.BALANCING) !== 0;
+    const isBalancing = (flags & TransferFlag.BALANCING) !== 0;
     const isImported = (fields.importedLow | fields.importedHigh) !== 0;
     return (
       (flags & ~KNOWN_FLAGS) === 0 &&
       // At most one bit is set.
       (kind & (kind - 1)) === 0 &&
       resolves === fields.pending.isGiven &&
-      !(balances && fields.refers) &&
+      !(isBalancing && fields.hasReference) &&
       !(fields.reverses.isGiven && kind !== 0) &&
       !(kind === TransferFlag.VOID && fields.amountForm !== AmountForm.NONE) &&
       // A timeout counts from the ledger's own timestamp, which is meaningless for an imported hold.
@@ -108,11 +109,12 @@ export class TransferShape {
     );
   }
 
-  private findNames(fields: TransferFields): boolean {
-    this.named = undefined;
+  private resolveNames(fields: TransferFields): boolean {
+    this.requestedLedger = undefined;
     if (fields.ledgerLength > 0) {
-      this.named = this.tables.ledgers.findBytes(fields.source, fields.ledgerStart, fields.ledgerLength);
-      if (this.named === undefined && !isLedgerCode(fields.text(fields.ledgerStart, fields.ledgerLength))) return false;
+      this.requestedLedger = this.tables.ledgers.findBytes(fields.source, fields.ledgerStart, fields.ledgerLength);
+      if (this.requestedLedger === undefined && !isLedgerCode(fields.text(fields.ledgerStart, fields.ledgerLength)))
+        return false;
     }
     this.debit = this.handleOf(fields, fields.debit);
     this.credit = this.handleOf(fields, fields.credit);

@@ -11,9 +11,9 @@ import { ResultCode } from '../commands/result-codes';
 import { type Tables } from '../tables/tables';
 import { type Webhook, WebhookState } from '../tables/webhook-table';
 import { type ApplyContext } from './apply-context';
-import { MOST_LEDGER_PARTITIONS, MOST_POSITIONS } from './position-rules';
+import { MAX_LEDGER_PARTITIONS, MAX_POSITIONS } from './position-rules';
 
-export const MOST_WEBHOOKS = 100;
+export const MAX_WEBHOOKS = 100;
 export const WEBHOOK_NAME_MAX = 100;
 export const WEBHOOK_URL_MAX_BYTES = 2_000;
 export const WEBHOOK_FILTER_MAX_BYTES = 64 << 10;
@@ -53,14 +53,14 @@ export class WebhookRules {
   private create(command: CreateWebhookCommand, context: ApplyContext): void {
     const { webhooks, positions, nextOffset } = this.tables;
     const { name, url, secret, filter, from, others = [], createdBy } = command;
-    if (!isValid(command)) return answer(context, ResultCode.MALFORMED_RECORD);
+    if (!isValid(command)) return writeResult(context, ResultCode.MALFORMED_RECORD);
     const existing = webhooks.find(name);
     if (existing) {
       const isRepeat = existing.secret.equals(secret);
-      return answer(context, isRepeat ? ResultCode.OK : ResultCode.EXISTS, isRepeat ? OutcomeFlag.REPLAYED : 0);
+      return writeResult(context, isRepeat ? ResultCode.OK : ResultCode.EXISTS, isRepeat ? OutcomeFlag.REPLAYED : 0);
     }
-    if (webhooks.count >= MOST_WEBHOOKS || positions.partitions + others.length >= MOST_POSITIONS) {
-      return answer(context, ResultCode.LIMIT_VIOLATED);
+    if (webhooks.count >= MAX_WEBHOOKS || positions.partitions + others.length >= MAX_POSITIONS) {
+      return writeResult(context, ResultCode.LIMIT_VIOLATED);
     }
     const { time } = context;
     webhooks.set({
@@ -77,48 +77,50 @@ export class WebhookRules {
     });
     const partitions = 1 + others.length;
     const consumer = consumerOfWebhook(name);
-    const position = positions.widen(positions.find(consumer, '') ?? positions.add(consumer, '', 1), partitions);
+    const position = positions.extend(positions.find(consumer, '') ?? positions.add(consumer, '', 1), partitions);
     position.offsets.set([Math.min(from ?? nextOffset, nextOffset), ...others]);
     // The epoch must exceed that of any earlier webhook with this name, which may still be delivering.
     const epoch = Math.floor(time / MICROS_PER_SECOND) % 2 ** 32;
-    position.epochs.forEach((before, partition) => (position.epochs[partition] = Math.max(before, epoch)));
-    answer(context, ResultCode.OK);
+    position.epochs.forEach(
+      (previousEpoch, partition) => (position.epochs[partition] = Math.max(previousEpoch, epoch)),
+    );
+    writeResult(context, ResultCode.OK);
   }
 
   private delete({ name }: DeleteWebhookCommand, context: ApplyContext): void {
     const { webhooks, positions } = this.tables;
-    if (!webhooks.find(name)) return answer(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (!webhooks.find(name)) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
     webhooks.remove(name);
     positions.delete(consumerOfWebhook(name), '');
-    answer(context, ResultCode.OK);
+    writeResult(context, ResultCode.OK);
   }
 
   /** Keeps all unexpired secrets, because the receiver may never have received the latest one. */
   private rotate({ name, secret, overlapMs }: RotateWebhookSecretCommand, context: ApplyContext): void {
     if (secret.length !== WEBHOOK_SECRET_BYTES || overlapMs > MAX_SECRET_OVERLAP_MS) {
-      return answer(context, ResultCode.MALFORMED_RECORD);
+      return writeResult(context, ResultCode.MALFORMED_RECORD);
     }
     const webhook = this.tables.webhooks.find(name);
-    if (!webhook) return answer(context, ResultCode.ACCOUNT_NOT_FOUND);
-    if (webhook.secret.equals(secret)) return answer(context, ResultCode.OK, OutcomeFlag.REPLAYED);
+    if (!webhook) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (webhook.secret.equals(secret)) return writeResult(context, ResultCode.OK, OutcomeFlag.REPLAYED);
     const end = context.time + overlapMs * MICROS_PER_MS;
     const oldSecrets = [{ secret: webhook.secret, expiresAt: end }, ...webhook.oldSecrets]
       .map((old) => ({ ...old, expiresAt: Math.min(old.expiresAt, end) }))
       .filter(({ expiresAt }) => expiresAt > context.time)
       .slice(0, MAX_OLD_SECRETS);
     this.tables.webhooks.set({ ...webhook, secret, oldSecrets });
-    answer(context, ResultCode.OK);
+    writeResult(context, ResultCode.OK);
   }
 
   private report({ name, state, reason }: ReportWebhookCommand, context: ApplyContext): void {
     const webhook = this.tables.webhooks.find(name);
     if (!STATES.has(state) || Buffer.byteLength(reason) > WEBHOOK_REASON_MAX_BYTES) {
-      return answer(context, ResultCode.MALFORMED_RECORD);
+      return writeResult(context, ResultCode.MALFORMED_RECORD);
     }
-    if (!webhook) return answer(context, ResultCode.ACCOUNT_NOT_FOUND);
+    if (!webhook) return writeResult(context, ResultCode.ACCOUNT_NOT_FOUND);
     const since = webhook.state === state ? webhook.since : context.time;
     this.tables.webhooks.set({ ...webhook, state: state as Webhook['state'], reason, since });
-    answer(context, ResultCode.OK);
+    writeResult(context, ResultCode.OK);
   }
 }
 
@@ -130,10 +132,10 @@ function isValid({ name, url, secret, filter, others = [] }: CreateWebhookComman
     Buffer.byteLength(url) <= WEBHOOK_URL_MAX_BYTES &&
     secret.length === WEBHOOK_SECRET_BYTES &&
     filter.length <= WEBHOOK_FILTER_MAX_BYTES &&
-    others.length < MOST_LEDGER_PARTITIONS
+    others.length < MAX_LEDGER_PARTITIONS
   );
 }
 
-function answer(context: ApplyContext, result: ResultCode, flags = 0): void {
+function writeResult(context: ApplyContext, result: ResultCode, flags = 0): void {
   context.write(result, flags, 0, 0, undefined);
 }

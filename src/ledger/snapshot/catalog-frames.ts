@@ -41,13 +41,13 @@ export function encodeCatalog(catalog: CatalogTable): readonly Buffer[] {
   return out.length > 0 ? [...frames, out.finish()] : frames;
 }
 
-function encodeGroup({ group, stream, partition, members, isFounding }: CatalogPartition): Buffer {
+function encodeGroup({ group, stream, partition, members, isBootstrap }: CatalogPartition): Buffer {
   const out = new WireWriter();
   out.uint(1, group);
   out.string(2, stream);
   out.uint(3, partition);
   for (const member of members) out.string(4, member);
-  out.bool(5, isFounding);
+  out.bool(5, isBootstrap);
   return out.finish();
 }
 
@@ -68,7 +68,7 @@ export function decodeCatalog(frame: Buffer, catalog: CatalogTable): void {
         stream: message.text(2),
         partition: message.number(3),
         members: message.allTexts(4) ?? [],
-        isFounding: message.number(5) !== 0,
+        isBootstrap: message.number(5) !== 0,
       });
     } else throw new SnapshotFormatError('The catalog in the snapshot has a field that this version does not know.');
   }

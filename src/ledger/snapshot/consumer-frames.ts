@@ -8,20 +8,20 @@
 import { type ConsumerPositions } from '../tables/position-table';
 import { SnapshotFormatError } from './snapshot-format';
 
-const HEAD_BYTES = 8;
+const HEADER_BYTES = 8;
 
 export function encodeConsumer({ consumer, stream, epochs, offsets }: ConsumerPositions): Buffer {
-  const head = Buffer.alloc(HEAD_BYTES);
-  head.writeUInt8(consumer.length, 0);
-  head.writeUInt8(stream.length, 1);
-  head.writeUInt32LE(epochs.length, 4);
+  const header = Buffer.alloc(HEADER_BYTES);
+  header.writeUInt8(consumer.length, 0);
+  header.writeUInt8(stream.length, 1);
+  header.writeUInt32LE(epochs.length, 4);
   const names = Buffer.from(consumer + stream, 'latin1');
-  return Buffer.concat([head, bytesOf(epochs), bytesOf(offsets), names]);
+  return Buffer.concat([header, bytesOf(epochs), bytesOf(offsets), names]);
 }
 
 export function decodeConsumer(frame: Buffer): ConsumerPositions {
-  const partitions = frame.length < HEAD_BYTES ? Infinity : frame.readUInt32LE(4);
-  const offsetsAt = HEAD_BYTES + 4 * partitions;
+  const partitions = frame.length < HEADER_BYTES ? Infinity : frame.readUInt32LE(4);
+  const offsetsAt = HEADER_BYTES + 4 * partitions;
   const namesAt = offsetsAt + 8 * partitions;
   if (frame.length < namesAt || frame.length !== namesAt + frame.readUInt8(0) + frame.readUInt8(1)) {
     throw new SnapshotFormatError('A consumer in the snapshot is truncated.');
@@ -30,7 +30,7 @@ export function decodeConsumer(frame: Buffer): ConsumerPositions {
   return {
     consumer: frame.toString('latin1', namesAt, streamAt),
     stream: frame.toString('latin1', streamAt),
-    epochs: Uint32Array.from({ length: partitions }, (_, i) => frame.readUInt32LE(HEAD_BYTES + 4 * i)),
+    epochs: Uint32Array.from({ length: partitions }, (_, i) => frame.readUInt32LE(HEADER_BYTES + 4 * i)),
     offsets: Float64Array.from({ length: partitions }, (_, i) => frame.readDoubleLE(offsetsAt + 8 * i)),
   };
 }

@@ -2,17 +2,17 @@ import { u128FromBytes, u128ToBytes } from '../commands/amounts';
 import { decodeTransferCommand } from '../commands/command-codec';
 import { formatId } from '../commands/identifiers';
 import {
-  type ArrivingCrossing,
-  type ArrivingStatus,
-  type CrossingHold,
-  type CrossingTable,
-  groupOf,
+  type IncomingCrossTransfer,
+  type IncomingStatus,
+  type CrossTransferHold,
+  type CrossTransferTable,
+  transactionRangeOf,
   kindOf,
-  type OpenCrossing,
-  REFERS_TO_NOTHING,
-  type SpreadCrossing,
+  type OpenCrossTransfer,
+  NO_REFERENCES,
+  type MultiPayerInfo,
 } from '../tables/crossing-table';
-import { type ProposalAnswer } from '../tables/proposal-table';
+import { type ProposalResponse } from '../tables/proposal-table';
 import { type Tables } from '../tables/tables';
 
 /**
@@ -31,85 +31,90 @@ import { type Tables } from '../tables/tables';
  * RESPONSE     u32 the coordinating partition  u64 offset of the proposal  i64 start, or -1  u8 result
  * ```
  */
-export const CrossingFrame = {
+export const CrossTransferFrame = {
   OPEN: 30,
   FINISHED: 31,
-  ARRIVING: 32,
-  REFERS: 33,
+  INCOMING: 32,
+  REFERENCE: 33,
   HOLD: 34,
-  SPREAD: 35,
-  ANSWER: 36,
+  MULTI_PAYER: 35,
+  RESPONSE: 36,
 } as const;
 const OPEN_BYTES = 98;
-const ARRIVING_BYTES = 42;
-const REFERS_BYTES = 24;
+const INCOMING_BYTES = 42;
+const REFERENCE_BYTES = 24;
 const HOLD_BYTES = 17;
-const SPREAD_BYTES = 45;
-const ANSWER_BYTES = 21;
-const STATUSES: readonly ArrivingStatus[] = ['held', 'refused', 'posted', 'cancelled'];
+const MULTI_PAYER_BYTES = 45;
+const RESPONSE_BYTES = 21;
+const STATUSES: readonly IncomingStatus[] = ['held', 'refused', 'posted', 'cancelled'];
 
 /**
  * Yields the kind and body of each frame. Yields nothing if there has never been a cross-partition transfer, so that
  * older states keep their hash.
  */
-export function* crossingFrames({ crossings }: Tables): Generator<readonly [kind: number, body: Buffer]> {
-  for (const crossing of crossings.open()) yield [CrossingFrame.OPEN, encodeOpen(crossing)];
-  for (const [partition, offset] of crossings.finished()) {
+export function* crossTransferFrames({ crossTransfers }: Tables): Generator<readonly [kind: number, body: Buffer]> {
+  for (const crossTransfer of crossTransfers.open()) yield [CrossTransferFrame.OPEN, encodeOpen(crossTransfer)];
+  for (const [partition, offset] of crossTransfers.finished()) {
     const body = Buffer.alloc(12);
     body.writeUInt32LE(partition, 0);
     writeInteger(body, offset, 4);
-    yield [CrossingFrame.FINISHED, body];
+    yield [CrossTransferFrame.FINISHED, body];
   }
-  for (const crossing of crossings.arriving()) yield [CrossingFrame.ARRIVING, encodeArriving(crossing)];
-  for (const crossing of crossings.open()) {
-    if (crossing.hold !== 0 || crossing.reversed >= 0) yield [CrossingFrame.REFERS, encodeReference(crossing)];
+  for (const crossTransfer of crossTransfers.incoming())
+    yield [CrossTransferFrame.INCOMING, encodeIncoming(crossTransfer)];
+  for (const crossTransfer of crossTransfers.open()) {
+    if (crossTransfer.hold !== 0 || crossTransfer.reversed >= 0)
+      yield [CrossTransferFrame.REFERENCE, encodeReference(crossTransfer)];
   }
-  for (const hold of crossings.pendingHolds()) yield [CrossingFrame.HOLD, encodeHold(hold)];
-  for (const { spread, start, kind } of crossings.open()) {
-    if (spread !== undefined) yield [CrossingFrame.SPREAD, encodeSpread(spread, start, kind === 'proposal')];
+  for (const hold of crossTransfers.pendingHolds()) yield [CrossTransferFrame.HOLD, encodeHold(hold)];
+  for (const { multiPayer, start, kind } of crossTransfers.open()) {
+    if (multiPayer !== undefined)
+      yield [CrossTransferFrame.MULTI_PAYER, encodeMultiPayer(multiPayer, start, kind === 'proposal')];
   }
-  for (const answer of crossings.proposals.answers()) yield [CrossingFrame.ANSWER, encodeAnswer(answer)];
+  for (const response of crossTransfers.proposals.responses())
+    yield [CrossTransferFrame.RESPONSE, encodeResponse(response)];
 }
 
 /** Restores one frame. Returns false if the body is truncated or the frame kind is not one of the kinds above. */
-export function restoreCrossing({ crossings }: Tables, kind: number, body: Buffer): boolean {
-  if (kind === CrossingFrame.OPEN && body.length >= OPEN_BYTES) crossings.putOpen(decodeOpen(body));
-  else if (kind === CrossingFrame.ARRIVING && body.length >= ARRIVING_BYTES)
-    crossings.putArriving(decodeArriving(body));
-  else if (kind === CrossingFrame.FINISHED && body.length === 12) {
-    crossings.finishBefore(body.readUInt32LE(0), readInteger(body, 4));
-  } else if (kind === CrossingFrame.HOLD && body.length === HOLD_BYTES) crossings.putHold(decodeHold(body));
-  else if (kind === CrossingFrame.REFERS && body.length === REFERS_BYTES) {
-    const crossing = crossings.openAt(readInteger(body, 0));
-    if (crossing === undefined) return false;
+export function restoreCrossTransfer({ crossTransfers }: Tables, kind: number, body: Buffer): boolean {
+  if (kind === CrossTransferFrame.OPEN && body.length >= OPEN_BYTES) crossTransfers.putOpen(decodeOpen(body));
+  else if (kind === CrossTransferFrame.INCOMING && body.length >= INCOMING_BYTES)
+    crossTransfers.putIncoming(decodeIncoming(body));
+  else if (kind === CrossTransferFrame.FINISHED && body.length === 12) {
+    crossTransfers.finishBefore(body.readUInt32LE(0), readInteger(body, 4));
+  } else if (kind === CrossTransferFrame.HOLD && body.length === HOLD_BYTES) crossTransfers.putHold(decodeHold(body));
+  else if (kind === CrossTransferFrame.REFERENCE && body.length === REFERENCE_BYTES) {
+    const crossTransfer = crossTransfers.openAt(readInteger(body, 0));
+    if (crossTransfer === undefined) return false;
     const [hold, reversed] = [body.readUInt32LE(16), body.readUInt32LE(20) - 1];
-    crossings.putOpen({ ...crossing, heldSince: readInteger(body, 8), hold, reversed });
-  } else if (kind === CrossingFrame.SPREAD && body.length === SPREAD_BYTES) return restoreSpread(crossings, body);
-  else if (kind === CrossingFrame.ANSWER && body.length === ANSWER_BYTES) {
+    crossTransfers.putOpen({ ...crossTransfer, holdStart: readInteger(body, 8), hold, reversed });
+  } else if (kind === CrossTransferFrame.MULTI_PAYER && body.length === MULTI_PAYER_BYTES)
+    return restoreMultiPayer(crossTransfers, body);
+  else if (kind === CrossTransferFrame.RESPONSE && body.length === RESPONSE_BYTES) {
     const [partition, proposal, start] = [body.readUInt32LE(0), readInteger(body, 4), readInteger(body, 12)];
-    crossings.proposals.putAnswer({ partition, proposal, start, result: body.readUInt8(20) });
+    crossTransfers.proposals.putResponse({ partition, proposal, start, result: body.readUInt8(20) });
   } else return false;
   return true;
 }
 
-function restoreSpread(crossings: CrossingTable, body: Buffer): boolean {
-  const crossing = crossings.openAt(readInteger(body, 0));
-  const command = crossing && decodeTransferCommand(crossing.transfer, 0, crossing.transfer.length);
-  if (!crossing || !command?.group) return false;
+function restoreMultiPayer(crossTransfers: CrossTransferTable, body: Buffer): boolean {
+  const crossTransfer = crossTransfers.openAt(readInteger(body, 0));
+  const command = crossTransfer && decodeTransferCommand(crossTransfer.transfer, 0, crossTransfer.transfer.length);
+  if (!crossTransfer || !command?.group) return false;
   const isProposal = body.readUInt8(8) === 1;
-  const spread = {
+  const multiPayer = {
     digest: Buffer.from(body.subarray(13)),
     id: formatId(command.group.id),
     from: body.readUInt32LE(9),
   };
   // A transfer that is not a proposal is decided by the coordinator, so it has no local transaction.
   const role = isProposal ? ({ kind: 'proposal' } as const) : { group: undefined };
-  crossings.putOpen({ ...crossing, ...role, spread });
+  crossTransfers.putOpen({ ...crossTransfer, ...role, multiPayer });
   return true;
 }
 
-function encodeSpread({ digest, from }: SpreadCrossing, start: number, isProposal: boolean): Buffer {
-  const body = Buffer.alloc(SPREAD_BYTES);
+function encodeMultiPayer({ digest, from }: MultiPayerInfo, start: number, isProposal: boolean): Buffer {
+  const body = Buffer.alloc(MULTI_PAYER_BYTES);
   writeInteger(body, start, 0);
   body.writeUInt8(isProposal ? 1 : 0, 8);
   body.writeUInt32LE(from, 9);
@@ -117,8 +122,8 @@ function encodeSpread({ digest, from }: SpreadCrossing, start: number, isProposa
   return body;
 }
 
-function encodeAnswer({ partition, proposal, start, result }: ProposalAnswer): Buffer {
-  const body = Buffer.alloc(ANSWER_BYTES);
+function encodeResponse({ partition, proposal, start, result }: ProposalResponse): Buffer {
+  const body = Buffer.alloc(RESPONSE_BYTES);
   body.writeUInt32LE(partition, 0);
   writeInteger(body, proposal, 4);
   writeInteger(body, start, 12);
@@ -126,29 +131,29 @@ function encodeAnswer({ partition, proposal, start, result }: ProposalAnswer): B
   return body;
 }
 
-function encodeOpen(crossing: OpenCrossing): Buffer {
-  const { decision } = crossing;
-  const head = Buffer.alloc(OPEN_BYTES);
-  writeInteger(head, crossing.start, 0);
-  writeInteger(head, crossing.time, 8);
-  head.writeUInt32LE(crossing.to, 16);
-  head.writeUInt32LE(crossing.debit, 20);
-  head.writeUInt32LE(crossing.credit, 24);
-  head.writeUInt32LE(crossing.subject, 28);
-  u128ToBytes(crossing.amount).copy(head, 32);
-  u128ToBytes(crossing.moved).copy(head, 48);
-  crossing.id.forEach((word, i) => head.writeUInt32LE(word, 64 + 4 * i));
+function encodeOpen(crossTransfer: OpenCrossTransfer): Buffer {
+  const { decision } = crossTransfer;
+  const header = Buffer.alloc(OPEN_BYTES);
+  writeInteger(header, crossTransfer.start, 0);
+  writeInteger(header, crossTransfer.time, 8);
+  header.writeUInt32LE(crossTransfer.to, 16);
+  header.writeUInt32LE(crossTransfer.debit, 20);
+  header.writeUInt32LE(crossTransfer.credit, 24);
+  header.writeUInt32LE(crossTransfer.subject, 28);
+  u128ToBytes(crossTransfer.amount).copy(header, 32);
+  u128ToBytes(crossTransfer.moved).copy(header, 48);
+  crossTransfer.id.forEach((word, i) => header.writeUInt32LE(word, 64 + 4 * i));
   if (decision !== undefined) {
-    head.writeUInt8(1, 80);
-    head.writeUInt8(decision.result, 81);
-    writeInteger(head, decision.offset, 82);
-    writeInteger(head, decision.time, 90);
+    header.writeUInt8(1, 80);
+    header.writeUInt8(decision.result, 81);
+    writeInteger(header, decision.offset, 82);
+    writeInteger(header, decision.time, 90);
   }
-  return Buffer.concat([head, crossing.transfer]);
+  return Buffer.concat([header, crossTransfer.transfer]);
 }
 
 /** Copies all data, because the frame's buffer is reused. */
-function decodeOpen(body: Buffer): OpenCrossing {
+function decodeOpen(body: Buffer): OpenCrossTransfer {
   const isDecided = body.readUInt8(80) === 1;
   const start = readInteger(body, 0);
   const transfer = Buffer.from(body.subarray(OPEN_BYTES));
@@ -165,51 +170,51 @@ function decodeOpen(body: Buffer): OpenCrossing {
     id: Uint32Array.from({ length: 4 }, (_, i) => body.readUInt32LE(64 + 4 * i)),
     kind: kindOf(command),
     transfer,
-    group: groupOf(start, command?.group),
-    ...REFERS_TO_NOTHING,
+    group: transactionRangeOf(start, command?.group),
+    ...NO_REFERENCES,
     decision: isDecided
       ? { result: body.readUInt8(81), offset: readInteger(body, 82), time: readInteger(body, 90) }
       : undefined,
   };
 }
 
-function encodeReference({ start, heldSince, hold, reversed }: OpenCrossing): Buffer {
-  const body = Buffer.alloc(REFERS_BYTES);
+function encodeReference({ start, holdStart, hold, reversed }: OpenCrossTransfer): Buffer {
+  const body = Buffer.alloc(REFERENCE_BYTES);
   writeInteger(body, start, 0);
-  writeInteger(body, heldSince, 8);
+  writeInteger(body, holdStart, 8);
   body.writeUInt32LE(hold, 16);
   body.writeUInt32LE(reversed + 1, 20);
   return body;
 }
 
-function encodeHold({ start, partition, hold, isPayers }: CrossingHold): Buffer {
+function encodeHold({ start, partition, hold, isPayerSide }: CrossTransferHold): Buffer {
   const body = Buffer.alloc(HOLD_BYTES);
   writeInteger(body, start, 0);
   body.writeUInt32LE(partition, 8);
   body.writeUInt32LE(hold, 12);
-  body.writeUInt8(isPayers ? 1 : 0, 16);
+  body.writeUInt8(isPayerSide ? 1 : 0, 16);
   return body;
 }
 
-function decodeHold(body: Buffer): CrossingHold {
+function decodeHold(body: Buffer): CrossTransferHold {
   const [partition, hold] = [body.readUInt32LE(8), body.readUInt32LE(12)];
-  return { start: readInteger(body, 0), partition, hold, isPayers: body.readUInt8(16) === 1 };
+  return { start: readInteger(body, 0), partition, hold, isPayerSide: body.readUInt8(16) === 1 };
 }
 
-function encodeArriving(crossing: ArrivingCrossing): Buffer {
-  const head = Buffer.alloc(ARRIVING_BYTES);
-  writeInteger(head, crossing.start, 0);
-  head.writeUInt32LE(crossing.from, 8);
-  head.writeUInt32LE(crossing.debit, 12);
-  head.writeUInt32LE(crossing.credit, 16);
-  head.writeUInt32LE(crossing.subject, 20);
-  u128ToBytes(crossing.amount).copy(head, 24);
-  head.writeUInt8(STATUSES.indexOf(crossing.status), 40);
-  head.writeUInt8(crossing.result, 41);
-  return Buffer.concat([head, crossing.transfer]);
+function encodeIncoming(crossTransfer: IncomingCrossTransfer): Buffer {
+  const header = Buffer.alloc(INCOMING_BYTES);
+  writeInteger(header, crossTransfer.start, 0);
+  header.writeUInt32LE(crossTransfer.from, 8);
+  header.writeUInt32LE(crossTransfer.debit, 12);
+  header.writeUInt32LE(crossTransfer.credit, 16);
+  header.writeUInt32LE(crossTransfer.subject, 20);
+  u128ToBytes(crossTransfer.amount).copy(header, 24);
+  header.writeUInt8(STATUSES.indexOf(crossTransfer.status), 40);
+  header.writeUInt8(crossTransfer.result, 41);
+  return Buffer.concat([header, crossTransfer.transfer]);
 }
 
-function decodeArriving(body: Buffer): ArrivingCrossing {
+function decodeIncoming(body: Buffer): IncomingCrossTransfer {
   return {
     start: readInteger(body, 0),
     from: body.readUInt32LE(8),
@@ -219,7 +224,7 @@ function decodeArriving(body: Buffer): ArrivingCrossing {
     amount: u128FromBytes(body, 24),
     status: STATUSES[body.readUInt8(40)] ?? 'cancelled',
     result: body.readUInt8(41),
-    transfer: Buffer.from(body.subarray(ARRIVING_BYTES)),
+    transfer: Buffer.from(body.subarray(INCOMING_BYTES)),
   };
 }
 

@@ -9,7 +9,7 @@
 import { type ProducerState, type ProducerTable } from '../tables/producer-table';
 import { SnapshotFormatError } from './snapshot-format';
 
-const HEAD_BYTES = 32;
+const HEADER_BYTES = 32;
 const RUN_BYTES = 24;
 const FRAME_BYTES = 64 << 10;
 
@@ -30,14 +30,14 @@ export function encodeProducers(producers: ProducerTable): readonly Buffer[] {
 }
 
 function encodeProducer(id: bigint, { epoch, next, time, runs }: ProducerState): Buffer {
-  const bytes = Buffer.allocUnsafe(HEAD_BYTES + runs.length * RUN_BYTES);
+  const bytes = Buffer.allocUnsafe(HEADER_BYTES + runs.length * RUN_BYTES);
   bytes.writeBigUInt64LE(id, 0);
   bytes.writeUInt32LE(epoch, 8);
   bytes.writeUInt32LE(runs.length, 12);
   bytes.writeBigUInt64LE(BigInt(next), 16);
   bytes.writeBigUInt64LE(BigInt(time), 24);
   for (const [i, { sequence, offset, count }] of runs.entries()) {
-    const at = HEAD_BYTES + i * RUN_BYTES;
+    const at = HEADER_BYTES + i * RUN_BYTES;
     bytes.writeBigUInt64LE(BigInt(sequence), at);
     bytes.writeBigUInt64LE(BigInt(offset), at + 8);
     bytes.writeBigUInt64LE(BigInt(count), at + 16);
@@ -49,7 +49,7 @@ function encodeProducer(id: bigint, { epoch, next, time, runs }: ProducerState):
 export function decodeProducers(frame: Buffer, producers: ProducerTable): void {
   const integer = (at: number): number => Number(frame.readBigUInt64LE(at));
   for (let at = 0; at < frame.length;) {
-    const runsAt = at + HEAD_BYTES;
+    const runsAt = at + HEADER_BYTES;
     const end = runsAt > frame.length ? Infinity : runsAt + frame.readUInt32LE(at + 12) * RUN_BYTES;
     if (end > frame.length) throw new SnapshotFormatError('A producer in the snapshot is truncated.');
     const runs = Array.from({ length: (end - runsAt) / RUN_BYTES }, (_, i) => {

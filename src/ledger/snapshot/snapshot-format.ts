@@ -44,7 +44,7 @@ export const FrameKind = {
   TRANSFERS: 7,
   HOLDS: 8,
   REVERSALS: 9,
-  GROUPS: 10,
+  TRANSACTIONS: 10,
   END: 11,
   EXTRAS: 12,
   ACCESS_KEY: 13,
@@ -61,7 +61,7 @@ export const FrameKind = {
 /** Returns the sort key that determines the order of frames in a snapshot. */
 export function frameOrder(kind: number): number {
   if (kind === FrameKind.EXTRAS) return FrameKind.TRANSFERS + 0.5;
-  return kind > FrameKind.EXTRAS ? FrameKind.GROUPS + kind / 100 : kind;
+  return kind > FrameKind.EXTRAS ? FrameKind.TRANSACTIONS + kind / 100 : kind;
 }
 
 export const FRAME_HEADER_BYTES = 8;
@@ -74,7 +74,7 @@ const VERSION = 4;
  * Format version that is still written under rules version 1, where all extras are in the arena. The number is part of
  * the state hash, so it must not change.
  */
-const WITHOUT_EXTRAS = 3;
+const VERSION_WITHOUT_EXTRAS = 3;
 /** Oldest readable format version. Its hold rows have no accounts, and it has no archive. */
 const OLDEST_VERSION = 2;
 /** Size of the HEAD frame, excluding the counts by result. */
@@ -103,7 +103,7 @@ export interface SnapshotCounts {
   readonly arenaBytes: number;
   readonly holds: number;
   readonly reversals: number;
-  readonly groups: number;
+  readonly transactions: number;
 }
 
 /**
@@ -112,7 +112,7 @@ export interface SnapshotCounts {
  */
 export function encodeHead(tables: Tables, archived = 0): Buffer {
   const { lengthsFrom } = tables.transfers.extras;
-  const version = lengthsFrom === Infinity ? WITHOUT_EXTRAS : VERSION;
+  const version = lengthsFrom === Infinity ? VERSION_WITHOUT_EXTRAS : VERSION;
   const bytes = headBytes(version);
   const head = Buffer.alloc(bytes + 8 * RESULT_CODE_COUNT);
   head.writeUInt32LE(MAGIC, 0);
@@ -132,7 +132,7 @@ export function encodeHead(tables: Tables, archived = 0): Buffer {
   head.writeUInt32LE(tables.holds.count, 80);
   head.writeUInt32LE(archived, 84);
   head.writeUInt32LE(tables.reversals.count, 64);
-  head.writeUInt32LE(tables.groups.count, 68);
+  head.writeUInt32LE(tables.transactions.count, 68);
   writeInteger(head, tables.dedupAge, 72);
   tables.transfersByResult.forEach((count, result) => writeInteger(head, count, bytes + 8 * result));
   return head;
@@ -175,7 +175,7 @@ export function decodeHead(head: Buffer, tables: Tables): SnapshotCounts {
     arenaBytes: readInteger(head, 48),
     holds: head.readUInt32LE(80),
     reversals: head.readUInt32LE(64),
-    groups: head.readUInt32LE(68),
+    transactions: head.readUInt32LE(68),
   };
 }
 

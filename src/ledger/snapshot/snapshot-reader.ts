@@ -1,4 +1,4 @@
-import { restoreCrossing } from './crossing-format';
+import { restoreCrossTransfer } from './crossing-format';
 import { HOLD_WORDS } from '../tables/hold-table';
 import { type PagedRows } from '../tables/paged-rows';
 import { type RowArchive } from '../tables/row-archive';
@@ -21,7 +21,7 @@ import {
 } from './snapshot-format';
 import { decodeWebhook } from './webhook-frames';
 
-const FIRST_FRAME_BYTES = 64 << 10;
+const INITIAL_BUFFER_BYTES = 64 << 10;
 
 /**
  * Restores the tables from a snapshot that arrives in chunks of any size:
@@ -32,7 +32,7 @@ export class SnapshotReader {
   private digestPages = 0;
   private counts: SnapshotCounts | undefined;
   /** The frame being received. It is allocated outside Node's buffer pool, because its content must be word-aligned. */
-  private frame = Buffer.allocUnsafeSlow(FIRST_FRAME_BYTES);
+  private frame = Buffer.allocUnsafeSlow(INITIAL_BUFFER_BYTES);
   private filled = 0;
   private lastKind = 0;
 
@@ -53,11 +53,11 @@ export class SnapshotReader {
   push(chunk: Buffer): void {
     for (let at = 0; at < chunk.length;) {
       const wanted = this.filled < FRAME_HEADER_BYTES ? FRAME_HEADER_BYTES : this.frameBytes();
-      const taken = chunk.copy(this.frame, this.filled, at, at + wanted - this.filled);
-      at += taken;
-      this.filled += taken;
+      const copied = chunk.copy(this.frame, this.filled, at, at + wanted - this.filled);
+      at += copied;
+      this.filled += copied;
       if (this.filled < FRAME_HEADER_BYTES || this.filled < this.frameBytes()) continue;
-      this.takeFrame(this.frame.readUInt32LE(0), this.frame.subarray(FRAME_HEADER_BYTES, this.filled));
+      this.restoreFrame(this.frame.readUInt32LE(0), this.frame.subarray(FRAME_HEADER_BYTES, this.filled));
       this.filled = 0;
     }
   }
@@ -77,7 +77,7 @@ export class SnapshotReader {
   /** Returns the tables after the whole snapshot was pushed. */
   finish(): Tables {
     const { tables, counts } = this;
-    const { accounts, arena, groups, holds, ledgers, limits, reversals, transfers } = tables;
+    const { accounts, arena, transactions, holds, ledgers, limits, reversals, transfers } = tables;
     if (this.lastKind !== FrameKind.END || this.filled > 0 || counts === undefined) {
       throw new SnapshotFormatError('The snapshot is not complete: its end marker is missing.');
     }
@@ -91,23 +91,23 @@ export class SnapshotReader {
       arena.bytes === counts.arenaBytes &&
       holds.count === counts.holds &&
       reversals.count === counts.reversals &&
-      groups.count === counts.groups &&
+      transactions.count === counts.transactions &&
       counts.accounts > 0;
     if (!complete) throw new SnapshotFormatError('The snapshot does not have as many rows as its header says.');
     accounts.indexAll();
     transfers.indexAll();
     reversals.indexAll();
-    groups.indexAll();
+    transactions.indexAll();
     tables.expiries.rebuild();
     return tables;
   }
 
   private checkArchive(expected: number): void {
     const found = this.archive?.rows ?? 0;
-    if (expected !== found) throw wrongArchive(expected, found);
+    if (expected !== found) throw archiveMismatchError(expected, found);
   }
 
-  private takeFrame(kind: number, body: Buffer): void {
+  private restoreFrame(kind: number, body: Buffer): void {
     const { tables } = this;
     if (
       frameOrder(kind) < frameOrder(this.lastKind) ||
@@ -126,26 +126,26 @@ export class SnapshotReader {
         tables.ledgers.add(decodeLedger(body));
         return;
       case FrameKind.LIMITS:
-        return takeRows(tables.limits.rows, body);
+        return restoreRows(tables.limits.rows, body);
       case FrameKind.HOT:
-        return takeRows(tables.accounts.hot, body);
+        return restoreRows(tables.accounts.hot, body);
       case FrameKind.COLD:
-        return takeRows(tables.accounts.cold, body);
+        return restoreRows(tables.accounts.cold, body);
       case FrameKind.ARENA:
-        if (!tables.arena.restorePage(body)) throw badPage(kind);
+        if (!tables.arena.restorePage(body)) throw invalidPageError(kind);
         return;
       case FrameKind.TRANSFERS:
-        return takeRows(tables.transfers.rows, body);
+        return restoreRows(tables.transfers.rows, body);
       case FrameKind.EXTRAS:
-        if (!tables.transfers.extras.restore(body)) throw badPage(body.length);
+        if (!tables.transfers.extras.restore(body)) throw invalidPageError(body.length);
         return;
       case FrameKind.HOLDS:
-        if (this.counts?.version !== 2) return takeRows(tables.holds.rows, body);
-        return takeRows(tables.holds.rows, convertOldHolds(body, tables.transfers));
+        if (this.counts?.version !== 2) return restoreRows(tables.holds.rows, body);
+        return restoreRows(tables.holds.rows, convertOldHolds(body, tables.transfers));
       case FrameKind.REVERSALS:
-        return takeRows(tables.reversals.rows, body);
-      case FrameKind.GROUPS:
-        return takeRows(tables.groups.rows, body);
+        return restoreRows(tables.reversals.rows, body);
+      case FrameKind.TRANSACTIONS:
+        return restoreRows(tables.transactions.rows, body);
       case FrameKind.ACCESS_KEY:
         return tables.access.add(decodeAccessKey(body));
       case FrameKind.ACCESS_POLICY:
@@ -158,10 +158,10 @@ export class SnapshotReader {
       case FrameKind.PRODUCERS:
         return decodeProducers(body, tables.producers);
       case FrameKind.PRODUCER_KEYS:
-        if (!tables.producers.keys.restore(body)) throw badPage(body.length);
+        if (!tables.producers.keys.restore(body)) throw invalidPageError(body.length);
         return;
       case FrameKind.KEY_DIGESTS:
-        if (!tables.producers.keys.restoreDigests(this.digestPages++, body)) throw badPage(body.length);
+        if (!tables.producers.keys.restoreDigests(this.digestPages++, body)) throw invalidPageError(body.length);
         return;
       case FrameKind.CONSUMER:
         return tables.positions.restore(decodeConsumer(body));
@@ -170,24 +170,24 @@ export class SnapshotReader {
       case FrameKind.END:
         return;
       default:
-        if (restoreCrossing(tables, kind, body)) return;
+        if (restoreCrossTransfer(tables, kind, body)) return;
         throw new SnapshotFormatError(`A frame of kind ${kind} is not known to this version, or is truncated.`);
     }
   }
 }
 
-function wrongArchive(expected: number, found: number): SnapshotFormatError {
+function archiveMismatchError(expected: number, found: number): SnapshotFormatError {
   return new SnapshotFormatError(
     `The snapshot needs an archive with the first ${expected} transfers, but the archive has ${found}.`,
   );
 }
 
-function takeRows(table: PagedRows, body: Buffer): void {
+function restoreRows(table: PagedRows, body: Buffer): void {
   const words = new Uint32Array(body.buffer, body.byteOffset, Math.floor(body.length / 4));
-  if (body.length % 4 !== 0 || !table.restorePage(words)) throw badPage(body.length);
+  if (body.length % 4 !== 0 || !table.restorePage(words)) throw invalidPageError(body.length);
 }
 
-function badPage(length: number): SnapshotFormatError {
+function invalidPageError(length: number): SnapshotFormatError {
   return new SnapshotFormatError(`A page of ${length} bytes in the snapshot does not fit its table.`);
 }
 

@@ -1,5 +1,5 @@
 import { ARENA_PAGE_BYTES } from '../tables/byte-arena';
-import { crossingFrames } from './crossing-format';
+import { crossTransferFrames } from './crossing-format';
 import { type CapturedRows, type PagedRows } from '../tables/paged-rows';
 import { encodeCatalog } from './catalog-frames';
 import { encodeConsumer } from './consumer-frames';
@@ -12,7 +12,7 @@ import {
   FRAME_HEADER_BYTES,
   FrameKind,
 } from './snapshot-format';
-import { STORES_KEY_DIGESTS, type Tables } from '../tables/tables';
+import { KEY_DIGESTS_VERSION, type Tables } from '../tables/tables';
 import { encodeWebhook } from './webhook-frames';
 
 /**
@@ -22,7 +22,7 @@ import { encodeWebhook } from './webhook-frames';
  */
 export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const { accounts, limits, transfers, arena } = tables;
-  const { holds, reversals, groups } = tables;
+  const { holds, reversals, transactions } = tables;
   const { archived } = transfers;
   const head = [frame(FrameKind.HEAD, encodeHead(tables, archived))];
   for (const ledger of tables.ledgers.all()) head.push(frame(FrameKind.LEDGER, encodeLedger(ledger)));
@@ -34,17 +34,17 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const texts = arena.capture();
   const holdRows = holds.rows.freeze();
   const reversalRows = reversals.rows.freeze();
-  const groupRows = groups.rows.capture();
+  const transactionRows = transactions.rows.capture();
   const access = accessFrames(tables);
   const catalog = encodeCatalog(tables.catalog);
   const producers = encodeProducers(tables.producers);
   const keys = tables.producers.keys.capture();
-  const digests = tables.rulesVersion >= STORES_KEY_DIGESTS ? tables.producers.keys.captureDigests() : [];
+  const digests = tables.rulesVersion >= KEY_DIGESTS_VERSION ? tables.producers.keys.captureDigests() : [];
   const consumers = tables.positions.all().map(encodeConsumer);
   const webhooks = tables.webhooks.all().map(encodeWebhook);
   // Subject names never change, so the ones that exist now can be encoded lazily.
   const subjects = encodeSubjects(tables.subjects, 1, tables.subjects.count);
-  const crossings = Array.from(crossingFrames(tables), ([kind, body]) => frame(kind, body));
+  const crossTransfers = Array.from(crossTransferFrames(tables), ([kind, body]) => frame(kind, body));
   function* frames(): Generator<Buffer> {
     yield* head;
     yield* rowFrames(FrameKind.LIMITS, limitRows, limits.rows);
@@ -59,7 +59,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
       yield* pageFrame(FrameKind.EXTRAS, page.buffer as ArrayBuffer, page.byteOffset, page.length);
     yield* rowFrames(FrameKind.HOLDS, holdRows, holds.rows);
     yield* rowFrames(FrameKind.REVERSALS, reversalRows, reversals.rows);
-    yield* rowFrames(FrameKind.GROUPS, groupRows, groups.rows);
+    yield* rowFrames(FrameKind.TRANSACTIONS, transactionRows, transactions.rows);
     yield* access;
     for (const piece of subjects) yield frame(FrameKind.SUBJECTS, piece);
     for (const piece of catalog) yield frame(FrameKind.CATALOG, piece);
@@ -68,10 +68,10 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
     for (const consumer of consumers) yield frame(FrameKind.CONSUMER, consumer);
     for (const webhook of webhooks) yield frame(FrameKind.WEBHOOK, webhook);
     for (const page of digests) yield frame(FrameKind.KEY_DIGESTS, page);
-    yield* crossings;
+    yield* crossTransfers;
     yield frame(FrameKind.END, Buffer.alloc(0));
   }
-  return endingWith(frames(), () => {
+  return withCleanup(frames(), () => {
     accounts.hot.thaw(hot);
     accounts.cold.thaw(cold);
     holds.rows.thaw(holdRows);
@@ -88,18 +88,18 @@ function accessFrames({ access }: Tables): readonly Buffer[] {
  * Yields `pieces` and calls `cleanup` once when iteration ends. The generator is started here, because a generator that
  * is closed before it starts would skip its `finally` block.
  */
-export function endingWith(pieces: Generator<Buffer>, atEnd: () => void): Iterable<Buffer> {
+export function withCleanup(pieces: Generator<Buffer>, cleanup: () => void): Iterable<Buffer> {
   function* guarded(): Generator<Buffer> {
     try {
       yield NO_BYTES;
       yield* pieces;
     } finally {
-      atEnd();
+      cleanup();
     }
   }
-  const begun = guarded();
-  begun.next();
-  return begun;
+  const started = guarded();
+  started.next();
+  return started;
 }
 
 const NO_BYTES = Buffer.alloc(0);

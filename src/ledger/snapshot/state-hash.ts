@@ -1,5 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
-import { crossingFrames } from './crossing-format';
+import { crossTransferFrames } from './crossing-format';
 import { type PagedRows } from '../tables/paged-rows';
 import { type CatalogTable } from '../tables/catalog-table';
 import { type Tables } from '../tables/tables';
@@ -15,7 +15,7 @@ import { encodeAccessKey, encodeHead, encodeLedger, encodeSubjects } from './sna
  */
 export class StateHasher {
   private readonly arena = new RunningHash();
-  private readonly groups = new RunningHash();
+  private readonly transactions = new RunningHash();
   private readonly subjects = createHash('sha256');
   private subjectsHashed = 0;
   private readonly catalog: CatalogHash;
@@ -25,7 +25,7 @@ export class StateHasher {
   }
 
   hash(): string {
-    const { accounts, arena, groups, holds, ledgers, limits, reversals, transfers } = this.tables;
+    const { accounts, arena, transactions, holds, ledgers, limits, reversals, transfers } = this.tables;
     const texts = arena.capture();
     const total = createHash('sha256').update(encodeHead(this.tables));
     for (const ledger of ledgers.all()) total.update(encodeLedger(ledger));
@@ -36,14 +36,14 @@ export class StateHasher {
     total.update(transfers.chain.digest());
     updateRows(total, holds.rows);
     updateRows(total, reversals.rows);
-    total.update(this.groups.digest(groups.rows.pages, bytesInLastPage(groups.rows)));
+    total.update(this.transactions.digest(transactions.rows.pages, bytesInLastPage(transactions.rows)));
     updateAccess(total, this.tables);
     this.updateSubjects(total);
     this.catalog.addTo(total);
     updatePositions(total, this.tables);
     for (const piece of encodeProducers(this.tables.producers)) total.update(piece);
     for (const page of this.tables.producers.keys.capture()) total.update(page);
-    for (const [, body] of crossingFrames(this.tables)) total.update(body);
+    for (const [, body] of crossTransferFrames(this.tables)) total.update(body);
     return total.digest('hex');
   }
 
@@ -140,7 +140,7 @@ export class StateSlices {
   /** SHA-256 over everything that is not in a table, and the rows of slice `number` as they are now. */
   digest(number: number): Buffer {
     const hash = createHash('sha256').update(encodeHead(this.tables));
-    const tables = this.changing();
+    const tables = this.mutableTables();
     const total = tables.reduce((sum, table) => sum + table.rows * bytesPerRow(table), 0);
     const slices = Math.max(1, Math.ceil(total / this.sliceBytes));
     const from = (number % slices) * this.sliceBytes;
@@ -151,7 +151,7 @@ export class StateSlices {
     // Only the counts are hashed. Hashing all producers would take too long, and they are copied from the log without
     // any decision.
     if (!producers.isEmpty) hash.update(`${producers.count} ${producers.keys.count}`);
-    for (const [, body] of crossingFrames(this.tables)) hash.update(body);
+    for (const [, body] of crossTransferFrames(this.tables)) hash.update(body);
     // Include the position, so that two slices with identical rows have different hashes.
     hash.update(String(from));
     let before = 0;
@@ -165,7 +165,7 @@ export class StateSlices {
   }
 
   /** Tables whose rows can change, beginning with the balances. */
-  private changing(): readonly PagedRows[] {
+  private mutableTables(): readonly PagedRows[] {
     const { accounts, limits, holds, reversals } = this.tables;
     return [accounts.hot, accounts.cold, limits.rows, holds.rows, reversals.rows];
   }

@@ -84,13 +84,13 @@ function assertPosted(tables: Tables): void {
     addTo(debitsHeld, holds.debit(hold), holds.amount(hold));
     addTo(creditsHeld, holds.credit(hold), holds.amount(hold));
   }
-  for (const { debit, credit, moved, decision, kind } of tables.crossings.open()) {
+  for (const { debit, credit, moved, decision, kind } of tables.crossTransfers.open()) {
     // A post or void puts no amount on hold itself.
     if (decision !== undefined || kind === 'post' || kind === 'void') continue;
     addTo(debitsHeld, debit, moved);
     addTo(creditsHeld, credit, moved);
   }
-  for (const { debit, credit, amount, status } of tables.crossings.arriving()) {
+  for (const { debit, credit, amount, status } of tables.crossTransfers.incoming()) {
     if (status !== 'held') continue;
     addTo(debitsHeld, debit, amount);
     addTo(creditsHeld, credit, amount);

@@ -29,11 +29,11 @@ export class AccessTable {
     return [...this.byName.values()];
   }
 
-  named(name: string): AccessKey | undefined {
+  findByName(name: string): AccessKey | undefined {
     return this.byName.get(name);
   }
 
-  withHash(hash: Buffer): AccessKey | undefined {
+  findByHash(hash: Buffer): AccessKey | undefined {
     return this.byHash.get(hash.toString('latin1'));
   }
 

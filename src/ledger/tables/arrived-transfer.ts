@@ -1,4 +1,4 @@
-import { placeWords } from '../commands/crossing-place';
+import { writeOriginKey } from '../commands/crossing-place';
 import { IdFields, IdKind } from '../commands/transfer-fields';
 import { type TransferTable } from './transfer-table';
 
@@ -8,10 +8,10 @@ import { type TransferTable } from './transfer-table';
  * @param start offset of the `start_crossing` record in that partition
  * @returns the transfer's row, or -1
  */
-export function findArrived(transfers: TransferTable, from: number, start: number, id: Uint8Array): number {
-  const place = new IdFields();
-  place.kind = IdKind.TEXT;
-  place.textLength = id.length;
-  placeWords(from, start, place.words);
-  return transfers.find(transfers.hashOf(place.words, 0), id, place);
+export function findIncomingTransfer(transfers: TransferTable, from: number, start: number, id: Uint8Array): number {
+  const key = new IdFields();
+  key.kind = IdKind.TEXT;
+  key.textLength = id.length;
+  writeOriginKey(from, start, key.words);
+  return transfers.find(transfers.hashOf(key.words, 0), id, key);
 }

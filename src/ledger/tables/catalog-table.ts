@@ -19,7 +19,7 @@ export interface CatalogPartition {
    * member without the group's data must wait for the leader. Otherwise, new members could start a second, conflicting
    * log.
    */
-  readonly isFounding: boolean;
+  readonly isBootstrap: boolean;
 }
 
 export interface CatalogStream {
@@ -90,7 +90,7 @@ export class CatalogTable {
   create(name: string, partitions: number, createdAt: number): void {
     this.restoreStream({ name, partitions, createdAt, firstGroup: this.nextGroup });
     for (let partition = 0; partition < partitions; partition++) {
-      this.setGroup({ group: this.nextGroup++, stream: name, partition, members: [], isFounding: false });
+      this.setGroup({ group: this.nextGroup++, stream: name, partition, members: [], isBootstrap: false });
     }
   }
 

@@ -1,10 +1,10 @@
-import { type GroupPlace, type ReferringCommand, type TransferCommand } from '../commands/commands';
+import { type TransactionPosition, type ReferringCommand, type TransferCommand } from '../commands/commands';
 import { type ResultCode } from '../commands/result-codes';
 import { TransferFlag } from '../commands/transfer-fields';
 import { ProposalTable } from './proposal-table';
 
 /** The decision on a cross-partition transfer, with the offset and time of the record that made it. */
-export interface CrossingDecision {
+export interface CrossTransferDecision {
   /** OK if the transfer was posted, and otherwise the reason for cancelling it. */
   readonly result: ResultCode;
   readonly offset: number;
@@ -14,14 +14,14 @@ export interface CrossingDecision {
 /**
  * The transaction of a cross-partition transfer. Its records are consecutive, so `first` and `size` identify them all.
  */
-export interface CrossingGroup {
+export interface TransactionRange {
   /** Offset of the record that started the transaction's first transfer. */
   readonly first: number;
   readonly size: number;
 }
 
 /** Additional data of a transfer that belongs to a multi-payer transaction. */
-export interface SpreadCrossing {
+export interface MultiPayerInfo {
   /** SHA-256 hash of all transfers in the transaction. */
   readonly digest: Buffer;
   /** Id of the transaction, as text. */
@@ -35,10 +35,10 @@ export interface SpreadCrossing {
  * - `expiry`: a cross-partition hold has expired, and the payee's partition must release it too.
  * - `proposal`: this partition coordinates a multi-payer transaction. A proposal puts nothing on hold.
  */
-export type CrossingKind = 'plain' | 'pending' | 'post' | 'void' | 'reversal' | 'expiry' | 'proposal';
+export type CrossTransferKind = 'plain' | 'pending' | 'post' | 'void' | 'reversal' | 'expiry' | 'proposal';
 
 /** A cross-partition transfer in the payer's partition, from its `start_crossing` record until it is finished. */
-export interface OpenCrossing {
+export interface OpenCrossTransfer {
   /** Offset of the record that started the transfer, which identifies the transfer in both partitions. */
   readonly start: number;
   /** Time of the start record's batch, in microseconds. */
@@ -55,32 +55,32 @@ export interface OpenCrossing {
   readonly subject: number;
   /** The id as four words. For a text id, these are its hash. */
   readonly id: Uint32Array;
-  readonly kind: CrossingKind;
+  readonly kind: CrossTransferKind;
   /** The encoded `ledger.v1.TransferCommand`; empty for an expiry. */
   readonly transfer: Buffer;
-  readonly group: CrossingGroup | undefined;
+  readonly group: TransactionRange | undefined;
   /** Number of the hold that the transfer created, posts or releases; 0 if there is none. */
   readonly hold: number;
   /** For a post, void or expiry: the offset at which the pending transfer started. */
-  readonly heldSince: number;
+  readonly holdStart: number;
   /** Row of the transfer that this one reverses; -1 if there is none. */
   readonly reversed: number;
   /** Undefined until the transfer is decided. */
-  readonly decision: CrossingDecision | undefined;
+  readonly decision: CrossTransferDecision | undefined;
   /**
    * Set for a proposal, and for a transfer that was started by a proposal. In the latter case, `group` is undefined.
    */
-  readonly spread?: SpreadCrossing | undefined;
+  readonly multiPayer?: MultiPayerInfo | undefined;
 }
 
 /** `cancelled` also covers a transfer that was cancelled before its `reserve_crossing` arrived. */
-export type ArrivingStatus = 'held' | 'refused' | 'posted' | 'cancelled';
+export type IncomingStatus = 'held' | 'refused' | 'posted' | 'cancelled';
 
 /** A pending hold whose other account is in another partition. Both partitions have an entry with the same `start`. */
-export interface CrossingHold {
+export interface CrossTransferHold {
   readonly hold: number;
   /** Whether the payer is in this partition. */
-  readonly isPayers: boolean;
+  readonly isPayerSide: boolean;
   /** The other partition. */
   readonly partition: number;
   /** Offset in the payer's partition at which the pending transfer started. */
@@ -88,11 +88,11 @@ export interface CrossingHold {
 }
 
 /** A cross-partition transfer in the payee's partition. */
-export interface ArrivingCrossing {
+export interface IncomingCrossTransfer {
   /** The payer's partition, and the offset of the `start_crossing` record in it. */
   readonly from: number;
   readonly start: number;
-  readonly status: ArrivingStatus;
+  readonly status: IncomingStatus;
   /** The reason if the transfer was refused, and otherwise OK. */
   readonly result: ResultCode;
   /** Handles of the in-transit account for the payer's partition and of the payee. 0 if nothing was put on hold. */
@@ -109,19 +109,19 @@ export interface ArrivingCrossing {
  * The cross-partition transfers that are in progress. Entries are immutable and are replaced on update. The table stays
  * small because the leaders limit how many transfers they have in flight.
  */
-export class CrossingTable {
-  private readonly openByStart = new Map<number, OpenCrossing>();
+export class CrossTransferTable {
+  private readonly openByStart = new Map<number, OpenCrossTransfer>();
   /** The undecided transfers, by the hash of their id. Two ids can have the same hash. */
-  private readonly undecided = new Map<number, readonly OpenCrossing[]>();
-  private readonly arrivingFrom = new Map<number, Map<number, ArrivingCrossing>>();
+  private readonly undecided = new Map<number, readonly OpenCrossTransfer[]>();
+  private readonly incomingByPartition = new Map<number, Map<number, IncomingCrossTransfer>>();
   /** For each partition, the offset before which all of its transfers have finished and can be discarded here. */
   private readonly finishedBefore = new Map<number, number>();
 
   /** Pending holds by hold number, and the numbers of incoming holds by origin (partition and start offset). */
-  private readonly holds = new Map<number, CrossingHold>();
-  private readonly holdsFrom = new Map<string, number>();
+  private readonly holds = new Map<number, CrossTransferHold>();
+  private readonly incomingHolds = new Map<string, number>();
   /** Total amount of the undecided reversals, by the row of the transfer that they reverse. */
-  private readonly reversing = new Map<number, bigint>();
+  private readonly undecidedReversals = new Map<number, bigint>();
   readonly proposals = new ProposalTable();
 
   /** @param hashOf computes the hash of an id; see TransferTable */
@@ -143,16 +143,16 @@ export class CrossingTable {
   }
 
   /** Returns the open transfers in the order in which they started. */
-  open(): IterableIterator<OpenCrossing> {
+  open(): IterableIterator<OpenCrossTransfer> {
     return this.openByStart.values();
   }
 
-  openAt(start: number): OpenCrossing | undefined {
+  openAt(start: number): OpenCrossTransfer | undefined {
     return this.openByStart.get(start);
   }
 
   /** Whether any undecided transfer has an id with this hash. Cheap enough to call for every transfer. */
-  mayHave(hash: number): boolean {
+  hasUndecided(hash: number): boolean {
     return this.undecided.size > 0 && this.undecided.has(hash);
   }
 
@@ -160,68 +160,69 @@ export class CrossingTable {
    * Returns the undecided transfers whose id has this hash. Once decided, an id is either in TransferTable or free
    * again.
    */
-  undecidedWith(hash: number): readonly OpenCrossing[] {
+  undecidedWith(hash: number): readonly OpenCrossTransfer[] {
     return this.undecided.get(hash) ?? NONE;
   }
 
   /** Adds an open transfer, or replaces the one with the same start offset. */
-  putOpen(crossing: OpenCrossing): void {
-    const { start, id } = crossing;
+  putOpen(crossTransfer: OpenCrossTransfer): void {
+    const { start, id } = crossTransfer;
     this.countReversal(this.openByStart.get(start), -1n);
-    this.countReversal(crossing, 1n);
-    this.openByStart.set(start, crossing);
+    this.countReversal(crossTransfer, 1n);
+    this.openByStart.set(start, crossTransfer);
     const hash = this.hashOf(id);
-    const others = this.undecidedWith(hash).filter((one) => one.start !== start);
+    const others = this.undecidedWith(hash).filter((other) => other.start !== start);
     // A proposal does not reserve the transfer's id, because the id belongs to the payer's partition.
-    const isProposal = crossing.kind === 'proposal';
-    const all = crossing.decision === undefined && !isProposal ? [...others, crossing] : others;
-    if (isProposal && crossing.group?.first === start) this.proposals.begin(crossing.spread?.id ?? '', start);
+    const isProposal = crossTransfer.kind === 'proposal';
+    const all = crossTransfer.decision === undefined && !isProposal ? [...others, crossTransfer] : others;
+    if (isProposal && crossTransfer.group?.first === start)
+      this.proposals.begin(crossTransfer.multiPayer?.id ?? '', start);
     if (all.length > 0) this.undecided.set(hash, all);
     else this.undecided.delete(hash);
   }
 
-  private countReversal(crossing: OpenCrossing | undefined, sign: bigint): void {
-    if (crossing === undefined || crossing.reversed < 0 || crossing.decision !== undefined) return;
-    const sum = this.reversedSoon(crossing.reversed) + sign * crossing.moved;
-    if (sum === 0n) this.reversing.delete(crossing.reversed);
-    else this.reversing.set(crossing.reversed, sum);
+  private countReversal(crossTransfer: OpenCrossTransfer | undefined, sign: bigint): void {
+    if (crossTransfer === undefined || crossTransfer.reversed < 0 || crossTransfer.decision !== undefined) return;
+    const sum = this.undecidedReversalTotal(crossTransfer.reversed) + sign * crossTransfer.moved;
+    if (sum === 0n) this.undecidedReversals.delete(crossTransfer.reversed);
+    else this.undecidedReversals.set(crossTransfer.reversed, sum);
   }
 
   /** Minor units that undecided reversals of the transfer in this row would move back. */
-  reversedSoon(row: number): bigint {
-    return this.reversing.get(row) ?? 0n;
+  undecidedReversalTotal(row: number): bigint {
+    return this.undecidedReversals.get(row) ?? 0n;
   }
 
   /** Returns the pending cross-partition holds, ordered by hold number. */
-  pendingHolds(): IterableIterator<CrossingHold> {
+  pendingHolds(): IterableIterator<CrossTransferHold> {
     return this.holds.values();
   }
 
-  holdWith(number: number): CrossingHold | undefined {
+  findHold(number: number): CrossTransferHold | undefined {
     return this.holds.get(number);
   }
 
   /** Returns the number of the local hold created by an incoming pending transfer, or 0 if that hold is not pending. */
-  holdFrom(partition: number, start: number): number {
-    return this.holdsFrom.get(`${partition} ${start}`) ?? 0;
+  findIncomingHold(partition: number, start: number): number {
+    return this.incomingHolds.get(`${partition} ${start}`) ?? 0;
   }
 
-  putHold(hold: CrossingHold): void {
+  putHold(hold: CrossTransferHold): void {
     this.holds.set(hold.hold, hold);
-    if (!hold.isPayers) this.holdsFrom.set(`${hold.partition} ${hold.start}`, hold.hold);
+    if (!hold.isPayerSide) this.incomingHolds.set(`${hold.partition} ${hold.start}`, hold.hold);
   }
 
   /** Removes a hold after it has been posted or released. */
   endHold(number: number): void {
     const hold = this.holds.get(number);
     this.holds.delete(number);
-    if (hold?.isPayers === false) this.holdsFrom.delete(`${hold.partition} ${hold.start}`);
+    if (hold?.isPayerSide === false) this.incomingHolds.delete(`${hold.partition} ${hold.start}`);
   }
 
   /** Removes a transfer that has been decided. */
   finish(start: number): void {
-    const { group, kind, spread } = this.openByStart.get(start) ?? {};
-    if (kind === 'proposal' && group?.first === start) this.proposals.end(spread?.id ?? '');
+    const { group, kind, multiPayer } = this.openByStart.get(start) ?? {};
+    if (kind === 'proposal' && group?.first === start) this.proposals.end(multiPayer?.id ?? '');
     this.openByStart.delete(start);
   }
 
@@ -229,18 +230,18 @@ export class CrossingTable {
    * Yields the incoming transfers by partition, and then in log order. The partitions are sorted because a snapshot
    * omits those without entries, so their insertion order can differ between nodes.
    */
-  *arriving(): Generator<ArrivingCrossing> {
-    const partitions = [...this.arrivingFrom.keys()].sort((a, b) => a - b);
-    for (const from of partitions) yield* this.arrivingFrom.get(from)?.values() ?? [];
+  *incoming(): Generator<IncomingCrossTransfer> {
+    const partitions = [...this.incomingByPartition.keys()].sort((a, b) => a - b);
+    for (const from of partitions) yield* this.incomingByPartition.get(from)?.values() ?? [];
   }
 
-  arrivingAt(from: number, start: number): ArrivingCrossing | undefined {
-    return this.arrivingFrom.get(from)?.get(start);
+  incomingAt(from: number, start: number): IncomingCrossTransfer | undefined {
+    return this.incomingByPartition.get(from)?.get(start);
   }
 
-  putArriving(crossing: ArrivingCrossing): void {
-    const rows = this.arrivingFrom.get(crossing.from) ?? new Map<number, ArrivingCrossing>();
-    this.arrivingFrom.set(crossing.from, rows.set(crossing.start, crossing));
+  putIncoming(crossTransfer: IncomingCrossTransfer): void {
+    const rows = this.incomingByPartition.get(crossTransfer.from) ?? new Map<number, IncomingCrossTransfer>();
+    this.incomingByPartition.set(crossTransfer.from, rows.set(crossTransfer.start, crossTransfer));
   }
 
   /** Returns each partition together with the offset before which its transfers have finished. */
@@ -256,20 +257,21 @@ export class CrossingTable {
    * Returns a function that restores the table to its current state. Entries are immutable, so only the maps are
    * copied.
    */
-  keep(): () => void {
-    const { arrivingFrom, finishedBefore, openByStart, undecided, holds, holdsFrom, reversing } = this;
-    const [pending, places, soon] = [[...holds], [...holdsFrom], [...reversing]];
-    const [open, unsure, finished] = [[...openByStart], [...undecided], [...finishedBefore]];
-    const restoreProposals = this.proposals.keep();
-    const arriving = [...arrivingFrom].map(([from, rows]) => [from, new Map(rows)] as const);
+  checkpoint(): () => void {
+    const { incomingByPartition, finishedBefore, openByStart, undecided, holds, incomingHolds, undecidedReversals } =
+      this;
+    const [savedHolds, savedIncomingHolds, savedReversals] = [[...holds], [...incomingHolds], [...undecidedReversals]];
+    const [open, savedUndecided, finished] = [[...openByStart], [...undecided], [...finishedBefore]];
+    const restoreProposals = this.proposals.checkpoint();
+    const incoming = [...incomingByPartition].map(([from, rows]) => [from, new Map(rows)] as const);
     return () => {
       refill(openByStart, open);
-      refill(undecided, unsure);
-      refill(holds, pending);
-      refill(holdsFrom, places);
-      refill(reversing, soon);
+      refill(undecided, savedUndecided);
+      refill(holds, savedHolds);
+      refill(incomingHolds, savedIncomingHolds);
+      refill(undecidedReversals, savedReversals);
       refill(finishedBefore, finished);
-      refill(arrivingFrom, arriving);
+      refill(incomingByPartition, incoming);
       restoreProposals();
     };
   }
@@ -281,7 +283,7 @@ export class CrossingTable {
   finishBefore(from: number, oldest: number): void {
     this.finishedBefore.set(from, Math.max(oldest, this.finishedBefore.get(from) ?? 0));
     this.proposals.finishBefore(from, oldest);
-    const rows = this.arrivingFrom.get(from);
+    const rows = this.incomingByPartition.get(from);
     if (rows === undefined) return;
     // The entries are almost sorted, so stop at the first one that must stay. Finished entries after it are removed by
     // a later call, and `isFinished` already reports them as finished.
@@ -292,12 +294,14 @@ export class CrossingTable {
   }
 }
 
-const NONE: readonly OpenCrossing[] = [];
+const NONE: readonly OpenCrossTransfer[] = [];
 /** Field values for a transfer that refers to neither a hold nor an earlier transfer. */
-export const REFERS_TO_NOTHING = { hold: 0, heldSince: 0, reversed: -1 } as const;
+export const NO_REFERENCES = { hold: 0, holdStart: 0, reversed: -1 } as const;
 
 /** @param transfer undefined for an expiry */
-export function kindOf(transfer: TransferCommand | ReferringCommand | undefined): Exclude<CrossingKind, 'proposal'> {
+export function kindOf(
+  transfer: TransferCommand | ReferringCommand | undefined,
+): Exclude<CrossTransferKind, 'proposal'> {
   if (transfer === undefined) return 'expiry';
   if (transfer.kind === 'refer') return transfer.action === 'reverse' ? 'reversal' : transfer.action;
   return (transfer.flags & TransferFlag.PENDING) === 0 ? 'plain' : 'pending';
@@ -309,6 +313,9 @@ function refill<Key, Value>(map: Map<Key, Value>, entries: Iterable<readonly [Ke
 }
 
 /** @param start offset of the record that started the transfer */
-export function groupOf(start: number, place: GroupPlace | undefined): CrossingGroup | undefined {
-  return place && { first: start - place.index, size: place.size };
+export function transactionRangeOf(
+  start: number,
+  position: TransactionPosition | undefined,
+): TransactionRange | undefined {
+  return position && { first: start - position.index, size: position.size };
 }

@@ -40,15 +40,15 @@ export class ExpiryQueue {
   }
 
   /** The number of pending holds that have expired at `time`, but at most `limit`. */
-  due(time: number, limit: number): number {
+  countExpired(time: number, limit: number): number {
     let count = 0;
-    const open = [0];
-    for (let at = open.pop(); at !== undefined && count < limit; at = open.pop()) {
+    const stack = [0];
+    for (let at = stack.pop(); at !== undefined && count < limit; at = stack.pop()) {
       const hold = this.heap[at];
       // In a heap, the entries below this one expire no earlier.
       if (hold === undefined || this.holds.expiresAt(hold) > time) continue;
       if (this.holds.status(hold) === HoldStatus.PENDING) count++;
-      open.push(2 * at + 2, 2 * at + 1);
+      stack.push(2 * at + 2, 2 * at + 1);
     }
     return count;
   }
@@ -59,15 +59,15 @@ export class ExpiryQueue {
     for (let hold = 1; hold <= this.holds.count; hold++) {
       if (this.holds.expiresAt(hold) !== 0 && this.holds.status(hold) === HoldStatus.PENDING) this.heap.push(hold);
     }
-    this.order();
+    this.sortHeap();
   }
 
   private cleanUp(): void {
     this.heap = this.heap.filter((hold) => this.holds.status(hold) === HoldStatus.PENDING);
-    this.order();
+    this.sortHeap();
   }
 
-  private order(): void {
+  private sortHeap(): void {
     // A sorted array is a valid heap.
     this.heap.sort((a, b) => (this.isBefore(a, b) ? -1 : 1));
     this.cleanUpAt = Math.max(MIN_CLEANUP, 2 * this.heap.length);

@@ -4,8 +4,8 @@ import { PagedRows } from './paged-rows';
 import { IdKind, type IdFields } from '../commands/transfer-fields';
 import { highWord, joinSigned, joinWords, lowWord, word } from '../commands/words';
 
-const GROUP_WORDS = 22;
-const GROUP_PAGE_SHIFT = 12;
+const TRANSACTION_WORDS = 22;
+const TRANSACTION_PAGE_SHIFT = 12;
 export const DIGEST_WORDS = 8;
 const Word = {
   ID: 0,
@@ -22,7 +22,7 @@ const Word = {
   TEXT: 20,
 } as const;
 
-interface NewGroup {
+interface NewTransaction {
   readonly id: IdFields;
   readonly source: Uint8Array;
   readonly digest: Uint32Array;
@@ -36,8 +36,8 @@ interface NewGroup {
 }
 
 /** Transactions by id: those that succeeded, and those whose refusal is permanent. Rows never change. */
-export class GroupTable {
-  readonly rows = new PagedRows(GROUP_WORDS, GROUP_PAGE_SHIFT);
+export class TransactionTable {
+  readonly rows = new PagedRows(TRANSACTION_WORDS, TRANSACTION_PAGE_SHIFT);
   private readonly ids = new HashIndex();
 
   constructor(
@@ -54,23 +54,23 @@ export class GroupTable {
     return this.ids.find(this.hashOf(id.words, 0), (number) => this.hasId(number - 1, source, id)) - 1;
   }
 
-  add(group: NewGroup): number {
+  add(transaction: NewTransaction): number {
     const row = this.rows.append();
     const page = this.rows.writablePageOf(row);
     const at = this.rows.startOf(row);
-    const { id } = group;
+    const { id } = transaction;
     page.set(id.words, at + Word.ID);
-    page.set(group.digest, at + Word.DIGEST);
-    page[at + Word.OFFSET] = lowWord(group.offset);
-    page[at + Word.OFFSET + 1] = highWord(group.offset);
-    page[at + Word.TIMESTAMP] = lowWord(group.time);
-    page[at + Word.TIMESTAMP + 1] = highWord(group.time);
-    page[at + Word.FIRST] = group.firstRow;
-    page[at + Word.SIZE] = group.size;
-    page[at + Word.FAILED] = group.failed + 1;
-    page[at + Word.RESULT] = group.result;
+    page.set(transaction.digest, at + Word.DIGEST);
+    page[at + Word.OFFSET] = lowWord(transaction.offset);
+    page[at + Word.OFFSET + 1] = highWord(transaction.offset);
+    page[at + Word.TIMESTAMP] = lowWord(transaction.time);
+    page[at + Word.TIMESTAMP + 1] = highWord(transaction.time);
+    page[at + Word.FIRST] = transaction.firstRow;
+    page[at + Word.SIZE] = transaction.size;
+    page[at + Word.FAILED] = transaction.failed + 1;
+    page[at + Word.RESULT] = transaction.result;
     const isText = id.kind === IdKind.TEXT;
-    page[at + Word.TEXT] = isText ? this.arena.store(group.source, id.textStart, id.textLength) : 0;
+    page[at + Word.TEXT] = isText ? this.arena.store(transaction.source, id.textStart, id.textLength) : 0;
     this.ids.insert(this.hashOf(id.words, 0), row + 1);
     return row;
   }

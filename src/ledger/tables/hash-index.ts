@@ -1,7 +1,7 @@
 import { invariant } from '../invariant';
 
 /** The initial size is small, because the tables of a stream partition stay empty. */
-const FIRST_SLOTS = 1 << 3;
+const INITIAL_SLOTS = 1 << 3;
 /** A segment has at most 256 KiB. Splitting it moves about 20,000 slots, which takes a fraction of a millisecond. */
 const MAX_SLOTS = 1 << 15;
 /** Once there are 2^20 segments, they grow instead of being split. Only badly distributed hashes can cause this. */
@@ -12,11 +12,11 @@ const UPPER_STEP = Math.SQRT2 - 1;
 /**
  * Target load factor if the number of entries is known in advance, chosen so that few segments are split soon after.
  */
-const RESERVED_SHARE = 0.6;
+const RESERVED_LOAD_FACTOR = 0.6;
 /**
  * A sweep must leave a segment at most this full, relative to its limit. Otherwise it is split, to keep sweeps rare.
  */
-const SWEPT_SHARE = 0.75;
+const MAX_FILL_AFTER_SWEEP = 0.75;
 
 /**
  * A hash table from 32-bit hashes to positive 32-bit numbers. The keys are stored elsewhere, so the caller compares
@@ -37,7 +37,7 @@ export class HashIndex {
    * One entry for each value of the first `depth` bits. Several entries can share a segment that has been split less
    * often.
    */
-  private directory: Segment[] = [new Segment(0, new Int32Array(FIRST_SLOTS * 2), 0)];
+  private directory: Segment[] = [new Segment(0, new Int32Array(INITIAL_SLOTS * 2), 0)];
   /** The slots of each directory entry: saves every look-up one indirection. */
   private slots: Int32Array[] = this.directory.map((segment) => segment.slots);
   private forgotten = 0;
@@ -45,7 +45,7 @@ export class HashIndex {
   /** Preallocates capacity for `count` numbers in an empty index. */
   reserve(count: number): void {
     invariant(this.depth === 0, 'Capacity can only be reserved in an empty index.');
-    const depth = Math.max(0, Math.ceil(Math.log2(count / (MAX_SLOTS * RESERVED_SHARE))));
+    const depth = Math.max(0, Math.ceil(Math.log2(count / (MAX_SLOTS * RESERVED_LOAD_FACTOR))));
     if (depth === 0 || depth > MAX_DEPTH) return;
     this.depth = depth;
     this.directory = Array.from(
@@ -73,7 +73,7 @@ export class HashIndex {
   insert(hash: number, number: number): void {
     let segment = this.directory[this.entryOf(hash)] as Segment;
     while (segment.isFull()) {
-      if (!segment.sweep(this.forgotten)) this.makeRoom(segment, hash);
+      if (!segment.sweep(this.forgotten)) this.splitOrGrow(segment, hash);
       segment = this.directory[this.entryOf(hash)] as Segment;
     }
     segment.put(hash, number);
@@ -97,7 +97,7 @@ export class HashIndex {
     return (hash >>> 1) >>> (31 - this.depth);
   }
 
-  private makeRoom(segment: Segment, hash: number): void {
+  private splitOrGrow(segment: Segment, hash: number): void {
     const canSplit = segment.capacity >= MAX_SLOTS && segment.depth < MAX_DEPTH;
     if (canSplit && segment.depth === this.depth) {
       this.directory = this.directory.flatMap((entry) => [entry, entry]);
@@ -108,15 +108,15 @@ export class HashIndex {
     const first = this.entryOf(hash) & ~(span - 1);
     if (canSplit) {
       const [lower, upper] = segment.split();
-      this.place(lower, first, span / 2);
-      this.place(upper, first + span / 2, span / 2);
+      this.assignSegment(lower, first, span / 2);
+      this.assignSegment(upper, first + span / 2, span / 2);
     } else {
       segment.grow();
-      this.place(segment, first, span);
+      this.assignSegment(segment, first, span);
     }
   }
 
-  private place(segment: Segment, first: number, entries: number): void {
+  private assignSegment(segment: Segment, first: number, entries: number): void {
     this.directory.fill(segment, first, first + entries);
     this.slots.fill(segment.slots, first, first + entries);
   }
@@ -125,7 +125,7 @@ export class HashIndex {
 class Segment {
   slots: Int32Array;
   private used = 0;
-  private most: number;
+  private fillLimit: number;
   private sweptTo = 0;
 
   constructor(
@@ -134,10 +134,10 @@ class Segment {
     /** All zero, two words for each slot. */
     slots: Int32Array,
     /** A value from 0 to 1 that varies the maximum load factor between segments. */
-    private readonly tolerance: number,
+    private readonly loadJitter: number,
   ) {
     this.slots = slots;
-    this.most = this.mostSlots();
+    this.fillLimit = this.computeFillLimit();
   }
 
   get capacity(): number {
@@ -145,15 +145,15 @@ class Segment {
   }
 
   isFull(): boolean {
-    return this.used >= this.most;
+    return this.used >= this.fillLimit;
   }
 
   /**
    * Returns the fill limit, between 1/2 and 3/4 of the slots. All segments fill up at the same rate, so with a single
    * limit they would all be split at the same time.
    */
-  private mostSlots(): number {
-    return Math.floor(this.capacity * (0.5 + 0.25 * this.tolerance));
+  private computeFillLimit(): number {
+    return Math.floor(this.capacity * (0.5 + 0.25 * this.loadJitter));
   }
 
   /** Removes all numbers up to `upTo`. Returns whether that freed enough slots. */
@@ -164,7 +164,7 @@ class Segment {
     old.set(this.slots);
     this.slots.fill(0);
     this.used = moveAbove(old, upTo, this.slots);
-    return this.used <= this.most * SWEPT_SHARE;
+    return this.used <= this.fillLimit * MAX_FILL_AFTER_SWEEP;
   }
 
   put(hash: number, number: number): void {
@@ -180,7 +180,7 @@ class Segment {
   grow(): void {
     const old = this.slots;
     this.slots = new Int32Array(old.length * 2);
-    this.most = this.mostSlots();
+    this.fillLimit = this.computeFillLimit();
     moveSlots(old, 0, this.slots, this.slots);
   }
 
@@ -188,8 +188,8 @@ class Segment {
   split(): [Segment, Segment] {
     const old = splitCopy.subarray(0, this.slots.length);
     old.set(this.slots);
-    const lower = new Segment(this.depth + 1, this.slots.fill(0), (this.tolerance + LOWER_STEP) % 1);
-    const upper = new Segment(this.depth + 1, new Int32Array(old.length), (this.tolerance + UPPER_STEP) % 1);
+    const lower = new Segment(this.depth + 1, this.slots.fill(0), (this.loadJitter + LOWER_STEP) % 1);
+    const upper = new Segment(this.depth + 1, new Int32Array(old.length), (this.loadJitter + UPPER_STEP) % 1);
     upper.used = moveSlots(old, 1 << (31 - this.depth), lower.slots, upper.slots);
     lower.used = this.used - upper.used;
     lower.sweptTo = upper.sweptTo = this.sweptTo;

@@ -52,7 +52,7 @@ export class HoldTable {
 
   /** @param resolver row of the transfer that posts or voids the hold; -1 if it expires */
   resolve(hold: number, status: HoldStatus, resolver: number, offset: number): void {
-    this.journal.keep(this.rows, hold - 1);
+    this.journal.saveRow(this.rows, hold - 1);
     const page = this.rows.writablePageOf(hold - 1);
     const at = this.rows.startOf(hold - 1);
     page[at + Word.STATUS] = status;

@@ -7,26 +7,26 @@ import { type PagedRows } from './paged-rows';
 export class Journal {
   /** Current nesting depth. A dry run can contain transactions. */
   private depth = 0;
-  private readonly kept: { readonly table: PagedRows; readonly row: number; readonly words: Uint32Array }[] = [];
+  private readonly savedRows: { readonly table: PagedRows; readonly row: number; readonly words: Uint32Array }[] = [];
 
   /** @returns the position that `undo` needs */
   begin(): number {
     this.depth++;
-    return this.kept.length;
+    return this.savedRows.length;
   }
 
   /** Must be called before changing a row that may have existed before `begin`. */
-  keep(table: PagedRows, row: number): void {
+  saveRow(table: PagedRows, row: number): void {
     if (this.depth === 0) return;
     const start = table.startOf(row);
-    this.kept.push({ table, row, words: table.pageOf(row).slice(start, start + table.wordsPerRow) });
+    this.savedRows.push({ table, row, words: table.pageOf(row).slice(start, start + table.wordsPerRow) });
   }
 
   /**
    * Restores the rows that were saved since `begin`, newest first, so that each row ends up with its original content.
    */
   undo(from: number): void {
-    for (const { table, row, words } of this.kept.splice(from).reverse()) {
+    for (const { table, row, words } of this.savedRows.splice(from).reverse()) {
       if (row < table.rows) table.writablePageOf(row).set(words, table.startOf(row));
     }
     this.end();
@@ -35,6 +35,6 @@ export class Journal {
   /** Commits the changes. The saved rows are retained until the outermost level has ended. */
   end(): void {
     this.depth--;
-    if (this.depth === 0) this.kept.length = 0;
+    if (this.depth === 0) this.savedRows.length = 0;
   }
 }

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 const PAGE_BYTES = 64 << 10;
 /** Size of an entry's header: u64 offset, u64 time, u8 length of the key. */
-const HEAD_BYTES = 17;
+const HEADER_BYTES = 17;
 const KEY_MAX_BYTES = 255;
 /** 48 bits are enough to detect accidental reuse of a key, and fit exactly into a JavaScript number. */
 const DIGEST_BYTES = 6;
@@ -30,12 +30,12 @@ interface Page {
  * The record digests are not part of the state hash, and the rules never read them. Snapshots from before rules version
  * 4 contain no digests, so nodes may differ in which digests they know. Only the leader's ProducerCheck uses them.
  */
-export class KeyMemory {
+export class IdempotencyKeyTable {
   private readonly pages: Page[] = [];
   /** The address of each key: its page number times PAGE_BYTES, plus its position in the page. */
-  private readonly places = new Map<string, number>();
+  private readonly addresses = new Map<string, number>();
 
-  constructor(private readonly lifeMicros: number) {}
+  constructor(private readonly retentionMicros: number) {}
 
   get isEmpty(): boolean {
     return this.pages.length === 0;
@@ -43,35 +43,35 @@ export class KeyMemory {
 
   /** Number of stored keys, including some that have expired. */
   get count(): number {
-    return this.places.size;
+    return this.addresses.size;
   }
 
   /** Returns the offset of the record with this key, unless the key has expired at `time`. */
   find(key: string, time: number): number | undefined {
-    const place = this.places.get(key);
-    if (place === undefined) return undefined;
-    const at = place % PAGE_BYTES;
-    const page = this.pageAt(place);
-    return readInteger(page.bytes, at + 8) < time - this.lifeMicros ? undefined : readInteger(page.bytes, at);
+    const address = this.addresses.get(key);
+    if (address === undefined) return undefined;
+    const at = address % PAGE_BYTES;
+    const page = this.pageAt(address);
+    return readInteger(page.bytes, at + 8) < time - this.retentionMicros ? undefined : readInteger(page.bytes, at);
   }
 
   /** The digest of the last record with this key; 0 if it is not known. */
   digestOf(key: string): number {
-    const place = this.places.get(key);
-    if (place === undefined) return 0;
-    return this.pageAt(place).digests.readUIntLE(digestAt(place % PAGE_BYTES), DIGEST_BYTES);
+    const address = this.addresses.get(key);
+    if (address === undefined) return 0;
+    return this.pageAt(address).digests.readUIntLE(digestAt(address % PAGE_BYTES), DIGEST_BYTES);
   }
 
   /** Keys of more than 255 bytes are ignored. The API never accepts such a key. */
   add(key: string, offset: number, time: number, digest: number): void {
-    while (this.pages[0] && this.pages[0].time < time - this.lifeMicros) this.drop(this.pages.shift()!);
-    const name = Buffer.from(key, 'utf8');
-    if (name.length > KEY_MAX_BYTES) return;
-    const entry = Buffer.allocUnsafe(HEAD_BYTES + name.length);
+    while (this.pages[0] && this.pages[0].time < time - this.retentionMicros) this.drop(this.pages.shift()!);
+    const keyBytes = Buffer.from(key, 'utf8');
+    if (keyBytes.length > KEY_MAX_BYTES) return;
+    const entry = Buffer.allocUnsafe(HEADER_BYTES + keyBytes.length);
     entry.writeBigUInt64LE(BigInt(offset), 0);
     entry.writeBigUInt64LE(BigInt(time), 8);
-    entry.writeUInt8(name.length, HEAD_BYTES - 1);
-    name.copy(entry, HEAD_BYTES);
+    entry.writeUInt8(keyBytes.length, HEADER_BYTES - 1);
+    keyBytes.copy(entry, HEADER_BYTES);
     this.append(key, entry, time, digest);
   }
 
@@ -96,24 +96,24 @@ export class KeyMemory {
   /** Adds a page from `capture`. Returns false if it is malformed. */
   restore(page: Buffer): boolean {
     for (let at = 0; at < page.length;) {
-      if (at + HEAD_BYTES > page.length) return false;
-      const end = at + HEAD_BYTES + page.readUInt8(at + HEAD_BYTES - 1);
+      if (at + HEADER_BYTES > page.length) return false;
+      const end = at + HEADER_BYTES + page.readUInt8(at + HEADER_BYTES - 1);
       if (end > page.length) return false;
       const entry = page.subarray(at, end);
-      this.append(page.toString('utf8', at + HEAD_BYTES, end), entry, readInteger(entry, 8), 0);
+      this.append(page.toString('utf8', at + HEADER_BYTES, end), entry, readInteger(entry, 8), 0);
       at = end;
     }
     return true;
   }
 
-  private pageAt(place: number): Page {
-    return this.pages[Math.floor(place / PAGE_BYTES) - this.pages[0]!.number]!;
+  private pageAt(address: number): Page {
+    return this.pages[Math.floor(address / PAGE_BYTES) - this.pages[0]!.number]!;
   }
 
   private append(key: string, entry: Buffer, time: number, digest: number): void {
     const page = this.pageFor(entry.length);
     page.digests.writeUIntLE(digest, digestAt(page.used), DIGEST_BYTES);
-    this.places.set(key, page.number * PAGE_BYTES + page.used);
+    this.addresses.set(key, page.number * PAGE_BYTES + page.used);
     page.used += entry.copy(page.bytes, page.used);
     page.time = time;
   }
@@ -135,9 +135,9 @@ export class KeyMemory {
   /** Removes a page's keys from the index, except keys that have since been reused and now point to a later page. */
   private drop({ number, bytes, used }: Page): void {
     for (let at = 0; at < used;) {
-      const end = at + HEAD_BYTES + bytes.readUInt8(at + HEAD_BYTES - 1);
-      const key = bytes.toString('utf8', at + HEAD_BYTES, end);
-      if (this.places.get(key) === number * PAGE_BYTES + at) this.places.delete(key);
+      const end = at + HEADER_BYTES + bytes.readUInt8(at + HEADER_BYTES - 1);
+      const key = bytes.toString('utf8', at + HEADER_BYTES, end);
+      if (this.addresses.get(key) === number * PAGE_BYTES + at) this.addresses.delete(key);
       at = end;
     }
   }
@@ -148,7 +148,7 @@ export class KeyMemory {
  * unique.
  */
 function digestAt(at: number): number {
-  return Math.floor(at / HEAD_BYTES) * DIGEST_BYTES;
+  return Math.floor(at / HEADER_BYTES) * DIGEST_BYTES;
 }
 
 function readInteger(bytes: Buffer, at: number): number {

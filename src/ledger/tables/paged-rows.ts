@@ -18,7 +18,7 @@ export class PagedRows {
   /** Use only for reading. To write, get the page from `writablePageOf`. */
   readonly pages: Uint32Array[] = [];
   /** Frozen rows that are still being read. */
-  private freezes: readonly FrozenRows[] = [];
+  private frozenViews: readonly FrozenRows[] = [];
   private used = 0;
   private firstRow = 0;
 
@@ -39,7 +39,7 @@ export class PagedRows {
 
   /** Whether rows have to be copied before they are changed. If not, the fast path writes to the pages directly. */
   get isFrozen(): boolean {
-    return this.freezes.length > 0;
+    return this.frozenViews.length > 0;
   }
 
   /**
@@ -55,7 +55,10 @@ export class PagedRows {
   /** Appends a row of zeros and returns its number. */
   append(): number {
     const row = this.used;
-    invariant(row < MAX_ROWS, 'A table of the ledger is full: it has reached the maximum number of rows for 32-bit row numbers.');
+    invariant(
+      row < MAX_ROWS,
+      'A table of the ledger is full: it has reached the maximum number of rows for 32-bit row numbers.',
+    );
     if (row >>> this.pageShift === this.pages.length) {
       this.pages.push(newPage(this.wordsPerRow << this.pageShift));
     }
@@ -77,7 +80,7 @@ export class PagedRows {
 
   /** The page of a row, for writing to this row only. Copies the row first if a snapshot still needs it. */
   writablePageOf(row: number): Uint32Array {
-    for (let i = 0; i < this.freezes.length; i++) (this.freezes[i] as FrozenRows).keep(row);
+    for (let i = 0; i < this.frozenViews.length; i++) (this.frozenViews[i] as FrozenRows).copyBeforeWrite(row);
     return this.pages[row >>> this.pageShift] as Uint32Array;
   }
 
@@ -86,13 +89,13 @@ export class PagedRows {
    */
   freeze(): FrozenRows {
     const frozen = new FrozenRows(this.pages.slice(), this.used, this.wordsPerRow, this.pageShift);
-    this.freezes = [...this.freezes, frozen];
+    this.frozenViews = [...this.frozenViews, frozen];
     return frozen;
   }
 
   /** Releases a view returned by `freeze`. */
   thaw(frozen: FrozenRows): void {
-    this.freezes = this.freezes.filter((one) => one !== frozen);
+    this.frozenViews = this.frozenViews.filter((other) => other !== frozen);
   }
 
   /** Drops the rows before `row` from memory. Captured and frozen pages remain readable. */
@@ -112,7 +115,7 @@ export class PagedRows {
 
   /** Returns a view of the current rows, for tables whose rows never change. */
   capture(): CapturedRows {
-    return new RowsOfPages(this.used, this.pages.slice());
+    return new CapturedPages(this.used, this.pages.slice());
   }
 
   /** Removes all rows numbered `rows` or higher. Frozen views still contain them. */
@@ -128,7 +131,7 @@ export class PagedRows {
   /** Removes all rows, before those of a snapshot are restored. */
   clear(): void {
     this.pages.length = this.used = this.firstRow = 0;
-    this.freezes = [];
+    this.frozenViews = [];
   }
 
   /**
@@ -139,11 +142,11 @@ export class PagedRows {
   restorePage(words: Uint32Array): boolean {
     const rows = words.length / this.wordsPerRow;
     const capacity = 1 << this.pageShift;
-    const begun = this.used % capacity;
-    if (!Number.isInteger(rows) || rows === 0 || rows > capacity - begun) return false;
-    if (begun !== 0 && this.used !== this.firstRow) return false;
-    if (begun === 0) this.pages.push(newPage(this.wordsPerRow * capacity));
-    (this.pages[this.pages.length - 1] as Uint32Array).set(words, begun * this.wordsPerRow);
+    const rowsInLastPage = this.used % capacity;
+    if (!Number.isInteger(rows) || rows === 0 || rows > capacity - rowsInLastPage) return false;
+    if (rowsInLastPage !== 0 && this.used !== this.firstRow) return false;
+    if (rowsInLastPage === 0) this.pages.push(newPage(this.wordsPerRow * capacity));
+    (this.pages[this.pages.length - 1] as Uint32Array).set(words, rowsInLastPage * this.wordsPerRow);
     this.used += rows;
     return true;
   }
@@ -157,7 +160,7 @@ export interface CapturedRows {
   page(number: number): Uint32Array;
 }
 
-class RowsOfPages implements CapturedRows {
+class CapturedPages implements CapturedRows {
   constructor(
     readonly rows: number,
     private readonly pages: readonly Uint32Array[],
@@ -173,7 +176,7 @@ class RowsOfPages implements CapturedRows {
 }
 
 /** Row copies are allocated in blocks of this many rows, so that no single allocation takes long. */
-const PIECE_ROWS = 4_096;
+const BLOCK_ROWS = 4_096;
 
 /**
  * A copy-on-write view of a table's rows at the time they were frozen. The first write to a row copies it, unless its
@@ -183,10 +186,10 @@ export class FrozenRows implements CapturedRows {
   /**
    * For each page with copied rows, maps each row to the number of its copy, starting at 1, or to 0 if it is unchanged.
    */
-  private readonly images: (Uint32Array | undefined)[];
-  private readonly read: boolean[];
-  private readonly pieces: Uint32Array[] = [];
-  private kept = 0;
+  private readonly copyNumbers: (Uint32Array | undefined)[];
+  private readonly isPageRead: boolean[];
+  private readonly blocks: Uint32Array[] = [];
+  private copiedRows = 0;
 
   constructor(
     private readonly pages: readonly Uint32Array[],
@@ -194,8 +197,8 @@ export class FrozenRows implements CapturedRows {
     private readonly wordsPerRow: number,
     private readonly pageShift: number,
   ) {
-    this.images = new Array<Uint32Array | undefined>(pages.length).fill(undefined);
-    this.read = new Array<boolean>(pages.length).fill(false);
+    this.copyNumbers = new Array<Uint32Array | undefined>(pages.length).fill(undefined);
+    this.isPageRead = new Array<boolean>(pages.length).fill(false);
   }
 
   get pageCount(): number {
@@ -203,20 +206,20 @@ export class FrozenRows implements CapturedRows {
   }
 
   /** Copies a row that is about to be changed. */
-  keep(row: number): void {
+  copyBeforeWrite(row: number): void {
     const number = row >>> this.pageShift;
-    if (row >= this.rows || this.read[number] === true) return;
+    if (row >= this.rows || this.isPageRead[number] === true) return;
     const inPage = row & ((1 << this.pageShift) - 1);
-    const images = (this.images[number] ??= new Uint32Array(1 << this.pageShift));
-    if (images[inPage] !== 0) return;
-    const at = this.kept % PIECE_ROWS;
-    if (at === 0) this.pieces.push(new Uint32Array(PIECE_ROWS * this.wordsPerRow));
-    const piece = this.pieces[this.pieces.length - 1] as Uint32Array;
+    const copyNumbers = (this.copyNumbers[number] ??= new Uint32Array(1 << this.pageShift));
+    if (copyNumbers[inPage] !== 0) return;
+    const at = this.copiedRows % BLOCK_ROWS;
+    if (at === 0) this.blocks.push(new Uint32Array(BLOCK_ROWS * this.wordsPerRow));
+    const block = this.blocks[this.blocks.length - 1] as Uint32Array;
     const page = this.pages[number] as Uint32Array;
     const [from, to] = [inPage * this.wordsPerRow, at * this.wordsPerRow];
-    for (let i = 0; i < this.wordsPerRow; i++) piece[to + i] = page[from + i] as number;
-    this.kept += 1;
-    images[inPage] = this.kept;
+    for (let i = 0; i < this.wordsPerRow; i++) block[to + i] = page[from + i] as number;
+    this.copiedRows += 1;
+    copyNumbers[inPage] = this.copiedRows;
   }
 
   /**
@@ -224,18 +227,18 @@ export class FrozenRows implements CapturedRows {
    * released.
    */
   page(number: number): Uint32Array {
-    invariant(this.read[number] === false, 'A page of frozen rows must exist, and can be read only once.');
-    this.read[number] = true;
+    invariant(this.isPageRead[number] === false, 'A page of frozen rows must exist, and can be read only once.');
+    this.isPageRead[number] = true;
     const page = (this.pages[number] as Uint32Array).slice();
-    const images = this.images[number];
-    this.images[number] = undefined;
-    if (!images) return page;
-    for (let inPage = 0; inPage < images.length; inPage++) {
-      const image = images[inPage] as number;
-      if (image === 0) continue;
-      const from = ((image - 1) % PIECE_ROWS) * this.wordsPerRow;
-      const piece = this.pieces[Math.floor((image - 1) / PIECE_ROWS)] as Uint32Array;
-      page.set(piece.subarray(from, from + this.wordsPerRow), inPage * this.wordsPerRow);
+    const copyNumbers = this.copyNumbers[number];
+    this.copyNumbers[number] = undefined;
+    if (!copyNumbers) return page;
+    for (let inPage = 0; inPage < copyNumbers.length; inPage++) {
+      const copyNumber = copyNumbers[inPage] as number;
+      if (copyNumber === 0) continue;
+      const from = ((copyNumber - 1) % BLOCK_ROWS) * this.wordsPerRow;
+      const block = this.blocks[Math.floor((copyNumber - 1) / BLOCK_ROWS)] as Uint32Array;
+      page.set(block.subarray(from, from + this.wordsPerRow), inPage * this.wordsPerRow);
     }
     return page;
   }

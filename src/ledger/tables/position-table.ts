@@ -40,15 +40,15 @@ export class PositionTable {
   }
 
   /** Extends a consumer to at least `partitions` partitions. In the added partitions, it starts at the first record. */
-  widen(positions: ConsumerPositions, partitions: number): ConsumerPositions {
+  extend(positions: ConsumerPositions, partitions: number): ConsumerPositions {
     const { consumer, stream, epochs, offsets } = positions;
     if (epochs.length >= partitions) return positions;
-    const wide = { consumer, stream, epochs: new Uint32Array(partitions), offsets: new Float64Array(partitions) };
-    wide.epochs.set(epochs);
-    wide.offsets.set(offsets);
-    this.byStream.get(stream)?.set(consumer, wide);
+    const extended = { consumer, stream, epochs: new Uint32Array(partitions), offsets: new Float64Array(partitions) };
+    extended.epochs.set(epochs);
+    extended.offsets.set(offsets);
+    this.byStream.get(stream)?.set(consumer, extended);
     this.partitions += partitions - epochs.length;
-    return wide;
+    return extended;
   }
 
   restore(positions: ConsumerPositions): void {

@@ -1,10 +1,10 @@
 import { type ProducerSequence } from '../../log/produced-record';
-import { KeyMemory } from './key-memory';
+import { IdempotencyKeyTable } from './key-memory';
 
 /** Number of recent runs of records whose offsets are stored for each producer. */
-export const REMEMBERED_RUNS = 5;
+export const MAX_RUNS_PER_PRODUCER = 5;
 /** How long idle producers and idempotency keys are retained: one day, in microseconds of log time. */
-export const PRODUCER_MEMORY_MICROS = 86_400_000_000;
+export const PRODUCER_RETENTION_MICROS = 86_400_000_000;
 
 /** Records of one producer that follow each other directly in the log. */
 export interface ProducerRun {
@@ -28,7 +28,7 @@ export interface ProducerState {
  * derived from the log and is therefore the same on every node.
  */
 export class ProducerTable {
-  readonly keys = new KeyMemory(PRODUCER_MEMORY_MICROS);
+  readonly keys = new IdempotencyKeyTable(PRODUCER_RETENTION_MICROS);
   /** Ordered by the time of each producer's last record. */
   private readonly byId = new Map<bigint, ProducerState>();
 
@@ -51,17 +51,17 @@ export class ProducerTable {
   /** Registers a record that is now in the log. The leader has already checked it, so there is nothing to decide. */
   append({ id, epoch, sequence }: ProducerSequence, offset: number, time: number): void {
     const known = this.byId.get(id);
-    const isOld = known !== undefined && (epoch < known.epoch || (epoch === known.epoch && sequence < known.next));
-    if (isOld || !Number.isSafeInteger(sequence)) return;
+    const isStale = known !== undefined && (epoch < known.epoch || (epoch === known.epoch && sequence < known.next));
+    if (isStale || !Number.isSafeInteger(sequence)) return;
     const state = known?.epoch === epoch ? known : { epoch, next: sequence, time, runs: [] };
     const last = state.runs.at(-1);
     if (last && last.sequence + last.count === sequence && last.offset + last.count === offset) last.count++;
     else state.runs.push({ sequence, offset, count: 1 });
-    if (state.runs.length > REMEMBERED_RUNS) state.runs.shift();
+    if (state.runs.length > MAX_RUNS_PER_PRODUCER) state.runs.shift();
     state.next = sequence + 1;
     state.time = time;
     this.restore(id, state);
-    this.forget(time - PRODUCER_MEMORY_MICROS);
+    this.evictIdle(time - PRODUCER_RETENTION_MICROS);
   }
 
   /** Stores a producer's state and moves it to the end of the map, as the most recently active. */
@@ -70,7 +70,7 @@ export class ProducerTable {
     this.byId.set(id, state);
   }
 
-  private forget(before: number): void {
+  private evictIdle(before: number): void {
     for (const [id, { time }] of this.byId) {
       if (time >= before) return;
       this.byId.delete(id);

@@ -1,7 +1,7 @@
 import { type ResultCode } from '../commands/result-codes';
 
 /** The response of a payer's partition to the coordinator, for one transfer of a multi-payer transaction. */
-export interface ProposalAnswer {
+export interface ProposalResponse {
   /** The coordinating partition, and the offset in it of the record that proposed the transfer. */
   readonly partition: number;
   readonly proposal: number;
@@ -19,51 +19,51 @@ export class ProposalTable {
   /** In the coordinating partition: the offset of each open transaction's first record, by transaction id. */
   private readonly firstById = new Map<string, number>();
   /** In a payer's partition: the responses by coordinating partition, and then by proposal offset. */
-  private readonly answersTo = new Map<number, Map<number, ProposalAnswer>>();
+  private readonly responsesByPartition = new Map<number, Map<number, ProposalResponse>>();
 
   /** Returns the offset of the first record of the open transaction with this id. */
-  firstOf(group: string): number | undefined {
-    return this.firstById.get(group);
+  firstOf(transactionId: string): number | undefined {
+    return this.firstById.get(transactionId);
   }
 
-  begin(group: string, first: number): void {
-    this.firstById.set(group, first);
+  begin(transactionId: string, first: number): void {
+    this.firstById.set(transactionId, first);
   }
 
-  end(group: string): void {
-    this.firstById.delete(group);
+  end(transactionId: string): void {
+    this.firstById.delete(transactionId);
   }
 
   /** Yields the responses by partition, and then in log order. */
-  *answers(): Generator<ProposalAnswer> {
-    const partitions = [...this.answersTo.keys()].sort((a, b) => a - b);
-    for (const partition of partitions) yield* this.answersTo.get(partition)?.values() ?? [];
+  *responses(): Generator<ProposalResponse> {
+    const partitions = [...this.responsesByPartition.keys()].sort((a, b) => a - b);
+    for (const partition of partitions) yield* this.responsesByPartition.get(partition)?.values() ?? [];
   }
 
-  answerTo(partition: number, proposal: number): ProposalAnswer | undefined {
-    return this.answersTo.get(partition)?.get(proposal);
+  responseTo(partition: number, proposal: number): ProposalResponse | undefined {
+    return this.responsesByPartition.get(partition)?.get(proposal);
   }
 
-  putAnswer(answer: ProposalAnswer): void {
-    const answers = this.answersTo.get(answer.partition) ?? new Map<number, ProposalAnswer>();
-    this.answersTo.set(answer.partition, answers.set(answer.proposal, answer));
+  putResponse(response: ProposalResponse): void {
+    const responses = this.responsesByPartition.get(response.partition) ?? new Map<number, ProposalResponse>();
+    this.responsesByPartition.set(response.partition, responses.set(response.proposal, response));
   }
 
   /** Discards the responses to all proposals that the partition made before offset `oldest`. */
   finishBefore(partition: number, oldest: number): void {
-    const answers = this.answersTo.get(partition);
-    for (const proposal of answers?.keys() ?? []) if (proposal < oldest) answers?.delete(proposal);
+    const responses = this.responsesByPartition.get(partition);
+    for (const proposal of responses?.keys() ?? []) if (proposal < oldest) responses?.delete(proposal);
   }
 
   /** Returns a function that restores the table to its current state. */
-  keep(): () => void {
-    const groups = [...this.firstById];
-    const answers = [...this.answers()];
+  checkpoint(): () => void {
+    const transactions = [...this.firstById];
+    const responses = [...this.responses()];
     return () => {
       this.firstById.clear();
-      this.answersTo.clear();
-      for (const [group, first] of groups) this.begin(group, first);
-      for (const answer of answers) this.putAnswer(answer);
+      this.responsesByPartition.clear();
+      for (const [transactionId, first] of transactions) this.begin(transactionId, first);
+      for (const response of responses) this.putResponse(response);
     };
   }
 }

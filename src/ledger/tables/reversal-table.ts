@@ -41,7 +41,7 @@ export class ReversalTable {
       entry = this.rows.append();
       this.rows.writablePageOf(entry)[this.rows.startOf(entry)] = transfer;
       this.index.insert(this.hashOf(transfer), entry + 1);
-    } else this.journal.keep(this.rows, entry);
+    } else this.journal.saveRow(this.rows, entry);
     const page = this.rows.writablePageOf(entry);
     const at = this.rows.startOf(entry);
     page[at + Word.NEWEST] = reversal;

@@ -28,13 +28,13 @@ export interface ArchivedRow {
 }
 
 /** Maximum number of rows that are cached after being read for queries. */
-const MAX_CACHED = 8_192;
+const MAX_CACHED_ROWS = 8_192;
 
 /**
  * The archived rows that are currently in memory: the rows that were preloaded for the next batch, and a cache of rows
  * that were read for queries.
  */
-export class RecalledRows {
+export class ArchivedRowCache {
   private rows = new Map<number, ArchivedRow>();
   /** Row numbers by the hash of their id. */
   private byHash = new Map<number, number[]>();
@@ -47,8 +47,8 @@ export class RecalledRows {
     const { row } = archived;
     if (this.rows.has(row)) return;
     this.rows.set(row, archived);
-    const same = this.byHash.get(hash);
-    if (same) same.push(row);
+    const rowsWithHash = this.byHash.get(hash);
+    if (rowsWithHash) rowsWithHash.push(row);
     else this.byHash.set(hash, [row]);
   }
 
@@ -64,12 +64,12 @@ export class RecalledRows {
   }
 
   /** @param mayRead whether the row may be read from the archive if it was not preloaded */
-  row(row: number, reads: boolean): Uint32Array | undefined {
+  row(row: number, mayRead: boolean): Uint32Array | undefined {
     const known = this.rows.get(row)?.words;
-    if (known || !reads || !this.archive) return known;
+    if (known || !mayRead || !this.archive) return known;
     let words = this.cached.get(row);
     if (!words) {
-      if (this.cached.size >= MAX_CACHED) this.cached.clear();
+      if (this.cached.size >= MAX_CACHED_ROWS) this.cached.clear();
       words = this.archive.readRow(row);
       this.cached.set(row, words);
     }
@@ -80,8 +80,8 @@ export class RecalledRows {
    * Returns the extras of an archived row.
    * @param mayRead whether the extras may be read from the archive if they were not preloaded
    */
-  extras(row: number, reads: boolean): Uint8Array {
-    const known = this.rows.get(row)?.extras ?? (reads ? this.archive?.readExtras(row) : undefined);
+  extras(row: number, mayRead: boolean): Uint8Array {
+    const known = this.rows.get(row)?.extras ?? (mayRead ? this.archive?.readExtras(row) : undefined);
     invariant(known !== undefined, 'The extras of archived rows must be looked up before a batch that needs them.');
     return known;
   }

@@ -15,25 +15,25 @@ export function chainStart(): Buffer {
  * Extends the chained hash by one unit: SHA-256 over the previous hash, the unit's rows, and the extras of the rows
  * that store the length of their extras.
  */
-export function chainBehind(before: Uint8Array, unit: Uint8Array, extras: Uint8Array): Buffer {
+export function extendChain(previousHash: Uint8Array, unit: Uint8Array, extras: Uint8Array): Buffer {
   const bytes = CHAIN_BYTES + unit.length + extras.length;
   // For a few kilobytes, one call on concatenated input takes two thirds of the time that a Hash object needs.
-  if (bytes > joined.length) return createHash('sha256').update(before).update(unit).update(extras).digest();
-  joined.set(before);
-  joined.set(unit, CHAIN_BYTES);
-  joined.set(extras, CHAIN_BYTES + unit.length);
-  return hash('sha256', joined.subarray(0, bytes), 'buffer');
+  if (bytes > scratch.length) return createHash('sha256').update(previousHash).update(unit).update(extras).digest();
+  scratch.set(previousHash);
+  scratch.set(unit, CHAIN_BYTES);
+  scratch.set(extras, CHAIN_BYTES + unit.length);
+  return hash('sha256', scratch.subarray(0, bytes), 'buffer');
 }
 
 /** Scratch buffer for concatenating the input of one unit. Units with long extras do not fit and bypass it. */
-const joined = Buffer.alloc(8_192);
+const scratch = Buffer.alloc(8_192);
 
 /**
  * The hash of a table whose rows never change, computed unit by unit. Rows can therefore be dropped from memory once
  * they are hashed, and all nodes get the same hash regardless of which rows they have in memory.
  */
 export class RowChain {
-  private done = 0;
+  private hashedRows = 0;
   private value: Uint8Array = chainStart();
 
   constructor(
@@ -45,23 +45,27 @@ export class RowChain {
   }
 
   /** Continues with the known hash of the first `rows` rows, unless more have been hashed already. */
-  adopt(rows: number, value: Uint8Array): void {
+  resumeFrom(rows: number, value: Uint8Array): void {
     invariant(rows % CHAIN_ROWS === 0, 'The hash can only continue after a whole unit of rows.');
-    if (rows <= this.done) return;
-    this.done = rows;
+    if (rows <= this.hashedRows) return;
+    this.hashedRows = rows;
     this.value = value;
   }
 
   /** SHA-256 over the chained hash of all whole units, the remaining rows and their extras. */
   digest(): Buffer {
     const { table } = this;
-    while (this.done + CHAIN_ROWS <= table.rows) {
-      this.value = chainBehind(this.value, this.bytesFrom(this.done, CHAIN_ROWS), this.extrasOf(this.done, CHAIN_ROWS));
-      this.done += CHAIN_ROWS;
+    while (this.hashedRows + CHAIN_ROWS <= table.rows) {
+      this.value = extendChain(
+        this.value,
+        this.bytesFrom(this.hashedRows, CHAIN_ROWS),
+        this.extrasOf(this.hashedRows, CHAIN_ROWS),
+      );
+      this.hashedRows += CHAIN_ROWS;
     }
     const total = createHash('sha256').update(this.value);
-    const rest = table.rows - this.done;
-    if (rest > 0) total.update(this.bytesFrom(this.done, rest)).update(this.extrasOf(this.done, rest));
+    const rest = table.rows - this.hashedRows;
+    if (rest > 0) total.update(this.bytesFrom(this.hashedRows, rest)).update(this.extrasOf(this.hashedRows, rest));
     return total.digest();
   }
 

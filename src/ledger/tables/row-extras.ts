@@ -1,7 +1,7 @@
 import { type ByteArena } from './byte-arena';
 import { EXTRAS_MAX_BYTES, ExtrasTable } from './extras-table';
 import { type PagedRows } from './paged-rows';
-import { type RecalledRows } from './row-archive';
+import { type ArchivedRowCache } from './row-archive';
 import { type ReservedExtras, type TransferExtras } from './transfer-extras';
 import { EXTRAS_LENGTH_MASK, extrasBytes, Row } from './transfer-row';
 import { word } from '../commands/words';
@@ -20,12 +20,12 @@ export class RowExtras {
   lengthsFrom = Infinity;
   private readonly reserved: ReservedExtras = { page: NO_BYTES, start: 0 };
   /** Used while a snapshot is restored: all rows before this one already have their extras. */
-  private awaited = 0;
+  private restoreCursor = 0;
 
   constructor(
     private readonly arena: ByteArena,
     private readonly rows: PagedRows,
-    private readonly recalled: RecalledRows,
+    private readonly archiveCache: ArchivedRowCache,
   ) {}
 
   /** @param ref the row's word Row.EXTRAS */
@@ -39,11 +39,11 @@ export class RowExtras {
    * @param mayRead whether the archive may be read
    */
   read(row: number, ref: number, into: TransferExtras, mayRead: boolean): TransferExtras {
-    if (!this.has(row, ref)) return into.readNothing();
+    if (!this.has(row, ref)) return into.clear();
     if (row < this.lengthsFrom) return into.read(this.arena.pageOf(ref), this.arena.startOf(ref));
-    if (row < this.rows.first) return into.read(this.recalled.extras(row, mayRead), 0);
-    const place = this.table.placeOf(row);
-    return into.read(this.table.pageAt(place), this.table.startOf(place));
+    if (row < this.rows.first) return into.read(this.archiveCache.extras(row, mayRead), 0);
+    const address = this.table.addressOf(row);
+    return into.read(this.table.pageAt(address), this.table.startOf(address));
   }
 
   /**
@@ -54,13 +54,13 @@ export class RowExtras {
     const { arena, reserved, rows, table } = this;
     const asReference = row < this.lengthsFrom;
     invariant(asReference || length <= EXTRAS_LENGTH_MASK, `The extras of a transfer cannot have ${length} bytes.`);
-    const place = asReference ? arena.reserve(length) : table.reserve(row, length);
-    reserved.page = asReference ? arena.pageOf(place) : table.pageAt(place);
-    reserved.start = asReference ? arena.startOf(place) : table.startOf(place);
+    const address = asReference ? arena.reserve(length) : table.reserve(row, length);
+    reserved.page = asReference ? arena.pageOf(address) : table.pageAt(address);
+    reserved.start = asReference ? arena.startOf(address) : table.startOf(address);
     const page = rows.pageOf(row);
     const at = rows.startOf(row) + Row.EXTRAS;
     // The word already contains the subject number, which must be preserved.
-    page[at] = asReference ? place : word(page, at) | length;
+    page[at] = asReference ? address : word(page, at) | length;
     return reserved;
   }
 
@@ -76,7 +76,7 @@ export class RowExtras {
     if (length === 0) return NO_BYTES;
     let first = Math.max(row, this.lengthsFrom);
     while (this.lengthOf(first) === 0) first++;
-    return this.table.from(first, length);
+    return this.table.readFrom(first, length);
   }
 
   /**
@@ -84,13 +84,13 @@ export class RowExtras {
    */
   restore(bytes: Uint8Array): boolean {
     for (let at = 0; at < bytes.length;) {
-      const row = this.nextAwaited();
+      const row = this.nextRowToRestore();
       if (row >= this.rows.rows || at + this.lengthOf(row) > bytes.length) return false;
       const length = this.lengthOf(row);
       if (length > EXTRAS_MAX_BYTES) return false;
-      const place = this.table.reserve(row, length);
-      this.table.pageAt(place).set(bytes.subarray(at, at + length), this.table.startOf(place));
-      this.awaited = row + 1;
+      const address = this.table.reserve(row, length);
+      this.table.pageAt(address).set(bytes.subarray(at, at + length), this.table.startOf(address));
+      this.restoreCursor = row + 1;
       at += length;
     }
     return true;
@@ -99,13 +99,13 @@ export class RowExtras {
   /** Whether every restored row has its extras. */
   get isComplete(): boolean {
     const { lengthsFrom, rows } = this;
-    return (lengthsFrom === Infinity || lengthsFrom <= rows.rows) && this.nextAwaited() >= rows.rows;
+    return (lengthsFrom === Infinity || lengthsFrom <= rows.rows) && this.nextRowToRestore() >= rows.rows;
   }
 
-  private nextAwaited(): number {
-    let row = Math.max(this.awaited, this.rows.first, this.lengthsFrom);
+  private nextRowToRestore(): number {
+    let row = Math.max(this.restoreCursor, this.rows.first, this.lengthsFrom);
     while (row < this.rows.rows && this.lengthOf(row) === 0) row++;
-    this.awaited = row;
+    this.restoreCursor = row;
     return row;
   }
 

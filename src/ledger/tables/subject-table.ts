@@ -1,5 +1,5 @@
 /** A row has 20 bits for the subject number. Subjects beyond this limit are recorded only in the log. */
-export const MOST_SUBJECTS = (1 << 20) - 1;
+export const MAX_SUBJECTS = (1 << 20) - 1;
 
 /**
  * The subjects (authenticated callers) that wrote transfers. Each name is stored once, and rows contain only its
@@ -28,7 +28,7 @@ export class SubjectTable {
   }
 
   private add(name: string): number {
-    if (this.names.length >= MOST_SUBJECTS) return 0;
+    if (this.names.length >= MAX_SUBJECTS) return 0;
     const number = this.names.push(name);
     this.numbers.set(name, number);
     return number;

@@ -2,9 +2,9 @@ import { AccessTable } from './access-table';
 import { AccountTable } from './account-table';
 import { ByteArena } from './byte-arena';
 import { CatalogTable } from './catalog-table';
-import { CrossingTable } from './crossing-table';
+import { CrossTransferTable } from './crossing-table';
 import { ExpiryQueue } from './expiry-queue';
-import { GroupTable } from './group-table';
+import { TransactionTable } from './group-table';
 import { HoldTable } from './hold-table';
 import { invariant } from '../invariant';
 import { Journal } from './journal';
@@ -20,34 +20,34 @@ import { TransferTable } from './transfer-table';
 import { WebhookTable } from './webhook-table';
 
 /** First rules version in which extras are stored with their rows; see RowExtras. */
-export const EXTRAS_GO_WITH_ROWS = 2;
+export const ROW_EXTRAS_VERSION = 2;
 /** First rules version that stores access keys, the policy, and the caller that wrote each transfer. */
-export const KEEPS_ACCESS = 3;
+export const ACCESS_CONTROL_VERSION = 3;
 /** First rules version with streams: group 0 stores their catalog, and produced records can have keys. */
-export const KEEPS_STREAMS = 3;
+export const STREAMS_VERSION = 3;
 /** First rules version with cross-partition transfers. */
-export const CROSSES_PARTITIONS = 3;
+export const CROSS_TRANSFERS_VERSION = 3;
 
 /** First rules version with webhooks. */
-export const KEEPS_WEBHOOKS = 3;
+export const WEBHOOKS_VERSION = 3;
 /** First rules version in which a webhook's secret can be rotated. */
-export const ROTATES_SECRETS = 4;
+export const SECRET_ROTATION_VERSION = 4;
 /** First rules version in which consumers can be reset and deleted. */
-export const CHANGES_CONSUMERS = 4;
+export const CONSUMER_ADMIN_VERSION = 4;
 /** First rules version whose snapshots contain the digests of records with idempotency keys. */
-export const STORES_KEY_DIGESTS = 4;
+export const KEY_DIGESTS_VERSION = 4;
 
 /** The sizes of the tables at one moment, to roll back to. */
-interface TableMark {
+interface Savepoint {
   readonly accounts: number;
   readonly transfers: number;
   readonly holds: number;
   readonly reversals: number;
-  readonly groups: number;
+  readonly transactions: number;
   readonly limits: number;
   readonly arenaBytes: number;
   /** Position in the journal. */
-  readonly kept: number;
+  readonly journalPosition: number;
 }
 
 /** The whole state of the ledger. This class only stores data; the rules are in src/ledger/rules. */
@@ -61,14 +61,14 @@ export class Tables {
   readonly holds = new HoldTable(this.journal);
   readonly expiries = new ExpiryQueue(this.holds);
   readonly reversals: ReversalTable;
-  readonly groups: GroupTable;
+  readonly transactions: TransactionTable;
   readonly access = new AccessTable();
   readonly catalog = new CatalogTable();
   readonly positions = new PositionTable();
   readonly webhooks = new WebhookTable();
   readonly producers = new ProducerTable();
   readonly subjects = new SubjectTable();
-  readonly crossings: CrossingTable;
+  readonly crossTransfers: CrossTransferTable;
   /** Number of transfers by result, not counting retries. */
   readonly transfersByResult: Float64Array = new Float64Array(RESULT_CODE_COUNT);
   replayed = 0;
@@ -95,8 +95,8 @@ export class Tables {
     this.accounts = new AccountTable(this.arena, hashSeed);
     this.transfers = new TransferTable(this.arena, hashSeed, archive);
     this.reversals = new ReversalTable(this.journal, hashSeed);
-    this.crossings = new CrossingTable((id) => this.transfers.hashOf(id, 0));
-    this.groups = new GroupTable(this.arena, hashSeed);
+    this.crossTransfers = new CrossTransferTable((id) => this.transfers.hashOf(id, 0));
+    this.transactions = new TransactionTable(this.arena, hashSeed);
   }
 
   count(result: ResultCode): void {
@@ -111,7 +111,7 @@ export class Tables {
 
   /** Switches to newer rules. A version that is not newer changes nothing, because a switch may be in the log twice. */
   switchRules(version: number): void {
-    if (this.rulesVersion < EXTRAS_GO_WITH_ROWS && version >= EXTRAS_GO_WITH_ROWS) {
+    if (this.rulesVersion < ROW_EXTRAS_VERSION && version >= ROW_EXTRAS_VERSION) {
       this.transfers.extras.lengthsFrom = this.transfers.count;
     }
     this.rulesVersion = Math.max(this.rulesVersion, version);
@@ -120,37 +120,37 @@ export class Tables {
   /**
    * Begins a set of changes that can be rolled back: a transaction or a dry run. A dry run can contain transactions.
    */
-  begin(): TableMark {
+  begin(): Savepoint {
     return {
-      kept: this.journal.begin(),
+      journalPosition: this.journal.begin(),
       accounts: this.accounts.count,
       transfers: this.transfers.count,
       holds: this.holds.count,
       reversals: this.reversals.count,
-      groups: this.groups.count,
+      transactions: this.transactions.count,
       limits: this.limits.rows.rows,
       arenaBytes: this.arena.bytes,
     };
   }
 
   /** Restores the tables exactly as they were at `begin`. New holds are not in the expiry queue yet: see `commit`. */
-  rollBack(mark: TableMark): void {
-    this.journal.undo(mark.kept);
+  rollBack(savepoint: Savepoint): void {
+    this.journal.undo(savepoint.journalPosition);
     // Removing a row from an index reads the data that the row refers to. Rows are therefore removed before the rows
     // and texts that they refer to.
-    this.groups.truncate(mark.groups);
-    this.reversals.truncate(mark.reversals);
-    this.holds.rows.truncate(mark.holds);
-    this.transfers.truncate(mark.transfers);
-    this.accounts.truncate(mark.accounts);
-    this.limits.rows.truncate(mark.limits);
-    this.arena.truncate(mark.arenaBytes);
+    this.transactions.truncate(savepoint.transactions);
+    this.reversals.truncate(savepoint.reversals);
+    this.holds.rows.truncate(savepoint.holds);
+    this.transfers.truncate(savepoint.transfers);
+    this.accounts.truncate(savepoint.accounts);
+    this.limits.rows.truncate(savepoint.limits);
+    this.arena.truncate(savepoint.arenaBytes);
   }
 
   /** Commits a successful transaction, and queues the holds that it created for expiry. */
-  commit(mark: TableMark): void {
+  commit(savepoint: Savepoint): void {
     this.journal.end();
-    for (let hold = mark.holds + 1; hold <= this.holds.count; hold++) this.queueExpiry(hold);
+    for (let hold = savepoint.holds + 1; hold <= this.holds.count; hold++) this.queueExpiry(hold);
   }
 
   /** Queues a new hold that can no longer be rolled back, if it has a timeout. */
@@ -164,16 +164,16 @@ export class Tables {
    */
   dryRun<T>(work: () => T): T {
     invariant(!this.isDryRun, 'A dry run cannot contain another one.');
-    const mark = this.begin();
-    const restoreCrossings = this.crossings.keep();
+    const savepoint = this.begin();
+    const restoreCrossTransfers = this.crossTransfers.checkpoint();
     const { replayed } = this;
     const byResult = this.transfersByResult.slice();
     this.isDryRun = true;
     try {
       return work();
     } finally {
-      this.rollBack(mark);
-      restoreCrossings();
+      this.rollBack(savepoint);
+      restoreCrossTransfers();
       this.transfersByResult.set(byResult);
       this.replayed = replayed;
       this.isDryRun = false;

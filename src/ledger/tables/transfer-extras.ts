@@ -24,7 +24,7 @@ export const EXTRAS_HEADER_BYTES = 16;
  *   location (u16 partition of the account, u48 offset of `start_crossing`), followed by the name.
  */
 export const RefKind = { IN_ROW: 0, NAME: 1, HANDLE: 2, NONE: 3, REMOTE: 4 } as const;
-export const REMOTE_PLACE_BYTES = 8;
+export const REMOTE_LOCATION_BYTES = 8;
 export const Part = {
   MOVED: 1,
   HOLD: 2,
@@ -73,9 +73,9 @@ export class TransferExtras {
   previousReversal = 0;
 
   /** Clears all fields, for a transfer without extras. */
-  readNothing(): this {
+  clear(): this {
     if (this.isEmpty) return this;
-    this.read(NOTHING, 0);
+    this.read(EMPTY_EXTRAS, 0);
     this.isEmpty = true;
     return this;
   }
@@ -163,17 +163,17 @@ export class TransferExtras {
   /**
    * Offset of the transfer's `start_crossing` record if the credit account is in another partition, and otherwise -1.
    */
-  get crossingStart(): number {
-    return this.creditKind === RefKind.REMOTE ? this.placeAt(this.creditStart).start : -1;
+  get crossTransferStart(): number {
+    return this.creditKind === RefKind.REMOTE ? this.readLocation(this.creditStart).start : -1;
   }
 
   /** For a cross-partition transfer: the other partition and the start offset. Undefined for a local transfer. */
-  get place(): { readonly partition: number; readonly start: number } | undefined {
-    if (this.creditKind === RefKind.REMOTE) return this.placeAt(this.creditStart);
-    return this.debitKind === RefKind.REMOTE ? this.placeAt(this.debitStart) : undefined;
+  get remoteLocation(): { readonly partition: number; readonly start: number } | undefined {
+    if (this.creditKind === RefKind.REMOTE) return this.readLocation(this.creditStart);
+    return this.debitKind === RefKind.REMOTE ? this.readLocation(this.debitStart) : undefined;
   }
 
-  private placeAt(at: number): { readonly partition: number; readonly start: number } {
+  private readLocation(at: number): { readonly partition: number; readonly start: number } {
     const { page } = this;
     const high = (page[at + 6] as number) | ((page[at + 7] as number) << 8);
     const partition = (page[at] as number) | ((page[at + 1] as number) << 8);
@@ -185,7 +185,7 @@ export class TransferExtras {
   }
 }
 
-const NOTHING = new Uint8Array(EXTRAS_HEADER_BYTES);
+const EMPTY_EXTRAS = new Uint8Array(EXTRAS_HEADER_BYTES);
 
 function readWord(page: Uint8Array, at: number): number {
   const low = (page[at] as number) | ((page[at + 1] as number) << 8) | ((page[at + 2] as number) << 16);
@@ -216,7 +216,7 @@ export interface DecidedTransfer {
   readonly credit: number;
   readonly ledger: { readonly number: number } | undefined;
   readonly moved: Uint32Array;
-  readonly movesOther: boolean;
+  readonly isBalancing: boolean;
   readonly hold: number;
   readonly previousReversal: number;
   readonly remote: RemoteSide | undefined;
@@ -238,23 +238,23 @@ export function storeExtras(
   row: number,
   fields: TransferFields,
   plan: DecidedTransfer,
-  rest: OtherExtras,
+  other: OtherExtras,
 ): void {
   const debitKind = kindOf(fields.debit, plan.debit, plan.remote?.isDebit === true);
   const creditKind = kindOf(fields.credit, plan.credit, plan.remote?.isDebit === false);
-  const missing = debitKind !== RefKind.IN_ROW || creditKind !== RefKind.IN_ROW;
-  const parts = partsOf(fields, plan, rest.group);
-  if (fields.id.textLength === 0 && fields.metadataLength === 0 && !missing && parts === 0) return;
+  const hasAccountRefs = debitKind !== RefKind.IN_ROW || creditKind !== RefKind.IN_ROW;
+  const parts = partsOf(fields, plan, other.group);
+  if (fields.id.textLength === 0 && fields.metadataLength === 0 && !hasAccountRefs && parts === 0) return;
   const debitLength = refLength(debitKind, fields.debit);
   const creditLength = refLength(creditKind, fields.credit);
-  const ledger = missing && plan.ledger !== undefined ? plan.ledger.number : 0;
-  const ledgerLength = missing && ledger === 0 ? fields.ledgerLength : 0;
+  const ledger = hasAccountRefs && plan.ledger !== undefined ? plan.ledger.number : 0;
+  const ledgerLength = hasAccountRefs && ledger === 0 ? fields.ledgerLength : 0;
   const { textLength } = fields.id;
-  const texts = textLength + fields.metadataLength + debitLength + creditLength + ledgerLength;
-  const length = EXTRAS_HEADER_BYTES + texts + partsLength(parts, fields.reference);
+  const textBytes = textLength + fields.metadataLength + debitLength + creditLength + ledgerLength;
+  const length = EXTRAS_HEADER_BYTES + textBytes + partsLength(parts, fields.reference);
   const { page, start } = extras.reserve(row, length);
   page[start] = textLength;
-  page[start + 1] = rest.decimalDigits ?? 0;
+  page[start + 1] = other.decimalDigits ?? 0;
   page[start + 2] = fields.metadataLength;
   page[start + 3] = fields.metadataLength >>> 8;
   page[start + 4] = debitKind;
@@ -267,20 +267,20 @@ export function storeExtras(
   let at = start + EXTRAS_HEADER_BYTES;
   at = copyRange(page, at, fields.source, fields.id.textStart, textLength);
   at = copyRange(page, at, fields.source, fields.metadataStart, fields.metadataLength);
-  if (debitKind === RefKind.REMOTE) at = writePlace(page, at, plan.remote as RemoteSide);
+  if (debitKind === RefKind.REMOTE) at = writeLocation(page, at, plan.remote as RemoteSide);
   if (debitLength > 0) at = copyRef(page, at, fields, fields.debit);
-  if (creditKind === RefKind.REMOTE) at = writePlace(page, at, plan.remote as RemoteSide);
+  if (creditKind === RefKind.REMOTE) at = writeLocation(page, at, plan.remote as RemoteSide);
   if (creditLength > 0) at = copyRef(page, at, fields, fields.credit);
   at = copyRange(page, at, fields.source, fields.ledgerStart, ledgerLength);
-  if (parts !== 0) writeParts(page, at, parts, fields, plan, rest.group);
+  if (parts !== 0) writeParts(page, at, parts, fields, plan, other.group);
 }
 
 function partsOf(fields: TransferFields, plan: DecidedTransfer, group: number): number {
   return (
-    (plan.movesOther ? Part.MOVED : 0) |
+    (plan.isBalancing ? Part.MOVED : 0) |
     (plan.hold === 0 ? 0 : Part.HOLD) |
     (fields.timeout === 0 ? 0 : Part.TIMEOUT) |
-    (fields.refers ? Part.REFERENCE : 0) |
+    (fields.hasReference ? Part.REFERENCE : 0) |
     ((fields.effectiveLow | fields.effectiveHigh) === 0 ? 0 : Part.EFFECTIVE) |
     ((fields.importedLow | fields.importedHigh) === 0 ? 0 : Part.IMPORTED) |
     (group === 0 ? 0 : Part.GROUP) |
@@ -340,14 +340,14 @@ function kindOf(account: AccountFields, handle: number, isRemote: boolean): numb
 function refLength(kind: number, account: AccountFields): number {
   if (kind === RefKind.IN_ROW || kind === RefKind.NONE) return 0;
   if (kind === RefKind.HANDLE) return 8;
-  return account.nameLength + (kind === RefKind.REMOTE ? REMOTE_PLACE_BYTES : 0);
+  return account.nameLength + (kind === RefKind.REMOTE ? REMOTE_LOCATION_BYTES : 0);
 }
 
-function writePlace(page: Uint8Array, at: number, { partition, start }: RemoteSide): number {
+function writeLocation(page: Uint8Array, at: number, { partition, start }: RemoteSide): number {
   page[at] = partition;
   page[at + 1] = partition >>> 8;
   for (let i = 0; i < 6; i++) page[at + 2 + i] = Math.floor(start / 2 ** (8 * i));
-  return at + REMOTE_PLACE_BYTES;
+  return at + REMOTE_LOCATION_BYTES;
 }
 
 function copyRef(page: Uint8Array, at: number, fields: TransferFields, account: AccountFields): number {

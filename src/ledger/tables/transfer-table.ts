@@ -2,7 +2,7 @@ import { type ByteArena } from './byte-arena';
 import { HashIndex, hashWords } from './hash-index';
 import { invariant } from '../invariant';
 import { PagedRows } from './paged-rows';
-import { RecalledRows, type RowArchive } from './row-archive';
+import { ArchivedRowCache, type RowArchive } from './row-archive';
 import { RowChain } from './row-chain';
 import { RowExtras } from './row-extras';
 import { TransferExtras } from './transfer-extras';
@@ -28,24 +28,24 @@ const INDEX_BLOCK = 64;
 export class TransferTable {
   /** The rows in memory. Rows before `rows.first` are only in the archive. */
   readonly rows = new PagedRows(TRANSFER_WORDS, TRANSFER_PAGE_SHIFT);
-  readonly recalled: RecalledRows;
+  readonly archiveCache: ArchivedRowCache;
   readonly extras: RowExtras;
   readonly chain: RowChain;
   /** True while a batch is being applied, during which nothing is read from the archive. */
   isApplying = false;
   private readonly ids = new HashIndex();
   private readonly scratch = new TransferExtras();
-  private readonly touch = new Int32Array(INDEX_BLOCK);
+  private readonly blockHashes = new Int32Array(INDEX_BLOCK);
   /** Written by `prefetchSlots`, so that its reads are not optimised away. */
-  touched = 0;
+  prefetchSink = 0;
 
   constructor(
     arena: ByteArena,
     private readonly seed: number,
     private readonly archive?: RowArchive,
   ) {
-    this.recalled = new RecalledRows(archive);
-    this.extras = new RowExtras(arena, this.rows, this.recalled);
+    this.archiveCache = new ArchivedRowCache(archive);
+    this.extras = new RowExtras(arena, this.rows, this.archiveCache);
     this.chain = new RowChain(this.rows, (row, rows) => this.extras.entriesOf(row, rows));
   }
 
@@ -91,7 +91,7 @@ export class TransferTable {
    * preloaded.
    */
   private candidates(hash: number, words: Uint32Array, from: number): readonly number[] {
-    return this.isApplying ? this.recalled.withHash(hash) : this.recalled.find(words, from);
+    return this.isApplying ? this.archiveCache.withHash(hash) : this.archiveCache.find(words, from);
   }
 
   private hasUuid(row: number, words: Uint32Array, from: number): boolean {
@@ -133,7 +133,7 @@ export class TransferTable {
   /** The page that contains a row, for reading. An archived row is a page of its own. */
   pageOf(row: number): Uint32Array {
     if (row >= this.rows.first) return this.rows.pageOf(row);
-    const words = this.recalled.row(row, !this.isApplying);
+    const words = this.archiveCache.row(row, !this.isApplying);
     invariant(words !== undefined, 'The archived rows that a batch needs must be looked up before it is applied.');
     return words;
   }
@@ -242,11 +242,11 @@ export class TransferTable {
    * Drops archived rows from memory, oldest first. Keeps at least the newest `keptRows` rows, unless their extras take
    * more than about `keptBytes` bytes.
    */
-  dropArchived(kept: number, keptBytes: number): void {
-    const end = Math.min(this.archived, Math.max(this.count - kept, this.extras.table.firstToKeep(keptBytes)));
+  dropArchived(keptRows: number, keptBytes: number): void {
+    const end = Math.min(this.archived, Math.max(this.count - keptRows, this.extras.table.firstToKeep(keptBytes)));
     if (!this.archive || end <= this.rows.first) return;
     // The dropped rows remain part of the state's hash through the chained hash of the archive.
-    this.chain.adopt(this.archive.rows, this.archive.chain);
+    this.chain.resumeFrom(this.archive.rows, this.archive.chain);
     this.ids.forget(end);
     this.rows.dropBefore(end);
     this.extras.table.dropBefore(end);
@@ -265,7 +265,7 @@ export class TransferTable {
   continueArchive(): void {
     if (!this.archive || this.archive.rows === 0) return;
     this.rows.beginAt(this.archive.rows);
-    this.chain.adopt(this.archive.rows, this.archive.chain);
+    this.chain.resumeFrom(this.archive.rows, this.archive.chain);
   }
 
   /** Builds the index after the rows were restored. */
@@ -276,23 +276,23 @@ export class TransferTable {
   }
 
   private indexBlock(first: number, count: number): void {
-    this.touchSlots(first, count);
-    for (let i = 0; i < count; i++) this.ids.insert(this.touch[i] as number, first + i + 1);
+    this.prefetchSlots(first, count);
+    for (let i = 0; i < count; i++) this.ids.insert(this.blockHashes[i] as number, first + i + 1);
   }
 
   /**
    * Writes the hashes of a block of rows to `blockHashes`, and reads one word of each row's index slot. The slots are
    * scattered across the index, and in such a small loop the processor can overlap the cache misses.
    */
-  private touchSlots(first: number, count: number): void {
-    const { ids, rows, touch } = this;
-    for (let i = 0; i < count; i++) touch[i] = this.hashOf(rows.pageOf(first + i), rows.startOf(first + i));
-    let touched = 0;
+  private prefetchSlots(first: number, count: number): void {
+    const { ids, rows, blockHashes } = this;
+    for (let i = 0; i < count; i++) blockHashes[i] = this.hashOf(rows.pageOf(first + i), rows.startOf(first + i));
+    let prefetchSink = 0;
     for (let i = 0; i < count; i++) {
-      const hash = touch[i] as number;
+      const hash = blockHashes[i] as number;
       const slots = ids.slotsOf(hash);
-      touched ^= slots[(hash & ((slots.length >>> 1) - 1)) * 2] as number;
+      prefetchSink ^= slots[(hash & ((slots.length >>> 1) - 1)) * 2] as number;
     }
-    this.touched = touched;
+    this.prefetchSink = prefetchSink;
   }
 }

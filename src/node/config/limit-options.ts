@@ -13,9 +13,9 @@ const LIMITS = [
 
 type LimitFlag = `${(typeof LIMITS)[number]['flag']}${'' | '-per-caller'}`;
 
-const FLAGS = LIMITS.flatMap(({ flag, key, what }) => [
-  { name: flag as LimitFlag, scope: 'node' as const, key, help: `${what} of all callers` },
-  { name: `${flag}-per-caller` as LimitFlag, scope: 'caller' as const, key, help: `${what} of one caller` },
+const FLAGS = LIMITS.flatMap(({ flag, key, what: description }) => [
+  { name: flag as LimitFlag, scope: 'node' as const, key, help: `${description} of all callers` },
+  { name: `${flag}-per-caller` as LimitFlag, scope: 'caller' as const, key, help: `${description} of one caller` },
 ]);
 
 const BUFFER_DEFAULTS = { node: 'half of the heap, at most 1GiB', caller: 'a quarter of --max-buffer-bytes' };
@@ -40,7 +40,8 @@ export function quotaOverridesOf(flags: Readonly<Partial<Record<LimitFlag, strin
     const text = flags[name]?.trim();
     if (text === undefined) continue;
     try {
-      overrides[scope][key] = text === 'off' ? Infinity : key === 'bufferBytes' ? bufferSize(text) : count(text);
+      overrides[scope][key] =
+        text === 'off' ? Infinity : key === 'bufferBytes' ? parseBufferSize(text) : parseCount(text);
     } catch (error) {
       throw error instanceof OptionError ? new OptionError(`--${name}: ${error.message}`) : error;
     }
@@ -48,12 +49,12 @@ export function quotaOverridesOf(flags: Readonly<Partial<Record<LimitFlag, strin
   return overrides;
 }
 
-function count(text: string): number {
+function parseCount(text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
   throw new OptionError(`"${text}" is not a limit: write a whole number above zero, or off`);
 }
 
-function bufferSize(text: string): number {
+function parseBufferSize(text: string): number {
   const bytes = parseSize(text);
   if (bytes >= MIN_BUFFER_BYTES) return bytes;
   throw new OptionError(`"${text}" is too small for the largest request: write at least 32MiB, or off`);

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { z } from 'zod';
 import type { QuotaOverrides } from '../../api/limits/quotas';
 import { parsePostgresUrl, PostgresUrlError } from '../../projection/postgres-url';
-import { MOST_POSITIONS } from '../../group/token';
+import { MAX_TOKEN_POSITIONS } from '../../group/token';
 import { CLUSTER_NAME_RULE, isClusterName } from '../../platform/cluster-identity';
 import type { IssuerOptions } from '../../security/issuer-options';
 import type { PolicyFileNames } from '../../security/rights/policy-files';
@@ -12,7 +12,7 @@ import type { TlsFiles } from '../../security/tls-material';
 import { NO_TARGETS, type TargetRules } from '../../security/allowed-targets';
 import { issuerOf, policyFilesOf } from './access-options';
 import { LIMIT_SCHEMA, quotaOverridesOf } from './limit-options';
-import { checkReach, peerTlsOf, serverTlsOf } from './tls-options';
+import { checkExposure, peerTlsOf, serverTlsOf } from './tls-options';
 import { parseTargets } from './webhook-options';
 import {
   OptionError,
@@ -124,9 +124,9 @@ export function parseDatabase(text: string): NodeConfig['database'] {
   if (text === 'off') return { kind: 'off' };
   if (!/^postgres(ql)?:\/\/./.test(text)) {
     // Redact generously, because in an unknown notation the password could be anywhere.
-    const shown = text.replace(/^(\w+:(?=\/\/))?.*@/s, '$1…').replace(/[?;=\s].*/s, '…');
+    const redacted = text.replace(/^(\w+:(?=\/\/))?.*@/s, '$1…').replace(/[?;=\s].*/s, '…');
     throw new OptionError(
-      `"${shown}" is not a database: write postgres://user@host:port/name, or off${ofSocket(text)}`,
+      `"${redacted}" is not a database: write postgres://user@host:port/name, or off${socketHint(text)}`,
     );
   }
   try {
@@ -139,7 +139,7 @@ export function parseDatabase(text: string): NodeConfig['database'] {
 }
 
 /** Returns a hint if the text looks like libpq's keyword/value notation, which is often used for Unix sockets. */
-function ofSocket(text: string): string {
+function socketHint(text: string): string {
   return /^\s*\w+\s*=/.test(text) ? '. A socket is written postgres:///name?host=/folder' : '';
 }
 
@@ -196,7 +196,7 @@ const SCHEMA = z.strictObject({
   'start-join-addrs': addresses.optional(),
   'non-voter': flag,
   'database-url': parsed(parseDatabase).optional(),
-  partitions: bounded(integer, 1, MOST_POSITIONS, 'partitions'),
+  partitions: bounded(integer, 1, MAX_TOKEN_POSITIONS, 'partitions'),
   'segment-bytes': bounded(parseSize, 1 << 20, 1 << 30, 'bytes'),
   'retention-bytes': bounded(parseSize, 1 << 20, Number.MAX_SAFE_INTEGER, 'bytes').optional(),
   'retention-age': bounded(parseDuration, 10_000, Number.MAX_SAFE_INTEGER / 1_000, 'milliseconds').optional(),
@@ -233,7 +233,7 @@ const SCHEMA = z.strictObject({
 export type RawOptions = Readonly<Record<string, string | boolean>>;
 
 /** Validates each option and their combination. Throws an `OptionError` that names the invalid option. */
-export function nodeConfig(raw: RawOptions, terminal: boolean): NodeConfig {
+export function nodeConfig(raw: RawOptions, isTerminal: boolean): NodeConfig {
   const result = SCHEMA.safeParse(raw);
   if (!result.success) {
     const issue = result.error.issues[0];
@@ -277,11 +277,11 @@ export function nodeConfig(raw: RawOptions, terminal: boolean): NodeConfig {
     webhookTargets: options['webhook-allow'] ?? NO_TARGETS,
     otlpEndpoint: options['otlp-endpoint'],
     logLevel: options['log-level'],
-    logFormat: options['log-format'] ?? (terminal ? 'pretty' : 'json'),
+    logFormat: options['log-format'] ?? (isTerminal ? 'pretty' : 'json'),
     insecure: options.insecure,
     dev: options.dev,
   };
-  checkTogether(config, raw);
+  checkCombination(config, raw);
   return config;
 }
 
@@ -301,7 +301,7 @@ function hostNodeName(): string {
   return NODE_NAME.test(name) ? name : 'node';
 }
 
-function checkTogether(config: NodeConfig, raw: RawOptions): void {
+function checkCombination(config: NodeConfig, raw: RawOptions): void {
   if (config.heartbeatInterval * 2 > config.electionTimeout[0]) {
     throw new OptionError(
       `--heartbeat-interval ${config.heartbeatInterval} ms is too long for --election-timeout ${config.electionTimeout[0]} ms: ` +
@@ -324,19 +324,19 @@ function checkTogether(config: NodeConfig, raw: RawOptions): void {
       throw new OptionError(`--${name}: ${formatAddress(address)} has no port that others could connect to`);
     }
   }
-  const told: [string, HostPort][] = [
+  const advertised: [string, HostPort][] = [
     ['advertise-addr', config.advertiseAddr ?? config.bindAddr],
     ['advertise-rpc-addr', config.advertiseRpcAddr ?? config.rpcAddr],
     ...(config.advertiseHttpAddr ? [['advertise-http-addr', config.advertiseHttpAddr] as [string, HostPort]] : []),
   ];
-  for (const [name, address] of told) {
+  for (const [name, address] of advertised) {
     if (isWildcard(address.host)) {
       throw new OptionError(
         `--${name}: ${formatAddress(address)} is a wildcard, nobody can connect to it; advertise an address of this machine`,
       );
     }
   }
-  checkReach(config);
+  checkExposure(config);
 }
 
 function checkBootstrap(config: NodeConfig): void {
@@ -351,12 +351,12 @@ function checkBootstrap(config: NodeConfig): void {
     );
   }
   const given = new Set(startJoinAddrs);
-  const own = formatAddress(config.advertiseAddr ?? config.bindAddr);
-  const known = given.has(own) ? given.size : given.size + 1;
+  const ownAddress = formatAddress(config.advertiseAddr ?? config.bindAddr);
+  const known = given.has(ownAddress) ? given.size : given.size + 1;
   if (known < expected) {
     throw new OptionError(
       `--bootstrap-expect ${expected} needs the gossip addresses of all ${expected} nodes in --start-join-addrs, the same list on ` +
-        `each of them; with this node's own, ${own}, there ${known === 1 ? 'is 1' : `are ${known}`}`,
+        `each of them; with this node's own, ${ownAddress}, there ${known === 1 ? 'is 1' : `are ${known}`}`,
     );
   }
   if (given.size >= 2 * expected) {

@@ -13,7 +13,7 @@ export interface OptionSpec {
   readonly default?: string;
   readonly help: string;
   /** If set, the option is not implemented yet, and is rejected with this message. */
-  readonly notBuilt?: string;
+  readonly notImplemented?: string;
 }
 
 const value = (name: string, placeholder: string, help: string, rest: Partial<OptionSpec> = {}): OptionSpec => ({
@@ -27,11 +27,7 @@ const toggle = (name: string, help: string): OptionSpec => ({ name, kind: 'switc
 
 export const OPTIONS: readonly OptionSpec[] = [
   toggle('bootstrap', 'start a new cluster; ignored if the data directory already belongs to one'),
-  value(
-    'bootstrap-expect',
-    'N',
-    'start a new cluster of N nodes; give each the same flags and all their addresses',
-  ),
+  value('bootstrap-expect', 'N', 'start a new cluster of N nodes; give each the same flags and all their addresses'),
   value('cluster-name', 'NAME', 'nodes talk only to nodes with the same cluster name (default: none)'),
   value('node-name', 'NAME', 'unique and stable name of this node (default: the host name)'),
   value('data-dir', 'DIR', 'directory for all persistent data (default: ./data/<node-name>)'),
@@ -61,7 +57,7 @@ export const OPTIONS: readonly OptionSpec[] = [
   value('election-timeout', 'MIN-MAX', 'randomised election timeout', { default: '300ms-600ms' }),
   value('heartbeat-interval', 'DURATION', 'heartbeat of the leader', { default: '75ms' }),
   value('remove-failed-after', 'DURATION', 'remove a failed member after this long (default: never)', {
-    notBuilt: 'removing failed members is not built yet; a failed member stays a member',
+    notImplemented: 'removing failed members is not built yet; a failed member stays a member',
   }),
   value('encrypt-key-file', 'FILE', 'gossip keyring: base64 keys of 32 bytes, one per line; the first encrypts'),
   value('server-tls-cert-file', 'FILE', 'certificate of this node for clients; PEM'),
@@ -83,11 +79,7 @@ export const OPTIONS: readonly OptionSpec[] = [
   value('oidc-roles-claim', 'CLAIM', 'the claim with roles, such as groups; a policy names them oidc-role:NAME'),
   value('oidc-subject-prefix', 'TEXT', 'prefix for the claim "sub", to distinguish it from key and certificate names'),
   value('webhook-allow', 'HOST|NETWORK|public,...', 'destinations that webhooks may use (default: none)'),
-  value(
-    'otlp-endpoint',
-    'URL',
-    'OpenTelemetry collector for traces (default: OTEL_EXPORTER_OTLP_ENDPOINT, or none)',
-  ),
+  value('otlp-endpoint', 'URL', 'OpenTelemetry collector for traces (default: OTEL_EXPORTER_OTLP_ENDPOINT, or none)'),
   value('log-level', 'LEVEL', 'fatal, error, warn, info, debug, trace', { default: 'info' }),
   value('log-format', 'json|pretty', 'format of the log lines (default: pretty on a terminal, else json)'),
   toggle('insecure', 'listen beyond loopback without TLS'),

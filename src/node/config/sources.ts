@@ -23,16 +23,16 @@ export function mergeSources(
   if (file !== undefined) Object.assign(merged, readFile(file));
   Object.assign(merged, readEnvironment(environment));
   for (const [name, value] of Object.entries(flags)) {
-    refuseUnbuilt(name, `--${name}`);
+    requireSupportedOption(name, `--${name}`);
     merged[name] = value;
   }
   return merged;
 }
 
-function refuseUnbuilt(name: string, where: string): OptionSpec {
+function requireSupportedOption(name: string, where: string): OptionSpec {
   const option = byName.get(name);
   if (!option) throw new OptionError(`${where}: unknown option; see ledger-node --help`);
-  if (option.notBuilt !== undefined) throw new OptionError(`${where}: ${option.notBuilt}`);
+  if (option.notImplemented !== undefined) throw new OptionError(`${where}: ${option.notImplemented}`);
   return option;
 }
 
@@ -42,7 +42,7 @@ function readEnvironment(environment: Readonly<Record<string, string | undefined
     const variable = environmentName(option.name);
     const text = environment[variable];
     if (text === undefined || text === '') continue;
-    refuseUnbuilt(option.name, variable);
+    requireSupportedOption(option.name, variable);
     found[option.name] = option.kind === 'switch' ? toBoolean(text, variable) : text;
   }
   const known = new Set([...OPTIONS.map((option) => environmentName(option.name)), environmentName('config-file')]);
@@ -93,7 +93,7 @@ function readFile(file: string): RawOptions {
   const found: Record<string, string | boolean> = {};
   for (const [key, value] of Object.entries(content)) {
     const name = key.replaceAll('_', '-');
-    const option = refuseUnbuilt(name, `${file}: ${key}`);
+    const option = requireSupportedOption(name, `${file}: ${key}`);
     found[name] = fileValue(option, value, `${file}: ${key}`);
   }
   return found;
@@ -107,8 +107,8 @@ function parseYaml(text: string): unknown {
   } catch (error) {
     if (!(error instanceof YAMLError)) throw error;
     const { line, col } = lineCounter.linePos(error.pos[0]);
-    const what = error.code.toLowerCase().replaceAll('_', ' ');
-    throw new OptionError(`it is not valid YAML at line ${line}, column ${col} (${what})`);
+    const problem = error.code.toLowerCase().replaceAll('_', ' ');
+    throw new OptionError(`it is not valid YAML at line ${line}, column ${col} (${problem})`);
   }
 }
 

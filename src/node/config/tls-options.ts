@@ -8,7 +8,10 @@ export function serverTlsOf(flags: TlsFlags): TlsFiles | undefined {
   const [cert, key, ca] = [flags['server-tls-cert-file'], flags['server-tls-key-file'], flags['server-tls-ca-file']];
   if (cert === undefined && key === undefined && ca === undefined) return undefined;
   if (cert === undefined || key === undefined) {
-    throw missing(cert === undefined ? 'server-tls-cert-file' : 'server-tls-key-file', 'a certificate and its key');
+    throw missingFlagError(
+      cert === undefined ? 'server-tls-cert-file' : 'server-tls-key-file',
+      'a certificate and its key',
+    );
   }
   return ca === undefined ? { cert, key } : { cert, key, ca };
 }
@@ -19,14 +22,14 @@ export function peerTlsOf(flags: TlsFlags): Required<TlsFiles> | undefined {
   if (cert === undefined && key === undefined && ca === undefined) return undefined;
   if (cert !== undefined && key !== undefined && ca !== undefined) return { cert, key, ca };
   const part = cert === undefined ? 'cert' : key === undefined ? 'key' : 'ca';
-  throw missing(`peer-tls-${part}-file`, 'a certificate, its key and the authority of all nodes');
+  throw missingFlagError(`peer-tls-${part}-file`, 'a certificate, its key and the authority of all nodes');
 }
 
-function missing(flag: string, needed: string): OptionError {
+function missingFlagError(flag: string, needed: string): OptionError {
   return new OptionError(`--${flag} is missing: TLS needs ${needed}`);
 }
 
-interface Reach {
+interface ExposureConfig {
   readonly nodeName: string;
   readonly bindAddr: HostPort;
   readonly rpcAddr: HostPort;
@@ -39,17 +42,17 @@ interface Reach {
 }
 
 /** Requires a node without TLS to listen only on loopback, unless --insecure is set. */
-export function checkReach(config: Reach): void {
+export function checkExposure(config: ExposureConfig): void {
   const { bindAddr, httpAddr, insecure, nodeName, peerTls, rpcAddr, serverTls } = config;
   if (insecure) return;
   const [forClients, forPeers] = ['--server-tls-cert-file', '--peer-tls-cert-file'];
-  const lacking = (...flags: (string | false)[]): string => flags.filter((flag) => flag !== false).join(' and ');
-  const doors = [
-    ['rpc-addr', rpcAddr, lacking(!serverTls && forClients, !peerTls && forPeers)],
-    ['http-addr', httpAddr, lacking(!serverTls && forClients)],
-    ['bind-addr', bindAddr, lacking(!peerTls && forPeers)],
+  const joinMissing = (...flags: (string | false)[]): string => flags.filter((flag) => flag !== false).join(' and ');
+  const listeners = [
+    ['rpc-addr', rpcAddr, joinMissing(!serverTls && forClients, !peerTls && forPeers)],
+    ['http-addr', httpAddr, joinMissing(!serverTls && forClients)],
+    ['bind-addr', bindAddr, joinMissing(!peerTls && forPeers)],
   ] as const;
-  for (const [name, address, flags] of doors) {
+  for (const [name, address, flags] of listeners) {
     if (!address || isLoopback(address.host) || flags === '') continue;
     const host = isWildcard(address.host) ? (config.advertiseRpcAddr ?? config.advertiseAddr)?.host : address.host;
     throw new OptionError(

@@ -4,7 +4,7 @@ import { OptionError } from './units';
 
 const NAME = /^(\*\.)?[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?$/;
 const PUBLIC = 'public';
-const MOST_ITEMS = 64;
+const MAX_ITEMS = 64;
 
 /** Parses `--webhook-allow`. */
 export function parseTargets(text: string): TargetRules {
@@ -12,15 +12,15 @@ export function parseTargets(text: string): TargetRules {
     .split(',')
     .map((part) => part.trim().toLowerCase())
     .filter((part) => part !== '');
-  if (items.length === 0 || items.length > MOST_ITEMS) {
-    throw new OptionError(`write 1 to ${MOST_ITEMS} host names or networks, separated by commas`);
+  if (items.length === 0 || items.length > MAX_ITEMS) {
+    throw new OptionError(`write 1 to ${MAX_ITEMS} host names or networks, separated by commas`);
   }
   const networks = items.flatMap((item) => networkOf(item) ?? []);
   const names = items.filter((item) => item !== PUBLIC && networkOf(item) === undefined);
-  const odd = names.find((name) => !NAME.test(name));
-  if (odd !== undefined) {
+  const invalid = names.find((name) => !NAME.test(name));
+  if (invalid !== undefined) {
     throw new OptionError(
-      `"${odd}" is not a host name (such as hooks.example.com), a network (such as 10.0.0.0/8) or "public"`,
+      `"${invalid}" is not a host name (such as hooks.example.com), a network (such as 10.0.0.0/8) or "public"`,
     );
   }
   return { names, networks, isPublicAllowed: items.includes(PUBLIC) };

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { types } from 'node:util';
-import { dropBallastIfFull } from '../../platform/ballast';
+import { deleteReserveFileIfDiskFull } from '../../platform/ballast';
 import { MemoryFiles } from '../../platform/memory-files';
 import { NodeFiles } from '../../platform/node-files';
 import { isMissing, type FileSystem } from '../../platform/files';
@@ -15,7 +15,7 @@ import {
   type StableStore,
 } from '../../raft/stable';
 import type { NodeConfig } from '../config/node-config';
-import { firstConfiguration, type Founding } from '../membership/founding';
+import { firstConfiguration, type BootstrapPlan } from '../membership/founding';
 import type { VoteRecord } from '../membership/founding-vote';
 import type { Adoption } from '../membership/join-desk';
 import { loadVote, saveVote } from './founding-file';
@@ -25,7 +25,7 @@ import { StartupError } from '../../platform/startup-error';
 
 export const FIRST_GROUP = 0;
 /** Name of the file in a group's folder that stores its Raft votes. */
-const VOTES = 'vote';
+const VOTE_FILE = 'vote';
 
 /**
  * The data directory of a node, including its identity: the cluster id, the node name, and a node id that changes when
@@ -37,7 +37,7 @@ export class DataDirectory {
     readonly files: FileSystem,
     readonly stable: StableStore,
     private readonly lock: Pick<DataDirLock, 'release'>,
-    private voted: VoteRecord | undefined,
+    private voteRecord: VoteRecord | undefined,
   ) {}
 
   /**
@@ -47,16 +47,16 @@ export class DataDirectory {
   static async open(config: NodeConfig, events: EventLog): Promise<DataDirectory> {
     const files = new NodeFiles();
     // A mistyped path must not create a directory.
-    if (!mayBegin(config) && (await isEmpty(config.dataDir, files))) throw nothingToDo(config.dataDir);
-    await dropBallastIfFull(files, config.dataDir);
-    const lock = locked(config.dataDir);
+    if (!canBootstrapOrJoin(config) && (await isEmpty(config.dataDir, files))) throw noClusterFlagsError(config.dataDir);
+    await deleteReserveFileIfDiskFull(files, config.dataDir);
+    const lock = acquireLock(config.dataDir);
     let stable: StableStore | undefined;
     try {
       stable = await openStable({ config, files, events });
-      const voted = await votedBefore(config.dataDir, files, stable, events);
-      const directory = new DataDirectory(config.dataDir, files, stable, lock, voted);
+      const voteRecord = await loadBootstrapVote(config.dataDir, files, stable, events);
+      const directory = new DataDirectory(config.dataDir, files, stable, lock, voteRecord);
       for (const damage of stable.damage) events.warn({ damage }, 'damage in the stable store');
-      await directory.claim(config);
+      await directory.initializeOrCheckIdentity(config);
       return directory;
     } catch (error) {
       await stable?.close();
@@ -71,12 +71,12 @@ export class DataDirectory {
     const keyValues = new MemoryKeyValues();
     const stable = await LevelStableStore.open({ dataDir: config.dataDir, files, openKeyValues: async () => keyValues });
     const directory = new DataDirectory(config.dataDir, files, stable, { release: () => undefined }, undefined);
-    await directory.claim(config);
+    await directory.initializeOrCheckIdentity(config);
     return directory;
   }
 
   /** Wraps a stable store that is already open and needs no lock, such as one on a simulated disk. */
-  static around(path: string, files: FileSystem, stable: StableStore): DataDirectory {
+  static wrap(path: string, files: FileSystem, stable: StableStore): DataDirectory {
     return new DataDirectory(path, files, stable, { release: () => undefined }, undefined);
   }
 
@@ -99,17 +99,17 @@ export class DataDirectory {
 
   /** This node's vote on bootstrapping a cluster (`--bootstrap-expect`). Undefined if it never voted. */
   get vote(): VoteRecord | undefined {
-    return this.voted;
+    return this.voteRecord;
   }
 
   async saveVote(record: VoteRecord): Promise<void> {
     await saveVote(this.files, this.path, record);
-    this.voted = record;
+    this.voteRecord = record;
   }
 
   /** The bootstrap plan that this node's cluster was created from, if this node voted for it. */
-  get founding(): Founding | undefined {
-    const founding = this.voted?.accepted?.founding;
+  get founding(): BootstrapPlan | undefined {
+    const founding = this.voteRecord?.accepted?.founding;
     return founding?.clusterId === this.clusterId ? founding : undefined;
   }
 
@@ -132,7 +132,7 @@ export class DataDirectory {
   }
 
   /** Bootstraps a cluster that may have several initial members. */
-  async beginCluster({ clusterId, partitions, configuration }: Founding): Promise<void> {
+  async beginCluster({ clusterId, partitions, configuration }: BootstrapPlan): Promise<void> {
     if (!this.stable.groups().includes(FIRST_GROUP)) await this.stable.createGroup(FIRST_GROUP);
     await this.stable.saveSnapshot(FIRST_GROUP, { index: 0, term: 0, file: '', configuration });
     // Do this last, so that the node can still bootstrap or join after a crash in an earlier step.
@@ -156,7 +156,7 @@ export class DataDirectory {
     await this.stable.saveSnapshot(group, { index: 0, term: 0, file: '', configuration: EMPTY_CONFIGURATION });
     const folder = this.groupFolder(group);
     for (const name of await this.files.list(folder)) {
-      if (name !== VOTES) await this.files.removeFolder(join(folder, name));
+      if (name !== VOTE_FILE) await this.files.removeFolder(join(folder, name));
     }
     await this.files.syncDirectory(folder);
   }
@@ -181,10 +181,10 @@ export class DataDirectory {
     this.lock.release();
   }
 
-  private async claim(config: NodeConfig): Promise<void> {
+  private async initializeOrCheckIdentity(config: NodeConfig): Promise<void> {
     const { identity } = this.stable;
     if (identity === undefined) {
-      if (!mayBegin(config)) throw nothingToDo(config.dataDir);
+      if (!canBootstrapOrJoin(config)) throw noClusterFlagsError(config.dataDir);
       await this.stable.initialise({
         clusterId: '',
         nodeName: config.nodeName,
@@ -201,7 +201,7 @@ export class DataDirectory {
         2,
       );
     }
-    if (identity.clusterId === '' && !mayBegin(config)) throw nothingToDo(config.dataDir);
+    if (identity.clusterId === '' && !canBootstrapOrJoin(config)) throw noClusterFlagsError(config.dataDir);
   }
 }
 
@@ -217,7 +217,7 @@ export async function joinCluster(stable: StableStore, { clusterId, partitions }
 }
 
 /** Loads the bootstrap vote. A corrupt vote file is fatal only if the node has no cluster yet. */
-async function votedBefore(
+async function loadBootstrapVote(
   dataDir: string,
   files: FileSystem,
   stable: StableStore,
@@ -237,7 +237,7 @@ async function votedBefore(
 }
 
 /** Returns true if the flags tell a node without a cluster how to bootstrap or join one. */
-function mayBegin(config: NodeConfig): boolean {
+function canBootstrapOrJoin(config: NodeConfig): boolean {
   return config.bootstrap || config.bootstrapExpect !== undefined || config.startJoinAddrs.length > 0;
 }
 
@@ -250,7 +250,7 @@ async function isEmpty(dataDir: string, files: FileSystem): Promise<boolean> {
   }
 }
 
-function nothingToDo(dataDir: string): StartupError {
+function noClusterFlagsError(dataDir: string): StartupError {
   return new StartupError(
     `${dataDir} is empty and there is nothing to do: say --bootstrap to begin a new cluster, ` +
       '--start-join-addrs HOST:PORT with the gossip address of a node to join one, ' +
@@ -259,7 +259,7 @@ function nothingToDo(dataDir: string): StartupError {
   );
 }
 
-function locked(dataDir: string): DataDirLock {
+function acquireLock(dataDir: string): DataDirLock {
   try {
     return DataDirLock.acquire(dataDir);
   } catch (error) {

@@ -7,11 +7,11 @@ import { decodeVoteRecord, type VoteRecord } from '../membership/founding-vote';
  * Stores this node's vote on bootstrapping a cluster (`--bootstrap-expect`). The file is never deleted, because a
  * bootstrap member that missed the decision may ask for it much later.
  */
-export const FOUNDING_FILE = 'founding.json';
+export const BOOTSTRAP_VOTE_FILE = 'founding.json';
 
 /** Returns the vote, undefined if this node never voted, or an error message if the file is corrupt. */
 export async function loadVote(files: FileSystem, dataDir: string): Promise<VoteRecord | string | undefined> {
-  const path = join(dataDir, FOUNDING_FILE);
+  const path = join(dataDir, BOOTSTRAP_VOTE_FILE);
   if (!(await files.exists(path))) return undefined;
   const file = await files.open(path, 'read');
   try {
@@ -28,16 +28,16 @@ export async function loadVote(files: FileSystem, dataDir: string): Promise<Vote
 
 /** Resolves when the record is durable. */
 export async function saveVote(files: FileSystem, dataDir: string, record: VoteRecord): Promise<void> {
-  const path = join(dataDir, FOUNDING_FILE);
-  const fresh = `${path}.new`;
-  if (await files.exists(fresh)) await files.unlink(fresh);
-  const file = await files.open(fresh, 'create');
+  const path = join(dataDir, BOOTSTRAP_VOTE_FILE);
+  const temporaryPath = `${path}.new`;
+  if (await files.exists(temporaryPath)) await files.unlink(temporaryPath);
+  const file = await files.open(temporaryPath, 'create');
   try {
     await file.write([Buffer.from(JSON.stringify(record))], 0);
     await file.sync();
   } finally {
     await file.close();
   }
-  await files.rename(fresh, path);
+  await files.rename(temporaryPath, path);
   await files.syncDirectory(dataDir);
 }

@@ -16,7 +16,7 @@ export const KEY_FILE = 'node.key';
 const OWNER_ONLY = 0o600;
 const PUBLIC_BLOCK = '-----BEGIN PUBLIC KEY-----';
 /** The permission bits for group and others. */
-const OTHERS = 0o077;
+const GROUP_AND_OTHER_BITS = 0o077;
 
 export interface NodeKey {
   readonly privateKey: KeyObject;
@@ -26,7 +26,7 @@ export interface NodeKey {
 
 /** Loads the key, or creates it. Rejects with StartupError if the file exists but is unusable. */
 export async function loadNodeKey(dataDir: string): Promise<NodeKey> {
-  return withPublicKey(await privateKeyOf(dataDir));
+  return withPublicKey(await loadOrCreatePrivateKey(dataDir));
 }
 
 /** Generates a key that exists only in this process's memory. */
@@ -38,35 +38,35 @@ function withPublicKey(privateKey: KeyObject): NodeKey {
   return { privateKey, publicKey: rawPublicKey(createPublicKey(privateKey)) };
 }
 
-async function privateKeyOf(dataDir: string): Promise<KeyObject> {
+async function loadOrCreatePrivateKey(dataDir: string): Promise<KeyObject> {
   const path = join(dataDir, KEY_FILE);
-  const pem = await contents(path);
+  const pem = await readIfExists(path);
   if (pem === undefined) return makeKey(dataDir, path);
   // Windows uses access control lists instead of these bits, and reports every file as world-readable.
-  if (process.platform !== 'win32' && ((await stat(path)).mode & OTHERS) !== 0) {
+  if (process.platform !== 'win32' && ((await stat(path)).mode & GROUP_AND_OTHER_BITS) !== 0) {
     throw new StartupError(
       `${path} can be read by others than its owner, who could sign in this node's name: chmod 600 it`,
       1,
     );
   }
-  const key = keyIn(pem);
-  if (key?.asymmetricKeyType !== 'ed25519') throw unusable(path, 'from byte 0 on, it holds no Ed25519 key');
-  const beside = pem.indexOf(PUBLIC_BLOCK);
-  if (beside < 0 || publicPem(key) === pem.slice(beside)) return key;
-  throw unusable(path, `the public key from byte ${beside} on is not that of the private key before it`);
+  const key = parsePrivateKey(pem);
+  if (key?.asymmetricKeyType !== 'ed25519') throw unusableKeyError(path, 'from byte 0 on, it holds no Ed25519 key');
+  const publicKeyStart = pem.indexOf(PUBLIC_BLOCK);
+  if (publicKeyStart < 0 || publicPem(key) === pem.slice(publicKeyStart)) return key;
+  throw unusableKeyError(path, `the public key from byte ${publicKeyStart} on is not that of the private key before it`);
 }
 
-function unusable(path: string, what: string): StartupError {
+function unusableKeyError(path: string, problem: string): StartupError {
   const advice =
     'restore it from a copy, or remove it to get a new one. Signatures of the old key stay valid for its public key';
-  return new StartupError(`${path} cannot be used: ${what}. Do this: ${advice}.`, 1);
+  return new StartupError(`${path} cannot be used: ${problem}. Do this: ${advice}.`, 1);
 }
 
 function publicPem(key: KeyObject): string {
   return createPublicKey(key).export({ format: 'pem', type: 'spki' }).toString();
 }
 
-async function contents(path: string): Promise<string | undefined> {
+async function readIfExists(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, 'utf8');
   } catch (error) {
@@ -75,7 +75,7 @@ async function contents(path: string): Promise<string | undefined> {
   }
 }
 
-function keyIn(pem: string): KeyObject | undefined {
+function parsePrivateKey(pem: string): KeyObject | undefined {
   try {
     return createPrivateKey(pem);
   } catch {

@@ -6,10 +6,10 @@ import { systemClock, type EventLog } from '../../platform/environment';
 import {
   auditLevel,
   LevelStableStore,
-  ownerByVotes,
+  ownerFromVoteFiles,
   recreateStable,
   StableStoreError,
-  type LevelFault,
+  type LevelProblem,
   type StableStore,
   type VoteState,
 } from '../../raft/stable';
@@ -36,20 +36,20 @@ export interface StableDirectoryOptions {
  */
 export async function openStable(options: StableDirectoryOptions): Promise<StableStore> {
   const { config, files, events } = options;
-  const faults = await auditLevel(files, join(config.dataDir, STABLE));
-  for (const fault of faults)
-    events.warn({ ...fault }, 'a file of the database for votes and identity is damaged or torn');
-  const opened = await openUnlessDamaged(options, faults);
-  if (typeof opened === 'string') return recreated(options, opened);
+  const problems = await auditLevel(files, join(config.dataDir, STABLE));
+  for (const problem of problems)
+    events.warn({ ...problem }, 'a file of the database for votes and identity is damaged or torn');
+  const opened = await openUnlessDamaged(options, problems);
+  if (typeof opened === 'string') return recreateStore(options, opened);
   try {
-    const doubt = firstDoubt(opened);
-    if (!doubt) return opened;
-    const place = `${doubt.file} from byte ${doubt.position} on${faults.map(described).join('')}`;
-    if (!knowsPeers(opened, config)) throw votesDoubtful(place, doubt.why);
+    const doubtfulVote = firstDoubtfulVote(opened);
+    if (!doubtfulVote) return opened;
+    const location = `${doubtfulVote.file} from byte ${doubtfulVote.position} on${problems.map(describeProblem).join('')}`;
+    if (!knowsPeers(opened, config)) throw votesLostError(location, doubtfulVote.why);
     const before = opened.identity?.nodeId;
     await opened.reincarnate(newNodeId());
     events.warn(
-      { ...doubt, before, nodeId: opened.identity?.nodeId },
+      { ...doubtfulVote, before, nodeId: opened.identity?.nodeId },
       'this node no longer knows how it voted: it continues as a new node of the same name, and the cluster replaces the old one with it',
     );
     return opened;
@@ -62,29 +62,29 @@ export async function openStable(options: StableDirectoryOptions): Promise<Stabl
 /** @returns the store, or a description of the problem if the database is unusable */
 async function openUnlessDamaged(
   { config: { dataDir }, files }: StableDirectoryOptions,
-  faults: readonly LevelFault[],
+  problems: readonly LevelProblem[],
 ): Promise<LevelStableStore | string> {
-  const damage = faults.find(({ kind }) => kind === 'damage');
+  const damage = problems.find(({ kind }) => kind === 'damage');
   if (damage) return `${damage.file} from byte ${damage.position} on: ${damage.what}`;
   let store: LevelStableStore;
   try {
     store = await LevelStableStore.open({ dataDir, files });
   } catch (error) {
     if (!(error instanceof StableStoreError)) throw error;
-    const where = faults[0] ? described(faults[0]) : ` (${join(dataDir, STABLE)} from byte 0 on)`;
+    const where = problems[0] ? describeProblem(problems[0]) : ` (${join(dataDir, STABLE)} from byte 0 on)`;
     if (error.code === 'UNREADABLE' || error.code === 'IDENTITY_LOST') return `${error.message}${where}`;
     throw new StartupError(`${dataDir}: ${error.message} (${error.code})`, 1);
   }
-  if (store.identity?.clusterId !== '' || !(await ownerByVotes(files, dataDir))) return store;
+  if (store.identity?.clusterId !== '' || !(await ownerFromVoteFiles(files, dataDir))) return store;
   await store.close();
   return `The database in ${join(dataDir, STABLE)} has forgotten from byte 0 on that this node belongs to a cluster.`;
 }
 
-async function recreated({ config, files, events }: StableDirectoryOptions, why: string): Promise<StableStore> {
+async function recreateStore({ config, files, events }: StableDirectoryOptions, why: string): Promise<StableStore> {
   const { dataDir, nodeName } = config;
-  const owner = await ownerByVotes(files, dataDir);
-  if (!owner || config.startJoinAddrs.length === 0) throw identityLost(dataDir, why, owner !== undefined);
-  const setAside = await setStableAside(files, dataDir);
+  const owner = await ownerFromVoteFiles(files, dataDir);
+  if (!owner || config.startJoinAddrs.length === 0) throw identityLostError(dataDir, why, owner !== undefined);
+  const setAside = await quarantineStable(files, dataDir);
   const identity = { clusterId: owner.clusterId, nodeName, nodeId: newNodeId(), createdAt: systemClock.wallMicros() };
   const partitions = owner.groups.filter((group) => group < FIRST_STREAM_GROUP).length;
   const store = await recreateStable({ dataDir, files }, { ...identity, partitions }, owner);
@@ -95,17 +95,17 @@ async function recreated({ config, files, events }: StableDirectoryOptions, why:
   return store;
 }
 
-async function setStableAside(files: FileSystem, dataDir: string): Promise<string | undefined> {
+async function quarantineStable(files: FileSystem, dataDir: string): Promise<string | undefined> {
   const path = join(dataDir, STABLE);
   if (!(await files.exists(path))) return undefined;
   const numbers = (await files.list(dataDir)).map((name) => Number(/^stable\.damaged-(\d+)$/.exec(name)?.[1] ?? 0));
-  const aside = `${path}.damaged-${Math.max(0, ...numbers) + 1}`;
-  await files.rename(path, aside);
+  const quarantinePath = `${path}.damaged-${Math.max(0, ...numbers) + 1}`;
+  await files.rename(path, quarantinePath);
   await files.syncDirectory(dataDir);
-  return aside;
+  return quarantinePath;
 }
 
-function firstDoubt(store: StableStore): Extract<VoteState, { kind: 'doubtful' }> | undefined {
+function firstDoubtfulVote(store: StableStore): Extract<VoteState, { kind: 'doubtful' }> | undefined {
   for (const group of store.groups()) {
     const state = store.voteState(group);
     if (state.kind === 'doubtful') return state;
@@ -116,26 +116,26 @@ function firstDoubt(store: StableStore): Extract<VoteState, { kind: 'doubtful' }
 /** Returns true if other members are known. Without them, no leader could replace this node's old identity. */
 function knowsPeers(store: StableStore, { startJoinAddrs }: Pick<NodeConfig, 'startJoinAddrs'>): boolean {
   if (startJoinAddrs.length > 0 || store.knownPeers().length > 0) return true;
-  const own = store.identity?.nodeId;
+  const ownId = store.identity?.nodeId;
   return store
     .groups()
-    .some((group) => store.snapshot(group)?.configuration.servers.some(({ id }) => id !== own) === true);
+    .some((group) => store.snapshot(group)?.configuration.servers.some(({ id }) => id !== ownId) === true);
 }
 
-function described({ file, position, what }: LevelFault): string {
+function describeProblem({ file, position, what }: LevelProblem): string {
   return ` (${file} from byte ${position} on: ${what})`;
 }
 
-function votesDoubtful(place: string, why: string): StartupError {
+function votesLostError(location: string, why: string): StartupError {
   return new StartupError(
-    `${place}: this node does not know any more how it voted (${why}), and no other node of its cluster is known. ` +
+    `${location}: this node does not know any more how it voted (${why}), and no other node of its cluster is known. ` +
       'If there are others, start it with --start-join-addrs: it goes on as a new node of the same name. Otherwise restore the data directory from a backup',
     1,
   );
 }
 
-function identityLost(dataDir: string, why: string, known: boolean): StartupError {
-  const advice = known
+function identityLostError(dataDir: string, why: string, isClusterKnown: boolean): StartupError {
+  const advice = isClusterKnown
     ? 'If the cluster has other nodes, start it with --start-join-addrs: it goes on as a new node of the same name. Otherwise restore the data directory from a backup'
     : 'Restore the data directory from a backup, or remove it and start the node with --start-join-addrs: it comes back under its name as a new disk';
   return new StartupError(`${dataDir}: ${why} ${advice}`, 1);

@@ -12,9 +12,9 @@ interface CatalogWatchOptions {
 }
 
 /** Interval between steps while the catalog is unchanged. */
-const STEP_MILLIS = 1_000;
+const STEP_INTERVAL_MS = 1_000;
 /** Delay after a change that did not affect the catalog, so that this loop does not slow down a busy group 0. */
-const PAUSE_MILLIS = 20;
+const THROTTLE_MS = 20;
 
 /** Calls `onStep` soon after each change of the catalog, and once a second. */
 export class CatalogWatch {
@@ -26,7 +26,7 @@ export class CatalogWatch {
   constructor(private readonly options: CatalogWatchOptions) {
     const { after, clock } = options.environment ?? systemEnvironment;
     this.stopped = new ChangeSignal(after);
-    this.now = () => clock.monotonicMillis();
+    this.now = () => clock.monotonicMs();
   }
 
   start(): void {
@@ -44,14 +44,14 @@ export class CatalogWatch {
     while (!this.isStopped) {
       const seen = catalog();
       const { revision } = seen;
-      const until = this.now() + STEP_MILLIS;
+      const deadline = this.now() + STEP_INTERVAL_MS;
       onStep();
       while (!this.isStopped && catalog() === seen && seen.revision === revision) {
-        const left = until - this.now();
-        await Promise.race([appliedSignal.next(left), this.stopped.next(left)]);
+        const remainingMs = deadline - this.now();
+        await Promise.race([appliedSignal.next(remainingMs), this.stopped.next(remainingMs)]);
         // Skip the last few milliseconds, because waiting for them would wake an idle node one more time.
-        if (this.isStopped || until - this.now() < PAUSE_MILLIS) break;
-        if (catalog() === seen && seen.revision === revision) await this.stopped.next(PAUSE_MILLIS);
+        if (this.isStopped || deadline - this.now() < THROTTLE_MS) break;
+        if (catalog() === seen && seen.revision === revision) await this.stopped.next(THROTTLE_MS);
       }
     }
   }

@@ -16,11 +16,11 @@ const QUEUE_BYTES = 64 << 20;
  */
 export function fairShare(sizes: readonly number[], maxBytes: number): number {
   const ascending = [...sizes].sort((a, b) => a - b);
-  let left = maxBytes;
+  let remaining = maxBytes;
   for (const [i, size] of ascending.entries()) {
-    const share = left / (ascending.length - i);
+    const share = remaining / (ascending.length - i);
     if (size > share) return Math.floor(share);
-    left -= size;
+    remaining -= size;
   }
   return maxBytes;
 }
@@ -30,7 +30,7 @@ export class GroupBudgets {
   readonly queue: SharedQueue = { bytes: 0, maxBytes: QUEUE_BYTES };
   private logBytes: number | undefined;
   /** Each group's batch count at the previous call of `divide`. */
-  private written = new Map<number, number>();
+  private previousBatchCounts = new Map<number, number>();
 
   /** @param retentionBytes limit for the logs of all groups together; undefined for no limit */
   constructor(private readonly retentionBytes: number | undefined) {
@@ -45,8 +45,8 @@ export class GroupBudgets {
   /** Recomputes the budgets. Called once a second. */
   divide(groups: readonly BudgetedGroup[]): void {
     const batches = new Map(groups.map(({ id, log }) => [id, log.stats().batches]));
-    const busy = new Set(groups.filter(({ id }) => batches.get(id) !== this.written.get(id)));
-    this.written = batches;
+    const busy = new Set(groups.filter(({ id }) => batches.get(id) !== this.previousBatchCounts.get(id)));
+    this.previousBatchCounts = batches;
     const idleBytes = Math.min(IDLE_CACHE_BYTES, CACHE_BYTES / groups.length);
     for (const group of groups) group.log.limitCache(busy.has(group) ? CACHE_BYTES / busy.size : idleBytes);
     if (this.retentionBytes === undefined) return;

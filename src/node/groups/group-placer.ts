@@ -26,9 +26,9 @@ interface GroupPlacerOptions {
   readonly events: EventLog;
 }
 
-const DEADLINE_MILLIS = 5_000;
+const TIMEOUT_MS = 5_000;
 /** Maximum number of groups that are placed with one log entry. */
-const MOST_AT_ONCE = 1_024;
+const MAX_PLACEMENTS_PER_ENTRY = 1_024;
 
 /**
  * Decides which nodes host which groups. It is active only on the leader of group 0. It assigns the initial members of
@@ -41,9 +41,9 @@ export class GroupPlacer {
   /** The outcome of an earlier placement is unknown until the log has been applied up to this index. */
   private unknownUpTo = 0;
   /** The group that was moved most recently. */
-  private moved: number | undefined;
+  private lastMovedGroup: number | undefined;
   /** Groups that have lost a member but did not respond when a replacement was due. */
-  private readonly silent = new Set<number>();
+  private readonly unresponsive = new Set<number>();
 
   constructor(private readonly options: GroupPlacerOptions) {}
 
@@ -55,7 +55,7 @@ export class GroupPlacer {
     try {
       // Make sure that all placements by earlier leaders are applied. A second initial placement could bootstrap a
       // group twice.
-      await replica.linearizable(DEADLINE_MILLIS);
+      await replica.linearizable(TIMEOUT_MS);
       if (replica.appliedIndex < this.unknownUpTo) return;
       const placements = this.nextPlacements();
       if (await this.mayPlace(placements)) await this.place(placements);
@@ -72,14 +72,16 @@ export class GroupPlacer {
     const { catalog, nodes, alive, partitions, members, replica } = this.options;
     const all = catalog().groups();
     const { voters } = replica.status().configuration;
-    const ofLedger = partitions() > 1 ? ledgerPlacements(all, partitions(), members(), voters, alive()) : [];
-    if (ofLedger.length > 0) return ofLedger;
+    const forLedger = partitions() > 1 ? ledgerPlacements(all, partitions(), members(), voters, alive()) : [];
+    if (forLedger.length > 0) return forLedger;
     const groups = all.filter(({ group }) => group >= FIRST_STREAM_GROUP);
     if (groups.length === 0) return [];
     const first = firstPlacements(groups, nodes(), alive());
-    if (first.length > 0) return first.slice(0, MOST_AT_ONCE);
-    const inTurn = [...groups].sort((a, b) => Number(this.silent.has(a.group)) - Number(this.silent.has(b.group)));
-    const move = nextMove(inTurn, nodes(), alive());
+    if (first.length > 0) return first.slice(0, MAX_PLACEMENTS_PER_ENTRY);
+    const prioritized = [...groups].sort(
+      (a, b) => Number(this.unresponsive.has(a.group)) - Number(this.unresponsive.has(b.group)),
+    );
+    const move = nextMove(prioritized, nodes(), alive());
     return move ? [move] : [];
   }
 
@@ -92,20 +94,20 @@ export class GroupPlacer {
     const current = new Set(next.group < FIRST_STREAM_GROUP ? members() : nodes());
     // A member has left permanently. Don't wait for an earlier move, which may have targeted that same node and never
     // finish.
-    if (before.some((id) => !current.has(id))) return this.answers(next.group);
-    return (await this.isSettled(this.moved ?? next.group)) && this.isSettled(next.group);
+    if (before.some((id) => !current.has(id))) return this.isResponsive(next.group);
+    return (await this.isSettled(this.lastMovedGroup ?? next.group)) && this.isSettled(next.group);
   }
 
   /**
    * Returns true if the group has started and has a leader that can change its members. If not, other groups take
    * priority from now on.
    */
-  private async answers(group: number): Promise<boolean> {
-    this.silent.delete(group);
+  private async isResponsive(group: number): Promise<boolean> {
+    this.unresponsive.delete(group);
     if ((await this.options.membersOf(group)) !== undefined) return true;
     const { catalog } = this.options;
-    for (const other of this.silent) if (!catalog().group(other)) this.silent.delete(other);
-    this.silent.add(group);
+    for (const other of this.unresponsive) if (!catalog().group(other)) this.unresponsive.delete(other);
+    this.unresponsive.add(group);
     return false;
   }
 
@@ -125,7 +127,7 @@ export class GroupPlacer {
     const records = placements.map(({ group, members }) => encodeCommand({ kind: 'place_group', group, members }));
     const chunk = encodeValues(RecordType.Ledger, records);
     try {
-      await replica.submit(EntryKind.system, chunk, records.length, DEADLINE_MILLIS);
+      await replica.submit(EntryKind.system, chunk, records.length, TIMEOUT_MS);
     } catch (error) {
       this.unknownUpTo = replica.status().lastIndex;
       throw error;
@@ -134,7 +136,7 @@ export class GroupPlacer {
       events.info({ groups: placements.length, first: first.group }, 'placed new groups');
       return;
     }
-    this.moved = first.group;
+    this.lastMovedGroup = first.group;
     events.info({ group: first.group, from: before, to: first.members }, 'moving a group');
   }
 }

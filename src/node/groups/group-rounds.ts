@@ -1,14 +1,14 @@
 import type { Scheduler } from '../../platform/environment';
 
 /** Number of groups that are notified at a time. Most nodes have fewer groups than this. */
-const AT_ONCE = 64;
-const PAUSE_MILLIS = 20;
+const GROUPS_PER_BATCH = 64;
+const BATCH_INTERVAL_MS = 20;
 
 interface Round<T> {
-  left: T[];
-  readonly tell: (group: T) => void;
+  remaining: T[];
+  readonly notify: (group: T) => void;
   /** True if the event happened again during this round, possibly after some groups were already notified. */
-  again: boolean;
+  isRepeated: boolean;
 }
 
 /**
@@ -16,7 +16,7 @@ interface Round<T> {
  * groups. If they all held elections at once, the ledger would have to wait for them, even though its own election
  * started first.
  */
-export class GroupRounds<T> {
+export class GroupNotifier<T> {
   private readonly rounds = new Map<string, Round<T>>();
   private stopTimer: (() => void) | undefined;
   private isStopped = false;
@@ -27,41 +27,41 @@ export class GroupRounds<T> {
   ) {}
 
   /** @param event identifies the event; repetitions during a round are merged into one further round */
-  tell(event: string, tell: (group: T) => void): void {
+  notify(event: string, notify: (group: T) => void): void {
     if (this.isStopped) return;
     const running = this.rounds.get(event);
     if (running) {
-      running.again = true;
+      running.isRepeated = true;
       return;
     }
-    const round = { left: [...this.groups()], tell, again: false };
+    const round = { remaining: [...this.groups()], notify, isRepeated: false };
     this.rounds.set(event, round);
-    this.go(event, round);
-    if (this.rounds.size > 0) this.stopTimer ??= this.scheduler.every(PAUSE_MILLIS, () => this.goOn());
+    this.notifyNextBatch(event, round);
+    if (this.rounds.size > 0) this.stopTimer ??= this.scheduler.every(BATCH_INTERVAL_MS, () => this.continueRounds());
   }
 
   stop(): void {
     this.isStopped = true;
     this.rounds.clear();
-    this.rest();
+    this.cancelTimer();
   }
 
-  private rest(): void {
+  private cancelTimer(): void {
     this.stopTimer?.();
     this.stopTimer = undefined;
   }
 
-  private goOn(): void {
-    for (const [event, round] of this.rounds) this.go(event, round);
-    if (this.rounds.size === 0) this.rest();
+  private continueRounds(): void {
+    for (const [event, round] of this.rounds) this.notifyNextBatch(event, round);
+    if (this.rounds.size === 0) this.cancelTimer();
   }
 
-  private go(event: string, round: Round<T>): void {
-    if (round.left.length === 0) {
-      round.left = [...this.groups()];
-      round.again = false;
+  private notifyNextBatch(event: string, round: Round<T>): void {
+    if (round.remaining.length === 0) {
+      round.remaining = [...this.groups()];
+      round.isRepeated = false;
     }
-    for (const group of round.left.splice(0, AT_ONCE)) round.tell(group);
-    if (round.left.length === 0 && !round.again) this.rounds.delete(event);
+    for (const group of round.remaining.splice(0, GROUPS_PER_BATCH)) round.notify(group);
+    if (round.remaining.length === 0 && !round.isRepeated) this.rounds.delete(event);
   }
 }

@@ -31,10 +31,10 @@ interface GroupSetOptions {
 type Task = 'open' | 'create' | 'leave' | 'delete';
 
 /** Several groups are opened concurrently, because opening one mostly waits for the disk. */
-const MOST_AT_ONCE = 8;
+const MAX_CONCURRENT_TASKS = 8;
 /** Delay before a retry after a failure, such as a full disk. */
-const RETRY_MILLIS = 5_000;
-const LEAVE_MILLIS = 1_000;
+const RETRY_DELAY_MS = 5_000;
+const LEAVE_RETRY_DELAY_MS = 1_000;
 
 /**
  * The groups that this node hosts, other than group 0. They are determined by the catalog in this node's state of group
@@ -72,12 +72,12 @@ export class GroupSet {
   /**
    * Opens, creates and deletes groups until they match the catalog. Called when the catalog changes, and periodically.
    */
-  follow(): void {
+  reconcile(): void {
     const placed = this.options.catalog().groups();
     const now = this.options.now();
     for (const [group, at] of this.retryAt) if (at <= now) this.retryAt.delete(group);
     this.waiting = [...new Set([...this.stored, ...placed.map(({ group }) => group)])].reverse();
-    this.begin();
+    this.startTasks();
   }
 
   /** Resolves when all groups are closed. */
@@ -88,15 +88,15 @@ export class GroupSet {
     this.running.clear();
   }
 
-  private begin(): void {
-    while (this.working.size < MOST_AT_ONCE && !this.isStopped) {
+  private startTasks(): void {
+    while (this.working.size < MAX_CONCURRENT_TASKS && !this.isStopped) {
       const group = this.waiting.pop();
       if (group === undefined) return;
       const task = this.working.has(group) || this.retryAt.has(group) ? undefined : this.taskOf(group);
       if (!task) continue;
-      const work = this.carryOut(group, task).finally(() => {
+      const work = this.runTask(group, task).finally(() => {
         this.working.delete(group);
-        this.begin();
+        this.startTasks();
       });
       this.working.set(group, work);
     }
@@ -117,14 +117,14 @@ export class GroupSet {
     return this.empty.has(group) ? undefined : 'open';
   }
 
-  private async carryOut(group: number, task: Task): Promise<void> {
+  private async runTask(group: number, task: Task): Promise<void> {
     try {
       if (task === 'delete') await this.delete(group);
       else if (task === 'create') await this.create(group);
       else if (task === 'leave') await this.leave(group);
       else await this.open(group);
     } catch (error) {
-      this.retryAt.set(group, this.options.now() + RETRY_MILLIS);
+      this.retryAt.set(group, this.options.now() + RETRY_DELAY_MS);
       this.options.events.error({ group, err: error }, `could not ${task} a group; trying again`);
     }
   }
@@ -160,7 +160,7 @@ export class GroupSet {
   /** Frees the group's disk space once it has moved to other nodes. */
   private async leave(group: number): Promise<void> {
     const { data, hasLeft, now, events } = this.options;
-    this.retryAt.set(group, now() + LEAVE_MILLIS);
+    this.retryAt.set(group, now() + LEAVE_RETRY_DELAY_MS);
     if (!(await hasLeft(group))) return;
     await this.close(group);
     // Check again: this node may have been re-added and acknowledged entries before the group was closed. Now that it
@@ -191,7 +191,7 @@ export class GroupSet {
    * All initial members start with the same configuration. A member that joins later gets the configuration from the
    * leader.
    */
-  private firstConfiguration({ members, isFounding }: CatalogPartition): Configuration {
+  private firstConfiguration({ members, isBootstrap: isFounding }: CatalogPartition): Configuration {
     if (!isFounding) return EMPTY_CONFIGURATION;
     const known = new Map(this.options.servers().map((server) => [server.id, server]));
     const serverOf = (id: NodeId): Server => known.get(id) ?? { id, name: id, rpcAddr: '' };

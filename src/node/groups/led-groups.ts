@@ -26,12 +26,12 @@ interface LedGroupsOptions {
 /** Maximum lag, in entries, at which a learner is promoted or a voter can take over leadership. */
 const CAUGHT_UP_LAG = 64;
 /** A move takes several membership changes, which are made at this interval rather than once a second. */
-const STEP_MILLIS = 50;
-const MOST_STEPS = 20;
-const HAND_OVER_MILLIS = 1_000;
-const POLL_MILLIS = 10;
+const CHANGE_INTERVAL_MS = 50;
+const MAX_CHANGE_STEPS = 20;
+const HANDOVER_TIMEOUT_MS = 1_000;
+const POLL_INTERVAL_MS = 10;
 /** Maximum number of leadership transfers per step. They run one after another. */
-const MOST_HANDED_OVER = 16;
+const MAX_HANDOVERS_PER_STEP = 16;
 
 /**
  * Manages the groups that this node leads: brings their members in line with the catalog, and transfers leadership to
@@ -41,7 +41,7 @@ export class LedGroups {
   private busy = false;
   private readonly pause: ChangeSignal;
   private preferred: ReadonlyMap<number, NodeId> = new Map();
-  private preferredBy:
+  private preferredCacheKey:
     { readonly catalog: CatalogReader; readonly revision: number; readonly voters: string } | undefined;
 
   constructor(private readonly options: LedGroupsOptions) {
@@ -53,8 +53,9 @@ export class LedGroups {
     if (this.busy) return;
     this.busy = true;
     try {
-      for (let step = 0; step < MOST_STEPS && (await this.changeMembers()); step++) await this.pause.next(STEP_MILLIS);
-      await this.evenLeaders();
+      for (let step = 0; step < MAX_CHANGE_STEPS && (await this.changeMembers()); step++)
+        await this.pause.next(CHANGE_INTERVAL_MS);
+      await this.balanceLeaders();
     } catch (error) {
       this.options.events.debug({ err: error }, 'a group did not get its members or leader yet; trying again');
     } finally {
@@ -112,21 +113,21 @@ export class LedGroups {
     return group >= FIRST_STREAM_GROUP || this.options.configuration().voters.includes(id);
   }
 
-  private async evenLeaders(): Promise<void> {
+  private async balanceLeaders(): Promise<void> {
     const { self, catalog, events } = this.options;
     const current = catalog();
     const { revision } = current;
     const voters = this.options.configuration().voters.join();
-    const by = this.preferredBy;
-    if (by?.catalog !== current || by.revision !== revision || by.voters !== voters) {
+    const cacheKey = this.preferredCacheKey;
+    if (cacheKey?.catalog !== current || cacheKey.revision !== revision || cacheKey.voters !== voters) {
       this.preferred = preferredLeaders(current.groups(), (group, id) => this.mayVote(group, id));
-      this.preferredBy = { catalog: current, revision, voters };
+      this.preferredCacheKey = { catalog: current, revision, voters };
     }
-    let left = MOST_HANDED_OVER;
+    let remaining = MAX_HANDOVERS_PER_STEP;
     for (const group of this.led()) {
       const to = this.preferred.get(group.id);
-      if (to === undefined || to === self || left === 0 || !canLead(group, to)) continue;
-      left -= 1;
+      if (to === undefined || to === self || remaining === 0 || !canLead(group, to)) continue;
+      remaining -= 1;
       events.debug({ group: group.id, to }, 'handing a group to the member that should lead it');
       await handOver(group, to, this.options.environment.clock);
     }
@@ -144,12 +145,12 @@ function canLead({ replica }: GroupRuntime, id: NodeId): boolean {
 }
 
 async function handOver(group: GroupRuntime, to: NodeId, clock: Clock): Promise<void> {
-  const until = clock.monotonicMillis() + HAND_OVER_MILLIS;
+  const deadline = clock.monotonicMs() + HANDOVER_TIMEOUT_MS;
   try {
-    await group.leadership.handOver(to, HAND_OVER_MILLIS);
+    await group.leadership.handOver(to, HANDOVER_TIMEOUT_MS);
   } catch (error) {
     if (!(error instanceof NodeError)) throw error;
     return;
   }
-  while (group.replica.isLeader && clock.monotonicMillis() < until) await group.leaderSignal.next(POLL_MILLIS);
+  while (group.replica.isLeader && clock.monotonicMs() < deadline) await group.leaderSignal.next(POLL_INTERVAL_MS);
 }

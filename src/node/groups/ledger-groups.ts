@@ -1,10 +1,10 @@
 import { type GroupRuntime } from '../../group/group-runtime';
 import { type GroupPort, NodeError } from '../../group/node-port';
-import { type CrossingWrites } from '../../group/write-forwarding';
+import { type CrossTransferWrites } from '../../group/write-forwarding';
 import { type LedgerReader } from '../../ledger/reader';
-import { CrossingDriver } from '../../partitions/crossing-driver';
-import { crossingWrites, partitionOf } from '../../partitions/crossing-ports';
-import { type CrossingTime, systemCrossingTime } from '../../partitions/crossing-time';
+import { CrossTransferDriver } from '../../partitions/crossing-driver';
+import { crossTransferWrites, partitionOf } from '../../partitions/crossing-ports';
+import { type CrossTransferClock, systemCrossTransferClock } from '../../partitions/crossing-time';
 import { copyLedgers, lacksLedgers } from '../../partitions/ledger-setup';
 import { type EventLog, type Scheduler } from '../../platform/environment';
 
@@ -19,53 +19,53 @@ interface LedgerGroupsOptions {
   readonly scheduler: Scheduler;
   readonly events: EventLog;
   /** Defaults to the system's clock and timers. */
-  readonly time?: CrossingTime;
-  /** See CrossingDriver. */
+  readonly time?: CrossTransferClock;
+  /** See CrossTransferDriver. */
   readonly silenceMillis?: number;
 }
 
-const LOOK_MILLIS = 100;
-const DEADLINE_MILLIS = 5_000;
+const COPY_INTERVAL_MS = 100;
+const TIMEOUT_MS = 5_000;
 
 /**
  * Background work for a partitioned ledger: drives the cross-partition transfers, and copies ledger definitions to all
  * partitions.
  */
 export class LedgerGroups {
-  private readonly drivers: readonly CrossingDriver[];
-  private stopLooking = (): void => undefined;
+  private readonly drivers: readonly CrossTransferDriver[];
+  private stopCopying = (): void => undefined;
   private busy = false;
 
   constructor(private readonly options: LedgerGroupsOptions) {
-    const { count, group, port, emptyReader, events, time = systemCrossingTime, silenceMillis } = options;
+    const { count, group, port, emptyReader, events, time = systemCrossTransferClock, silenceMillis } = options;
     this.drivers = Array.from(
       { length: count },
       (_, partition) =>
-        new CrossingDriver({
+        new CrossTransferDriver({
           partition,
           ledger: () => group(partition)?.machine.reader ?? emptyReader,
           partitionAt: (other) => partitionOf(port(other)),
           isLeader: () => group(partition)?.replica.isLeader === true,
           time,
-          silenceMillis,
+          responseTimeoutMs: silenceMillis,
           events,
         }),
     );
   }
 
   /** Returns the handler of cross-partition writes for a ledger partition, or undefined for any other group. */
-  writes(group: number): CrossingWrites | undefined {
+  writes(group: number): CrossTransferWrites | undefined {
     const driver = this.drivers[group];
-    return driver && crossingWrites(() => driver);
+    return driver && crossTransferWrites(() => driver);
   }
 
   start(): void {
     for (const driver of this.drivers) driver.start();
-    this.stopLooking = this.options.scheduler.every(LOOK_MILLIS, () => void this.copyLedgers());
+    this.stopCopying = this.options.scheduler.every(COPY_INTERVAL_MS, () => void this.copyLedgers());
   }
 
   stop(): void {
-    this.stopLooking();
+    this.stopCopying();
     for (const driver of this.drivers) driver.stop();
   }
 
@@ -82,7 +82,7 @@ export class LedgerGroups {
       for (let partition = 1; partition < count; partition++) {
         const reader = group(partition)?.machine.reader;
         if (!reader || !lacksLedgers(first.machine.reader, reader)) continue;
-        await copyLedgers(first.machine.reader, port(partition), DEADLINE_MILLIS);
+        await copyLedgers(first.machine.reader, port(partition), TIMEOUT_MS);
       }
     } catch (error) {
       if (!(error instanceof NodeError)) events.error({ err: error }, 'ledgers were not copied; trying again');

@@ -2,9 +2,9 @@ import type { GroupRuntime } from '../../group/group-runtime';
 import type { PreparedBackup } from '../../group/group-backup';
 import { NodeError, type RunningBackup } from '../../group/node-port';
 import { FIRST_STREAM_GROUP } from '../../ledger/tables/catalog-table';
-import { consistentCut, followingEntry, type FollowingEntry, type PartitionEnd } from '../../partitions/consistent-cut';
+import { consistentCut, dependentEntry, type DependentEntry, type PartitionEnd } from '../../partitions/consistent-cut';
 
-const PAUSE_MILLIS = 100;
+const RETRY_DELAY_MS = 100;
 
 interface BackedUpNode {
   /** The partitions of the ledger. The first one contains the catalog. */
@@ -29,8 +29,8 @@ export async function backupOfNode(node: BackedUpNode, deadlineMs: number): Prom
     deadlineMs,
   );
   const running = new Set(partitions);
-  const close = async (one: RunningBackup): Promise<void> => {
-    if (running.delete(one)) await one.close();
+  const close = async (item: RunningBackup): Promise<void> => {
+    if (running.delete(item)) await item.close();
   };
   const streams = placedStreams(ledger[0]);
   async function* bytes(): AsyncGenerator<Buffer, void, undefined> {
@@ -46,8 +46,11 @@ export async function backupOfNode(node: BackedUpNode, deadlineMs: number): Prom
       await close(stream);
     }
   }
-  const bytesHere = streams.flatMap((group) => node.get(group)?.backup.logBytes ?? 0);
-  const expectedBytes = [...partitions.map((one) => one.expectedBytes), ...bytesHere].reduce((a, b) => a + b, 0);
+  const localStreamBytes = streams.flatMap((group) => node.get(group)?.backup.logBytes ?? 0);
+  const expectedBytes = [...partitions.map((item) => item.expectedBytes), ...localStreamBytes].reduce(
+    (a, b) => a + b,
+    0,
+  );
   return { expectedBytes, bytes: bytes(), close: () => Promise.all([...running].map(close)).then(() => undefined) };
 }
 
@@ -67,16 +70,16 @@ async function streamBackup(
   group: number,
   deadlineMs: number,
 ): Promise<RunningBackup | undefined> {
-  const until = performance.now() + deadlineMs;
+  const deadline = performance.now() + deadlineMs;
   while (ledger[0].machine.reader.catalog.group(group) !== undefined) {
-    const left = Math.max(1, until - performance.now());
+    const remainingMs = Math.max(1, deadline - performance.now());
     try {
-      return await (get(group)?.backup.begin(left) ?? elsewhere(group, left));
+      return await (get(group)?.backup.begin(remainingMs) ?? elsewhere(group, remainingMs));
     } catch (error) {
-      const isOver = performance.now() + PAUSE_MILLIS >= until;
-      if (!(error instanceof NodeError) || error.reason === 'BACKUP_UNDER_WAY' || isOver) throw error;
+      const hasTimedOut = performance.now() + RETRY_DELAY_MS >= deadline;
+      if (!(error instanceof NodeError) || error.reason === 'BACKUP_UNDER_WAY' || hasTimedOut) throw error;
     }
-    await new Promise((resolve) => setTimeout(resolve, PAUSE_MILLIS));
+    await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
   }
   return undefined;
 }
@@ -87,15 +90,15 @@ async function ledgerBackups(
   deadlineMs: number,
 ): Promise<readonly RunningBackup[]> {
   const prepared: PreparedBackup[] = [];
-  const endsNow = (): Promise<PartitionEnd[]> => Promise.all(prepared.map((one) => one.end(deadlineMs)));
+  const currentEnds = (): Promise<PartitionEnd[]> => Promise.all(prepared.map((item) => item.end(deadlineMs)));
   try {
     for (const partition of partitions) prepared.push(await partition.prepare());
-    const acknowledged = await endsNow();
+    const acknowledged = await currentEnds();
     const ends =
-      partitions.length === 1 ? acknowledged : await endsWhereAllAgree(prepared, acknowledged, await endsNow());
-    return prepared.map((one, partition) => one.run(ends[partition] as PartitionEnd));
+      partitions.length === 1 ? acknowledged : await findConsistentEnds(prepared, acknowledged, await currentEnds());
+    return prepared.map((item, partition) => item.run(ends[partition] as PartitionEnd));
   } catch (error) {
-    await Promise.all(prepared.map((one) => one.close()));
+    await Promise.all(prepared.map((item) => item.close()));
     throw error;
   }
 }
@@ -104,18 +107,18 @@ async function ledgerBackups(
  * Finds a consistent cut between two sets of log ends.
  * @param from the earlier ends; no entry up to them depends on an entry after `to`
  */
-async function endsWhereAllAgree(
+async function findConsistentEnds(
   prepared: readonly PreparedBackup[],
   from: readonly PartitionEnd[],
   to: readonly PartitionEnd[],
 ): Promise<readonly PartitionEnd[]> {
-  const logs = prepared.map(async (one, partition) => {
+  const logs = prepared.map(async (item, partition) => {
     const end = to[partition] as PartitionEnd;
-    const following: FollowingEntry[] = [];
-    for await (const batches of one.entries((from[partition] as PartitionEnd).lastIndex + 1, end.lastIndex)) {
-      following.push(...batches.flatMap((batch) => followingEntry(batch) ?? []));
+    const dependents: DependentEntry[] = [];
+    for await (const batches of item.entries((from[partition] as PartitionEnd).lastIndex + 1, end.lastIndex)) {
+      dependents.push(...batches.flatMap((batch) => dependentEntry(batch) ?? []));
     }
-    return { ...end, following };
+    return { ...end, dependents };
   });
   const ends = consistentCut(await Promise.all(logs));
   for (const [partition, { lastIndex }] of ends.entries()) {

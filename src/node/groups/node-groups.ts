@@ -1,9 +1,9 @@
 import { GroupRuntime, type GroupOptions } from '../../group/group-runtime';
-import { GroupElsewhere } from '../../group/group-elsewhere';
+import { RemoteGroup } from '../../group/group-elsewhere';
 import { type GroupEnvironment, systemEnvironment } from '../../group/group-environment';
 import type { CatalogReader, LedgerReader } from '../../ledger/reader';
-import { KEEPS_ACCESS } from '../../ledger/tables/tables';
-import { positionIn, type MemberPosition } from '../../group/member-position';
+import { ACCESS_CONTROL_VERSION } from '../../ledger/tables/tables';
+import { localPosition, type MemberPosition } from '../../group/member-position';
 import { NodeError, type GroupPort, type RunningBackup } from '../../group/node-port';
 import { backupFromMember } from '../../group/peer-backup';
 import type { CallMember } from '../../group/peer-calls';
@@ -14,7 +14,7 @@ import type { DataDirectory } from '../data/data-directory';
 import { CatalogWatch } from './catalog-watch';
 import { GroupBudgets, IDLE_CACHE_BYTES } from './group-budgets';
 import { GroupPlacer } from './group-placer';
-import { GroupRounds } from './group-rounds';
+import { GroupNotifier } from './group-rounds';
 import { GroupSet } from './group-set';
 import { LedGroups } from './led-groups';
 
@@ -42,11 +42,11 @@ interface NodeGroupsOptions {
   readonly environment?: GroupEnvironment;
 }
 
-const CATCH_UP_MILLIS = 30_000;
-const ASK_MILLIS = 2_000;
-const LEAVE_POLL_MILLIS = 50;
+const CATCH_UP_TIMEOUT_MS = 30_000;
+const QUERY_TIMEOUT_MS = 2_000;
+const LEAVE_POLL_INTERVAL_MS = 50;
 /** In a group with at most this many voters, every voter is needed for a majority. */
-const PAIR = 2;
+const MAX_UNANIMOUS_VOTERS = 2;
 
 /** Runs all groups other than group 0, according to the catalog in group 0. */
 export class NodeGroups {
@@ -57,22 +57,22 @@ export class NodeGroups {
   private readonly environment: GroupEnvironment;
   private readonly timers: IntervalTimers;
   private readonly upkeep: IntervalTimers;
-  private readonly rounds: GroupRounds<GroupRuntime>;
+  private readonly notifier: GroupNotifier<GroupRuntime>;
   private readonly budgets: GroupBudgets;
   private members: readonly Server[] = [];
-  private readonly ports = new Map<number, GroupElsewhere>();
+  private readonly ports = new Map<number, RemoteGroup>();
 
   constructor(private readonly options: NodeGroupsOptions) {
     const { first, data, alive, mayHold, events, environment = systemEnvironment } = options;
-    const { scheduler, upkeep } = environment;
+    const { scheduler, maintenance: upkeep } = environment;
     this.environment = environment;
     this.timers = new IntervalTimers(scheduler);
     this.upkeep = new IntervalTimers({ ...scheduler, every: (...job) => upkeep.every(...job) });
-    this.rounds = new GroupRounds(() => this.set.all(), scheduler);
+    this.notifier = new GroupNotifier(() => this.set.all(), scheduler);
     const catalog = (): CatalogReader => first.machine.reader.catalog;
     this.budgets = new GroupBudgets(options.retentionBytes);
     const servers = (): readonly Server[] => first.replica.status().configuration.servers;
-    const caughtUp = (): Promise<void> => first.replica.linearizable(CATCH_UP_MILLIS);
+    const caughtUp = (): Promise<void> => first.replica.linearizable(CATCH_UP_TIMEOUT_MS);
     this.set = new GroupSet({
       data,
       catalog,
@@ -80,7 +80,7 @@ export class NodeGroups {
       caughtUp,
       open: (group) => this.open(group),
       hasLeft: (group) => this.hasLeft(group),
-      now: () => environment.clock.monotonicMillis(),
+      now: () => environment.clock.monotonicMs(),
       events,
     });
     this.placer = new GroupPlacer({
@@ -92,7 +92,7 @@ export class NodeGroups {
       membersOf: (group) => this.membersOf(group),
       // Place the other partitions only once this rules version is active, because older versions serve calls for any
       // group from group 0.
-      partitions: () => (first.machine.rulesVersion >= KEEPS_ACCESS ? data.partitions : 1),
+      partitions: () => (first.machine.rulesVersion >= ACCESS_CONTROL_VERSION ? data.partitions : 1),
       events,
     });
     this.led = new LedGroups({
@@ -122,7 +122,7 @@ export class NodeGroups {
   }
 
   async stop(): Promise<void> {
-    this.rounds.stop();
+    this.notifier.stop();
     await this.watch.stop();
     await this.set.stop();
   }
@@ -145,8 +145,8 @@ export class NodeGroups {
   /** Gets a group's backup from another node. Rejects with a NodeError. */
   backupElsewhere(group: number, deadlineMs: number): Promise<RunningBackup> {
     const { transport } = this.options.optionsOf(group);
-    const call: CallMember = (to, method, body, millis) =>
-      transport.call(to, group, method, body, { deadlineMs: millis });
+    const call: CallMember = (to, method, body, timeoutMs) =>
+      transport.call(to, group, method, body, { deadlineMs: timeoutMs });
     return backupFromMember(this.peersIn(group), call, deadlineMs);
   }
 
@@ -161,15 +161,15 @@ export class NodeGroups {
   }
 
   unreachable(peer: NodeId): void {
-    this.rounds.tell(`unreachable ${peer}`, ({ replica }) => replica.unreachable(peer));
+    this.notifier.notify(`unreachable ${peer}`, ({ replica }) => replica.unreachable(peer));
   }
 
   linkChanged(peer: NodeId): void {
-    this.rounds.tell(`linkChanged ${peer}`, ({ replica }) => replica.linkChanged(peer));
+    this.notifier.notify(`linkChanged ${peer}`, ({ replica }) => replica.linkChanged(peer));
   }
 
   peerGone(peer: NodeId): void {
-    this.rounds.tell(`peerGone ${peer}`, ({ replica }) => replica.peerGone(peer));
+    this.notifier.notify(`peerGone ${peer}`, ({ replica }) => replica.peerGone(peer));
   }
 
   /**
@@ -194,25 +194,28 @@ export class NodeGroups {
    */
   async leave(deadlineMs: number): Promise<void> {
     const { clock } = this.environment;
-    const until = clock.monotonicMillis() + deadlineMs;
-    const isNeeded = ({ replica }: GroupRuntime): boolean => replica.status().configuration.voters.length <= PAIR;
+    const deadline = clock.monotonicMs() + deadlineMs;
+    const isNeeded = ({ replica }: GroupRuntime): boolean =>
+      replica.status().configuration.voters.length <= MAX_UNANIMOUS_VOTERS;
     for (const group of [...this.set.all()].filter(isNeeded)) {
-      while (clock.monotonicMillis() < until && !(await this.hasLeft(group.id))) {
+      while (clock.monotonicMs() < deadline && !(await this.hasLeft(group.id))) {
         // Hand over leadership, because this node's catalog is no longer updated and cannot tell it who the members
         // should be.
-        if (group.replica.isLeader) await group.leadership.handOver('', ASK_MILLIS).catch(ignoreNodeError);
-        await group.leaderSignal.next(LEAVE_POLL_MILLIS);
+        if (group.replica.isLeader) await group.leadership.handOver('', QUERY_TIMEOUT_MS).catch(ignoreNodeError);
+        await group.leaderSignal.next(LEAVE_POLL_INTERVAL_MS);
       }
     }
   }
 
   /** Returns the group's committed members, or undefined if no member responds or there is no leader. */
   private async membersOf(group: number): Promise<readonly NodeId[] | undefined> {
-    const here = this.get(group);
-    const question = { consistency: { level: 'LINEARIZABLE' } } as const;
+    const local = this.get(group);
+    const query = { consistency: { level: 'LINEARIZABLE' } } as const;
     try {
-      const asked = here?.replica.isLeader ? positionIn(here, question, ASK_MILLIS) : this.newestPosition(group);
-      return (await asked).members;
+      const position = local?.replica.isLeader
+        ? localPosition(local, query, QUERY_TIMEOUT_MS)
+        : this.newestPosition(group);
+      return (await position).members;
     } catch (error) {
       if (error instanceof NodeError) return undefined;
       throw error;
@@ -220,7 +223,7 @@ export class NodeGroups {
   }
 
   private newestPosition(group: number): Promise<MemberPosition> {
-    return this.portTo(group).newestPosition(ASK_MILLIS);
+    return this.portTo(group).newestPosition(QUERY_TIMEOUT_MS);
   }
 
   /**
@@ -238,16 +241,16 @@ export class NodeGroups {
     }
   }
 
-  private portTo(group: number): GroupElsewhere {
-    const port = this.ports.get(group) ?? this.portOf(group);
+  private portTo(group: number): RemoteGroup {
+    const port = this.ports.get(group) ?? this.createPort(group);
     this.ports.set(group, port);
     return port;
   }
 
-  private portOf(group: number): GroupElsewhere {
+  private createPort(group: number): RemoteGroup {
     const { first, data, optionsOf, emptyReader, events } = this.options;
     const { transport, nameOf } = optionsOf(group);
-    return new GroupElsewhere({
+    return new RemoteGroup({
       group,
       self: data.nodeId,
       clusterId: () => data.clusterId,
@@ -255,7 +258,7 @@ export class NodeGroups {
       local: () => this.get(group),
       assertRunning: () => {
         this.options.assertRunning();
-        if (!first.machine.reader.catalog.group(group)) throw groupGone(group);
+        if (!first.machine.reader.catalog.group(group)) throw groupGoneError(group);
       },
       call: (to, method, body, deadlineMs) => transport.call(to, group, method, body, { deadlineMs }),
       nameOf,
@@ -273,7 +276,7 @@ export class NodeGroups {
   }
 
   private step(): void {
-    this.set.follow();
+    this.set.reconcile();
     const { catalog } = this.options.first.machine.reader;
     for (const group of this.ports.keys()) if (!catalog.group(group)) this.ports.delete(group);
     this.budgets.divide([...this.set.all()]);
@@ -310,7 +313,7 @@ export class NodeGroups {
       events: eventsOf(group, options.events),
       disk: this.options.first.space,
       scheduler: this.timers,
-      upkeep: this.upkeep,
+      maintenance: this.upkeep,
     });
     this.options.onOpen(opened);
     return opened;
@@ -323,9 +326,9 @@ function ignoreNodeError(error: unknown): void {
 }
 
 /** A retryable error. The retry then gets the error that the stream does not exist. */
-function groupGone(group: number): NodeError {
+function groupGoneError(group: number): NodeError {
   const message = `Group ${group} is no longer in the cluster; try again.`;
-  return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: ASK_MILLIS });
+  return new NodeError('UNAVAILABLE', 'NOT_READY', message, { retryAfterMs: QUERY_TIMEOUT_MS });
 }
 
 /** Adds the group number to every event, and demotes info to debug, because a node may have a thousand groups. */

@@ -9,12 +9,12 @@ import type { Identity, PeerTransport } from '../../raft/transport';
 import type { NodeConfig } from '../config/node-config';
 import { isLoopback } from '../config/units';
 import type { DataDirectory } from '../data/data-directory';
-import { searchForCluster, MAX_PAUSE_MILLIS, type SearchResult } from './cluster-search';
-import { firstConfiguration, type Founding } from './founding';
+import { searchForCluster, MAX_PAUSE_MS, type SearchResult } from './cluster-search';
+import { firstConfiguration, type BootstrapPlan } from './founding';
 import { JointBootstrap } from './joint-bootstrap';
-import { FoundingVote, NO_BALLOT } from './founding-vote';
-import type { Beginning } from './introduction';
-import type { JoinDesk } from './join-desk';
+import { BootstrapVote, NO_BALLOT } from './founding-vote';
+import type { BootstrapMode } from './introduction';
+import type { JoinService } from './join-desk';
 import { Neighbours } from './neighbours';
 
 export interface ClusterEntryOptions {
@@ -24,7 +24,7 @@ export interface ClusterEntryOptions {
   readonly data: Pick<DataDirectory, 'nodeId' | 'beginCluster' | 'leaveCluster' | 'vote' | 'saveVote'>;
   readonly rpcAddr: string;
   readonly rulesVersion: number;
-  readonly desk: JoinDesk;
+  readonly joinService: JoinService;
   readonly gossip: Gossip;
   readonly transport: Pick<PeerTransport, 'handle' | 'callAddress'>;
   /** Members of clusters that have connected to this node. */
@@ -37,20 +37,20 @@ export interface ClusterEntryOptions {
 }
 
 const CLUSTER_ID_BYTES = 16;
-const CALL_MILLIS = 1_000;
+const CALL_TIMEOUT_MS = 1_000;
 /** Search time on loopback. Members on the same machine try to reach a lost member four times a second. */
-const LOCAL_SEARCH_MILLIS = 750;
+const LOCAL_SEARCH_MS = 750;
 /** Search time over a network, where a connection attempt can take seconds. */
-const SEARCH_MILLIS = 3_000;
+const SEARCH_MS = 3_000;
 /** Time allowed for the join addresses to respond. */
-const ANSWER_MILLIS = 1_000;
-const POLL_MILLIS = 20;
+const RESPONSE_TIMEOUT_MS = 1_000;
+const POLL_INTERVAL_MS = 20;
 const POLLS_BETWEEN_PINGS = 10;
 /** Maximum number of refused clusters that are remembered, so that each is logged once. */
 const MAX_REFUSED = 64;
 /** Delay before the first warning that the node is still waiting. A leader normally adds a node within a second. */
-const FIRST_REMINDER_MILLIS = 3_000;
-const REMINDER_MILLIS = 10_000;
+const FIRST_REMINDER_MS = 3_000;
+const REMINDER_INTERVAL_MS = 10_000;
 
 /**
  * Decides how a new node gets its cluster: it either bootstraps one, alone or with others, or joins an existing one.
@@ -60,7 +60,7 @@ export class ClusterEntry {
   private readonly self: Server;
   private readonly startedAt: number;
   private readonly refusedClusters = new Set<string>();
-  private began = false;
+  private hasBootstrapped = false;
 
   constructor(private readonly options: ClusterEntryOptions) {
     const { config, data, gossip, rpcAddr, transport, events, now } = options;
@@ -70,45 +70,45 @@ export class ClusterEntry {
       self: { name: config.nodeName, nodeId: data.nodeId },
       members: () => gossip.members(),
       callAddress: async (address, method, body) =>
-        (await transport.callAddress(address, method, body, { deadlineMs: CALL_MILLIS })).body,
+        (await transport.callAddress(address, method, body, { deadlineMs: CALL_TIMEOUT_MS })).body,
       events,
     });
   }
 
   /** How this node may bootstrap a cluster, or undefined if it may not. Other nodes query this. */
-  get begins(): Beginning | undefined {
+  get begins(): BootstrapMode | undefined {
     const { bootstrap, bootstrapExpect } = this.options.config;
     return bootstrap ? 'alone' : bootstrapExpect;
   }
 
   /** Resolves when this node belongs to a cluster. Rejects with StartupError if it can neither begin nor join one. */
   async enter(): Promise<void> {
-    const { desk, stopAsked, events } = this.options;
+    const { joinService, stopAsked, events } = this.options;
     const entered = new AbortController();
     const signal = AbortSignal.any([stopAsked, entered.signal]);
-    const adoption = desk.waitForAdoption((clusterId) => this.objection(clusterId));
+    const adoption = joinService.waitForAdoption((clusterId) => this.objection(clusterId));
     const stopLogging = this.logWhileWaiting();
     // After a stop, the wait below never ends, so clear the timer or it would keep the process alive.
     stopAsked.addEventListener('abort', stopLogging, { once: true });
     try {
-      const { clusterId } = await Promise.race([adoption, this.act(signal).then(() => adoption)]);
-      if (!this.began) events.info({ cluster: clusterId }, 'the cluster has taken this node in');
+      const { clusterId } = await Promise.race([adoption, this.bootstrapOrSearch(signal).then(() => adoption)]);
+      if (!this.hasBootstrapped) events.info({ cluster: clusterId }, 'the cluster has taken this node in');
     } finally {
       stopLogging();
       entered.abort();
     }
   }
 
-  private async act(signal: AbortSignal): Promise<void> {
+  private async bootstrapOrSearch(signal: AbortSignal): Promise<void> {
     const { config, alone, data, events } = this.options;
     const { bootstrap, bootstrapExpect, startJoinAddrs: joinAddrs } = config;
-    if (bootstrap && data.vote?.accepted) throw bootstrapAfterVote(config.dataDir);
-    if (alone) return this.begin();
+    if (bootstrap && data.vote?.accepted) throw bootstrapAfterVoteError(config.dataDir);
+    if (alone) return this.bootstrapAlone();
     if (bootstrap || bootstrapExpect !== undefined) {
       const found = await this.searchForCluster(signal);
       if (found.kind === 'former_cluster') this.logRejoin(found.clusterId);
-      else if (bootstrap && found.kind === 'cluster_at_address') throw this.clusterExists(found);
-      else if (bootstrap) return this.begin();
+      else if (bootstrap && found.kind === 'cluster_at_address') throw this.clusterExistsError(found);
+      else if (bootstrap) return this.bootstrapAlone();
     }
     events.info({ joinAddrs }, 'looking for the cluster');
     if (bootstrapExpect !== undefined || data.vote) await this.bootstrapTogether(signal);
@@ -123,15 +123,15 @@ export class ClusterEntry {
       gossip,
       neighbours: this.neighbours,
       callers,
-      durationMillis: isLocal && !hasAddresses ? LOCAL_SEARCH_MILLIS : SEARCH_MILLIS,
+      durationMs: isLocal && !hasAddresses ? LOCAL_SEARCH_MS : SEARCH_MS,
       signal,
       now,
-      ...(config.bootstrap && { atEachTurn: () => this.refuseIfOthersBegin() }),
+      ...(config.bootstrap && { onEachRound: () => this.failIfOthersBootstrap() }),
     });
   }
 
   /** If several nodes with `--bootstrap` find each other, only the first by name may bootstrap a cluster. */
-  private refuseIfOthersBegin(): void {
+  private failIfOthersBootstrap(): void {
     const { name, id } = this.self;
     for (const { member, introduction } of this.neighbours.all()) {
       const { begins, name: other = '', nodeId = '' } = introduction ?? {};
@@ -146,7 +146,7 @@ export class ClusterEntry {
     }
   }
 
-  private clusterExists({ answer }: Extract<SearchResult, { kind: 'cluster_at_address' }>): StartupError {
+  private clusterExistsError({ answer }: Extract<SearchResult, { kind: 'cluster_at_address' }>): StartupError {
     const name = this.options.gossip.members().find(({ gossipAddr }) => gossipAddr === answer.gossipAddr)?.tags.name;
     return new StartupError(
       `--bootstrap refused: "${name ?? answer.address}" at ${answer.gossipAddr} belongs to cluster ${answer.clusterId} already. ` +
@@ -163,30 +163,30 @@ export class ClusterEntry {
     );
   }
 
-  private async begin(): Promise<void> {
-    const { config, data, desk, now } = this.options;
+  private async bootstrapAlone(): Promise<void> {
+    const { config, data, joinService, now } = this.options;
     const clusterId = randomBytes(CLUSTER_ID_BYTES).toString('hex');
     const founding = { clusterId, partitions: config.partitions, configuration: firstConfiguration([this.self]) };
-    await desk.enter(founding, async () => {
+    await joinService.enter(founding, async () => {
       const startedAt = now();
       await data.beginCluster(founding);
-      if (config.startJoinAddrs.length > 0 && now() - startedAt > MAX_PAUSE_MILLIS) await this.undoIfClusterExists();
-      this.logBeginning(founding);
+      if (config.startJoinAddrs.length > 0 && now() - startedAt > MAX_PAUSE_MS) await this.undoIfClusterExists();
+      this.logBootstrap(founding);
     });
   }
 
   /** Undoes the bootstrap if another node created a cluster while this process was paused. */
   private async undoIfClusterExists(): Promise<void> {
     const { data, now } = this.options;
-    const until = now() + ANSWER_MILLIS;
-    const [answer] = await this.clustersAtAddresses((clusters) => clusters.length > 0 || now() >= until);
+    const deadline = now() + RESPONSE_TIMEOUT_MS;
+    const [answer] = await this.clustersAtAddresses((clusters) => clusters.length > 0 || now() >= deadline);
     if (!answer) return;
     await data.leaveCluster();
-    throw this.clusterExists({ kind: 'cluster_at_address', answer });
+    throw this.clusterExistsError({ kind: 'cluster_at_address', answer });
   }
 
   private async bootstrapTogether(signal: AbortSignal): Promise<void> {
-    const { config, gossip, transport, data, desk, random, events, rulesVersion } = this.options;
+    const { config, gossip, transport, data, joinService, random, events, rulesVersion } = this.options;
     const joint = new JointBootstrap({
       self: this.self,
       // Without the flag, this only checks whether the cluster was already created with this node as a bootstrap
@@ -195,15 +195,15 @@ export class ClusterEntry {
       addresses: config.startJoinAddrs.length,
       partitions: config.partitions,
       rulesVersion,
-      vote: new FoundingVote(data.vote ?? { promised: NO_BALLOT }, (record) => data.saveVote(record)),
+      vote: new BootstrapVote(data.vote ?? { promised: NO_BALLOT }, (record) => data.saveVote(record)),
       gossip,
       neighbours: this.neighbours,
       callAddress: async (address, method, body) =>
-        (await transport.callAddress(address, method, body, { deadlineMs: CALL_MILLIS })).body,
+        (await transport.callAddress(address, method, body, { deadlineMs: CALL_TIMEOUT_MS })).body,
       enter: async (founding) => {
-        await desk.enter(founding, async () => {
+        await joinService.enter(founding, async () => {
           await data.beginCluster(founding);
-          this.logBeginning(founding);
+          this.logBootstrap(founding);
         });
       },
       random,
@@ -212,8 +212,8 @@ export class ClusterEntry {
     await joint.run(signal);
   }
 
-  private logBeginning({ clusterId, configuration }: Founding): void {
-    this.began = true;
+  private logBootstrap({ clusterId, configuration }: BootstrapPlan): void {
+    this.hasBootstrapped = true;
     const [first] = configuration.servers.map(({ name }) => name).sort();
     const isFirst = first === this.self.name;
     this.options.events.info(
@@ -228,16 +228,16 @@ export class ClusterEntry {
    */
   private async objection(clusterId: string): Promise<string | undefined> {
     const { config, now } = this.options;
-    const mayBegin = config.bootstrap || config.bootstrapExpect !== undefined;
-    if (mayBegin && this.neighbours.acquaintance(clusterId) === 'knows') return undefined;
+    const mayBootstrap = config.bootstrap || config.bootstrapExpect !== undefined;
+    if (mayBootstrap && this.neighbours.acquaintance(clusterId) === 'knows') return undefined;
     if (config.bootstrap) return 'this node was started with --bootstrap and does not join a cluster';
-    const until = now() + ANSWER_MILLIS;
-    const answers = await this.clustersAtAddresses((clusters, areAll) => {
-      const isThere = clusters.some((answer) => answer.clusterId === clusterId);
-      return now() >= until || (isThere && (areAll || now() >= this.startedAt + ANSWER_MILLIS));
+    const deadline = now() + RESPONSE_TIMEOUT_MS;
+    const answers = await this.clustersAtAddresses((clusters, allResponded) => {
+      const isAtJoinAddress = clusters.some((answer) => answer.clusterId === clusterId);
+      return now() >= deadline || (isAtJoinAddress && (allResponded || now() >= this.startedAt + RESPONSE_TIMEOUT_MS));
     });
     const other = answers.find((answer) => answer.clusterId !== answers[0]?.clusterId);
-    if (answers[0] && other) throw twoClusters(answers[0], other);
+    if (answers[0] && other) throw twoClustersError(answers[0], other);
     return answers[0]?.clusterId === clusterId ? undefined : this.explainRefusal(clusterId);
   }
 
@@ -257,13 +257,13 @@ export class ClusterEntry {
    * cluster.
    */
   private async clustersAtAddresses(
-    isEnough: (clusters: readonly AddressAnswer[], areAll: boolean) => boolean,
+    isEnough: (clusters: readonly AddressAnswer[], allResponded: boolean) => boolean,
   ): Promise<readonly AddressAnswer[]> {
     const { gossip, config } = this.options;
     const addresses = new Set(config.startJoinAddrs).size;
     for (let poll = 0; ; poll += 1) {
       if (poll % POLLS_BETWEEN_PINGS === 0) gossip.askJoinAddresses();
-      await pause(POLL_MILLIS);
+      await pause(POLL_INTERVAL_MS);
       const answers = gossip.joinAddresses();
       const clusters = answers.filter(({ clusterId }) => clusterId !== '');
       if (isEnough(clusters, answers.length === addresses)) return clusters;
@@ -273,18 +273,18 @@ export class ClusterEntry {
   private logWhileWaiting(): () => void {
     const { gossip, events } = this.options;
     const remind = (): void => {
-      timer = setTimeout(remind, REMINDER_MILLIS);
+      timer = setTimeout(remind, REMINDER_INTERVAL_MS);
       const cluster = gossip.joinAddresses().find(({ clusterId }) => clusterId !== '')?.clusterId;
       if (cluster === undefined && !this.neighbours.isKnownToCluster) return;
       const message = 'the cluster has not added this node yet: it needs a leader, and a majority of its voters';
       events.warn({ cluster }, message);
     };
-    let timer = setTimeout(remind, FIRST_REMINDER_MILLIS);
+    let timer = setTimeout(remind, FIRST_REMINDER_MS);
     return () => clearTimeout(timer);
   }
 }
 
-function twoClusters(one: AddressAnswer, other: AddressAnswer): StartupError {
+function twoClustersError(one: AddressAnswer, other: AddressAnswer): StartupError {
   return new StartupError(
     `--start-join-addrs leads to two clusters: ${one.address} belongs to ${one.clusterId}, ${other.address} to ${other.clusterId}. ` +
       'Remove the address of the wrong one',
@@ -292,7 +292,7 @@ function twoClusters(one: AddressAnswer, other: AddressAnswer): StartupError {
   );
 }
 
-function bootstrapAfterVote(dataDir: string): StartupError {
+function bootstrapAfterVoteError(dataDir: string): StartupError {
   return new StartupError(
     `--bootstrap refused: this node has agreed to begin a cluster with others. Start it with the same --bootstrap-expect ` +
       `and --start-join-addrs as before, or remove ${dataDir} if that cluster never began`,

@@ -18,21 +18,21 @@ export interface ClusterSearchOptions {
   readonly neighbours: Neighbours;
   /** Members of clusters that have connected to this node. */
   readonly callers: () => readonly Identity[];
-  readonly durationMillis: number;
+  readonly durationMs: number;
   readonly signal: AbortSignal;
   /** Called in each polling round. It can throw to end the search. */
-  readonly atEachTurn?: () => void;
+  readonly onEachRound?: () => void;
   readonly now: () => number;
 }
 
-const TURN_MILLIS = 50;
-const TURNS_BETWEEN_PINGS = 5;
+const ROUND_INTERVAL_MS = 50;
+const ROUNDS_BETWEEN_PINGS = 5;
 /** If this process was paused for longer than this, another node may have bootstrapped a cluster in the meantime. */
-export const MAX_PAUSE_MILLIS = 500;
+export const MAX_PAUSE_MS = 500;
 /** Minimum number of polling rounds after such a pause. */
-const TURNS_AFTER_PAUSE = 20;
+const ROUNDS_AFTER_PAUSE = 20;
 /** Maximum number of extra rounds to wait for nodes that have not responded yet. */
-const MAX_EXTRA_TURNS = 100;
+const MAX_EXTRA_ROUNDS = 100;
 
 /**
  * Finds out whether a cluster has a member with this node's name. A first node has no join addresses to query, but the
@@ -42,35 +42,35 @@ const MAX_EXTRA_TURNS = 100;
  * machine, where the other nodes are also slow, and time during which this process is paused does not count.
  */
 export async function searchForCluster(options: ClusterSearchOptions): Promise<SearchResult> {
-  const { gossip, neighbours, durationMillis, signal, atEachTurn, now } = options;
-  let turnsLeft = Math.ceil(durationMillis / TURN_MILLIS);
-  let extraTurns = MAX_EXTRA_TURNS;
-  let lastTurn = now();
-  for (let turn = 0; turnsLeft > 0; turn += 1) {
-    if (turn % TURNS_BETWEEN_PINGS === 0) gossip.askJoinAddresses();
+  const { gossip, neighbours, durationMs, signal, onEachRound, now } = options;
+  let roundsLeft = Math.ceil(durationMs / ROUND_INTERVAL_MS);
+  let extraRounds = MAX_EXTRA_ROUNDS;
+  let lastRoundAt = now();
+  for (let round = 0; roundsLeft > 0; round += 1) {
+    if (round % ROUNDS_BETWEEN_PINGS === 0) gossip.askJoinAddresses();
     neighbours.ask();
-    await pause(TURN_MILLIS, undefined, { signal });
-    if (now() - lastTurn > MAX_PAUSE_MILLIS) turnsLeft = Math.max(turnsLeft, TURNS_AFTER_PAUSE);
-    lastTurn = now();
-    atEachTurn?.();
+    await pause(ROUND_INTERVAL_MS, undefined, { signal });
+    if (now() - lastRoundAt > MAX_PAUSE_MS) roundsLeft = Math.max(roundsLeft, ROUNDS_AFTER_PAUSE);
+    lastRoundAt = now();
+    onEachRound?.();
     const found = decisiveResult(options);
     if (found) return found;
-    if (extraTurns > 0 && hasOpenQuestions(options)) extraTurns -= 1;
-    else turnsLeft -= 1;
+    if (extraRounds > 0 && isAwaitingResponses(options)) extraRounds -= 1;
+    else roundsLeft -= 1;
   }
-  const doubtful = clustersInDoubt(options)[0];
-  return doubtful === undefined ? { kind: 'no_cluster' } : resultInDoubt(options, doubtful);
+  const unconfirmed = unconfirmedClusters(options)[0];
+  return unconfirmed === undefined ? { kind: 'no_cluster' } : resultForUnconfirmed(options, unconfirmed);
 }
 
 /** Returns true if some node has not responded yet. It may know this node, or may be bootstrapping a cluster itself. */
-function hasOpenQuestions(options: ClusterSearchOptions): boolean {
+function isAwaitingResponses(options: ClusterSearchOptions): boolean {
   const isUnknown = options.neighbours
     .all()
     .some(({ member, introduction }) => !introduction && member.tags.clusterId === '');
-  return isUnknown || clustersInDoubt(options).length > 0;
+  return isUnknown || unconfirmedClusters(options).length > 0;
 }
 
-function clustersInDoubt(options: ClusterSearchOptions): string[] {
+function unconfirmedClusters(options: ClusterSearchOptions): string[] {
   return contactedClusters(options).filter((clusterId) => options.neighbours.acquaintance(clusterId) === undefined);
 }
 
@@ -91,10 +91,10 @@ function decisiveResult(options: ClusterSearchOptions): SearchResult | undefined
  * Handles a cluster that never said whether it knows this node. Neither bootstrapping nor joining is safe, so the
  * operator has to decide.
  */
-function resultInDoubt(options: ClusterSearchOptions, clusterId: string): SearchResult {
-  const answer = options.gossip.joinAddresses().find((one) => one.clusterId === clusterId);
+function resultForUnconfirmed(options: ClusterSearchOptions, clusterId: string): SearchResult {
+  const answer = options.gossip.joinAddresses().find((item) => item.clusterId === clusterId);
   if (answer) return { kind: 'cluster_at_address', answer };
-  const caller = options.callers().find((one) => one.clusterId === clusterId)?.nodeName;
+  const caller = options.callers().find((item) => item.clusterId === clusterId)?.nodeName;
   const member = options.gossip.members().find(({ tags }) => tags.clusterId === clusterId)?.tags.name;
   throw new StartupError(
     `no cluster begins here: "${caller ?? member ?? '?'}" of cluster ${clusterId} lists this node's address, and ` +

@@ -1,6 +1,6 @@
 import { PeerBodyError } from '../../group/peer-calls';
 import type { NodeId, Server } from '../../raft/core';
-import { decodeFounding, type Founding } from './founding';
+import { decodeBootstrapPlan, type BootstrapPlan } from './founding';
 
 /*
  * Nodes that bootstrap a cluster together have no log and no leader yet. They use single-decree Paxos (Lamport: Paxos
@@ -16,7 +16,7 @@ export interface Ballot {
 
 export interface Accepted {
   readonly ballot: Ballot;
-  readonly founding: Founding;
+  readonly founding: BootstrapPlan;
 }
 
 /** A node's promise and accepted proposal. The record must be durable before the node responds. */
@@ -38,8 +38,8 @@ export function compareBallots(a: Ballot, b: Ballot): number {
 }
 
 /** The vote of one node: a Paxos acceptor. */
-export class FoundingVote {
-  private busy: Promise<unknown> = Promise.resolve();
+export class BootstrapVote {
+  private queue: Promise<unknown> = Promise.resolve();
 
   constructor(
     private record: VoteRecord,
@@ -49,7 +49,7 @@ export class FoundingVote {
 
   /** Returns a new ballot. This node promises it first, so that it cannot use the same ballot again after a crash. */
   newBallot(proposer: NodeId, afterRound: number): Promise<Ballot> {
-    return this.inTurn(async () => {
+    return this.serialized(async () => {
       const { promised, accepted } = this.record;
       const ballot = { round: Math.max(afterRound, promised.round) + 1, proposer };
       await this.replace({ promised: ballot, accepted });
@@ -58,7 +58,7 @@ export class FoundingVote {
   }
 
   promise(ballot: Ballot): Promise<PromiseAnswer> {
-    return this.inTurn(async () => {
+    return this.serialized(async () => {
       const { promised, accepted } = this.record;
       if (compareBallots(ballot, promised) < 0) return { ok: false, promised };
       await this.replace({ promised: ballot, accepted });
@@ -66,8 +66,8 @@ export class FoundingVote {
     });
   }
 
-  accept(ballot: Ballot, founding: Founding): Promise<AcceptAnswer> {
-    return this.inTurn(async () => {
+  accept(ballot: Ballot, founding: BootstrapPlan): Promise<AcceptAnswer> {
+    return this.serialized(async () => {
       const { promised } = this.record;
       if (compareBallots(ballot, promised) < 0) return { ok: false, promised };
       await this.replace({ promised: ballot, accepted: { ballot, founding } });
@@ -81,10 +81,10 @@ export class FoundingVote {
   }
 
   /** Handles requests one by one, since each depends on what the previous one has stored. */
-  private inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const turn = this.busy.then(work);
-    this.busy = turn.catch(() => undefined);
-    return turn;
+  private serialized<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.queue.then(work);
+    this.queue = result.catch(() => undefined);
+    return result;
   }
 }
 
@@ -92,57 +92,59 @@ export class FoundingVote {
 export interface Voter {
   readonly server: Server;
   promise(ballot: Ballot): Promise<PromiseAnswer>;
-  accept(ballot: Ballot, founding: Founding): Promise<AcceptAnswer>;
+  accept(ballot: Ballot, founding: BootstrapPlan): Promise<AcceptAnswer>;
 }
 
 export type Attempt =
-  | { readonly decided: Founding }
+  | { readonly decided: BootstrapPlan }
   /** The attempt did not get enough votes. The next attempt must use a round later than `round`. */
   | { readonly decided: undefined; readonly round: number };
 
 export interface Proposal {
   readonly self: Server;
-  readonly vote: FoundingVote;
+  readonly vote: BootstrapVote;
   readonly others: readonly Voter[];
   readonly quorum: number;
   /** Round of the last failed attempt, or 0 if there was none. */
   readonly afterRound: number;
   /** Creates the plan for a new cluster with these members. */
-  readonly fresh: (members: readonly Server[]) => Founding;
+  readonly fresh: (members: readonly Server[]) => BootstrapPlan;
 }
 
 /**
  * Makes one attempt to agree on a new cluster. If an earlier attempt may have decided on a plan, that plan is proposed
  * again.
  */
-export async function proposeFounding(proposal: Proposal): Promise<Attempt> {
+export async function proposeBootstrap(proposal: Proposal): Promise<Attempt> {
   const { self, vote, others, quorum, afterRound, fresh } = proposal;
   const ballot = await vote.newBallot(self.id, afterRound);
   const voters: Voter[] = [
     {
       server: self,
-      promise: (asked) => vote.promise(asked),
-      accept: (asked, founding) => vote.accept(asked, founding),
+      promise: (requested) => vote.promise(requested),
+      accept: (requested, founding) => vote.accept(requested, founding),
     },
     ...others,
   ];
-  const promises = await answersOf(voters, (voter) => voter.promise(ballot));
-  const willing = promises.filter(({ answer }) => answer.ok);
-  if (willing.length < quorum) return { decided: undefined, round: latestRound(ballot, promises) };
-  const accepted = willing.flatMap(({ answer }) => (answer.ok && answer.accepted ? [answer.accepted] : []));
+  const promises = await collectResponses(voters, (voter) => voter.promise(ballot));
+  const promisers = promises.filter(({ answer }) => answer.ok);
+  if (promisers.length < quorum) return { decided: undefined, round: latestRound(ballot, promises) };
+  const accepted = promisers.flatMap(({ answer }) => (answer.ok && answer.accepted ? [answer.accepted] : []));
   const latest = accepted.sort((a, b) => compareBallots(a.ballot, b.ballot)).at(-1);
-  const founding = latest?.founding ?? fresh(willing.map(({ voter }) => voter.server));
-  const votes = await answersOf(
-    willing.map(({ voter }) => voter),
+  const founding = latest?.founding ?? fresh(promisers.map(({ voter }) => voter.server));
+  const votes = await collectResponses(
+    promisers.map(({ voter }) => voter),
     (voter) => voter.accept(ballot, founding),
   );
   if (votes.filter(({ answer }) => answer.ok).length >= quorum) return { decided: founding };
   return { decided: undefined, round: latestRound(ballot, votes) };
 }
 
-async function answersOf<T>(voters: readonly Voter[], ask: (voter: Voter) => Promise<T>) {
-  const settled = await Promise.allSettled(voters.map(ask));
-  return settled.flatMap((one, i) => (one.status === 'fulfilled' ? [{ voter: voters[i]!, answer: one.value }] : []));
+async function collectResponses<T>(voters: readonly Voter[], request: (voter: Voter) => Promise<T>) {
+  const settled = await Promise.allSettled(voters.map(request));
+  return settled.flatMap((outcome, i) =>
+    outcome.status === 'fulfilled' ? [{ voter: voters[i]!, answer: outcome.value }] : [],
+  );
 }
 
 function latestRound(ballot: Ballot, answers: readonly { readonly answer: PromiseAnswer | AcceptAnswer }[]): number {
@@ -176,5 +178,5 @@ export function decodeAccept(answer: Fields): AcceptAnswer {
 function decodeAccepted(value: unknown): Accepted | undefined {
   if (value === undefined) return undefined;
   const { ballot, founding } = (value ?? {}) as Fields;
-  return { ballot: decodeBallot(ballot), founding: decodeFounding(founding) };
+  return { ballot: decodeBallot(ballot), founding: decodeBootstrapPlan(founding) };
 }

@@ -10,7 +10,7 @@ import {
 import { MAX_VOTERS } from './membership-policy';
 
 /** The initial state of a cluster, from which all bootstrap members start. */
-export interface Founding {
+export interface BootstrapPlan {
   readonly clusterId: string;
   readonly partitions: number;
   readonly configuration: Configuration;
@@ -28,15 +28,15 @@ export function firstConfiguration(servers: readonly Server[]): Configuration {
   return { voters: ids.slice(0, MAX_VOTERS), votersOutgoing: [], learners: ids.slice(MAX_VOTERS), servers };
 }
 
-export function isFounder({ configuration }: Founding, nodeId: NodeId): boolean {
+export function isBootstrapMember({ configuration }: BootstrapPlan, nodeId: NodeId): boolean {
   return isMember(configuration, nodeId);
 }
 
 /** Validates data from a peer or a file. Throws PeerBodyError. */
-export function decodeFounding(value: unknown): Founding {
+export function decodeBootstrapPlan(value: unknown): BootstrapPlan {
   const { clusterId, partitions, configuration } = (value ?? {}) as Record<string, unknown>;
-  const isSound = typeof clusterId === 'string' && isClusterId(clusterId) && typeof partitions === 'number';
-  if (!isSound || !Number.isSafeInteger(partitions)) {
+  const isValid = typeof clusterId === 'string' && isClusterId(clusterId) && typeof partitions === 'number';
+  if (!isValid || !Number.isSafeInteger(partitions)) {
     throw new PeerBodyError(`${JSON.stringify(value)} does not describe a new cluster.`);
   }
   try {

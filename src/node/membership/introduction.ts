@@ -1,15 +1,15 @@
 import { decodeJson, encodeJson, numberField, rulesVersionField, textField } from '../../group/peer-calls';
 import type { Configuration } from '../../raft/core';
-import { decodeFounding, isFounder, type Founding } from './founding';
+import { decodeBootstrapPlan, isBootstrapMember, type BootstrapPlan } from './founding';
 
 /** The node that requests an introduction. */
-export interface Asker {
+export interface Requester {
   readonly name: string;
   readonly nodeId: string;
 }
 
 /** `alone` for `--bootstrap`; the number of nodes for `--bootstrap-expect`. */
-export type Beginning = 'alone' | number;
+export type BootstrapMode = 'alone' | number;
 
 /** The response to `PEER_CALLS.identify`. Version 0.1.0 omits the optional fields. */
 export interface Introduction {
@@ -22,19 +22,19 @@ export interface Introduction {
   /** The URL of the node's console. PageUrls reads it. */
   readonly pageUrl?: string | undefined;
   /** How the node may bootstrap a cluster. Set only by a node that has no cluster yet. */
-  readonly begins?: Beginning | undefined;
+  readonly begins?: BootstrapMode | undefined;
   /** Whether the cluster has a member with the requester's name. */
   readonly knowsAsker?: boolean | undefined;
   /** The cluster's bootstrap plan, if the requester is one of its bootstrap members. */
-  readonly founding?: Founding | undefined;
+  readonly founding?: BootstrapPlan | undefined;
 }
 
-export function encodeAsker(asker: Asker): Buffer {
-  return encodeJson(asker);
+export function encodeRequester(requester: Requester): Buffer {
+  return encodeJson(requester);
 }
 
 /** Returns undefined for callers running version 0.1.0, which do not identify themselves. */
-export function decodeAsker(body: Buffer): Asker | undefined {
+export function decodeRequester(body: Buffer): Requester | undefined {
   const fields = decodeJson(body);
   if (fields['name'] === undefined) return undefined;
   return { name: textField(fields, 'name'), nodeId: textField(fields, 'nodeId') };
@@ -55,20 +55,20 @@ export function decodeIntroduction(body: Buffer): Introduction {
     rulesVersion: rulesVersionField(fields),
     begins: begins === undefined || begins === 'alone' ? begins : numberField(fields, 'begins'),
     knowsAsker: typeof knowsAsker === 'boolean' ? knowsAsker : undefined,
-    founding: founding === undefined ? undefined : decodeFounding(founding),
+    founding: founding === undefined ? undefined : decodeBootstrapPlan(founding),
   };
 }
 
 /** The fields that a member adds to its introduction. `configuration` is undefined until the log is open. */
 export function memberDetails(
-  asker: Asker,
+  requester: Requester,
   configuration: Configuration | undefined,
-  founding: Founding | undefined,
+  founding: BootstrapPlan | undefined,
 ): Pick<Introduction, 'knowsAsker' | 'founding'> {
   return {
     // A new learner with an empty log does not know the members yet.
-    ...(configuration && configuration.servers.length > 0 && { knowsAsker: hasServer(configuration, asker.name) }),
-    ...(founding && isFounder(founding, asker.nodeId) && { founding }),
+    ...(configuration && configuration.servers.length > 0 && { knowsAsker: hasServer(configuration, requester.name) }),
+    ...(founding && isBootstrapMember(founding, requester.nodeId) && { founding }),
   };
 }
 

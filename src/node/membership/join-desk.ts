@@ -3,14 +3,14 @@ import { CallError } from '../../raft/transport';
 import { StartupError } from '../../platform/startup-error';
 import { decodeJson, encodeJson, numberField, PEER_CALLS, textField } from '../../group/peer-calls';
 import { isClusterId } from './founding';
-import { decodeAsker, encodeIntroduction, type Asker, type Introduction } from './introduction';
+import { decodeRequester, encodeIntroduction, type Requester, type Introduction } from './introduction';
 
 export interface Adoption {
   readonly clusterId: string;
   readonly partitions: number;
 }
 
-export interface DeskIdentity {
+export interface NodeIdentity {
   readonly clusterId: string;
   readonly nodeId: string;
   readonly name: string;
@@ -27,31 +27,31 @@ export interface DeskIdentity {
  */
 export type Objection = (clusterId: string) => Promise<string | undefined>;
 
-interface Waiting {
+interface PendingJoin {
   readonly objection: Objection;
   readonly resolve: (adoption: Adoption) => void;
   readonly reject: (error: unknown) => void;
 }
 
-export interface JoinDeskOptions {
-  readonly identity: () => DeskIdentity;
+export interface JoinServiceOptions {
+  readonly identity: () => NodeIdentity;
   /** Makes the membership durable. The leader gets its response only afterward. */
   readonly save: (adoption: Adoption) => Promise<void>;
   /** Called when this node was removed from its cluster. */
   readonly onRemoved?: () => void;
   /** Returns additional fields for the introduction. */
-  readonly tell?: (asker: Asker) => Pick<Introduction, 'begins' | 'knowsAsker' | 'founding'>;
+  readonly introductionDetails?: (requester: Requester) => Pick<Introduction, 'begins' | 'knowsAsker' | 'founding'>;
 }
 
 /**
  * Handles the peer calls that concern this node's membership. A leader that discovers a node without a cluster asks it
  * to identify itself, and then adopts or refuses it.
  */
-export class JoinDesk {
-  private waiting: Waiting | undefined;
+export class JoinService {
+  private waiting: PendingJoin | undefined;
   private entered = false;
 
-  constructor(private readonly options: JoinDeskOptions) {}
+  constructor(private readonly options: JoinServiceOptions) {}
 
   /** Registers the call handlers. */
   serve(transport: Pick<PeerTransport, 'handle'>): this {
@@ -92,29 +92,32 @@ export class JoinDesk {
   }
 
   async identify({ body }: Pick<IncomingCall, 'body'>): Promise<Buffer> {
-    const asker = decodeAsker(body);
-    return encodeIntroduction({ ...this.options.identity(), ...(asker && this.options.tell?.(asker)) });
+    const requester = decodeRequester(body);
+    return encodeIntroduction({
+      ...this.options.identity(),
+      ...(requester && this.options.introductionDetails?.(requester)),
+    });
   }
 
   async adopt(call: IncomingCall): Promise<Buffer> {
     const body = decodeJson(call.body);
     const adoption = { clusterId: textField(body, 'clusterId'), partitions: numberField(body, 'partitions') };
-    this.checkMeant(textField(body, 'nodeId'));
+    this.checkAddressee(textField(body, 'nodeId'));
     if (!isClusterId(adoption.clusterId)) {
       throw refusal('CLUSTER_ID_INVALID', `"${adoption.clusterId}" is not the id of a cluster`);
     }
     // This is a retry from a leader that missed the first response.
     if (this.identity.clusterId === adoption.clusterId) return encodeJson({});
-    await this.checkWanted(adoption.clusterId);
-    if (!(await this.enter(adoption, () => this.options.save(adoption)))) throw this.notJoining();
+    await this.checkClusterAllowed(adoption.clusterId);
+    if (!(await this.enter(adoption, () => this.options.save(adoption)))) throw this.notJoiningError();
     return encodeJson({});
   }
 
   async refuse(call: IncomingCall): Promise<Buffer> {
     const body = decodeJson(call.body);
-    this.checkMeant(textField(body, 'nodeId'));
+    this.checkAddressee(textField(body, 'nodeId'));
     if (!this.waiting || this.entered) return encodeJson({});
-    await this.checkWanted(call.peer.clusterId);
+    await this.checkClusterAllowed(call.peer.clusterId);
     const reason = textField(body, 'reason');
     // Leaders running version 0.1.0 send only the reason.
     const required = body['requiredRules'] === undefined ? undefined : numberField(body, 'requiredRules');
@@ -125,19 +128,19 @@ export class JoinDesk {
 
   /** No cluster check is needed here, because the handshake has already refused callers from other clusters. */
   async removed(call: IncomingCall): Promise<Buffer> {
-    this.checkMeant(textField(decodeJson(call.body), 'nodeId'));
+    this.checkAddressee(textField(decodeJson(call.body), 'nodeId'));
     if (this.identity.clusterId === '') throw refusal('NOT_JOINING', 'this node belongs to no cluster');
     this.options.onRemoved?.();
     return encodeJson({});
   }
 
-  private get identity(): DeskIdentity {
+  private get identity(): NodeIdentity {
     return this.options.identity();
   }
 
   /** Any cluster may call, but only the one that this node was configured to join may adopt or refuse it. */
-  private async checkWanted(clusterId: string): Promise<void> {
-    if (!this.waiting) throw this.notJoining();
+  private async checkClusterAllowed(clusterId: string): Promise<void> {
+    if (!this.waiting) throw this.notJoiningError();
     const { waiting } = this;
     const objection = await waiting.objection(clusterId).catch((error: unknown) => {
       waiting.reject(error);
@@ -147,12 +150,12 @@ export class JoinDesk {
   }
 
   /** Checks that the call is meant for this node, and not for another node that had this address before. */
-  private checkMeant(nodeId: string): void {
-    const own = this.identity.nodeId;
-    if (nodeId !== own) throw refusal('NOT_ME', `this is node ${own}, not ${nodeId}`);
+  private checkAddressee(nodeId: string): void {
+    const ownId = this.identity.nodeId;
+    if (nodeId !== ownId) throw refusal('NOT_ME', `this is node ${ownId}, not ${nodeId}`);
   }
 
-  private notJoining(): CallError {
+  private notJoiningError(): CallError {
     const { clusterId } = this.identity;
     const why =
       clusterId === '' ? 'this node is not looking for a cluster' : `this node belongs to cluster ${clusterId}`;

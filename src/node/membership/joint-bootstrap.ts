@@ -5,13 +5,13 @@ import { decodeJson, encodeJson, PEER_CALLS } from '../../group/peer-calls';
 import type { EventLog, Random } from '../../platform/environment';
 import type { Server } from '../../raft/core';
 import { CallError, type PeerTransport } from '../../raft/transport';
-import { decodeFounding, firstConfiguration, isFounder, type Founding } from './founding';
+import { decodeBootstrapPlan, firstConfiguration, isBootstrapMember, type BootstrapPlan } from './founding';
 import {
   decodeAccept,
   decodeBallot,
   decodePromise,
-  proposeFounding,
-  type FoundingVote,
+  proposeBootstrap,
+  type BootstrapVote,
   type Voter,
 } from './founding-vote';
 import type { Neighbours } from './neighbours';
@@ -24,21 +24,21 @@ export interface JointBootstrapOptions {
   readonly addresses: number;
   readonly partitions: number;
   readonly rulesVersion: number;
-  readonly vote: FoundingVote;
+  readonly vote: BootstrapVote;
   readonly gossip: Pick<Gossip, 'gossipAddr' | 'joinAddresses' | 'askJoinAddresses'>;
   readonly neighbours: Neighbours;
   readonly callAddress: (address: string, method: number, body: Buffer) => Promise<Buffer>;
   /** Makes this node a member of the new cluster, unless it already belongs to one. */
-  readonly enter: (founding: Founding) => Promise<void>;
+  readonly enter: (founding: BootstrapPlan) => Promise<void>;
   readonly random: Random;
   readonly events: EventLog;
 }
 
-const TURN_MILLIS = 200;
+const POLL_INTERVAL_MS = 200;
 /**
  * The first node by name proposes. After this many polls the others also propose, in case it cannot reach all of them.
  */
-const TURNS_FOR_FIRST_NODE = 25;
+const POLLS_FOR_FIRST_NODE = 25;
 
 /**
  * Bootstraps a cluster together with other nodes (`--bootstrap-expect`). When enough nodes are up, they vote on the new
@@ -46,25 +46,25 @@ const TURNS_FOR_FIRST_NODE = 25;
  */
 export class JointBootstrap {
   /** True while this node accepts voting calls. */
-  private open = false;
+  private isVoting = false;
   private round = 0;
-  private completeTurns = 0;
+  private pollsWithQuorum = 0;
   private lastReport = '';
 
   constructor(private readonly options: JointBootstrapOptions) {}
 
   serve(transport: Pick<PeerTransport, 'handle'>): this {
     const { vote } = this.options;
-    transport.handle(PEER_CALLS.foundingPromise, async ({ body }) => {
+    transport.handle(PEER_CALLS.bootstrapPromise, async ({ body }) => {
       const { ballot } = this.decode(body);
       return encodeJson(await vote.promise(decodeBallot(ballot)));
     });
-    transport.handle(PEER_CALLS.foundingAccept, async ({ body }) => {
+    transport.handle(PEER_CALLS.bootstrapAccept, async ({ body }) => {
       const { ballot, founding } = this.decode(body);
-      return encodeJson(await vote.accept(decodeBallot(ballot), decodeFounding(founding)));
+      return encodeJson(await vote.accept(decodeBallot(ballot), decodeBootstrapPlan(founding)));
     });
-    transport.handle(PEER_CALLS.founded, async ({ body }) => {
-      await this.enterAs(decodeFounding(this.decode(body)['founding']));
+    transport.handle(PEER_CALLS.bootstrapped, async ({ body }) => {
+      await this.enterIfMember(decodeBootstrapPlan(this.decode(body)['founding']));
       return encodeJson({});
     });
     return this;
@@ -72,43 +72,45 @@ export class JointBootstrap {
 
   /** Runs until `signal` is aborted, which happens when this node enters a cluster or stops. */
   async run(signal: AbortSignal): Promise<void> {
-    this.open = true;
+    this.isVoting = true;
     try {
       while (!signal.aborted) {
-        await this.turn();
-        await pause(TURN_MILLIS * (0.75 + 0.5 * this.options.random.next()), undefined, { signal });
+        await this.poll();
+        await pause(POLL_INTERVAL_MS * (0.75 + 0.5 * this.options.random.next()), undefined, { signal });
       }
     } catch (error) {
       if (!signal.aborted) throw error;
     } finally {
-      this.open = false;
+      this.isVoting = false;
     }
   }
 
-  private async turn(): Promise<void> {
+  private async poll(): Promise<void> {
     const { gossip, neighbours, expected, self } = this.options;
     gossip.askJoinAddresses();
     neighbours.ask();
     if (neighbours.isKnownToCluster || gossip.joinAddresses().some(({ clusterId }) => clusterId !== ''))
-      return this.enterIfFounder();
+      return this.enterExistingCluster();
     const others = this.others();
     this.report(others);
     if (others.length + 1 < expected || !this.isListed()) {
-      this.completeTurns = 0;
+      this.pollsWithQuorum = 0;
       return;
     }
-    this.completeTurns += 1;
+    this.pollsWithQuorum += 1;
     const isFirst = others.every(({ name, id }) => (name === self.name ? id > self.id : name > self.name));
-    if (isFirst || this.completeTurns > TURNS_FOR_FIRST_NODE) await this.propose(others);
+    if (isFirst || this.pollsWithQuorum > POLLS_FOR_FIRST_NODE) await this.propose(others);
   }
 
   /** Returns the other nodes at the join addresses that expect the same number of nodes. */
   private others(): Server[] {
     const { gossip, neighbours, expected, rulesVersion } = this.options;
-    const there = new Set(gossip.joinAddresses().map(({ gossipAddr }) => gossipAddr));
+    const responding = new Set(gossip.joinAddresses().map(({ gossipAddr }) => gossipAddr));
     return neighbours.all().flatMap(({ member: { gossipAddr, tags }, introduction }) => {
-      const waits = introduction?.begins === expected && introduction.rulesVersion === rulesVersion;
-      return waits && there.has(gossipAddr) ? [{ id: tags.nodeId, name: tags.name, rpcAddr: tags.rpcAddr }] : [];
+      const isCompatible = introduction?.begins === expected && introduction.rulesVersion === rulesVersion;
+      return isCompatible && responding.has(gossipAddr)
+        ? [{ id: tags.nodeId, name: tags.name, rpcAddr: tags.rpcAddr }]
+        : [];
     });
   }
 
@@ -120,7 +122,7 @@ export class JointBootstrap {
 
   private async propose(others: readonly Server[]): Promise<void> {
     const { self, vote, expected, partitions, events } = this.options;
-    const attempt = await proposeFounding({
+    const attempt = await proposeBootstrap({
       self,
       vote,
       others: others.map((server) => this.voter(server)),
@@ -142,38 +144,38 @@ export class JointBootstrap {
       { cluster: decided.clusterId, nodes: decided.configuration.servers.map(({ name }) => name) },
       'the nodes agreed on a new cluster',
     );
-    await this.enterAs(decided);
+    await this.enterIfMember(decided);
     await this.announce(decided, others);
   }
 
   /** Announces the decision. A bootstrap member that misses this call finds the cluster at its join addresses. */
-  private async announce(founding: Founding, others: readonly Server[]): Promise<void> {
-    const calls = others.map((server) => this.call(server, PEER_CALLS.founded, { founding }));
+  private async announce(founding: BootstrapPlan, others: readonly Server[]): Promise<void> {
+    const calls = others.map((server) => this.call(server, PEER_CALLS.bootstrapped, { founding }));
     for (const call of await Promise.allSettled(calls)) {
       if (call.status === 'rejected')
         this.options.events.debug({ err: call.reason as unknown }, 'a bootstrap member did not get the decision');
     }
   }
 
-  private async enterAs(founding: Founding): Promise<void> {
-    if (isFounder(founding, this.options.self.id)) await this.options.enter(founding);
+  private async enterIfMember(founding: BootstrapPlan): Promise<void> {
+    if (isBootstrapMember(founding, this.options.self.id)) await this.options.enter(founding);
   }
 
   /**
    * If the cluster was already created with this node as a bootstrap member, enters it with the initial configuration.
    */
-  private async enterIfFounder(): Promise<void> {
+  private async enterExistingCluster(): Promise<void> {
     for (const { introduction } of this.options.neighbours.all()) {
-      if (introduction?.founding) await this.enterAs(introduction.founding);
+      if (introduction?.founding) await this.enterIfMember(introduction.founding);
     }
   }
 
   private voter(server: Server): Voter {
     return {
       server,
-      promise: async (ballot) => decodePromise(await this.call(server, PEER_CALLS.foundingPromise, { ballot })),
+      promise: async (ballot) => decodePromise(await this.call(server, PEER_CALLS.bootstrapPromise, { ballot })),
       accept: async (ballot, founding) =>
-        decodeAccept(await this.call(server, PEER_CALLS.foundingAccept, { ballot, founding })),
+        decodeAccept(await this.call(server, PEER_CALLS.bootstrapAccept, { ballot, founding })),
     };
   }
 
@@ -186,7 +188,12 @@ export class JointBootstrap {
   private decode(body: Buffer): Readonly<Record<string, unknown>> {
     const fields = decodeJson(body);
     const { self, expected, neighbours } = this.options;
-    if (this.open && !neighbours.isKnownToCluster && fields['nodeId'] === self.id && fields['expected'] === expected)
+    if (
+      this.isVoting &&
+      !neighbours.isKnownToCluster &&
+      fields['nodeId'] === self.id &&
+      fields['expected'] === expected
+    )
       return fields;
     const message = `node "${self.name}" (${self.id}) is not waiting to begin a cluster of ${String(fields['expected'])} nodes`;
     throw new CallError('FAILED_PRECONDITION', 'NOT_WAITING', message, { sent: true });
@@ -195,20 +202,22 @@ export class JointBootstrap {
   private report(others: readonly Server[]): void {
     const { self, expected, events, gossip, neighbours } = this.options;
     const here = [self, ...others].map(({ name }) => name).sort();
-    const odd = neighbours
+    const mismatched = neighbours
       .all()
       .find(({ introduction }) => introduction?.begins !== undefined && introduction.begins !== expected);
-    const report = `${here.join()} ${odd?.member.tags.name ?? ''}`;
+    const report = `${here.join()} ${mismatched?.member.tags.name ?? ''}`;
     if (report === this.lastReport) return;
     this.lastReport = report;
     events.info(
       { here, expected, answering: gossip.joinAddresses().map(({ address }) => address) },
       `${here.length} of ${expected} nodes are ready to begin a cluster`,
     );
-    if (odd) {
-      const { name } = odd.member.tags;
+    if (mismatched) {
+      const { name } = mismatched.member.tags;
       const begins =
-        odd.introduction?.begins === 'alone' ? '--bootstrap' : `--bootstrap-expect ${odd.introduction?.begins}`;
+        mismatched.introduction?.begins === 'alone'
+          ? '--bootstrap'
+          : `--bootstrap-expect ${mismatched.introduction?.begins}`;
       events.warn(
         { node: name },
         `"${name}" was started with ${begins}, this node with --bootstrap-expect ${expected}: use the same flags on all nodes`,

@@ -1,6 +1,6 @@
 import type { Gossip } from '../../discovery/gossip';
 import { systemClock, type Clock, type EventLog, type Scheduler } from '../../platform/environment';
-import { upkeepTimers } from '../../platform/upkeep-timers';
+import { maintenanceTimers } from '../../platform/upkeep-timers';
 import type { Server } from '../../raft/core';
 import type { PeerTransport } from '../../raft/transport';
 import type { DataDirectory } from '../data/data-directory';
@@ -24,10 +24,10 @@ export interface MembershipLoopOptions {
 }
 
 /** The same interval as other maintenance tasks, so that an idle node wakes only once for all of them. */
-const STEP_MILLIS = 250;
-const CALL_MILLIS = 2_000;
+const STEP_INTERVAL_MS = 250;
+const CALL_TIMEOUT_MS = 2_000;
 /** Number of steps between checks of whether all members support a newer rules version. */
-const RULES_STEPS = 4;
+const STEPS_PER_RULES_CHECK = 4;
 
 /** Keeps peer addresses up to date. On the leader, it also runs the MembershipManager. */
 export class MembershipLoop {
@@ -45,17 +45,17 @@ export class MembershipLoop {
       partitions,
       members: () => gossip.members(),
       callAddress: async (address, method, body) =>
-        (await transport.callAddress(address, method, body, { deadlineMs: CALL_MILLIS })).body,
+        (await transport.callAddress(address, method, body, { deadlineMs: CALL_TIMEOUT_MS })).body,
       setAddress: (id, address) => addresses.set(id, address),
       requiredRules: () => group.rulesUpgrade.required,
       events,
-      now: () => clock.monotonicMillis(),
+      now: () => clock.monotonicMs(),
     });
   }
 
   start(): void {
     this.step();
-    this.stopTimer = (this.options.scheduler ?? upkeepTimers).every(STEP_MILLIS, () => this.step());
+    this.stopTimer = (this.options.scheduler ?? maintenanceTimers).every(STEP_INTERVAL_MS, () => this.step());
   }
 
   stop(): void {
@@ -70,7 +70,7 @@ export class MembershipLoop {
     addresses.follow(known, gossip.members(), data.clusterId);
     this.rememberPeers();
     void this.manager.step();
-    if (this.steps++ % RULES_STEPS === 0) void group.rulesUpgrade.step();
+    if (this.steps++ % STEPS_PER_RULES_CHECK === 0) void group.rulesUpgrade.step();
   }
 
   /** Saves the addresses of live peers, so that the node finds its cluster after a restart. */

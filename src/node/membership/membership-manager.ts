@@ -24,7 +24,7 @@ export interface MembershipManagerOptions {
 /** Maximum lag, in entries, at which a learner is promoted. */
 const CAUGHT_UP_LAG = 64;
 /** Delay after a failed attempt to add a node, so that the node does not block the others. */
-const RETRY_MILLIS = 1_000;
+const RETRY_DELAY_MS = 1_000;
 /** Maximum number of nodes in each of the maps below. */
 const MAX_REMEMBERED = 1_024;
 
@@ -48,12 +48,12 @@ export class MembershipManager {
     let action: MembershipAction | undefined;
     try {
       action = this.nextAction();
-      if (action) await this.carryOut(action);
+      if (action) await this.execute(action);
     } catch (error) {
       // Usually a node did not respond. A later step retries.
       const nodeId = action && 'candidate' in action ? action.candidate.nodeId : (action?.id ?? '');
       this.logError(nodeId, error);
-      if (action && action.kind !== 'update_address') this.putOff(nodeId);
+      if (action && action.kind !== 'update_address') this.postpone(nodeId);
     } finally {
       this.working = false;
     }
@@ -87,17 +87,17 @@ export class MembershipManager {
     this.options.events.info({ err: error }, 'a membership change failed; trying again');
   }
 
-  private putOff(nodeId: string): void {
+  private postpone(nodeId: string): void {
     if (this.retryAt.size >= MAX_REMEMBERED) this.retryAt.clear();
-    this.retryAt.set(nodeId, this.options.now() + RETRY_MILLIS);
+    this.retryAt.set(nodeId, this.options.now() + RETRY_DELAY_MS);
   }
 
-  private async carryOut(action: MembershipAction): Promise<void> {
+  private async execute(action: MembershipAction): Promise<void> {
     switch (action.kind) {
       case 'add':
         return this.add(action.candidate, action.replaces);
       case 'refuse':
-        return this.refuseNamesake(action.candidate, action.namesake, action.reason);
+        return this.refuseDuplicateName(action.candidate, action.namesake, action.reason);
       case 'tell_removed':
         return this.tellRemoved(action.candidate);
       case 'promote':
@@ -115,7 +115,7 @@ export class MembershipManager {
   }
 
   private async tellRemoved({ nodeId, name, rpcAddr }: Candidate): Promise<void> {
-    this.putOff(nodeId);
+    this.postpone(nodeId);
     await this.options.callAddress(rpcAddr, PEER_CALLS.removed, encodeJson({ nodeId }));
     this.options.events.info({ node: name, id: nodeId }, 'told a node that it was removed from the cluster');
   }
@@ -134,14 +134,14 @@ export class MembershipManager {
     const required = requiredRules();
     if (rulesVersion < required) {
       // A node that already has this cluster's id keeps running after the refusal, so it must not block the others.
-      this.putOff(candidate.nodeId);
-      return this.refuse(candidate, rulesUnknown(required, rulesVersion), required);
+      this.postpone(candidate.nodeId);
+      return this.refuse(candidate, unsupportedRulesMessage(required, rulesVersion), required);
     }
     if (belongsTo === '') {
       await callAddress(candidate.rpcAddr, PEER_CALLS.adopt, encodeJson({ clusterId, partitions, nodeId }));
     }
     // Newer rules may have become active during the calls.
-    if (rulesVersion < requiredRules()) throw new Error(rulesUnknown(requiredRules(), rulesVersion));
+    if (rulesVersion < requiredRules()) throw new Error(unsupportedRulesMessage(requiredRules(), rulesVersion));
     this.options.setAddress(nodeId, candidate.rpcAddr);
     const server: Server = { id: nodeId, name, rpcAddr: candidate.rpcAddr };
     this.change(replaces === undefined ? { type: 'addLearner', server } : { type: 'replace', old: replaces, server }, {
@@ -159,14 +159,14 @@ export class MembershipManager {
     if (nodeId !== id) throw new Error(`Node "${server.name}" (${id}) is not at ${server.rpcAddr} any more.`);
     const required = this.options.requiredRules();
     if (rulesVersion < required)
-      throw new Error(`"${server.name}" does not vote: ${rulesUnknown(required, rulesVersion)}`);
+      throw new Error(`"${server.name}" does not vote: ${unsupportedRulesMessage(required, rulesVersion)}`);
     this.change({ type: 'promote', id }, { node: id });
   }
 
   private async identify(rpcAddr: string): Promise<NewcomerIdentity> {
-    const answer = decodeJson(await this.options.callAddress(rpcAddr, PEER_CALLS.identify, encodeJson({})));
-    const [nodeId, name] = [textField(answer, 'nodeId'), textField(answer, 'name')];
-    return { nodeId, name, belongsTo: textField(answer, 'clusterId'), rulesVersion: rulesVersionField(answer) };
+    const response = decodeJson(await this.options.callAddress(rpcAddr, PEER_CALLS.identify, encodeJson({})));
+    const [nodeId, name] = [textField(response, 'nodeId'), textField(response, 'name')];
+    return { nodeId, name, belongsTo: textField(response, 'clusterId'), rulesVersion: rulesVersionField(response) };
   }
 
   /**
@@ -174,7 +174,7 @@ export class MembershipManager {
    * because it briefly lists a killed member as alive. The existing member is therefore called directly. If it does not
    * respond, the new node keeps waiting.
    */
-  private async refuseNamesake(candidate: Candidate, namesake: Server, reason: string): Promise<void> {
+  private async refuseDuplicateName(candidate: Candidate, namesake: Server, reason: string): Promise<void> {
     if (namesake.id !== this.options.replica.id && (await this.identify(namesake.rpcAddr)).nodeId !== namesake.id) {
       throw new Error(`Node "${namesake.name}" (${namesake.id}) is not at ${namesake.rpcAddr} any more.`);
     }
@@ -222,7 +222,7 @@ interface NewcomerIdentity {
   readonly rulesVersion: number;
 }
 
-function rulesUnknown(required: number, known: number): string {
+function unsupportedRulesMessage(required: number, known: number): string {
   return (
     `this cluster stands under version ${required} of the rules of money, and this node's program knows them up to version ${known}: ` +
     'start a newer program'

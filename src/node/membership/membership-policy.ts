@@ -53,32 +53,32 @@ export function nextMembershipAction(view: MembershipView): MembershipAction | u
       }
       continue;
     }
-    const action = newcomer(view, candidate);
+    const action = actionForNewNode(view, candidate);
     if (action) return action;
   }
-  return promotion(view);
+  return nextPromotion(view);
 }
 
-function newcomer(view: MembershipView, candidate: Candidate): MembershipAction | undefined {
+function actionForNewNode(view: MembershipView, candidate: Candidate): MembershipAction | undefined {
   // The node belongs to another cluster. Gossip should already have dropped it.
   if (candidate.clusterId !== '' && candidate.clusterId !== view.clusterId) return undefined;
   if (view.configuration.removed?.some(({ id }) => id === candidate.nodeId)) return { kind: 'tell_removed', candidate };
   const namesake = view.configuration.servers.find((known) => known.name === candidate.name);
   if (!namesake) return { kind: 'add', candidate, replaces: undefined };
-  const told = view.candidates.find((other) => other.nodeId === namesake.id);
-  if (namesake.id === view.self || told?.alive === true) {
-    const rpcAddr = told?.rpcAddr ?? namesake.rpcAddr;
+  const gossiped = view.candidates.find((other) => other.nodeId === namesake.id);
+  if (namesake.id === view.self || gossiped?.alive === true) {
+    const rpcAddr = gossiped?.rpcAddr ?? namesake.rpcAddr;
     const reason =
       `a node named "${candidate.name}" is alive in this cluster at ${rpcAddr}; ` +
       'names are unique: choose another --node-name, or stop the other node first';
     return { kind: 'refuse', candidate, namesake: { ...namesake, rpcAddr }, reason };
   }
   // The member may still be alive. It must not lose its vote only because gossip cannot reach it.
-  if (told?.suspect === true || view.heardLately(namesake.id)) return undefined;
+  if (gossiped?.suspect === true || view.heardLately(namesake.id)) return undefined;
   return { kind: 'add', candidate, replaces: namesake.id };
 }
 
-function promotion(view: MembershipView): MembershipAction | undefined {
+function nextPromotion(view: MembershipView): MembershipAction | undefined {
   if (view.configuration.voters.length >= MAX_VOTERS) return undefined;
   for (const id of view.configuration.learners) {
     const candidate = view.candidates.find((known) => known.nodeId === id);

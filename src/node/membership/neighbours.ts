@@ -2,11 +2,11 @@ import { isLive, type GossipMember } from '../../discovery/member';
 import { PEER_CALLS } from '../../group/peer-calls';
 import type { EventLog } from '../../platform/environment';
 import type { NodeId } from '../../raft/core';
-import { decodeIntroduction, encodeAsker, type Asker, type Introduction } from './introduction';
+import { decodeIntroduction, encodeRequester, type Requester, type Introduction } from './introduction';
 import { newestMembers } from './newest-members';
 
 export interface NeighboursOptions {
-  readonly self: Asker;
+  readonly self: Requester;
   readonly members: () => readonly GossipMember[];
   /** Calls the node at an RPC address. */
   readonly callAddress: (address: string, method: number, body: Buffer) => Promise<Buffer>;
@@ -27,7 +27,7 @@ export type Acquaintance = 'knows' | 'stranger' | undefined;
 /** Used by a node without a cluster to track the nodes that it sees through gossip, and their introductions. */
 export class Neighbours {
   private readonly introductions = new Map<NodeId, Introduction>();
-  private readonly beingAsked = new Set<NodeId>();
+  private readonly inFlight = new Set<NodeId>();
 
   constructor(private readonly options: NeighboursOptions) {}
 
@@ -36,7 +36,7 @@ export class Neighbours {
     for (const { member, introduction } of this.all()) {
       if (introduction !== undefined && (introduction.clusterId === '' || introduction.knowsAsker !== undefined))
         continue;
-      void this.askOne(member);
+      void this.requestIntroduction(member);
     }
   }
 
@@ -70,18 +70,18 @@ export class Neighbours {
     return introduction?.clusterId === tags.clusterId ? introduction : undefined;
   }
 
-  private async askOne({ tags }: GossipMember): Promise<void> {
-    if (this.beingAsked.has(tags.nodeId)) return;
-    this.beingAsked.add(tags.nodeId);
+  private async requestIntroduction({ tags }: GossipMember): Promise<void> {
+    if (this.inFlight.has(tags.nodeId)) return;
+    this.inFlight.add(tags.nodeId);
     try {
       const { self, callAddress } = this.options;
-      const answer = decodeIntroduction(await callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeAsker(self)));
-      if (answer.nodeId === tags.nodeId) this.introductions.set(tags.nodeId, answer);
+      const response = decodeIntroduction(await callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeRequester(self)));
+      if (response.nodeId === tags.nodeId) this.introductions.set(tags.nodeId, response);
     } catch (error) {
       // The node is paused, busy or gone. The next call of `ask` retries.
       this.options.events.debug({ node: tags.name, err: error }, 'a neighbour did not introduce itself');
     } finally {
-      this.beingAsked.delete(tags.nodeId);
+      this.inFlight.delete(tags.nodeId);
     }
   }
 }

@@ -17,7 +17,7 @@ interface PageUrlsOptions {
   readonly events: Pick<EventLog, 'debug'>;
 }
 
-interface Told {
+interface KnownUrl {
   /** The gossip incarnation for which the URL is valid. A restarted node may listen at a different address. */
   readonly incarnation: number;
   readonly url: string | undefined;
@@ -28,8 +28,8 @@ interface Told {
  * drop gossip with unknown fields. The URL of a node running an older version stays unknown.
  */
 export class PageUrls {
-  private readonly told = new Map<NodeId, Told>();
-  private readonly beingAsked = new Set<NodeId>();
+  private readonly known = new Map<NodeId, KnownUrl>();
+  private readonly inFlight = new Set<NodeId>();
 
   constructor(private readonly options: PageUrlsOptions) {}
 
@@ -38,7 +38,7 @@ export class PageUrls {
    * be open in a browser.
    */
   of(id: NodeId): string | undefined {
-    return id === this.options.self ? this.options.own : this.told.get(id)?.url;
+    return id === this.options.self ? this.options.own : this.known.get(id)?.url;
   }
 
   /** Requests the URL of every node that is new or has restarted. */
@@ -46,28 +46,29 @@ export class PageUrls {
     const { self, clusterId, members } = this.options;
     const present = newestMembers(members()).filter(({ tags }) => tags.clusterId === clusterId && tags.nodeId !== self);
     for (const member of present) {
-      const { incarnation } = this.told.get(member.tags.nodeId) ?? {};
-      if (isLive(member.state) && member.incarnation !== incarnation) void this.ask(member);
+      const { incarnation } = this.known.get(member.tags.nodeId) ?? {};
+      if (isLive(member.state) && member.incarnation !== incarnation) void this.requestUrl(member);
     }
   }
 
-  private async ask({ tags, incarnation }: GossipMember): Promise<void> {
-    if (this.beingAsked.has(tags.nodeId)) return;
-    this.beingAsked.add(tags.nodeId);
+  private async requestUrl({ tags, incarnation }: GossipMember): Promise<void> {
+    if (this.inFlight.has(tags.nodeId)) return;
+    this.inFlight.add(tags.nodeId);
     try {
-      const answer = decodeJson(await this.options.callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeJson({})));
-      if (answer['nodeId'] === tags.nodeId) this.told.set(tags.nodeId, { incarnation, url: urlIn(answer['pageUrl']) });
+      const response = decodeJson(await this.options.callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeJson({})));
+      if (response['nodeId'] === tags.nodeId)
+        this.known.set(tags.nodeId, { incarnation, url: parseOrigin(response['pageUrl']) });
     } catch (error) {
       // The node is paused, busy or gone. The next step retries.
       this.options.events.debug({ node: tags.name, err: error }, 'a node did not report the URL of its console');
     } finally {
-      this.beingAsked.delete(tags.nodeId);
+      this.inFlight.delete(tags.nodeId);
     }
   }
 }
 
 /** Accepts only an exact origin, because the URL becomes part of an HTTP header. */
-function urlIn(field: unknown): string | undefined {
+function parseOrigin(field: unknown): string | undefined {
   if (typeof field !== 'string' || !/^https?:\/\//.test(field) || !URL.canParse(field)) return undefined;
   return new URL(field).origin === field ? field : undefined;
 }

@@ -34,17 +34,17 @@ export class PeerAddresses {
   follow(members: readonly Server[], gossip: readonly GossipMember[], clusterId: string): void {
     const alive = newestMembers(gossip).filter(({ state, tags }) => state === 'alive' && tags.clusterId === clusterId);
     const claimed = new Map(alive.map(({ tags }) => [tags.rpcAddr, tags.nodeId]));
-    const told = new Map<NodeId, string>();
+    const current = new Map<NodeId, string>();
     for (const { id, rpcAddr } of members) {
       // Skip a member whose address now belongs to another node.
-      if ((claimed.get(rpcAddr) ?? id) === id) told.set(id, rpcAddr);
+      if ((claimed.get(rpcAddr) ?? id) === id) current.set(id, rpcAddr);
     }
-    for (const { tags } of alive) told.set(tags.nodeId, tags.rpcAddr);
+    for (const { tags } of alive) current.set(tags.nodeId, tags.rpcAddr);
     for (const id of this.known.keys()) {
-      if (told.has(id)) continue;
+      if (current.has(id)) continue;
       this.transport.removePeer(id);
       this.known.delete(id);
     }
-    for (const [id, address] of told) this.set(id, address);
+    for (const [id, address] of current) this.set(id, address);
   }
 }

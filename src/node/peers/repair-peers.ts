@@ -39,11 +39,11 @@ export function repairPeers(options: RepairPeersOptions): RepairPeers {
       data.knownPeers.length === 0 &&
       config.startJoinAddrs.length === 0,
     call: (to, method, body, deadlineMs) => transport.call(to, group, method, body, { deadlineMs }),
-    pause: (millis) => unlessStopped(millis, stopAsked),
+    pause: (ms) => sleepUnlessStopped(ms, stopAsked),
   };
 }
 
-function unlessStopped(millis: number, stopAsked: AbortSignal): Promise<void> {
+function sleepUnlessStopped(ms: number, stopAsked: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const stopped = (): void => {
       clearTimeout(timer);
@@ -52,7 +52,7 @@ function unlessStopped(millis: number, stopAsked: AbortSignal): Promise<void> {
     const timer = setTimeout(() => {
       stopAsked.removeEventListener('abort', stopped);
       resolve();
-    }, millis);
+    }, ms);
     if (stopAsked.aborted) stopped();
     else stopAsked.addEventListener('abort', stopped, { once: true });
   });

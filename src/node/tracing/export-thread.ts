@@ -68,8 +68,8 @@ function readableSpan(span: Span, resource: Resource): ReadableSpan {
 }
 
 /** Rounds to microseconds, because a double cannot represent the current time more precisely. */
-function hrTime(millis: number): HrTime {
-  const micros = Math.round(millis * 1_000);
+function hrTime(timeMs: number): HrTime {
+  const micros = Math.round(timeMs * 1_000);
   return [Math.floor(micros / 1e6), (micros % 1e6) * 1_000];
 }
 

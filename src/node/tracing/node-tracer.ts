@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import type { CallTrace, CallTracer } from '../../api/call-trace';
-import { MOST_TRACES, type WriteParts, type WriteTrace } from '../../group/node-port';
+import { MAX_TRACES, type WritePhases, type WriteTrace } from '../../group/node-port';
 import type { Span } from './span-messages';
 
 const TRACEPARENT = /^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/;
 const SAMPLED = 1;
 
 /** Identifies a span that can be the parent of other spans. */
-interface Place {
+interface SpanRef {
   readonly traceId: string;
   readonly spanId: string;
 }
@@ -24,40 +24,40 @@ export class NodeTracer implements CallTracer {
   ) {}
 
   begin(name: string, parents: readonly string[]): CallTrace | undefined {
-    const sampled = placesOf(parents);
+    const sampled = parseSampledParents(parents);
     if (sampled.length === 0) return undefined;
     const start = this.now();
     const calls = sampled.map((parent) => ({ parent, place: { traceId: parent.traceId, spanId: newSpanId() } }));
     const end = (error?: string): void => {
       const span = { name, isServer: true, start, end: this.now(), attributes: {}, error };
-      for (const { parent, place } of calls) this.add({ ...place, parentSpanId: parent.spanId, ...span });
+      for (const { parent, place: ref } of calls) this.add({ ...ref, parentSpanId: parent.spanId, ...span });
     };
-    return { ...this.writeBelow(calls.map(({ place }) => place)), end };
+    return { ...this.writeTraceFor(calls.map(({ place: ref }) => ref)), end };
   }
 
   /** Continues the traces of a write that another node has forwarded. Returns undefined if none of them was sampled. */
   readonly resume = (parents: readonly string[]): WriteTrace | undefined => {
-    const places = placesOf(parents);
-    return places.length === 0 ? undefined : this.writeBelow(places);
+    const refs = parseSampledParents(parents);
+    return refs.length === 0 ? undefined : this.writeTraceFor(refs);
   };
 
-  private writeBelow(places: readonly Place[]): WriteTrace {
+  private writeTraceFor(refs: readonly SpanRef[]): WriteTrace {
     return {
-      parents: places.map(({ traceId, spanId }) => `00-${traceId}-${spanId}-01`),
-      wrote: (group, index, parts) => places.forEach((place) => this.wrote(place, group, index, parts)),
+      parents: refs.map(({ traceId, spanId }) => `00-${traceId}-${spanId}-01`),
+      onApplied: (group, index, parts) => refs.forEach((ref) => this.wrote(ref, group, index, parts)),
     };
   }
 
-  private wrote(place: Place, group: number, index: number, { replicated, applied }: WriteParts): void {
+  private wrote(ref: SpanRef, group: number, index: number, { replicated, applied }: WritePhases): void {
     const end = this.now();
     const committed = end - applied;
     const attributes = { 'ledger.group': group, 'ledger.log.index': index };
-    const below = (name: string, from: number, to: number): void => {
-      const ids = { traceId: place.traceId, spanId: newSpanId(), parentSpanId: place.spanId };
+    const addChild = (name: string, from: number, to: number): void => {
+      const ids = { traceId: ref.traceId, spanId: newSpanId(), parentSpanId: ref.spanId };
       this.add({ ...ids, name, isServer: false, start: from, end: to, attributes });
     };
-    below('replicate', committed - replicated, committed);
-    below('apply', committed, end);
+    addChild('replicate', committed - replicated, committed);
+    addChild('apply', committed, end);
   }
 }
 
@@ -66,11 +66,11 @@ function newSpanId(): string {
 }
 
 /** Parses traceparent headers, omitting those that are malformed or not sampled. */
-function placesOf(traceparents: readonly string[]): readonly Place[] {
-  const places = traceparents.flatMap((text) => {
+function parseSampledParents(traceparents: readonly string[]): readonly SpanRef[] {
+  const refs = traceparents.flatMap((text) => {
     const [, traceId, spanId, flags] = TRACEPARENT.exec(text) ?? [];
     if (traceId === undefined || spanId === undefined || (parseInt(flags!, 16) & SAMPLED) === 0) return [];
     return { traceId, spanId };
   });
-  return places.slice(0, MOST_TRACES);
+  return refs.slice(0, MAX_TRACES);
 }

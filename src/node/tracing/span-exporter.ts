@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { type EventLog, systemClock } from '../../platform/environment';
-import { LogAllowance } from '../../platform/log-allowance';
+import { LogRateLimiter } from '../../platform/log-allowance';
 import { type Environment, otlpSettings } from './otlp-settings';
 import type { ExportThreadData, FromExportThread, Span, ToExportThread } from './span-messages';
 
@@ -27,7 +27,7 @@ const FLUSH_TIMEOUT_MS = 3_000;
 export class SpanExporter {
   private readonly worker: Worker;
   private readonly exited: Promise<void>;
-  private readonly warnings: LogAllowance;
+  private readonly warnings: LogRateLimiter;
   private waiting: Span[] = [];
   private dropped = 0;
   /** True while the thread is starting or has not yet acknowledged the last spans. */
@@ -41,7 +41,7 @@ export class SpanExporter {
   }
 
   private constructor(data: ExportThreadData, events: EventLog) {
-    this.warnings = new LogAllowance(systemClock, events);
+    this.warnings = new LogRateLimiter(systemClock, events);
     this.worker = new Worker(join(__dirname, 'export-thread.js'), {
       workerData: data,
       env: data.settings.variables,

@@ -2,7 +2,7 @@ import { type AccountView, type BalanceView, type LedgerReader } from '../../led
 import { formatMinor } from '../../ledger/commands/amounts';
 import { StartupError } from '../../platform/startup-error';
 
-const PAGE = 1_000;
+const PAGE_SIZE = 1_000;
 
 export interface LedgerReport {
   readonly ledger: string;
@@ -17,20 +17,25 @@ export interface LedgerReport {
  * Checks that repartitioning has left the limits, metadata and balances of every account unchanged.
  * @throws StartupError if an account differs
  */
-export function compareAccounts(before: LedgerReader, now: LedgerReader): readonly LedgerReport[] {
+export function compareAccounts(before: LedgerReader, after: LedgerReader): readonly LedgerReport[] {
   const sums = new Map(before.ledgers().map(({ code }) => [code, { accounts: 0, held: 0n, pending: 0n }]));
   for (const account of accountsOf(before)) {
-    const there = now.account(account.name);
-    const old = before.balance(account.handle);
-    const balance = there && now.balance(there.handle);
-    if (!old || !there || !balance || described(account, old) !== described(there, balance)) {
+    const newAccount = after.account(account.name);
+    const oldBalance = before.balance(account.handle);
+    const balance = newAccount && after.balance(newAccount.handle);
+    if (
+      !oldBalance ||
+      !newAccount ||
+      !balance ||
+      fingerprint(account, oldBalance) !== fingerprint(newAccount, balance)
+    ) {
       throw new StartupError(`the account "${account.name}" would not be the same in the new partitions`, 1);
     }
     const sum = sums.get(account.ledger.code);
     if (!sum) continue;
     sum.accounts++;
-    if (old.posted > 0n) sum.held += old.posted;
-    sum.pending += old.debitsPending;
+    if (oldBalance.posted > 0n) sum.held += oldBalance.posted;
+    sum.pending += oldBalance.debitsPending;
   }
   return before.ledgers().map(({ code, scale }) => {
     const { accounts, held, pending } = sums.get(code) ?? { accounts: 0, held: 0n, pending: 0n };
@@ -40,7 +45,7 @@ export function compareAccounts(before: LedgerReader, now: LedgerReader): readon
 
 function* accountsOf(ledger: LedgerReader): Generator<AccountView> {
   for (let next = 1; ;) {
-    const page = ledger.accountsFrom(next, PAGE);
+    const page = ledger.accountsFrom(next, PAGE_SIZE);
     yield* page;
     const last = page.at(-1);
     if (!last) return;
@@ -49,7 +54,7 @@ function* accountsOf(ledger: LedgerReader): Generator<AccountView> {
 }
 
 /** Serializes the fields that repartitioning must preserve. The handle, offsets and balance version may change. */
-function described(account: AccountView, balance: BalanceView): string {
+function fingerprint(account: AccountView, balance: BalanceView): string {
   const { name, ledger, minBalance, maxBalance, closed, userData, metadata, importedTime } = account;
   const { debitsPosted, creditsPosted, debitsPending, creditsPending } = balance;
   const amounts = [minBalance, maxBalance, debitsPosted, creditsPosted, debitsPending, creditsPending, userData];

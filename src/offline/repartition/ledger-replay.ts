@@ -8,51 +8,52 @@ import { BatchKind, payloadOf, readHeader } from '../../log/batch';
 import { type Chunk, ChunkFormatError, iterateChunks, RecordType } from '../../log/chunk';
 import { partitionOfAccount } from '../../partitions/ledger-places';
 import { type NewPartition } from './new-partition';
-import { assertNotReserved, type DoneTransfer, TransferPlacing } from './transfer-placing';
+import { assertNotReserved, type DecidedTransfer, TransferPlacer } from './transfer-placing';
 
 /** Flush threshold per partition. It is far below the entry size limit, even if a transfer becomes several records. */
-const MOST_BYTES = 512 << 10;
+const MAX_BUFFERED_BYTES = 512 << 10;
 
 /**
  * Replays the log of a single-partition ledger and writes equivalent records to the logs of the new partitions, in the
  * same order and with the same times and ids. Commands that had no effect are omitted.
  */
 export class LedgerReplay {
-  readonly transfers: TransferPlacing;
+  readonly transfers: TransferPlacer;
   /** Maps old offsets of the default stream to new ones, at the start and end of each batch with produced records. */
-  private readonly moved: { readonly from: number; readonly to: number }[] = [];
+  private readonly offsetMappings: { readonly from: number; readonly to: number }[] = [];
   /** Transfers collected so far for a transaction that is not yet complete. */
-  private linked: DoneTransfer[] = [];
+  private openTransaction: DecidedTransfer[] = [];
 
   constructor(
-    private readonly old: LedgerMachine,
+    private readonly oldMachine: LedgerMachine,
     private readonly partitions: readonly NewPartition[],
   ) {
-    this.transfers = new TransferPlacing(partitions, () => old.reader);
+    this.transfers = new TransferPlacer(partitions, () => oldMachine.reader);
   }
 
-  async take(batch: Buffer): Promise<void> {
+  async replayBatch(batch: Buffer): Promise<void> {
     const header = readHeader(batch);
-    await this.old.prepare(batch, header);
-    const outcomes = this.old.apply(batch, header);
+    await this.oldMachine.prepare(batch, header);
+    const outcomes = this.oldMachine.apply(batch, header);
     const { kind, time, baseOffset } = header;
     if (kind !== BatchKind.Records && kind !== BatchKind.System) return;
-    const chunks = chunksIn(payloadOf(batch));
-    const isProduced = chunks.some(({ type }) => type !== RecordType.Ledger);
-    if (isProduced) this.moved.push({ from: baseOffset, to: this.first.nextOffset });
+    const chunks = parseChunks(payloadOf(batch));
+    const hasProducedRecords = chunks.some(({ type }) => type !== RecordType.Ledger);
+    if (hasProducedRecords) this.offsetMappings.push({ from: baseOffset, to: this.firstPartition.nextOffset });
     let at = 0;
     for (const chunk of chunks) {
       for (let i = 0; i < chunk.count; i++, at++) {
-        this.record(chunk, chunk.record(i), decodeOutcomeRow(outcomes, at * OUTCOME_ROW_BYTES));
-        const isFull = this.partitions.some(({ waitingBytes }) => waitingBytes > MOST_BYTES);
-        if (isFull && this.linked.length === 0) await this.write(kind, time);
+        this.replayRecord(chunk, chunk.record(i), decodeOutcomeRow(outcomes, at * OUTCOME_ROW_BYTES));
+        const isFull = this.partitions.some(({ bufferedBytes: waitingBytes }) => waitingBytes > MAX_BUFFERED_BYTES);
+        if (isFull && this.openTransaction.length === 0) await this.write(kind, time);
       }
     }
     await this.write(kind, time);
-    if (isProduced) this.moved.push({ from: baseOffset + header.count, to: this.first.nextOffset });
+    if (hasProducedRecords)
+      this.offsetMappings.push({ from: baseOffset + header.count, to: this.firstPartition.nextOffset });
   }
 
-  private get first(): NewPartition {
+  private get firstPartition(): NewPartition {
     return this.partitions[0] as NewPartition;
   }
 
@@ -60,22 +61,27 @@ export class LedgerReplay {
     for (const partition of this.partitions) await partition.write(kind, time);
   }
 
-  private record(chunk: Chunk, bytes: Buffer, outcome: OutcomeRow): void {
+  private replayRecord(chunk: Chunk, bytes: Buffer, outcome: OutcomeRow): void {
     const { type, subject, width } = chunk;
-    if (type !== RecordType.Ledger) return void this.first.add(type, Buffer.from(bytes), subject);
+    if (type !== RecordType.Ledger) return void this.firstPartition.add(type, Buffer.from(bytes), subject);
     const command = width === PACKED_ROW_BYTES ? packedTransfer(bytes) : decodeCommand(bytes);
     if (command === undefined || outcome.result === ResultCode.MALFORMED_RECORD) return;
     if (command.kind === 'transfer' || command.kind === 'refer') {
-      this.linked.push({ command, outcome, subject });
-      if (this.linked.length < (command.group?.size ?? 1)) return;
-      this.transfers.place(this.linked);
-      this.linked = [];
-    } else if (outcome.result === ResultCode.OK && !outcome.replayed) this.other(command, subject, outcome);
+      this.openTransaction.push({ command, outcome, subject });
+      if (this.openTransaction.length < (command.group?.size ?? 1)) return;
+      this.transfers.place(this.openTransaction);
+      this.openTransaction = [];
+    } else if (outcome.result === ResultCode.OK && !outcome.replayed)
+      this.replayOtherCommand(command, subject, outcome);
   }
 
-  private other(command: Exclude<Command, { kind: 'transfer' | 'refer' }>, subject: string, outcome: OutcomeRow): void {
+  private replayOtherCommand(
+    command: Exclude<Command, { kind: 'transfer' | 'refer' }>,
+    subject: string,
+    outcome: OutcomeRow,
+  ): void {
     const add = (partition: NewPartition, changed: Command = command): void =>
-      void partition.add(RecordType.Ledger, encodeCommand(changed), subject, expectDone);
+      void partition.add(RecordType.Ledger, encodeCommand(changed), subject, assertSucceeded);
     switch (command.kind) {
       case 'create_ledger':
       case 'set_dedup_age':
@@ -94,7 +100,7 @@ export class LedgerReplay {
         add(this.partitionOf(this.nameOf(outcome.debitHandle)));
         break;
       case 'commit_positions':
-        add(this.first, this.positionsNow(command));
+        add(this.firstPartition, this.translatePositions(command));
         break;
       case 'create_webhook':
       case 'delete_webhook':
@@ -102,15 +108,15 @@ export class LedgerReplay {
       case 'rotate_webhook_secret':
         // Webhooks are dropped if there are several partitions, because they would only deliver the first one's
         // records.
-        if (this.partitions.length === 1) add(this.first);
+        if (this.partitions.length === 1) add(this.firstPartition);
         break;
       default:
-        add(this.first);
+        add(this.firstPartition);
     }
   }
 
   private nameOf(handle: number): string {
-    const account = this.old.reader.accountByHandle(handle);
+    const account = this.oldMachine.reader.accountByHandle(handle);
     if (!account) throw new Error(`The old ledger has no account ${handle}.`);
     return account.name;
   }
@@ -120,11 +126,11 @@ export class LedgerReplay {
   }
 
   /** Translates consumer positions to the new offsets. A consumer may receive some records again, but misses none. */
-  private positionsNow(command: CommitPositionsCommand): CommitPositionsCommand {
+  private translatePositions(command: CommitPositionsCommand): CommitPositionsCommand {
     if (command.stream !== '') return command;
     const positions = command.positions.map((position) => ({
       ...position,
-      nextOffset: this.moved.findLast(({ from }) => from <= position.nextOffset)?.to ?? 0,
+      nextOffset: this.offsetMappings.findLast(({ from }) => from <= position.nextOffset)?.to ?? 0,
     }));
     return { ...command, positions };
   }
@@ -138,17 +144,23 @@ function packedTransfer(bytes: Buffer): TransferCommand {
     debit: { handle: debitHandle },
     credit: { handle: creditHandle },
     amount: { minor: amount },
-    ...{ ledger: '', code, userData, metadata: Buffer.alloc(0), flags },
+    ledger: '',
+    code,
+    userData,
+    metadata: Buffer.alloc(0),
+    flags,
   };
 }
 
-function expectDone({ result }: OutcomeRow): void {
+function assertSucceeded({ result }: OutcomeRow): void {
   if (result !== ResultCode.OK)
-    throw new Error(`A command that succeeded in the old ledger is refused in the new partitions, with result ${result}.`);
+    throw new Error(
+      `A command that succeeded in the old ledger is refused in the new partitions, with result ${result}.`,
+    );
 }
 
 /** Returns no chunks if the payload is malformed, because the ledger refused the whole payload in that case. */
-function chunksIn(payload: Buffer): readonly Chunk[] {
+function parseChunks(payload: Buffer): readonly Chunk[] {
   try {
     return iterateChunks(payload);
   } catch (error) {

@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import { type LedgerMachine } from '../../group/ledger-machine';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { encodeRulesVersion } from '../../ledger/rules-versions';
-import { KEEPS_ACCESS } from '../../ledger/tables/tables';
+import { ACCESS_CONTROL_VERSION } from '../../ledger/tables/tables';
 import { BatchKind, readHeader, sealBatch } from '../../log/batch';
 import { encodeValues, withSubject } from '../../log/chunk';
-import { endAfter, NOTHING_BEFORE } from '../../log/continuity';
+import { boundaryAfter, INITIAL_BOUNDARY } from '../../log/continuity';
 import type { LogBoundary } from '../../log/log-store';
 import type { FileSystem } from '../../platform/files';
 import type { BackupHeader, BackupSource } from '../../raft/backup';
@@ -25,10 +25,10 @@ const TERM = 1;
 
 /** One partition of the new ledger: its state machine and its log, which is written just as a leader would write it. */
 export class NewPartition {
-  private end: LogBoundary = NOTHING_BEFORE;
+  private end: LogBoundary = INITIAL_BOUNDARY;
   private records: NewRecord[] = [];
   /** Total size of the records that have not been written to the log yet. */
-  waitingBytes = 0;
+  bufferedBytes = 0;
 
   private constructor(
     readonly number: number,
@@ -42,7 +42,7 @@ export class NewPartition {
     const log = await SpooledLog.open(join(folder, String(number)));
     const partition = new NewPartition(number, machine, log);
     // Cross-partition transfers require this rules version.
-    await partition.append(BatchKind.Version, 0, 1, [encodeRulesVersion(KEEPS_ACCESS)]);
+    await partition.append(BatchKind.Version, 0, 1, [encodeRulesVersion(ACCESS_CONTROL_VERSION)]);
     return partition;
   }
 
@@ -61,7 +61,7 @@ export class NewPartition {
   add(type: number, bytes: Buffer, subject = '', check?: NewRecord['check']): number {
     const offset = this.end.nextOffset + this.records.length;
     this.records.push({ type, subject, bytes, check });
-    this.waitingBytes += bytes.length;
+    this.bufferedBytes += bytes.length;
     return offset;
   }
 
@@ -73,18 +73,25 @@ export class NewPartition {
     const { records } = this;
     if (records.length === 0) return;
     this.records = [];
-    this.waitingBytes = 0;
+    this.bufferedBytes = 0;
     const outcomes = await this.append(kind, records.length, time, chunksOf(records));
     records.forEach(({ check }, i) => check?.(decodeOutcomeRow(outcomes, i * OUTCOME_ROW_BYTES)));
   }
 
   /** Returns the whole log as a backup source, from which the new data directory is created. */
-  source(old: BackupHeader, partitions: number): Promise<BackupSource> {
+  toBackupSource(oldHeader: BackupHeader, partitions: number): Promise<BackupSource> {
     this.machine.assertInvariants();
     const { index: lastIndex, nextOffset } = this.end;
-    const place = { group: this.number, partitions, before: NOTHING_BEFORE, snapshot: undefined };
+    const groupFields = { group: this.number, partitions, before: INITIAL_BOUNDARY, snapshot: undefined };
     const configuration = EMPTY_CONFIGURATION;
-    return this.log.source({ ...old, ...place, configuration, lastIndex, nextOffset, commitIndex: lastIndex });
+    return this.log.toBackupSource({
+      ...oldHeader,
+      ...groupFields,
+      configuration,
+      lastIndex,
+      nextOffset,
+      commitIndex: lastIndex,
+    });
   }
 
   async close(): Promise<void> {
@@ -113,7 +120,7 @@ export class NewPartition {
     await this.machine.prepare(batch, header);
     const outcomes = this.machine.apply(batch, header);
     await this.log.append(batch, takesOffsets ? outcomes : Buffer.alloc(0));
-    this.end = endAfter(header);
+    this.end = boundaryAfter(header);
     return outcomes;
   }
 }

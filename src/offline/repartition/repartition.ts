@@ -20,7 +20,7 @@ export interface Repartitioned extends Restored {
   readonly changedRefusals: number;
 }
 
-const TEMPORARY = '.repartitioning';
+const TEMPORARY_SUFFIX = '.repartitioning';
 
 /**
  * Creates the data directory of a new cluster whose ledger has a different number of partitions. The log is replayed
@@ -30,14 +30,14 @@ const TEMPORARY = '.repartitioning';
 export async function repartition(options: RepartitionOptions): Promise<Repartitioned> {
   const { source, dataDir, files, partitions: count } = options;
   assertReplayable(source);
-  const folder = resolve(dataDir) + TEMPORARY;
+  const folder = resolve(dataDir) + TEMPORARY_SUFFIX;
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder, { recursive: true });
   const partitions: NewPartition[] = [];
   try {
     for (let number = 0; number < count; number++) partitions.push(await NewPartition.open(number, files, folder));
     const { ledgers, changedRefusals } = await replay(options, partitions);
-    const restored = await restore({ ...options, source: await chained(partitions, source) });
+    const restored = await restore({ ...options, source: await chainSources(partitions, source) });
     return { ...restored, ledgers, changedRefusals };
   } finally {
     for (const partition of partitions) await partition.close();
@@ -59,32 +59,35 @@ async function replay(
   { source, files, dataDir, onProgress, expectedBytes }: RepartitionOptions,
   partitions: readonly NewPartition[],
 ): Promise<Pick<Repartitioned, 'ledgers' | 'changedRefusals'>> {
-  const old = scratchMachine(files, join(resolve(dataDir) + TEMPORARY, 'none', 'snapshots'));
-  const ledger = new LedgerReplay(old, partitions);
+  const oldMachine = scratchMachine(files, join(resolve(dataDir) + TEMPORARY_SUFFIX, 'none', 'snapshots'));
+  const ledger = new LedgerReplay(oldMachine, partitions);
   let bytes = 0;
   try {
     for await (const piece of source.snapshot()) bytes += piece.length;
     for await (const { batches } of source.entries()) {
       for (const batch of batches) {
-        await ledger.take(batch);
+        await ledger.replayBatch(batch);
         bytes += batch.length;
       }
       onProgress(bytes, expectedBytes, 'replaying');
     }
-    const now = new PartitionedReader(partitions.length, (number) => (partitions[number] as NewPartition).reader);
-    return { ledgers: compareAccounts(old.reader, now), changedRefusals: ledger.transfers.changedRefusals };
+    const newReader = new PartitionedReader(partitions.length, (number) => (partitions[number] as NewPartition).reader);
+    return {
+      ledgers: compareAccounts(oldMachine.reader, newReader),
+      changedRefusals: ledger.transfers.changedRefusals,
+    };
   } finally {
-    await old.close();
+    await oldMachine.close();
   }
 }
 
 /** Returns a backup source that yields the new partitions, followed by the backup's streams unchanged. */
-async function chained(partitions: readonly NewPartition[], backup: BackupSource): Promise<BackupSource> {
+async function chainSources(partitions: readonly NewPartition[], backup: BackupSource): Promise<BackupSource> {
   const sources: BackupSource[] = [];
-  for (const partition of partitions) sources.push(await partition.source(backup.header, partitions.length));
-  const from = (at: number): BackupSource => {
+  for (const partition of partitions) sources.push(await partition.toBackupSource(backup.header, partitions.length));
+  const sourceAt = (at: number): BackupSource => {
     const source = sources[at] as BackupSource;
-    return { ...source, next: async () => (at + 1 < sources.length ? from(at + 1) : backup.next?.()) };
+    return { ...source, next: async () => (at + 1 < sources.length ? sourceAt(at + 1) : backup.next?.()) };
   };
-  return from(0);
+  return sourceAt(0);
 }

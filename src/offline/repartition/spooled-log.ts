@@ -6,8 +6,8 @@ const PART_BYTES = 1 << 20;
 
 /** Spools a new partition's log to a temporary file, because its backup header is only known once it is complete. */
 export class SpooledLog {
-  private waiting: Buffer[] = [];
-  private waitingBytes = 0;
+  private buffered: Buffer[] = [];
+  private bufferedBytes = 0;
 
   private constructor(private readonly file: FileHandle) {}
 
@@ -19,15 +19,15 @@ export class SpooledLog {
     const header = Buffer.alloc(HEADER_BYTES);
     header.writeUInt32LE(batch.length, 0);
     header.writeUInt32LE(outcomes.length, 4);
-    this.waiting.push(header, batch, outcomes);
-    this.waitingBytes += HEADER_BYTES + batch.length + outcomes.length;
-    if (this.waitingBytes >= PART_BYTES) await this.flush();
+    this.buffered.push(header, batch, outcomes);
+    this.bufferedBytes += HEADER_BYTES + batch.length + outcomes.length;
+    if (this.bufferedBytes >= PART_BYTES) await this.flush();
   }
 
   /** Returns the log as a backup source. Call this after the last entry has been appended. */
-  async source(header: BackupHeader): Promise<BackupSource> {
+  async toBackupSource(header: BackupHeader): Promise<BackupSource> {
     await this.flush();
-    return { header, snapshot: nothing, entries: () => this.entries() };
+    return { header, snapshot: emptySnapshot, entries: () => this.entries() };
   }
 
   close(): Promise<void> {
@@ -35,9 +35,9 @@ export class SpooledLog {
   }
 
   private async flush(): Promise<void> {
-    await this.file.appendFile(Buffer.concat(this.waiting));
-    this.waiting = [];
-    this.waitingBytes = 0;
+    await this.file.appendFile(Buffer.concat(this.buffered));
+    this.buffered = [];
+    this.bufferedBytes = 0;
   }
 
   private async *entries(): AsyncGenerator<BackedUpEntries, void, undefined> {
@@ -59,6 +59,6 @@ export class SpooledLog {
   }
 }
 
-async function* nothing(): AsyncGenerator<Buffer, void, undefined> {
+async function* emptySnapshot(): AsyncGenerator<Buffer, void, undefined> {
   // There is no snapshot.
 }

@@ -13,74 +13,80 @@ import { type NewPartition } from './new-partition';
 
 export type AnyTransfer = TransferCommand | ReferringCommand;
 
-export interface DoneTransfer {
+export interface DecidedTransfer {
   readonly command: AnyTransfer;
   readonly outcome: OutcomeRow;
   readonly subject: string;
 }
 
 /** Handles from this value upwards exist in no partition. Distinct unknown accounts get distinct handles above it. */
-const NOBODY = 2 ** 47;
+const UNUSED_HANDLE = 2 ** 47;
 
-export class TransferPlacing {
+export class TransferPlacer {
   /** Number of refused transfers for which a retry now returns a different reason. */
   changedRefusals = 0;
 
   constructor(
     private readonly partitions: readonly NewPartition[],
     /** Returns the state of the old ledger after the transfers that are being placed. */
-    private readonly old: () => LedgerReader,
+    private readonly oldReader: () => LedgerReader,
   ) {}
 
   /** @param transfers a single transfer, or all transfers of one transaction */
-  place(transfers: readonly DoneTransfer[]): void {
-    const [first] = transfers as readonly [DoneTransfer, ...DoneTransfer[]];
+  place(transfers: readonly DecidedTransfer[]): void {
+    const [first] = transfers as readonly [DecidedTransfer, ...DecidedTransfer[]];
     if (transfers.some(({ outcome }) => outcome.replayed)) return;
-    const partitions = new Set(transfers.flatMap((transfer) => this.partiesOf(transfer)));
+    const partitions = new Set(transfers.flatMap((transfer) => this.partitionsOf(transfer)));
     const hasPayers = transfers.every(
       ({ command, outcome }) => this.nameOf(command.debit, outcome.debitHandle) !== undefined,
     );
     if (partitions.size === 1 && hasPayers) {
       const [partition] = partitions as unknown as readonly [NewPartition];
-      const isRemembered = transfers.some(({ outcome: { result } }) => result === ResultCode.OK || burnsId(result));
-      if (isRemembered) for (const transfer of transfers) this.placeInside(partition, transfer);
+      const spendsId = transfers.some(({ outcome: { result } }) => result === ResultCode.OK || burnsId(result));
+      if (spendsId) for (const transfer of transfers) this.placeInPartition(partition, transfer);
       return;
     }
     // A transaction that spans partitions is split into separate transfers. A client that retries the transaction is
     // told that its transfers already exist.
     for (const { command, ...rest } of transfers) {
       const transfer = { ...rest, command: { ...command, group: undefined } };
-      if (transfer.outcome.result === ResultCode.OK) this.placeDone(transfer);
+      if (transfer.outcome.result === ResultCode.OK) this.placeSuccessful(transfer);
       else if (burnsId(transfer.outcome.result)) this.placeRefused(transfer, first.command.group !== undefined);
     }
   }
 
-  private placeDone(transfer: DoneTransfer): void {
-    const [payer, payee] = this.partiesOf(transfer) as [NewPartition, NewPartition];
-    if (payer === payee) return this.placeInside(payer, transfer);
+  private placeSuccessful(transfer: DecidedTransfer): void {
+    const [payer, payee] = this.partitionsOf(transfer) as [NewPartition, NewPartition];
+    if (payer === payee) return this.placeInPartition(payer, transfer);
     const { command, outcome, subject } = transfer;
-    if (command.kind === 'refer' || (command.flags & TransferFlag.PENDING) !== 0) throw heldBetween(transfer);
+    if (command.kind === 'refer' || (command.flags & TransferFlag.PENDING) !== 0)
+      throw unsupportedCrossTransferError(transfer);
     const [from, to] = [payer.number, payee.number];
-    const named = { ...command, ...this.named(transfer) } as TransferCommand;
-    const start = this.begin(payer, payee, named, subject, outcome);
-    const ledger = this.old().ledgerByNumber(outcome.ledgerNumber);
+    const withNames = { ...command, ...this.withNames(transfer) } as TransferCommand;
+    const start = this.startCrossTransfer(payer, payee, withNames, subject, outcome);
+    const ledger = this.oldReader().ledgerByNumber(outcome.ledgerNumber);
     if (!ledger) throw new Error(`The old ledger has no ledger ${outcome.ledgerNumber}.`);
     const add = (partition: NewPartition, bytes: Buffer): void =>
-      void partition.add(RecordType.Ledger, bytes, '', (now) => expectSame(transfer, now));
+      void partition.add(RecordType.Ledger, bytes, '', (newOutcome) => assertSameOutcome(transfer, newOutcome));
     const place = { from, start, oldest: start };
     add(
       payee,
       encodeCommand({
         kind: 'reserve_crossing',
         ...place,
-        ...{ to, transfer: named, ledger: ledger.code, scale: ledger.scale, amount: outcome.amount, subject },
+        to,
+        transfer: withNames,
+        ledger: ledger.code,
+        scale: ledger.scale,
+        amount: outcome.amount,
+        subject,
         settles: true,
       }),
     );
     add(payer, encodeCommand({ kind: 'decide_crossing', start, result: ResultCode.OK, finishes: true }));
   }
 
-  private begin(
+  private startCrossTransfer(
     payer: NewPartition,
     payee: NewPartition,
     transfer: TransferCommand,
@@ -88,31 +94,32 @@ export class TransferPlacing {
     outcome: OutcomeRow,
   ): number {
     const record = encodeCommand({ kind: 'start_crossing', transfer, from: payer.number, to: payee.number });
-    return payer.add(RecordType.Ledger, record, subject, (now) => {
-      if (now.result === ResultCode.TRANSFER_UNDER_WAY || now.result === outcome.result) return;
-      if (outcome.result === ResultCode.OK || !burnsId(now.result))
-        throw different(formatId(transfer.id), outcome, now);
+    return payer.add(RecordType.Ledger, record, subject, (newOutcome) => {
+      if (newOutcome.result === ResultCode.TRANSFER_UNDER_WAY || newOutcome.result === outcome.result) return;
+      if (outcome.result === ResultCode.OK || !burnsId(newOutcome.result))
+        throw outcomeMismatchError(formatId(transfer.id), outcome, newOutcome);
       // The payer's partition now checks first, so a problem with the payer takes precedence over the old reason.
       this.changedRefusals++;
     });
   }
 
   /** Places a refused transfer so that its id stays spent: a retry must never turn into a payment. */
-  private placeRefused(transfer: DoneTransfer, wasLinked: boolean): void {
+  private placeRefused(transfer: DecidedTransfer, wasInTransaction: boolean): void {
     const { command, outcome, subject } = transfer;
-    const [payer, payee] = this.partiesOf(transfer) as [NewPartition, NewPartition];
+    const [payer, payee] = this.partitionsOf(transfer) as [NewPartition, NewPartition];
     // If the payer was an unknown handle, that account may have been opened since, and could be in any partition.
     const hasPayer = this.nameOf(command.debit, outcome.debitHandle) !== undefined;
     // An unknown payee is also unknown to the payer's partition, which therefore gives the same result.
-    const isUnknown = outcome.result === ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
-    if (hasPayer && !wasLinked && (isUnknown || payer === payee)) return this.placeInside(payer, transfer);
-    if (hasPayer && isUnknown) return this.placeOfGroup(payer, transfer);
+    const isPayeeUnknown = outcome.result === ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
+    if (hasPayer && !wasInTransaction && (isPayeeUnknown || payer === payee))
+      return this.placeInPartition(payer, transfer);
+    if (hasPayer && isPayeeUnknown) return this.placeRefusedTransactionMember(payer, transfer);
     const isPlain = command.kind === 'transfer' && (command.flags & TransferFlag.PENDING) === 0;
     if (isPlain && payer !== payee && outcome.debitHandle !== 0) {
-      const start = this.begin(
+      const start = this.startCrossTransfer(
         payer,
         payee,
-        { ...command, ...this.named(transfer) } as TransferCommand,
+        { ...command, ...this.withNames(transfer) } as TransferCommand,
         subject,
         outcome,
       );
@@ -122,10 +129,10 @@ export class TransferPlacing {
       return;
     }
     this.changedRefusals++;
-    const refused = { ...command, ...this.named(transfer), credit: { handle: NOBODY } } as AnyTransfer;
+    const refused = { ...command, ...this.withNames(transfer), credit: { handle: UNUSED_HANDLE } } as AnyTransfer;
     for (const partition of hasPayer ? [payer] : this.partitions) {
-      partition.add(RecordType.Ledger, encodeCommand(refused), subject, (now) => {
-        if (!burnsId(now.result)) throw different(formatId(command.id), outcome, now);
+      partition.add(RecordType.Ledger, encodeCommand(refused), subject, (newOutcome) => {
+        if (!burnsId(newOutcome.result)) throw outcomeMismatchError(formatId(command.id), outcome, newOutcome);
       });
     }
   }
@@ -134,57 +141,60 @@ export class TransferPlacing {
    * Places a refused transfer that was part of a transaction. If the transaction opened the payer's account, that was
    * rolled back with it, so the transfer is now refused for the unknown payer instead.
    */
-  private placeOfGroup(payer: NewPartition, transfer: DoneTransfer): void {
+  private placeRefusedTransactionMember(payer: NewPartition, transfer: DecidedTransfer): void {
     const { command, outcome, subject } = transfer;
     payer.add(
       RecordType.Ledger,
-      encodeCommand({ ...command, ...this.named(transfer) } as AnyTransfer),
+      encodeCommand({ ...command, ...this.withNames(transfer) } as AnyTransfer),
       subject,
-      (now) => {
-        if (!burnsId(now.result)) throw different(formatId(command.id), outcome, now);
-        if (now.result !== outcome.result) this.changedRefusals++;
+      (newOutcome) => {
+        if (!burnsId(newOutcome.result)) throw outcomeMismatchError(formatId(command.id), outcome, newOutcome);
+        if (newOutcome.result !== outcome.result) this.changedRefusals++;
       },
     );
   }
 
-  private placeInside(partition: NewPartition, transfer: DoneTransfer): void {
+  private placeInPartition(partition: NewPartition, transfer: DecidedTransfer): void {
     const { command, subject } = transfer;
-    const bytes = encodeCommand({ ...command, ...this.named(transfer) } as AnyTransfer);
-    partition.add(RecordType.Ledger, bytes, subject, (now) => expectSame(transfer, now));
+    const bytes = encodeCommand({ ...command, ...this.withNames(transfer) } as AnyTransfer);
+    partition.add(RecordType.Ledger, bytes, subject, (newOutcome) => assertSameOutcome(transfer, newOutcome));
   }
 
   /** Returns the new partitions of the payer and the payee. */
-  private partiesOf({ command, outcome }: DoneTransfer): readonly [NewPartition, NewPartition] {
-    const of = (ref: AccountRef | undefined, handle: number): NewPartition | undefined => {
+  private partitionsOf({ command, outcome }: DecidedTransfer): readonly [NewPartition, NewPartition] {
+    const partitionFor = (ref: AccountRef | undefined, handle: number): NewPartition | undefined => {
       const name = this.nameOf(ref, handle);
       return name === undefined ? undefined : this.partitions[partitionOfAccount(name, this.partitions.length)];
     };
-    const [payer, payee] = [of(command.debit, outcome.debitHandle), of(command.credit, outcome.creditHandle)];
-    const either = payer ?? payee ?? this.partitions[0];
-    if (!either) throw new Error('A ledger has at least one partition.');
-    return [payer ?? either, payee ?? either];
+    const [payer, payee] = [
+      partitionFor(command.debit, outcome.debitHandle),
+      partitionFor(command.credit, outcome.creditHandle),
+    ];
+    const fallback = payer ?? payee ?? this.partitions[0];
+    if (!fallback) throw new Error('A ledger has at least one partition.');
+    return [payer ?? fallback, payee ?? fallback];
   }
 
   /**
    * Replaces account handles with names, because handles change. An account that the command omits, to inherit it from
    * the transfer that it refers to, stays omitted.
    */
-  private named({ command, outcome }: DoneTransfer): Pick<AnyTransfer, 'debit' | 'credit'> {
-    const named = (ref: AccountRef | undefined, handle: number): AccountRef | undefined => {
+  private withNames({ command, outcome }: DecidedTransfer): Pick<AnyTransfer, 'debit' | 'credit'> {
+    const withNames = (ref: AccountRef | undefined, handle: number): AccountRef | undefined => {
       if (ref === undefined || 'name' in ref) return ref;
       const name = this.nameOf(ref, handle);
-      return name === undefined ? { handle: NOBODY + 1 + (ref.handle % NOBODY) } : { name };
+      return name === undefined ? { handle: UNUSED_HANDLE + 1 + (ref.handle % UNUSED_HANDLE) } : { name };
     };
     return {
-      debit: named(command.debit, outcome.debitHandle),
-      credit: named(command.credit, outcome.creditHandle),
+      debit: withNames(command.debit, outcome.debitHandle),
+      credit: withNames(command.credit, outcome.creditHandle),
     };
   }
 
   /** @param handle the handle from the outcome, which is 0 if the account did not exist at the time */
   private nameOf(ref: AccountRef | undefined, handle: number): string | undefined {
     if (ref && 'name' in ref) return ref.name;
-    return handle === 0 ? undefined : this.old().accountByHandle(handle)?.name;
+    return handle === 0 ? undefined : this.oldReader().accountByHandle(handle)?.name;
   }
 }
 
@@ -194,17 +204,24 @@ export function assertNotReserved(name: string): void {
   throw new StartupError(what, 1);
 }
 
-function expectSame({ command, outcome }: DoneTransfer, now: OutcomeRow): void {
-  if (now.result === outcome.result && (outcome.result !== ResultCode.OK || now.amount === outcome.amount)) return;
-  throw different(formatId(command.id), outcome, now);
+function assertSameOutcome({ command, outcome }: DecidedTransfer, newOutcome: OutcomeRow): void {
+  if (
+    newOutcome.result === outcome.result &&
+    (outcome.result !== ResultCode.OK || newOutcome.amount === outcome.amount)
+  )
+    return;
+  throw outcomeMismatchError(formatId(command.id), outcome, newOutcome);
 }
 
-function different(id: string, old: OutcomeRow, now: OutcomeRow): StartupError {
-  const told = ({ result, amount }: OutcomeRow): string => `${resultName(result)} with ${amount}`;
-  return new StartupError(`transfer ${id} was ${told(old)}, but would be ${told(now)} in the new partitions`, 1);
+function outcomeMismatchError(id: string, oldReader: OutcomeRow, newOutcome: OutcomeRow): StartupError {
+  const formatOutcome = ({ result, amount }: OutcomeRow): string => `${resultName(result)} with ${amount}`;
+  return new StartupError(
+    `transfer ${id} was ${formatOutcome(oldReader)}, but would be ${formatOutcome(newOutcome)} in the new partitions`,
+    1,
+  );
 }
 
-function heldBetween({ command }: DoneTransfer): StartupError {
+function unsupportedCrossTransferError({ command }: DecidedTransfer): StartupError {
   const what = `transfer ${formatId(command.id)} is a hold or a reversal between accounts that would be in different partitions, which is not possible yet`;
   return new StartupError(`${what}. Choose another number of partitions`, 1);
 }

@@ -6,7 +6,7 @@ import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type DecidedRecord, isMalformed, type LogRecord } from './records';
 import { type ComparedTable, type ExpectedRow } from './table';
 import { type Expected, minorOrNull, numberOrNull } from './text';
-import { type RecordPlace } from './transfer-row';
+import { type RecordContext } from './transfer-row';
 
 const COLUMNS = [
   ...['partition', 'time', 'result', 'account', 'unknown_account', 'min_balance_before', 'max_balance_before'],
@@ -14,7 +14,7 @@ const COLUMNS = [
 ];
 
 export const CHANGE_TABLE: ComparedTable = {
-  what: 'change of an account',
+  rowNoun: 'change of an account',
   name: 'compared_changes',
   columns: COLUMNS,
   select: `SELECT log_offset, ${COLUMNS.join(', ')} FROM ledger.account_changes`,
@@ -22,7 +22,7 @@ export const CHANGE_TABLE: ComparedTable = {
   offset: 'log_offset',
 };
 
-interface Terms {
+interface AccountSettings {
   readonly ledger: LedgerView;
   readonly min: bigint | undefined;
   readonly max: bigint | undefined;
@@ -31,39 +31,43 @@ interface Terms {
 
 /** Tracks the account changes within one batch. */
 export class AccountChanges {
-  private readonly terms = new Map<number, Terms>();
-  private readonly hasAny: boolean;
+  private readonly settings = new Map<number, AccountSettings>();
+  private readonly hasChanges: boolean;
 
   /** @param before the ledger state before the batch */
   constructor(records: readonly LogRecord[], before: LedgerReader) {
     const changes = records.flatMap(({ command }) => (command?.kind === 'update_account' ? [command] : []));
-    this.hasAny = changes.length > 0;
-    for (const { account: named } of changes) {
-      const view = 'name' in named ? before.account(named.name) : before.accountByHandle(named.handle);
-      if (view) this.terms.set(view.handle, termsOf(view));
+    this.hasChanges = changes.length > 0;
+    for (const { account: accountRef } of changes) {
+      const view = 'name' in accountRef ? before.account(accountRef.name) : before.accountByHandle(accountRef.handle);
+      if (view) this.settings.set(view.handle, settingsOf(view));
     }
   }
 
   /** @param reader the ledger state after the batch */
-  rows(records: readonly DecidedRecord[], reader: LedgerReader, place: RecordPlace): ExpectedRow[] {
-    if (!this.hasAny) return [];
+  rows(records: readonly DecidedRecord[], reader: LedgerReader, context: RecordContext): ExpectedRow[] {
+    if (!this.hasChanges) return [];
     return records.flatMap((record) => {
       if (isMalformed(record)) return [];
-      if (record.command?.kind === 'update_account') return [this.change(record, record.command, place)];
-      this.open(record, reader);
+      if (record.command?.kind === 'update_account') return [this.changeRow(record, record.command, context)];
+      this.trackOpenedAccounts(record, reader);
       return [];
     });
   }
 
-  private change({ offset, outcome }: DecidedRecord, command: UpdateAccountCommand, place: RecordPlace): ExpectedRow {
+  private changeRow(
+    { offset, outcome }: DecidedRecord,
+    command: UpdateAccountCommand,
+    context: RecordContext,
+  ): ExpectedRow {
     const { creditHandle: handle, result } = outcome;
-    const before = this.terms.get(handle);
-    const after = before && result === ResultCode.OK ? changed(before, command) : before;
-    if (after) this.terms.set(handle, after);
-    const { account: named } = command;
-    const unknown = handle !== 0 ? null : 'name' in named ? named.name : `#${named.handle}`;
+    const before = this.settings.get(handle);
+    const after = before && result === ResultCode.OK ? applyUpdate(before, command) : before;
+    if (after) this.settings.set(handle, after);
+    const { account: accountRef } = command;
+    const unknown = handle !== 0 ? null : 'name' in accountRef ? accountRef.name : `#${accountRef.handle}`;
     const values = [
-      ...[String(place.group), place.time, resultName(result), numberOrNull(handle), unknown],
+      ...[String(context.group), context.time, resultName(result), numberOrNull(handle), unknown],
       ...columnsOf(before),
       ...columnsOf(after),
     ];
@@ -71,33 +75,33 @@ export class AccountChanges {
   }
 
   /** Records the settings of accounts that this batch opens, since they are missing from the state before the batch. */
-  private open({ command, outcome }: DecidedRecord, reader: LedgerReader): void {
+  private trackOpenedAccounts({ command, outcome }: DecidedRecord, reader: LedgerReader): void {
     const ledger = reader.ledgerByNumber(outcome.ledgerNumber);
     if (!ledger) return;
-    const asLedger = { ledger, min: ledger.defaultMinBalance, max: ledger.defaultMaxBalance, closed: false };
-    if (outcome.openedDebit) this.terms.set(outcome.debitHandle, asLedger);
-    if (outcome.openedCredit) this.terms.set(outcome.creditHandle, asLedger);
+    const ledgerDefaults = { ledger, min: ledger.defaultMinBalance, max: ledger.defaultMaxBalance, closed: false };
+    if (outcome.openedDebit) this.settings.set(outcome.debitHandle, ledgerDefaults);
+    if (outcome.openedCredit) this.settings.set(outcome.creditHandle, ledgerDefaults);
     if (command?.kind !== 'open_account' || outcome.result !== ResultCode.OK) return;
     const { max, min } = command;
-    this.terms.set(outcome.creditHandle, {
-      ...asLedger,
+    this.settings.set(outcome.creditHandle, {
+      ...ledgerDefaults,
       min: limitOf(min, 'min', ledger),
       max: limitOf(max, 'max', ledger),
     });
   }
 }
 
-function termsOf({ closed, ledger, maxBalance, minBalance }: AccountView): Terms {
+function settingsOf({ closed, ledger, maxBalance, minBalance }: AccountView): AccountSettings {
   return { ledger, min: minBalance, max: maxBalance, closed };
 }
 
-function changed(terms: Terms, { closed, max, min }: UpdateAccountCommand): Terms {
-  const { ledger } = terms;
+function applyUpdate(settings: AccountSettings, { closed, max, min }: UpdateAccountCommand): AccountSettings {
+  const { ledger } = settings;
   return {
     ledger,
-    min: min === undefined ? terms.min : limitOf(min, 'min', ledger),
-    max: max === undefined ? terms.max : limitOf(max, 'max', ledger),
-    closed: closed ?? terms.closed,
+    min: min === undefined ? settings.min : limitOf(min, 'min', ledger),
+    max: max === undefined ? settings.max : limitOf(max, 'max', ledger),
+    closed: closed ?? settings.closed,
   };
 }
 
@@ -109,8 +113,8 @@ function limitOf(spec: LimitSpec, side: 'min' | 'max', ledger: LedgerView): bigi
   return minor;
 }
 
-function columnsOf(terms: Terms | undefined): Expected[] {
-  if (terms === undefined) return [null, null, null];
-  const { closed, ledger, max, min } = terms;
+function columnsOf(settings: AccountSettings | undefined): Expected[] {
+  if (settings === undefined) return [null, null, null];
+  const { closed, ledger, max, min } = settings;
   return [minorOrNull(min, ledger.scale), minorOrNull(max, ledger.scale), closed ? 't' : 'f'];
 }

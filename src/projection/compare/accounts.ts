@@ -6,7 +6,7 @@ import { type Queries } from '../database';
 import { type Differences } from './differences';
 
 /** Number of accounts that are compared per query. */
-const PAGE = 5_000;
+const PAGE_SIZE = 5_000;
 
 type Columns = readonly (readonly [string, Expected])[];
 
@@ -31,24 +31,24 @@ export async function compareAccounts(
   lastChangeOf: LastChangeOf,
 ): Promise<void> {
   const { accounts } = reader.counts();
-  for (let from = 1; from <= accounts; from += PAGE) {
-    const columns = accountColumns(reader, from, lastChangeOf).map(([column]) => `${tableOf(column)}.${column}`);
+  for (let from = 1; from <= accounts; from += PAGE_SIZE) {
+    const columns = accountColumns(reader, from, lastChangeOf).map(([column]) => `${tableAliasOf(column)}.${column}`);
     const { rows } = await queries.table(
       `SELECT ${columns.join(', ')}, a.handle FROM ledger.accounts a JOIN ledger.balances b ON b.account = a.handle
         WHERE a.handle >= $1::text::bigint AND a.handle < $2::text::bigint`,
-      [String(from), String(from + PAGE)],
+      [String(from), String(from + PAGE_SIZE)],
     );
     const found = new Map(rows.map((row) => [Number(row.at(-1)), row]));
-    for (let handle = from; handle < Math.min(from + PAGE, accounts + 1); handle++) {
+    for (let handle = from; handle < Math.min(from + PAGE_SIZE, accounts + 1); handle++) {
       const name = reader.accountByHandle(handle)?.name ?? '';
       compare(`Account "${name}"`, accountColumns(reader, handle, lastChangeOf), found.get(handle), differences);
     }
   }
-  await findStrays(queries, accounts, differences);
+  await findOrphanRows(queries, accounts, differences);
 }
 
 /** Reports rows that refer to accounts that don't exist. */
-async function findStrays(queries: Queries, accounts: number, differences: Differences): Promise<void> {
+async function findOrphanRows(queries: Queries, accounts: number, differences: Differences): Promise<void> {
   for (const [table, column] of [
     ['accounts', 'handle'],
     ['balances', 'account'],
@@ -75,10 +75,10 @@ function compare(
     return;
   }
   for (const [i, [column, value]] of columns.entries()) {
-    const there = found[i] ?? null;
-    if (value === undefined || there === value) continue;
+    const actual = found[i] ?? null;
+    if (value === undefined || actual === value) continue;
     differences.add(
-      `${what} has ${column} ${there ?? 'null'} in the rows; the state has ${column} ${value ?? 'null'}.`,
+      `${what} has ${column} ${actual ?? 'null'} in the rows; the state has ${column} ${value ?? 'null'}.`,
     );
   }
 }
@@ -99,12 +99,12 @@ function ledgerColumns(ledger: LedgerView | undefined): Columns {
   ];
 }
 
-const OF_BALANCES = new Set([
+const BALANCE_COLUMNS = new Set([
   ...['debits_posted', 'credits_posted', 'debits_pending', 'credits_pending', 'posted', 'version', 'as_of_offset'],
 ]);
 
-function tableOf(column: string): string {
-  return OF_BALANCES.has(column) ? 'b' : 'a';
+function tableAliasOf(column: string): string {
+  return BALANCE_COLUMNS.has(column) ? 'b' : 'a';
 }
 
 function accountColumns(reader: LedgerReader, handle: number, lastChangeOf: LastChangeOf): Columns {

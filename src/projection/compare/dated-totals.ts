@@ -4,10 +4,10 @@ import { type Queries } from '../database';
 import { type Differences } from './differences';
 
 /** Number of accounts that are compared per query. */
-const PAGE = 5_000;
+const PAGE_SIZE = 5_000;
 const BUCKETS = ['moment', 'hour', 'day'];
 
-const DIFFERENT = `
+const MISMATCHES_SQL = `
   WITH parties AS (
     SELECT debit_account AS account, amount_moved AS debit, 0 AS credit, effective_time, time FROM ledger.transfers
      WHERE effective_time IS NOT NULL AND result = 'ok' AND amount_moved > 0
@@ -41,8 +41,8 @@ export async function compareDatedTotals(
   reader: LedgerReader,
   differences: Differences,
 ): Promise<void> {
-  for (let from = 1; from <= reader.counts().accounts; from += PAGE) {
-    const { rows } = await database.query(DIFFERENT, [String(from), String(from + PAGE)]);
+  for (let from = 1; from <= reader.counts().accounts; from += PAGE_SIZE) {
+    const { rows } = await database.query(MISMATCHES_SQL, [String(from), String(from + PAGE_SIZE)]);
     for (const row of rows) {
       const { account, at, by_effective: basis, level, debits, credits, sum_debits: debit, sum_credits: credit } = row;
       const name = reader.accountByHandle(Number(account))?.name ?? account;

@@ -6,16 +6,16 @@ import { type Queries } from '../database';
 import { type Differences } from './differences';
 
 /** Number of holds that are compared per query. */
-const PAGE = 5_000;
+const PAGE_SIZE = 5_000;
 
 export async function compareHolds(queries: Queries, reader: LedgerReader, differences: Differences): Promise<void> {
   let from = 1;
-  for (; reader.hold(from) !== undefined; from += PAGE) await comparePage(queries, reader, from, differences);
+  for (; reader.hold(from) !== undefined; from += PAGE_SIZE) await comparePage(queries, reader, from, differences);
   const { rows } = await queries.table(
     `SELECT number FROM ledger.holds WHERE number < 1 OR number >= $1::text::bigint ORDER BY 1 LIMIT 10`,
     [String(from)],
   );
-  for (const [number] of rows) addStray(number ?? '', differences);
+  for (const [number] of rows) reportUnexpectedHold(number ?? '', differences);
 }
 
 async function comparePage(
@@ -27,14 +27,14 @@ async function comparePage(
   const { rows } = await queries.table(
     `SELECT number, debit_account, amount, expires_at, status, ended_offset FROM ledger.holds
       WHERE number >= $1::text::bigint AND number < $2::text::bigint`,
-    [String(from), String(from + PAGE)],
+    [String(from), String(from + PAGE_SIZE)],
   );
   const found = new Map(rows.map((row) => [Number(row[0]), row]));
-  for (let number = from; number < from + PAGE; number++) {
+  for (let number = from; number < from + PAGE_SIZE; number++) {
     const hold = reader.hold(number);
     const row = found.get(number);
     if (hold !== undefined) compareHold(hold, row, reader, differences);
-    else if (row !== undefined) addStray(String(number), differences);
+    else if (row !== undefined) reportUnexpectedHold(String(number), differences);
   }
 }
 
@@ -66,6 +66,6 @@ function compareHold(
   }
 }
 
-function addStray(number: string, differences: Differences): void {
+function reportUnexpectedHold(number: string, differences: Differences): void {
   differences.add(`The rows have a hold ${number}, the state has none.`);
 }

@@ -6,16 +6,16 @@ import { type BatchHeader } from '../../log/batch';
 import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { AccountChanges, CHANGE_TABLE } from './account-changes';
-import { decided, type DecidedRecord, isMalformed, type LogRecord, recordsOf, transferOf } from './records';
+import { decidedRecords, type DecidedRecord, isMalformed, type LogRecord, recordsOf, transferOf } from './records';
 import { type ComparedTable, type ExpectedRow, TableComparison } from './table';
 import { bytesText, timeText } from './text';
 import { BackwardTotals } from './totals';
-import { type RecordPlace, TRANSFER_TABLE, transferColumns } from './transfer-row';
+import { type RecordContext, TRANSFER_TABLE, transferColumns } from './transfer-row';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
 
 const BATCH_TABLE: ComparedTable = {
-  what: 'batch',
+  rowNoun: 'batch',
   name: 'compared_batches',
   columns: ['partition', 'first_offset', 'time'],
   select: 'SELECT last_offset, partition, first_offset, time FROM ledger.batches',
@@ -24,7 +24,7 @@ const BATCH_TABLE: ComparedTable = {
 };
 
 const MALFORMED_TABLE: ComparedTable = {
-  what: 'malformed record',
+  rowNoun: 'malformed record',
   name: 'compared_malformed',
   columns: ['partition', 'time', 'bytes'],
   select: 'SELECT log_offset, partition, time, bytes FROM ledger.malformed_records',
@@ -33,7 +33,7 @@ const MALFORMED_TABLE: ComparedTable = {
 };
 
 const CALLER_TABLE: ComparedTable = {
-  what: 'row of callers',
+  rowNoun: 'row of callers',
   name: 'compared_callers',
   columns: ['partition', 'first_offset', 'subject'],
   select: 'SELECT last_offset, partition, first_offset, subject FROM ledger.callers',
@@ -98,12 +98,12 @@ export class LogComparison {
     const lastOffset = baseOffset + count - 1;
     this.last = { index, lastOffset, time, hash: Buffer.from(hash) };
     if (count === 0) return;
-    const place = { group: this.group, time: timeText(time) };
-    const events = decided(records, header, outcomes);
-    const at = [String(this.group), place.time];
-    await this.transfers.expect(this.transferRows(events, place, reader));
-    await this.changes.expect(changes.rows(events, reader, place));
-    await this.batches.expect([{ offset: lastOffset, values: [String(this.group), String(baseOffset), place.time] }]);
+    const context = { group: this.group, time: timeText(time) };
+    const events = decidedRecords(records, header, outcomes);
+    const at = [String(this.group), context.time];
+    await this.transfers.expect(this.transferRows(events, context, reader));
+    await this.changes.expect(changes.rows(events, reader, context));
+    await this.batches.expect([{ offset: lastOffset, values: [String(this.group), String(baseOffset), context.time] }]);
     await this.callers.expect(this.callerRows(records, baseOffset));
     const malformed = events.filter(isMalformed);
     await this.malformed.expect(malformed.map(({ bytes, offset }) => ({ offset, values: [...at, bytesText(bytes)] })));
@@ -136,7 +136,7 @@ export class LogComparison {
   }
 
   /** Iterates backwards, since the running totals are derived from the state after the batch. */
-  private transferRows(events: readonly DecidedRecord[], place: RecordPlace, reader: LedgerReader): ExpectedRow[] {
+  private transferRows(events: readonly DecidedRecord[], context: RecordContext, reader: LedgerReader): ExpectedRow[] {
     const totals = new BackwardTotals(reader);
     const rows: ExpectedRow[] = [];
     const seen = new Set<number>();
@@ -147,7 +147,7 @@ export class LogComparison {
       const { offset, outcome } = event;
       const { creditHandle, debitHandle } = outcome;
       const after = [totals.of(debitHandle), totals.of(creditHandle)] as const;
-      rows.push({ offset, values: transferColumns(event, transfer, place, reader, after) });
+      rows.push({ offset, values: transferColumns(event, transfer, context, reader, after) });
       if (outcome.result !== ResultCode.OK) continue;
       totals.undo(outcome);
       for (const handle of [debitHandle, creditHandle]) {

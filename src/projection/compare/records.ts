@@ -16,7 +16,7 @@ import {
 import { readPackedRow } from '../../ledger/commands/packed-rows';
 import { ResultCode } from '../../ledger/commands/result-codes';
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY_BUFFER = Buffer.alloc(0);
 
 export type AnyTransfer = TransferCommand | ReferringCommand;
 
@@ -41,10 +41,10 @@ export interface DecidedRecord extends LogRecord {
 export function recordsOf(batch: Buffer, header: BatchHeader): readonly LogRecord[] {
   if (header.kind !== BatchKind.Records) return [];
   const records: LogRecord[] = [];
-  for (const chunk of wholeChunks(payloadOf(batch))) {
+  for (const chunk of parseChunks(payloadOf(batch))) {
     for (let i = 0; i < chunk.count && records.length < header.count; i++) records.push(recordOf(chunk, i));
   }
-  while (records.length < header.count) records.push({ bytes: NOTHING, command: undefined, subject: '' });
+  while (records.length < header.count) records.push({ bytes: EMPTY_BUFFER, command: undefined, subject: '' });
   return records;
 }
 
@@ -52,7 +52,7 @@ export function recordsOf(batch: Buffer, header: BatchHeader): readonly LogRecor
  * Pairs ledger records with their outcomes, and skips retries.
  * @param outcomes the outcomes from a replay, 64 bytes per record; all zeros for a producer's record
  */
-export function decided(
+export function decidedRecords(
   records: readonly LogRecord[],
   { baseOffset }: BatchHeader,
   outcomes: Buffer,
@@ -77,7 +77,7 @@ export function transferOf(record: DecidedRecord): AnyTransfer | 'expiry' | unde
   return command.kind === 'transfer' || command.kind === 'refer' ? command : undefined;
 }
 
-function wholeChunks(payload: Buffer): readonly Chunk[] {
+function parseChunks(payload: Buffer): readonly Chunk[] {
   try {
     return iterateChunks(payload);
   } catch (error) {
@@ -90,15 +90,25 @@ function recordOf(chunk: Chunk, ordinal: number): LogRecord {
   const bytes = chunk.record(ordinal);
   const { subject } = chunk;
   if (chunk.type !== RecordType.Ledger) return { bytes, command: undefined, subject };
-  return { bytes, subject, command: chunk.width === LEDGER_ROW_BYTES ? packed(bytes) : decodeCommand(bytes) };
+  return {
+    bytes,
+    subject,
+    command: chunk.width === LEDGER_ROW_BYTES ? decodePackedTransfer(bytes) : decodeCommand(bytes),
+  };
 }
 
-function packed(bytes: Buffer): TransferCommand {
+function decodePackedTransfer(bytes: Buffer): TransferCommand {
   const row = readPackedRow(bytes);
   return {
     kind: 'transfer',
     id: { kind: 'uuid', bytes: Buffer.from(row.id.buffer, row.id.byteOffset, row.id.length) },
-    ...{ debit: { handle: row.debitHandle }, credit: { handle: row.creditHandle }, amount: { minor: row.amount } },
-    ...{ ledger: '', code: row.code, userData: row.userData, metadata: NOTHING, flags: row.flags },
+    debit: { handle: row.debitHandle },
+    credit: { handle: row.creditHandle },
+    amount: { minor: row.amount },
+    ledger: '',
+    code: row.code,
+    userData: row.userData,
+    metadata: EMPTY_BUFFER,
+    flags: row.flags,
   };
 }

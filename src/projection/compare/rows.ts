@@ -8,7 +8,7 @@ import { compareAccounts, compareLedgers, type LastChangeOf } from './accounts';
 import { compareDatedTotals } from './dated-totals';
 import { compareHolds } from './holds';
 import { compareRunningTotals } from './running-totals';
-import { COMPARING } from './text';
+import { COMPARISON_SETUP_SQL } from './text';
 import { type Database, type Queries } from '../database';
 import { Differences } from './differences';
 
@@ -26,7 +26,7 @@ export function summaryOf(differences: Differences): Pick<Comparison, 'differenc
 }
 
 /** Tables that have a `partition` column. */
-const OF_PARTITIONS = [
+const PARTITIONED_TABLES = [
   'transfers',
   'holds',
   'account_changes',
@@ -46,9 +46,9 @@ export async function compareRows(
   onTransfers: (done: number, total: number) => void = () => undefined,
 ): Promise<Comparison> {
   const differences = new Differences();
-  const transfers = transferRows(reader);
+  const transfers = expectedTransferRowCount(reader);
   await database.transaction(async (queries) => {
-    await queries.script(COMPARING);
+    await queries.script(COMPARISON_SETUP_SQL);
     await compareState(queries, 0, reader, differences, () => undefined);
     // There may be more rows than transfers, since expired holds have rows, too.
     await compareRunningTotals(queries, reader, differences, {
@@ -78,7 +78,7 @@ export async function compareState(
  * Returns the number of rows that `ledger.transfers` should have, not counting expired holds. Malformed records are
  * stored in a separate table.
  */
-export function transferRows(reader: LedgerReader): number {
+export function expectedTransferRowCount(reader: LedgerReader): number {
   const { transfersByResult } = reader.counts();
   const all = transfersByResult.reduce((sum, count) => sum + count, 0);
   return all - (transfersByResult[ResultCode.MALFORMED_RECORD] ?? 0);
@@ -90,7 +90,7 @@ async function compareCounts(queries: Queries, reader: LedgerReader, differences
     ledgers,
     accounts,
     balances: accounts,
-    transfers: transferRows(reader),
+    transfers: expectedTransferRowCount(reader),
     'spent ids': transfers,
   };
   const { rows } = await queries.query(
@@ -102,14 +102,14 @@ async function compareCounts(queries: Queries, reader: LedgerReader, differences
   for (const [what, count] of Object.entries(expected)) {
     const found = Number(rows[0]?.[what]);
     // Ids that the ledger has forgotten (--dedup-age) remain in the projection, so it may have more of them.
-    const isRight = what === 'spent ids' && reader.dedupAgeMs() > 0 ? found >= count : found === count;
-    if (!isRight) differences.add(`The rows have ${found} ${what}, the state has ${count}.`);
+    const matches = what === 'spent ids' && reader.dedupAgeMs() > 0 ? found >= count : found === count;
+    if (!matches) differences.add(`The rows have ${found} ${what}, the state has ${count}.`);
   }
 }
 
 /** Reports rows of other partitions, which cannot have come from this log. */
 async function comparePartitions(queries: Queries, group: number, differences: Differences): Promise<void> {
-  for (const table of OF_PARTITIONS) {
+  for (const table of PARTITIONED_TABLES) {
     const { rows } = await queries.table(
       `SELECT partition, count(*) FROM ledger.${table} WHERE partition <> $1::text::integer GROUP BY 1 ORDER BY 1 LIMIT 10`,
       [String(group)],

@@ -8,10 +8,10 @@ import { type Queries, type TextRow } from '../database';
 import { type Differences } from './differences';
 
 /** Number of rows per fetch. */
-const PAGE = 10_000;
+const PAGE_SIZE = 10_000;
 
 /** The query filters on the only partition so that it can use the index on (partition, log_offset). */
-const rowsBefore = (offset: number): string => `
+const transfersBeforeSql = (offset: number): string => `
   SELECT log_offset, debit_account, credit_account, amount_moved, amount_held, amount_released,
          payer_debits, payer_credits, payer_debits_pending, payer_credits_pending,
          payee_debits, payee_credits, payee_debits_pending, payee_credits_pending
@@ -20,7 +20,7 @@ const rowsBefore = (offset: number): string => `
 const TOTALS = ['debits', 'credits', 'debits_pending', 'credits_pending'] as const;
 type Totals = Record<(typeof TOTALS)[number], bigint>;
 
-const NOTHING: Totals = { debits: 0n, credits: 0n, debits_pending: 0n, credits_pending: 0n };
+const ZERO_TOTALS: Totals = { debits: 0n, credits: 0n, debits_pending: 0n, credits_pending: 0n };
 
 interface RunningTotalsOptions {
   /** Called with the number of rows compared so far. */
@@ -37,16 +37,16 @@ export async function compareRunningTotals(
   { before = Number.MAX_SAFE_INTEGER, onRows }: RunningTotalsOptions,
 ): Promise<void> {
   const sums = new Map<number, Totals>();
-  await queries.query(`DECLARE transfers_in_order NO SCROLL CURSOR FOR ${rowsBefore(before)}`);
+  await queries.query(`DECLARE transfers_in_order NO SCROLL CURSOR FOR ${transfersBeforeSql(before)}`);
   let isEnd = false;
   for (let done = 0; !isEnd; onRows(done)) {
-    const { rows } = await queries.query(`FETCH FORWARD ${PAGE} FROM transfers_in_order`);
+    const { rows } = await queries.query(`FETCH FORWARD ${PAGE_SIZE} FROM transfers_in_order`);
     for (const row of rows) {
-      addUp(row, 'payer', sums, reader, differences);
-      addUp(row, 'payee', sums, reader, differences);
+      checkRunningTotals(row, 'payer', sums, reader, differences);
+      checkRunningTotals(row, 'payee', sums, reader, differences);
     }
     done += rows.length;
-    isEnd = rows.length < PAGE;
+    isEnd = rows.length < PAGE_SIZE;
   }
   await queries.query('CLOSE transfers_in_order');
   compareWithState(sums, reader, differences);
@@ -56,7 +56,7 @@ export async function compareRunningTotals(
  * Checks one party's running totals in a row. After a mismatch it continues from the row's own totals, so that one
  * wrong row does not cause all later rows to be reported.
  */
-function addUp(
+function checkRunningTotals(
   row: TextRow,
   party: 'payer' | 'payee',
   sums: Map<number, Totals>,
@@ -64,32 +64,32 @@ function addUp(
   differences: Differences,
 ): void {
   const side = party === 'payer' ? 'debit' : 'credit';
-  const named = row[`${side}_account`] ?? null;
+  const handleText = row[`${side}_account`] ?? null;
   // A refused transfer may name an account that does not exist.
-  if (named === null) return;
-  const account = reader.accountByHandle(Number(named));
+  if (handleText === null) return;
+  const account = reader.accountByHandle(Number(handleText));
   if (account === undefined) {
     differences.add(
-      `The transfer at offset ${row['log_offset']} is of account ${named}, which the state does not have.`,
+      `The transfer at offset ${row['log_offset']} is of account ${handleText}, which the state does not have.`,
     );
     return;
   }
-  const before = sums.get(account.handle) ?? NOTHING;
-  const moved = unitsOf(row['amount_moved']);
-  const pending = unitsOf(row['amount_held']) - unitsOf(row['amount_released']);
+  const before = sums.get(account.handle) ?? ZERO_TOTALS;
+  const moved = parseUnits(row['amount_moved']);
+  const pending = parseUnits(row['amount_held']) - parseUnits(row['amount_released']);
   const expected: Totals = {
     ...before,
     [`${side}s`]: before[`${side}s`] + moved,
     [`${side}s_pending`]: before[`${side}s_pending`] + pending,
   };
-  const found = { ...NOTHING };
-  for (const total of TOTALS) found[total] = unitsOf(row[`${party}_${total}`]);
+  const found = { ...ZERO_TOTALS };
+  for (const total of TOTALS) found[total] = parseUnits(row[`${party}_${total}`]);
   sums.set(account.handle, found);
   const wrong = TOTALS.find((total) => found[total] !== expected[total]);
   if (wrong === undefined) return;
   differences.add(
     `The transfer at offset ${row['log_offset']} has ${party}_${wrong} ${row[`${party}_${wrong}`] ?? 'null'} ` +
-      `of account "${account.name}"; what was moved and held up to it comes to ${textOf(expected[wrong], account.ledger.scale)}.`,
+      `of account "${account.name}"; what was moved and held up to it comes to ${formatUnits(expected[wrong], account.ledger.scale)}.`,
   );
 }
 
@@ -100,17 +100,19 @@ function compareWithState(sums: ReadonlyMap<number, Totals>, reader: LedgerReade
     if (account === undefined || balance === undefined) return;
     const units = (minor: bigint): bigint => unitsOfMinor(minor, account.ledger.scale);
     const state: Totals = {
-      ...{ debits: units(balance.debitsPosted), credits: units(balance.creditsPosted) },
-      ...{ debits_pending: units(balance.debitsPending), credits_pending: units(balance.creditsPending) },
+      debits: units(balance.debitsPosted),
+      credits: units(balance.creditsPosted),
+      debits_pending: units(balance.debitsPending),
+      credits_pending: units(balance.creditsPending),
     };
-    const found = sums.get(handle) ?? NOTHING;
+    const found = sums.get(handle) ?? ZERO_TOTALS;
     const wrong = TOTALS.find((total) => found[total] !== state[total]);
-    if (wrong !== undefined) differences.add(sentence(account, wrong, found[wrong], state[wrong]));
+    if (wrong !== undefined) differences.add(describeMismatch(account, wrong, found[wrong], state[wrong]));
   }
 }
 
-function sentence({ name, ledger }: AccountView, total: string, found: bigint, state: bigint): string {
-  const text = (units: bigint): string => textOf(units, ledger.scale);
+function describeMismatch({ name, ledger }: AccountView, total: string, found: bigint, state: bigint): string {
+  const text = (units: bigint): string => formatUnits(units, ledger.scale);
   return `The last transfer of account "${name}" leaves it with ${total} ${text(found)} in the rows; the state has ${text(state)}.`;
 }
 
@@ -118,7 +120,7 @@ function sentence({ name, ledger }: AccountView, total: string, found: bigint, s
  * Parses a decimal into units of the finest scale that a ledger can have. Null counts as zero. A remaining fraction of
  * a unit, which no sum of valid amounts can have, adds one unit so that it shows up as a difference.
  */
-function unitsOf(text: string | null | undefined): bigint {
+function parseUnits(text: string | null | undefined): bigint {
   if (text === null || text === undefined) return 0n;
   const point = text.indexOf('.');
   const decimals = point < 0 ? '' : text.slice(point + 1);
@@ -133,7 +135,7 @@ function unitsOfMinor(minor: bigint, scale: number): bigint {
 }
 
 /** Formats units at the ledger's scale if that is exact, and at the finest scale otherwise. */
-function textOf(units: bigint, scale: number): string {
+function formatUnits(units: bigint, scale: number): string {
   const unit = 10n ** BigInt(MAX_SCALE - scale);
   return units % unit === 0n ? formatMinor(units / unit, scale) : formatMinor(units, MAX_SCALE);
 }

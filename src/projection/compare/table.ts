@@ -4,11 +4,11 @@ import { type Queries } from '../database';
 import { type Differences } from './differences';
 
 /** Number of rows per fetch. */
-const PAGE = 2_000;
+const PAGE_SIZE = 2_000;
 
 export interface ComparedTable {
   /** The noun that messages use for a row of this table. */
-  readonly what: string;
+  readonly rowNoun: string;
   /** The name of the cursor. */
   readonly name: string;
   /** The columns after the offset. */
@@ -63,10 +63,12 @@ export class TableComparison {
     for (const row of rows) {
       let found = this.peek() ?? (await this.fetch());
       for (; found !== undefined && Number(found[0]) < row.offset; found = this.peek() ?? (await this.fetch())) {
-        this.addStray(found);
+        this.reportUnexpectedRow(found);
       }
       if (found === undefined || Number(found[0]) > row.offset) {
-        this.differences.add(`The ${this.table.what} at offset ${row.offset} is missing in the rows; the log has it.`);
+        this.differences.add(
+          `The ${this.table.rowNoun} at offset ${row.offset} is missing in the rows; the log has it.`,
+        );
         continue;
       }
       this.next++;
@@ -76,24 +78,25 @@ export class TableComparison {
 
   /** Reports any remaining rows as unexpected and closes the cursor. Call this after the last expected row. */
   async end(): Promise<void> {
-    for (let found = await this.fetch(); found !== undefined; found = await this.fetch()) this.addStray(found);
+    for (let found = await this.fetch(); found !== undefined; found = await this.fetch())
+      this.reportUnexpectedRow(found);
     await this.queries.query(`CLOSE ${this.table.name}`);
   }
 
   private compare(found: FoundRow, { offset, values }: ExpectedRow): void {
     for (let i = 0; i < values.length; i++) {
       const value = values[i];
-      const there = found[i + 1] ?? null;
-      if (value === there || value === undefined) continue;
+      const actual = found[i + 1] ?? null;
+      if (value === actual || value === undefined) continue;
       this.differences.add(
-        `The ${this.table.what} at offset ${offset} has ${this.table.columns[i]} ${quoted(there)} in the rows; the log has ${quoted(value)}.`,
+        `The ${this.table.rowNoun} at offset ${offset} has ${this.table.columns[i]} ${displayValue(actual)} in the rows; the log has ${displayValue(value)}.`,
       );
     }
   }
 
-  private addStray(found: FoundRow): void {
+  private reportUnexpectedRow(found: FoundRow): void {
     this.next++;
-    this.differences.add(`The rows have a ${this.table.what} at offset ${found[0]}; the log has none there.`);
+    this.differences.add(`The rows have a ${this.table.rowNoun} at offset ${found[0]}; the log has none there.`);
   }
 
   private peek(): FoundRow | undefined {
@@ -102,18 +105,20 @@ export class TableComparison {
 
   private async fetch(): Promise<FoundRow | undefined> {
     if (this.next < this.page.length || this.isLastPage) return this.peek();
-    const { rows } = await this.queries.table(`FETCH FORWARD ${PAGE} FROM ${this.table.name}`);
+    const { rows } = await this.queries.table(`FETCH FORWARD ${PAGE_SIZE} FROM ${this.table.name}`);
     this.page = rows;
     this.next = 0;
-    this.isLastPage = rows.length < PAGE;
+    this.isLastPage = rows.length < PAGE_SIZE;
     return this.peek();
   }
 }
 
 /** Maximum number of characters of a value that a message shows. */
-const SHOWN = 200;
+const MAX_SHOWN_CHARACTERS = 200;
 
-function quoted(value: string | null): string {
+function displayValue(value: string | null): string {
   if (value === null) return 'null';
-  return value.length > SHOWN ? `${value.slice(0, SHOWN)}… (${value.length} characters)` : value || '""';
+  return value.length > MAX_SHOWN_CHARACTERS
+    ? `${value.slice(0, MAX_SHOWN_CHARACTERS)}… (${value.length} characters)`
+    : value || '""';
 }

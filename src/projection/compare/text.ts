@@ -5,7 +5,7 @@ import { formatMinor } from '../../ledger/commands/amounts';
 export type Expected = string | null | undefined;
 
 /** Output settings for a comparison. The idle timeout is off because replaying the log can take a long time. */
-export const PRINTED = `
+export const OUTPUT_SETTINGS_SQL = `
   SET LOCAL TimeZone = 'UTC';
   SET LOCAL DateStyle = 'ISO';
   SET LOCAL bytea_output = 'hex';
@@ -13,20 +13,20 @@ export const PRINTED = `
 `;
 
 /** The first statements of a comparison's transaction, which make it see one snapshot of the database throughout. */
-export const COMPARING = `SET TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY;${PRINTED}`;
+export const COMPARISON_SETUP_SQL = `SET TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY;${OUTPUT_SETTINGS_SQL}`;
 
 const MICROS_PER_MILLI = 1_000;
 const MICROS_PER_SECOND = 1_000_000;
 /** Length of an ISO timestamp up to the seconds, such as `2024-05-31T00:00:00`. */
-const UP_TO_SECONDS = 19;
+const ISO_SECONDS_LENGTH = 19;
 
 /** @param micros microseconds since the Unix epoch; values beyond 2^53 are formatted as `infinity` */
 export function timeText(micros: number): string {
   if (!Number.isSafeInteger(micros)) return 'infinity';
   const iso = new Date(Math.floor(micros / MICROS_PER_MILLI)).toISOString();
-  const within = ((micros % MICROS_PER_SECOND) + MICROS_PER_SECOND) % MICROS_PER_SECOND;
-  const fraction = within === 0 ? '' : `.${String(within).padStart(6, '0').replace(/0+$/, '')}`;
-  return `${iso.slice(0, UP_TO_SECONDS).replace('T', ' ')}${fraction}+00`;
+  const microsInSecond = ((micros % MICROS_PER_SECOND) + MICROS_PER_SECOND) % MICROS_PER_SECOND;
+  const fraction = microsInSecond === 0 ? '' : `.${String(microsInSecond).padStart(6, '0').replace(/0+$/, '')}`;
+  return `${iso.slice(0, ISO_SECONDS_LENGTH).replace('T', ' ')}${fraction}+00`;
 }
 
 export function timeOrNull(micros: number | undefined): string | null {

@@ -15,7 +15,7 @@ import { type ComparedTable } from './table';
 import { amountOrNull, bytesText, type Expected, numberOrNull, timeOrNull } from './text';
 import { type SideTotals } from './totals';
 
-const OF_TRANSFER = [
+const TRANSFER_COLUMNS = [
   ...['partition', 'time', 'id', 'kind', 'result', 'spends_id', 'debit_account', 'credit_account', 'ledger', 'amount'],
   ...['amount_moved', 'code', 'user_data', 'balancing', 'unknown_debit', 'unknown_credit', 'unscaled_amount'],
   ...[
@@ -32,23 +32,23 @@ const OF_TRANSFER = [
   ...['payer_credits_pending', 'payee_debits', 'payee_credits', 'payee_debits_pending', 'payee_credits_pending'],
 ];
 /** Columns of the hold that the transfer created or ended. */
-const OF_HOLD = ['log_offset', 'debit_account', 'credit_account', 'ended_offset'];
+const HOLD_COLUMNS = ['log_offset', 'debit_account', 'credit_account', 'ended_offset'];
 
 export const TRANSFER_TABLE: ComparedTable = {
-  what: 'transfer',
+  rowNoun: 'transfer',
   name: 'compared_transfers',
-  columns: [...OF_TRANSFER, ...OF_HOLD.map((column) => `holds.${column}`)],
-  select: `SELECT t.log_offset, ${OF_TRANSFER.map((column) => `t.${column}`).join(', ')}, ${OF_HOLD.map((column) => `h.${column}`).join(', ')}
+  columns: [...TRANSFER_COLUMNS, ...HOLD_COLUMNS.map((column) => `holds.${column}`)],
+  select: `SELECT t.log_offset, ${TRANSFER_COLUMNS.map((column) => `t.${column}`).join(', ')}, ${HOLD_COLUMNS.map((column) => `h.${column}`).join(', ')}
              FROM ledger.transfers t LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold`,
   partition: 't.partition',
   offset: 't.log_offset',
 };
 
 /** Maximum length of an amount's text. Longer amounts are never accepted and are not stored. */
-const LONGEST_AMOUNT = 128;
+const MAX_AMOUNT_LENGTH = 128;
 
 /** The group and timestamp of a record. */
-export interface RecordPlace {
+export interface RecordContext {
   readonly group: number;
   /** The timestamp of the record's batch, as Postgres prints it. */
   readonly time: string;
@@ -58,32 +58,32 @@ export interface RecordPlace {
 export function transferColumns(
   { offset, outcome }: DecidedRecord,
   transfer: AnyTransfer | 'expiry',
-  { group, time }: RecordPlace,
+  { group, time }: RecordContext,
   reader: LedgerReader,
   totals: readonly [SideTotals | undefined, SideTotals | undefined],
 ): Expected[] {
   const ledger = outcome.ledgerNumber === 0 ? undefined : reader.ledgerByNumber(outcome.ledgerNumber);
   const scale = ledger?.scale ?? 0;
   const [debit, credit] = [numberOrNull(outcome.debitHandle), numberOrNull(outcome.creditHandle)];
-  const asked =
-    transfer === 'expiry' ? formatMinor(outcome.amount, scale) : askedAmount(transfer.amount, ledger, outcome);
+  const requested =
+    transfer === 'expiry' ? formatMinor(outcome.amount, scale) : requestedAmount(transfer.amount, ledger, outcome);
   return [
     ...[String(group), time],
-    ...identity(transfer, outcome.result, () => spends(transfer, offset, outcome, reader)),
+    ...identityColumns(transfer, outcome.result, () => spendsId(transfer, offset, outcome, reader)),
     ...[debit, credit, ledger?.code ?? null],
-    ...[typeof asked === 'string' ? asked : null, formatMinor(outcome.amountMoved, scale)],
-    ...described(transfer, outcome),
-    typeof asked === 'bigint' ? String(asked) : null,
-    ...holding(outcome, scale, reader),
-    ...(transfer === 'expiry' ? NOTHING_MORE : saidBeside(transfer)),
-    ...totalsOf(totals[0]),
-    ...totalsOf(totals[1]),
-    ...holdsRow(outcome, String(offset), debit, credit),
+    ...[typeof requested === 'string' ? requested : null, formatMinor(outcome.amountMoved, scale)],
+    ...detailColumns(transfer, outcome),
+    typeof requested === 'bigint' ? String(requested) : null,
+    ...holdAmountColumns(outcome, scale, reader),
+    ...(transfer === 'expiry' ? NO_OPTIONAL_COLUMNS : optionalColumns(transfer)),
+    ...totalsColumns(totals[0]),
+    ...totalsColumns(totals[1]),
+    ...holdRowColumns(outcome, String(offset), debit, credit),
   ];
 }
 
 /** Returns the columns id, kind, result and spends_id. */
-function identity(transfer: AnyTransfer | 'expiry', result: ResultCode, isSpent: () => boolean): Expected[] {
+function identityColumns(transfer: AnyTransfer | 'expiry', result: ResultCode, isSpent: () => boolean): Expected[] {
   if (transfer === 'expiry') return [null, 'expiry', 'ok', 'f'];
   const id = transfer.id.kind === 'uuid' ? formatUuid(transfer.id.bytes) : transfer.id.text;
   return [id, kindOf(transfer), resultName(result), isSpent() ? 't' : 'f'];
@@ -95,7 +95,7 @@ function kindOf(transfer: AnyTransfer): string {
 }
 
 /** Returns whether this record spent the transfer id. For a refusal, the state knows which record spent it. */
-function spends(
+function spendsId(
   transfer: AnyTransfer | 'expiry',
   offset: number,
   { result }: OutcomeRow,
@@ -107,12 +107,12 @@ function spends(
 }
 
 /** Returns the columns code, user_data, balancing, unknown_debit and unknown_credit. */
-function described(transfer: AnyTransfer | 'expiry', { creditHandle, debitHandle }: OutcomeRow): Expected[] {
+function detailColumns(transfer: AnyTransfer | 'expiry', { creditHandle, debitHandle }: OutcomeRow): Expected[] {
   if (transfer === 'expiry') return ['0', '0', 'f', null, null];
   const { code, credit, debit, kind, userData } = transfer;
   const isBalancing = kind === 'transfer' && (transfer.flags & TransferFlag.BALANCING) !== 0;
-  const unknown = (handle: number, named: AccountRef | undefined): string | null =>
-    handle !== 0 || named === undefined ? null : 'name' in named ? named.name : `#${named.handle}`;
+  const unknown = (handle: number, accountRef: AccountRef | undefined): string | null =>
+    handle !== 0 || accountRef === undefined ? null : 'name' in accountRef ? accountRef.name : `#${accountRef.handle}`;
   return [
     ...[String(code), String(userData), isBalancing ? 't' : 'f'],
     ...[unknown(debitHandle, debit), unknown(creditHandle, credit)],
@@ -123,18 +123,19 @@ function described(transfer: AnyTransfer | 'expiry', { creditHandle, debitHandle
  * Returns the requested amount as decimal text, or in minor units if the ledger and therefore the scale is unknown.
  * Returns undefined if the column should be NULL.
  */
-function askedAmount(
-  asked: AmountSpec | undefined,
+function requestedAmount(
+  requested: AmountSpec | undefined,
   ledger: LedgerView | undefined,
   { amount, result }: OutcomeRow,
 ): string | bigint | undefined {
-  if (asked === undefined) return ledger && result === ResultCode.OK ? formatMinor(amount, ledger.scale) : undefined;
-  if ('minor' in asked) return ledger ? formatMinor(asked.minor, ledger.scale) : asked.minor;
-  if (asked.text.length > LONGEST_AMOUNT) return undefined;
-  const [whole = '', fraction = ''] = asked.text.split('.');
+  if (requested === undefined)
+    return ledger && result === ResultCode.OK ? formatMinor(amount, ledger.scale) : undefined;
+  if ('minor' in requested) return ledger ? formatMinor(requested.minor, ledger.scale) : requested.minor;
+  if (requested.text.length > MAX_AMOUNT_LENGTH) return undefined;
+  const [whole = '', fraction = ''] = requested.text.split('.');
   const accountsFound = result !== ResultCode.DEBIT_ACCOUNT_NOT_FOUND && result !== ResultCode.CREDIT_ACCOUNT_NOT_FOUND;
   if (ledger?.rounding === 'half_up' && accountsFound && fraction.length > ledger.scale) {
-    const rounded = minorFromText(asked.text, ledger.scale, 'half_up');
+    const rounded = minorFromText(requested.text, ledger.scale, 'half_up');
     if ('minor' in rounded) return formatMinor(rounded.minor, ledger.scale);
   }
   const decimals = fraction.padEnd(ledger?.scale ?? 0, '0');
@@ -142,17 +143,18 @@ function askedAmount(
 }
 
 /** Returns the columns amount_held, amount_released, hold and expires_at. */
-function holding({ amount, effect, hold }: OutcomeRow, scale: number, reader: LedgerReader): Expected[] {
+function holdAmountColumns({ amount, effect, hold }: OutcomeRow, scale: number, reader: LedgerReader): Expected[] {
   if (effect === 'none') return [null, null, numberOrNull(hold), null];
-  const made = reader.hold(hold);
-  if (effect === 'held') return [amountOrNull(amount, scale), null, numberOrNull(hold), timeOrNull(made?.expiresAt)];
-  return [null, amountOrNull(made?.amount ?? 0n, scale), numberOrNull(hold), null];
+  const holdView = reader.hold(hold);
+  if (effect === 'held')
+    return [amountOrNull(amount, scale), null, numberOrNull(hold), timeOrNull(holdView?.expiresAt)];
+  return [null, amountOrNull(holdView?.amount ?? 0n, scale), numberOrNull(hold), null];
 }
 
-const NOTHING_MORE: readonly Expected[] = [null, null, null, null, null, null, null];
+const NO_OPTIONAL_COLUMNS: readonly Expected[] = [null, null, null, null, null, null, null];
 
 /** Returns the columns metadata, effective_time, imported_time, refers_to, group_id, group_index and group_size. */
-function saidBeside(transfer: AnyTransfer): Expected[] {
+function optionalColumns(transfer: AnyTransfer): Expected[] {
   const { effectiveTime, group, importedTime, metadata } = transfer;
   return [
     metadata.length === 0 ? null : bytesText(metadata),
@@ -163,7 +165,7 @@ function saidBeside(transfer: AnyTransfer): Expected[] {
 }
 
 /** Returns one party's columns debits, credits, debits_pending and credits_pending. */
-function totalsOf(side: SideTotals | undefined): Expected[] {
+function totalsColumns(side: SideTotals | undefined): Expected[] {
   if (side === undefined) return [null, null, null, null];
   const { credits, creditsPending, debits, debitsPending, scale } = side;
   return [
@@ -173,7 +175,7 @@ function totalsOf(side: SideTotals | undefined): Expected[] {
 }
 
 /** Returns the columns log_offset, debit_account, credit_account and ended_offset of the hold's row. */
-function holdsRow({ effect, hold }: OutcomeRow, offset: string, debit: Expected, credit: Expected): Expected[] {
+function holdRowColumns({ effect, hold }: OutcomeRow, offset: string, debit: Expected, credit: Expected): Expected[] {
   if (hold === 0) return [null, null, null, null];
   if (effect === 'none') return [undefined, undefined, undefined, undefined];
   return effect === 'held' ? [offset, debit, credit, undefined] : [undefined, debit, credit, offset];

@@ -1,28 +1,28 @@
 /** Reads the projection's checkpoint, and converts the time range of a history query to offsets. */
-import { type AsOf, type ListPlace, type TimeBasis, type TransfersQuestion } from '../../ledger/history';
-import { whole } from './exact-text';
+import { type AsOf, type ListCursor, type TimeBasis, type PastTransfersQuery } from '../../ledger/history';
+import { parseSafeInteger } from './exact-text';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
-import { momentOf, offsetAt, offsetBefore } from './sql-parts';
+import { timestampSql, offsetAt, offsetBefore } from './sql-parts';
 
-export const REACHED: HistoryStatement = {
+export const CHECKPOINT_QUERY: HistoryStatement = {
   name: 'history reached',
   sql: `SELECT raft_index::text, log_offset::text FROM ledger.checkpoint WHERE partition = $1::text::integer`,
 };
 
 /** Returns the checkpoint, or undefined if nothing has been projected for this partition yet. */
-export async function reachedBy(database: HistoryDatabase, group: number): Promise<AsOf | undefined> {
-  const [row] = await database.rows(REACHED, [String(group)]);
-  return row && { index: whole(row['raft_index']), offset: whole(row['log_offset']) };
+export async function readProjectedPosition(database: HistoryDatabase, group: number): Promise<AsOf | undefined> {
+  const [row] = await database.rows(CHECKPOINT_QUERY, [String(group)]);
+  return row && { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['log_offset']) };
 }
 
-const START = momentOf('$2');
-const END = momentOf('$4');
+const START = timestampSql('$2');
+const END = timestampSql('$4');
 
 /**
  * Parameters: $1 partition, $2 start time or null, $3 the offset at the start time after which to start, $4 exclusive
  * end time or null.
  */
-const BEARINGS: HistoryStatement = {
+const RANGE_QUERY: HistoryStatement = {
   name: 'history bearings',
   sql: `
 SELECT raft_index::text, log_offset::text,
@@ -33,53 +33,59 @@ SELECT raft_index::text, log_offset::text,
   FROM ledger.checkpoint WHERE partition = $1::text::integer`,
 };
 
-export interface Bearings {
-  readonly reflected: AsOf;
+export interface QueryRange {
+  readonly visible: AsOf;
   /** The last offset before the range, in posting order. */
   readonly start: number;
   /**
    * Where this page starts among the transfers without an explicit effective time: after this offset, or before it if
    * the list is newest first.
    */
-  readonly undated: number;
+  readonly undatedCursor: number;
   /** The last offset of the range for transfers without an explicit effective time; undefined if the range is open. */
   readonly until: number | undefined;
 }
 
-export async function bearingsOf(
+export async function resolveQueryRange(
   database: HistoryDatabase,
   group: number,
-  question: TransfersQuestion,
-): Promise<Bearings | undefined> {
-  const { after, by, fromOffset = 0, fromTime, newestFirst = false, toOffset, toTime } = question;
-  const place = by === 'effective' && !newestFirst ? after?.place : undefined;
-  const time = place?.time ?? fromTime;
-  const [row] = await database.rows(BEARINGS, [
-    ...[String(group), time === undefined ? null : String(time), String(place?.offset ?? -1)],
+  query: PastTransfersQuery,
+): Promise<QueryRange | undefined> {
+  const { after, by, fromOffset = 0, fromTime, newestFirst = false, toOffset, toTime } = query;
+  const position = by === 'effective' && !newestFirst ? after?.place : undefined;
+  const time = position?.time ?? fromTime;
+  const [row] = await database.rows(RANGE_QUERY, [
+    ...[String(group), time === undefined ? null : String(time), String(position?.offset ?? -1)],
     toTime === undefined ? null : String(toTime),
   ]);
   if (!row) return undefined;
-  const reflected = after?.asOf ?? { index: whole(row['raft_index']), offset: whole(row['log_offset']) };
-  const byTime = whole(row['undated']);
+  const visible = after?.asOf ?? {
+    index: parseSafeInteger(row['raft_index']),
+    offset: parseSafeInteger(row['log_offset']),
+  };
+  const byTime = parseSafeInteger(row['undated']);
   const start = Math.max(byTime, fromOffset - 1);
-  const ends = [toOffset === undefined ? [] : toOffset - 1, row['until'] === null ? [] : whole(row['until'])].flat();
-  const range = { reflected, start, until: ends.length === 0 ? undefined : Math.min(...ends) };
+  const ends = [
+    toOffset === undefined ? [] : toOffset - 1,
+    row['until'] === null ? [] : parseSafeInteger(row['until']),
+  ].flat();
+  const range = { visible, start, until: ends.length === 0 ? undefined : Math.min(...ends) };
   if (newestFirst) {
-    const last = after ? await lastBefore(database, group, after.place, by) : Infinity;
-    return { ...range, undated: Math.min(last, range.until ?? Infinity, reflected.offset) + 1 };
+    const last = after ? await lastOffsetBefore(database, group, after.place, by) : Infinity;
+    return { ...range, undatedCursor: Math.min(last, range.until ?? Infinity, visible.offset) + 1 };
   }
-  return { ...range, undated: by === 'posting' && after ? Math.max(start, after.place.offset) : start };
+  return { ...range, undatedCursor: by === 'posting' && after ? Math.max(start, after.place.offset) : start };
 }
 
 /** Returns the last offset before a list position, among the transfers without an explicit effective time. */
-async function lastBefore(
+async function lastOffsetBefore(
   database: HistoryDatabase,
   group: number,
-  { time, offset }: ListPlace,
+  { time, offset }: ListCursor,
   by: TimeBasis,
 ): Promise<number> {
   if (by === 'posting') return offset - 1;
-  const [row] = await database.rows(BEARINGS, [String(group), String(time), String(offset - 1), null]);
+  const [row] = await database.rows(RANGE_QUERY, [String(group), String(time), String(offset - 1), null]);
   if (!row) throw new Error('The projected rows of this partition disappeared between two pages.');
-  return whole(row['undated']);
+  return parseSafeInteger(row['undated']);
 }

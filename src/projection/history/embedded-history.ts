@@ -1,12 +1,12 @@
 import { type Queries, type TextRow } from '../database';
-import { failureOf, type HistoryDatabase, HistoryNotReadyError, type HistoryStatement } from './history-database';
+import { classifyError, type HistoryDatabase, HistoryNotReadyError, type HistoryStatement } from './history-database';
 
 /**
  * Runs history queries on the embedded database that the projector has open in this process. Statements run one at a
  * time, so the projector never waits for more than one.
  */
 export class EmbeddedHistory implements HistoryDatabase {
-  readonly lanes = 1;
+  readonly maxConcurrency = 1;
   private database: Queries | undefined;
 
   /** Must be called each time the projector opens its database. */
@@ -20,7 +20,7 @@ export class EmbeddedHistory implements HistoryDatabase {
     try {
       return (await database.query(sql, parameters)).rows;
     } catch (error) {
-      const failure = failureOf(error);
+      const failure = classifyError(error);
       // An error without an SQLSTATE means that the database itself has failed. The projector opens it again.
       if (failure instanceof HistoryNotReadyError || 'code' in failure) throw failure;
       if (this.database === database) this.database = undefined;

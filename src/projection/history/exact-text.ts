@@ -2,19 +2,19 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 
 /** @param scale must be at least the number of digits after the decimal point in `text` */
-export function minorOf(text: string | null | undefined, scale: number): bigint {
+export function parseMinorUnits(text: string | null | undefined, scale: number): bigint {
   if (text === null || text === undefined) return 0n;
-  const [whole = '', fraction = ''] = text.split('.');
+  const [parseSafeInteger = '', fraction = ''] = text.split('.');
   if (fraction.length > scale) throw new RangeError(`"${text}" has more than ${scale} digits after its point.`);
-  return BigInt(whole + fraction.padEnd(scale, '0'));
+  return BigInt(parseSafeInteger + fraction.padEnd(scale, '0'));
 }
 
-export function atScale(text: string | null | undefined, scale: number): string {
-  return formatMinor(minorOf(text, scale), scale);
+export function formatAtScale(text: string | null | undefined, scale: number): string {
+  return formatMinor(parseMinorUnits(text, scale), scale);
 }
 
 /** Parses an integer, and throws unless a double can represent it exactly. */
-export function whole(text: string | null | undefined): number {
+export function parseSafeInteger(text: string | null | undefined): number {
   const value = Number(text);
   if (text === null || text === undefined || text === '' || !Number.isSafeInteger(value)) {
     throw new Error(`The database answered "${text}" where a whole number was expected.`);

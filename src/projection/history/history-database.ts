@@ -9,7 +9,7 @@ export interface HistoryStatement {
 
 export interface HistoryDatabase {
   /** Maximum number of statements that may run concurrently. */
-  readonly lanes: number;
+  readonly maxConcurrency: number;
   /** Rejects with {@link HistoryNotReadyError} if a retry may succeed soon, and otherwise with the database's error. */
   rows(statement: HistoryStatement, parameters: readonly (string | null)[]): Promise<readonly TextRow[]>;
   close(): Promise<void>;
@@ -24,13 +24,15 @@ export class HistoryNotReadyError extends Error {
  * SQLSTATEs that mean that the projector has not created the schema yet: undefined_table, undefined_function,
  * invalid_schema_name and undefined_column.
  */
-const NOT_THERE_YET = new Set(['42P01', '42883', '3F000', '42703']);
+const MISSING_SCHEMA_CODES = new Set(['42P01', '42883', '3F000', '42703']);
 
 /** Converts a missing-schema error to a {@link HistoryNotReadyError}, and returns other errors unchanged. */
-export function failureOf(error: unknown): Error {
+export function classifyError(error: unknown): Error {
   if (!(error instanceof Error)) return new Error(String(error));
-  if ('code' in error && typeof error.code === 'string' && NOT_THERE_YET.has(error.code)) {
-    return new HistoryNotReadyError('the schema has not been created or migrated to this version yet', { cause: error });
+  if ('code' in error && typeof error.code === 'string' && MISSING_SCHEMA_CODES.has(error.code)) {
+    return new HistoryNotReadyError('the schema has not been created or migrated to this version yet', {
+      cause: error,
+    });
   }
   return error;
 }

@@ -2,12 +2,12 @@
  * Answers history queries in the projection process. It limits their concurrency, and makes each query wait until the
  * projection is recent enough.
  */
-import { type AnswerTo, type AsOf, type HistoryQuestion } from '../../ledger/history';
+import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../../ledger/history';
 import { type ProjectionStatus, STANDING_BY } from '../source';
-import { balanceThen } from './balance-then';
-import { reachedBy } from './bearings';
+import { queryBalance } from './balance-then';
+import { readProjectedPosition } from './bearings';
 import { type HistoryDatabase, HistoryNotReadyError } from './history-database';
-import { transfersThen } from './transfer-page';
+import { queryTransfers } from './transfer-page';
 
 /**
  * `BEHIND`: the projection did not catch up in time. `PAUSED`: the projection is not being written. `FAILED`: the
@@ -28,18 +28,18 @@ export class HistoryRefusal extends Error {
 }
 
 /** Maximum number of queries that may wait for a free slot. */
-const MOST_WAITING = 256;
+const MAX_WAITING = 256;
 /** Interval between checks whether the projection has caught up, in case the projector does not report it. */
-const POLL = 25;
+const POLL_INTERVAL_MS = 25;
 /** How long to wait for a paused projection before refusing queries, since its next retry may succeed. */
-const PAUSE_PATIENCE = 1_000;
+const PAUSE_GRACE_MS = 1_000;
 /** After this fraction of its timeout, a list query stops and returns what it has found so far. */
-const SHARE_FOR_LISTS = 0.6;
+const LIST_TIMEOUT_FRACTION = 0.6;
 
-export class HistoryDesk {
-  private known: AsOf = { index: 0, offset: -1 };
+export class HistoryService {
+  private projected: AsOf = { index: 0, offset: -1 };
   private pausedSince: number | undefined;
-  private why = '';
+  private pauseReason = '';
   private running = 0;
   private readonly queue: (() => void)[] = [];
   private readonly watchers = new Set<() => void>();
@@ -52,10 +52,10 @@ export class HistoryDesk {
   ) {}
 
   /** Must be called with every status report from the projector. */
-  onStatus({ state, why, checkpointIndex, checkpointOffset }: ProjectionStatus): void {
-    this.why = why;
-    if (state === 'running') this.known = { index: checkpointIndex, offset: checkpointOffset };
-    if (state === 'paused' && why !== STANDING_BY) this.pausedSince ??= this.monotonic();
+  onStatus({ state, why: pauseReason, checkpointIndex, checkpointOffset }: ProjectionStatus): void {
+    this.pauseReason = pauseReason;
+    if (state === 'running') this.projected = { index: checkpointIndex, offset: checkpointOffset };
+    if (state === 'paused' && pauseReason !== STANDING_BY) this.pausedSince ??= this.monotonic();
     else this.pausedSince = undefined;
     for (const wake of this.watchers) wake();
   }
@@ -65,117 +65,125 @@ export class HistoryDesk {
    * @param timeoutMs the time allowed for waiting and querying
    * @throws HistoryRefusal
    */
-  async ask<Q extends HistoryQuestion>(question: Q, needs: AsOf, deadlineMs: number): Promise<AnswerTo<Q>> {
-    const from = this.monotonic();
-    const deadline = from + deadlineMs;
-    const listDeadline = from + deadlineMs * SHARE_FOR_LISTS;
+  async execute<Q extends HistoryQuery>(query: Q, required: AsOf, timeoutMs: number): Promise<HistoryResultOf<Q>> {
+    const startedAt = this.monotonic();
+    const deadline = startedAt + timeoutMs;
+    const listDeadline = startedAt + timeoutMs * LIST_TIMEOUT_FRACTION;
     for (;;) {
-      await this.waitFor(needs, deadline);
-      await this.turn(deadline);
+      await this.waitFor(required, deadline);
+      await this.acquireSlot(deadline);
       try {
-        const answer = await this.answer(question, () => this.monotonic() >= listDeadline);
-        if (answer) return answer as AnswerTo<Q>;
-        this.known = { index: 0, offset: -1 };
+        const queryResult = await this.queryResult(query, () => this.monotonic() >= listDeadline);
+        if (queryResult) return queryResult as HistoryResultOf<Q>;
+        this.projected = { index: 0, offset: -1 };
       } catch (error) {
-        if (!(error instanceof HistoryNotReadyError)) throw failed(error);
-        this.why = error.message;
-        this.known = { index: 0, offset: -1 };
+        if (!(error instanceof HistoryNotReadyError)) throw queryFailedError(error);
+        this.pauseReason = error.message;
+        this.projected = { index: 0, offset: -1 };
       } finally {
-        this.next();
+        this.releaseSlot();
       }
-      if (this.monotonic() >= deadline) throw this.behind(needs);
-      await this.progress(POLL);
+      if (this.monotonic() >= deadline) throw this.behindError(required);
+      await this.waitForProgress(POLL_INTERVAL_MS);
     }
   }
 
-  private answer(question: HistoryQuestion, isLate: () => boolean): Promise<AnswerTo<HistoryQuestion> | undefined> {
+  private queryResult(query: HistoryQuery, isLate: () => boolean): Promise<HistoryResultOf<HistoryQuery> | undefined> {
     const { database, group } = this;
-    return question.kind === 'balance'
-      ? balanceThen(database, group, question.account, question.at)
-      : transfersThen(database, group, question, isLate);
+    return query.kind === 'balance'
+      ? queryBalance(database, group, query.account, query.at)
+      : queryTransfers(database, group, query, isLate);
   }
 
-  private async waitFor(needs: AsOf, deadline: number): Promise<void> {
-    while (!covers(this.known, needs)) {
+  private async waitFor(required: AsOf, deadline: number): Promise<void> {
+    while (!covers(this.projected, required)) {
       await this.readCheckpoint();
-      if (covers(this.known, needs)) return;
+      if (covers(this.projected, required)) return;
       const now = this.monotonic();
-      if (this.pausedSince !== undefined && now - this.pausedSince >= PAUSE_PATIENCE) {
-        throw new HistoryRefusal('PAUSED', `The projection is paused: ${this.why}. ${this.standing(needs)}`);
+      if (this.pausedSince !== undefined && now - this.pausedSince >= PAUSE_GRACE_MS) {
+        throw new HistoryRefusal(
+          'PAUSED',
+          `The projection is paused: ${this.pauseReason}. ${this.describeLag(required)}`,
+        );
       }
-      if (now >= deadline) throw this.behind(needs);
-      await this.progress(Math.min(POLL, deadline - now));
+      if (now >= deadline) throw this.behindError(required);
+      await this.waitForProgress(Math.min(POLL_INTERVAL_MS, deadline - now));
     }
   }
 
   /** Reads the checkpoint from the database, since another node may be the one that writes the projection. */
   private async readCheckpoint(): Promise<void> {
     try {
-      const reached = await reachedBy(this.database, this.group);
-      if (reached) this.known = reached;
+      const reached = await readProjectedPosition(this.database, this.group);
+      if (reached) this.projected = reached;
     } catch (error) {
       // A missing schema is treated like a lagging projection: keep waiting.
-      if (!(error instanceof HistoryNotReadyError)) throw failed(error);
+      if (!(error instanceof HistoryNotReadyError)) throw queryFailedError(error);
     }
   }
 
-  private behind(needs: AsOf): HistoryRefusal {
-    return new HistoryRefusal('BEHIND', `The projection did not catch up in time. ${this.standing(needs)}`);
+  private behindError(required: AsOf): HistoryRefusal {
+    return new HistoryRefusal('BEHIND', `The projection did not catch up in time. ${this.describeLag(required)}`);
   }
 
-  private standing(needs: AsOf): string {
-    return `It is at Raft index ${this.known.index}, but the query needs ${needs.index}.`;
+  private describeLag(required: AsOf): string {
+    return `It is at Raft index ${this.projected.index}, but the query needs ${required.index}.`;
   }
 
-  private async turn(deadline: number): Promise<void> {
-    if (this.running < this.database.lanes) {
+  private async acquireSlot(deadline: number): Promise<void> {
+    if (this.running < this.database.maxConcurrency) {
       this.running++;
       return;
     }
-    if (this.queue.length >= MOST_WAITING) {
-      throw new HistoryRefusal('BUSY', `${MOST_WAITING} history queries are already waiting; try again later.`);
+    if (this.queue.length >= MAX_WAITING) {
+      throw new HistoryRefusal('BUSY', `${MAX_WAITING} history queries are already waiting; try again later.`);
     }
     await new Promise<void>((resolve, reject) => {
-      const mine = (): void => {
-        clearTimeout(late);
+      const onSlotFree = (): void => {
+        clearTimeout(timer);
         resolve();
       };
-      const late = setTimeout(
+      const timer = setTimeout(
         () => {
-          this.queue.splice(this.queue.indexOf(mine), 1);
-          reject(new HistoryRefusal('BUSY', 'This history query timed out while waiting for other queries to finish; try again later.'));
+          this.queue.splice(this.queue.indexOf(onSlotFree), 1);
+          reject(
+            new HistoryRefusal(
+              'BUSY',
+              'This history query timed out while waiting for other queries to finish; try again later.',
+            ),
+          );
         },
         Math.max(0, deadline - this.monotonic()),
       );
-      this.queue.push(mine);
+      this.queue.push(onSlotFree);
     });
   }
 
   /** Hands the slot to the query that has waited longest, or frees it. */
-  private next(): void {
+  private releaseSlot(): void {
     const waiting = this.queue.shift();
     if (waiting) waiting();
     else this.running--;
   }
 
-  private progress(millis: number): Promise<void> {
+  private waitForProgress(maxWaitMs: number): Promise<void> {
     return new Promise((resolve) => {
       const done = (): void => {
         clearTimeout(timer);
         this.watchers.delete(done);
         resolve();
       };
-      const timer = setTimeout(done, millis);
+      const timer = setTimeout(done, maxWaitMs);
       this.watchers.add(done);
     });
   }
 }
 
-function covers(known: AsOf, needs: AsOf): boolean {
-  return known.index >= needs.index && known.offset >= needs.offset;
+function covers(projected: AsOf, required: AsOf): boolean {
+  return projected.index >= required.index && projected.offset >= required.offset;
 }
 
-function failed(error: unknown): HistoryRefusal {
+function queryFailedError(error: unknown): HistoryRefusal {
   const reason = error instanceof Error ? error.message || error.name : String(error);
   return new HistoryRefusal('FAILED', `The database of the projection did not answer: ${reason}`, { cause: error });
 }

@@ -1,13 +1,13 @@
 import { type TextRow } from '../database';
 import { PostgresPool } from '../postgres-pool';
 import { inSchema } from '../schema/named-schema';
-import { failureOf, type HistoryDatabase, type HistoryStatement } from './history-database';
+import { classifyError, type HistoryDatabase, type HistoryStatement } from './history-database';
 
 /** Number of connections for history queries, in addition to the projector's own. */
 const CONNECTIONS = 4;
-const CONNECT_DEADLINE = 2_000;
+const CONNECT_TIMEOUT_MS = 2_000;
 /** Each statement reads a bounded number of rows through an index, so a healthy server never reaches this timeout. */
-const STATEMENT_DEADLINE = 5_000;
+const STATEMENT_TIMEOUT_MS = 5_000;
 
 /**
  * Planning has to consider every part of the transfers table, so each statement is planned only once per session.
@@ -19,7 +19,7 @@ const SETTINGS = {
   enable_seqscan: 'off',
   enable_bitmapscan: 'off',
   jit: 'off',
-  statement_timeout: `${STATEMENT_DEADLINE}ms`,
+  statement_timeout: `${STATEMENT_TIMEOUT_MS}ms`,
 };
 
 /**
@@ -27,7 +27,7 @@ const SETTINGS = {
  * projector nor fast queries.
  */
 export class ServerHistory implements HistoryDatabase {
-  readonly lanes = CONNECTIONS;
+  readonly maxConcurrency = CONNECTIONS;
   private readonly pool: PostgresPool;
 
   /** @param schema the schema that contains this partition's tables */
@@ -38,9 +38,9 @@ export class ServerHistory implements HistoryDatabase {
     this.pool = new PostgresPool(url, {
       name: 'ledger-node history',
       settings: SETTINGS,
-      connectDeadline: CONNECT_DEADLINE,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
       // The server enforces the statement timeout itself. This one covers a server that stops responding.
-      answerDeadline: 2 * STATEMENT_DEADLINE,
+      responseTimeoutMs: 2 * STATEMENT_TIMEOUT_MS,
     });
   }
 
@@ -49,7 +49,7 @@ export class ServerHistory implements HistoryDatabase {
       const statement = inSchema(sql, this.schema);
       return (await this.pool.use((database) => database.prepared(name, statement, parameters))).rows;
     } catch (error) {
-      throw failureOf(error);
+      throw classifyError(error);
     }
   }
 

@@ -4,20 +4,20 @@
  * The first number of microseconds that a double cannot be trusted to hold exactly. Times from this value on are stored
  * as `infinity` (see transfer-rows.ts).
  */
-export const NO_TIME_AFTER = 2 ** 53;
+export const INFINITE_TIME = 2 ** 53;
 
 /** Returns SQL that converts a parameter or column from microseconds since the Unix epoch to a timestamptz. */
-export function momentOf(micros: string): string {
+export function timestampSql(micros: string): string {
   return (
-    `(CASE WHEN ${micros}::text::bigint >= ${NO_TIME_AFTER} THEN timestamptz 'infinity' ` +
+    `(CASE WHEN ${micros}::text::bigint >= ${INFINITE_TIME} THEN timestamptz 'infinity' ` +
     `ELSE timestamptz 'epoch' + ${micros}::text::bigint * interval '1 microsecond' END)`
   );
 }
 
 /** Returns SQL that converts a timestamptz to microseconds since the Unix epoch, as text. */
-export function microsOf(moment: string): string {
+export function microsSql(moment: string): string {
   return (
-    `(CASE WHEN ${moment} = 'infinity' THEN '${NO_TIME_AFTER}' ` +
+    `(CASE WHEN ${moment} = 'infinity' THEN '${INFINITE_TIME}' ` +
     `ELSE ((extract(epoch FROM ${moment}) * 1000000)::bigint)::text END)`
   );
 }

@@ -3,9 +3,9 @@ import { type PastHold, type PastTransfer, type StatementEntry } from '../../led
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
 import { subjectOf } from '../schema/callers';
-import { nameElsewhere } from '../schema/crossings';
-import { atScale, minorOf, whole } from './exact-text';
-import { microsOf } from './sql-parts';
+import { remoteAccountNameSql } from '../schema/crossings';
+import { formatAtScale, parseMinorUnits, parseSafeInteger } from './exact-text';
+import { microsSql } from './sql-parts';
 
 const MICROS_PER_MILLI = 1000;
 
@@ -18,11 +18,11 @@ export const KIND = kindOf('t');
 
 /** The columns selected from `t` and {@link JOINS}. Anything after offset $6 is treated as if it had not happened. */
 export const COLUMNS = `
-       t.log_offset::text AS log_offset, ${microsOf('t.time')} AS time, ${microsOf('t.effective_time')} AS effective_time,
-       ${microsOf('t.imported_time')} AS imported_time, ${microsOf('t.expires_at')} AS expires_at, t.id, ${KIND} AS kind, t.result,
+       t.log_offset::text AS log_offset, ${microsSql('t.time')} AS time, ${microsSql('t.effective_time')} AS effective_time,
+       ${microsSql('t.imported_time')} AS imported_time, ${microsSql('t.expires_at')} AS expires_at, t.id, ${KIND} AS kind, t.result,
        t.debit_account::text AS debit_handle, t.credit_account::text AS credit_handle,
-       coalesce(${nameElsewhere('t', 'debit')}, d.name) AS debit_account,
-       coalesce(${nameElsewhere('t', 'credit')}, c.name) AS credit_account,
+       coalesce(${remoteAccountNameSql('t', 'debit')}, d.name) AS debit_account,
+       coalesce(${remoteAccountNameSql('t', 'credit')}, c.name) AS credit_account,
        t.ledger, l.scale::text AS scale, dl.scale::text AS payer_scale, cl.scale::text AS payee_scale,
        coalesce(t.amount, t.unscaled_amount)::text AS amount,
        t.amount_moved::text AS amount_moved, t.amount_held::text AS amount_held,
@@ -33,7 +33,7 @@ export const COLUMNS = `
            WHERE e.partition = t.partition AND e.number = t.hold) END) AS refers_to,
        t.payer_debits::text AS payer_debits, t.payer_credits::text AS payer_credits,
        t.payee_debits::text AS payee_debits, t.payee_credits::text AS payee_credits,
-       h.number::text AS hold_number, h.amount::text AS hold_amount, ${microsOf('h.expires_at')} AS hold_expires_at,
+       h.number::text AS hold_number, h.amount::text AS hold_amount, ${microsSql('h.expires_at')} AS hold_expires_at,
        (CASE WHEN h.ended_offset <= $6::text::bigint THEN h.status ELSE 'pending' END) AS hold_status,
        (SELECT r.id FROM ledger.transfers r WHERE r.partition = t.partition AND r.log_offset = h.ended_offset
            AND h.ended_offset <= $6::text::bigint) AS resolved_by,
@@ -52,17 +52,27 @@ export const JOINS = `
 
 export function transferOf(row: TextRow): PastTransfer {
   const text = (column: string): string => row[column] ?? '';
-  const timestamp = whole(row['time']);
-  const scale = row['scale'] === null ? 0 : whole(row['scale']);
-  const expiresAt = optional(row['expires_at']);
-  const effectiveTime = optional(row['effective_time']);
-  const importedTime = optional(row['imported_time']);
+  const timestamp = parseSafeInteger(row['time']);
+  const scale = row['scale'] === null ? 0 : parseSafeInteger(row['scale']);
+  const expiresAt = optionalInteger(row['expires_at']);
+  const effectiveTime = optionalInteger(row['effective_time']);
+  const importedTime = optionalInteger(row['imported_time']);
   return {
-    ...{ offset: whole(row['log_offset']), timestamp, id: text('id'), kind: text('kind') as PastTransfer['kind'] },
-    ...{ debitHandle: optional(row['debit_handle']) ?? 0, creditHandle: optional(row['credit_handle']) ?? 0 },
-    ...{ debitAccount: text('debit_account'), creditAccount: text('credit_account'), ledger: text('ledger') },
-    ...{ amount: text('amount'), moved: atScale(row['amount_moved'], scale), result: text('result') },
-    ...{ code: whole(row['code']), userData: text('user_data'), metadata: text('metadata') },
+    offset: parseSafeInteger(row['log_offset']),
+    timestamp,
+    id: text('id'),
+    kind: text('kind') as PastTransfer['kind'],
+    debitHandle: optionalInteger(row['debit_handle']) ?? 0,
+    creditHandle: optionalInteger(row['credit_handle']) ?? 0,
+    debitAccount: text('debit_account'),
+    creditAccount: text('credit_account'),
+    ledger: text('ledger'),
+    amount: text('amount'),
+    moved: formatAtScale(row['amount_moved'], scale),
+    result: text('result'),
+    code: parseSafeInteger(row['code']),
+    userData: text('user_data'),
+    metadata: text('metadata'),
     balancing: row['balancing'] === 'true',
     timeoutMs: expiresAt === undefined ? 0 : (expiresAt - timestamp) / MICROS_PER_MILLI,
     ...(row['refers_to'] !== null && { refersTo: text('refers_to') }),
@@ -76,11 +86,11 @@ export function transferOf(row: TextRow): PastTransfer {
 }
 
 function holdOf(row: TextRow, scale: number): PastHold {
-  const expiresAt = optional(row['hold_expires_at']);
+  const expiresAt = optionalInteger(row['hold_expires_at']);
   const resolvedBy = row['resolved_by'] ?? undefined;
   return {
-    number: whole(row['hold_number']),
-    amount: atScale(row['hold_amount'], scale),
+    number: parseSafeInteger(row['hold_number']),
+    amount: formatAtScale(row['hold_amount'], scale),
     status: (row['hold_status'] ?? 'pending') as PastHold['status'],
     ...(expiresAt !== undefined && { expiresAt }),
     ...(resolvedBy !== undefined && { resolvedBy }),
@@ -101,14 +111,14 @@ export function effectOn(row: TextRow, account: number): Effect {
   const isPayer = row['debit_handle'] === String(account);
   const side = isPayer ? 'payer' : 'payee';
   // Use the scale of the account's own ledger, since a refused transfer between two ledgers belongs to neither.
-  const scale = whole(row[`${side}_scale`]);
-  const minor = (column: string): bigint => (row['result'] === 'ok' ? minorOf(row[column], scale) : 0n);
+  const scale = parseSafeInteger(row[`${side}_scale`]);
+  const minor = (column: string): bigint => (row['result'] === 'ok' ? parseMinorUnits(row[column], scale) : 0n);
   const moved = minor('amount_moved');
   return {
     side: isPayer ? 'debit' : 'credit',
     change: isPayer ? -moved : moved,
     pendingChange: minor('amount_held') - minor('amount_released'),
-    posted: minorOf(row[`${side}_credits`], scale) - minorOf(row[`${side}_debits`], scale),
+    posted: parseMinorUnits(row[`${side}_credits`], scale) - parseMinorUnits(row[`${side}_debits`], scale),
     scale,
   };
 }
@@ -123,6 +133,6 @@ export function entryOf({ side, change, pendingChange, scale }: Effect, posted: 
   };
 }
 
-function optional(text: string | null | undefined): number | undefined {
-  return text === null || text === undefined ? undefined : whole(text);
+function optionalInteger(text: string | null | undefined): number | undefined {
+  return text === null || text === undefined ? undefined : parseSafeInteger(text);
 }

@@ -3,24 +3,24 @@
  * that pass the filters, and reports how far it has read. This way no query occupies the database for long, whatever
  * its filters are.
  */
-import { type ListPlace, type TransfersQuestion } from '../../ledger/history';
+import { type ListCursor, type PastTransfersQuery } from '../../ledger/history';
 import { type TextRow } from '../database';
-import { whole } from './exact-text';
+import { parseSafeInteger } from './exact-text';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
-import { microsOf, momentOf } from './sql-parts';
+import { microsSql, timestampSql } from './sql-parts';
 import { COLUMNS, JOINS, KIND } from './transfer-row';
 
 /**
  * Selects the index to scan. If `dated` is true, the scan covers only transfers with an explicit effective time, in
  * that order. Otherwise it is in offset order.
  */
-export interface Walk {
-  readonly along: 'all' | 'debit' | 'credit' | 'ids';
+export interface IndexScan {
+  readonly index: 'all' | 'debit' | 'credit' | 'ids';
   readonly dated: boolean;
   readonly newestFirst: boolean;
 }
 
-const ACCESS: Record<Walk['along'], string> = {
+const INDEX_CONDITIONS: Record<IndexScan['index'], string> = {
   all: '$2::text IS NULL',
   debit: 't.debit_account = $2::text::bigint',
   credit: 't.credit_account = $2::text::bigint',
@@ -51,8 +51,8 @@ function amount(): string {
 /** Returns the condition for rows after the position ($3, $4), up to $5. */
 function ascendingRange(dated: boolean): string {
   return dated
-    ? `t.effective_time IS NOT NULL AND (t.effective_time, t.log_offset) > (${momentOf('$3')}, $4::text::bigint)
-       AND (t.effective_time, t.log_offset) < (coalesce(${momentOf('$5')}, timestamptz 'infinity'),
+    ? `t.effective_time IS NOT NULL AND (t.effective_time, t.log_offset) > (${timestampSql('$3')}, $4::text::bigint)
+       AND (t.effective_time, t.log_offset) < (coalesce(${timestampSql('$5')}, timestamptz 'infinity'),
                                                CASE WHEN $5::text IS NULL THEN ${2n ** 63n - 1n} ELSE -1 END)
        AND t.log_offset <= $6::text::bigint`
     : `$3::text IS NOT NULL AND t.log_offset > $4::text::bigint
@@ -62,25 +62,25 @@ function ascendingRange(dated: boolean): string {
 /** Returns the condition for rows before the position ($3, $4), down to $5. */
 function descendingRange(dated: boolean): string {
   return dated
-    ? `t.effective_time IS NOT NULL AND (t.effective_time, t.log_offset) < (${momentOf('$3')}, $4::text::bigint)
-       AND t.effective_time >= coalesce(${momentOf('$5')}, timestamptz '-infinity') AND t.log_offset <= $6::text::bigint`
+    ? `t.effective_time IS NOT NULL AND (t.effective_time, t.log_offset) < (${timestampSql('$3')}, $4::text::bigint)
+       AND t.effective_time >= coalesce(${timestampSql('$5')}, timestamptz '-infinity') AND t.log_offset <= $6::text::bigint`
     : `$3::text IS NOT NULL AND t.log_offset < $4::text::bigint
        AND t.log_offset > $5::text::bigint AND t.log_offset <= $6::text::bigint`;
 }
 
-function statementOf({ along, dated, newestFirst }: Walk): HistoryStatement {
+function statementOf({ index, dated, newestFirst }: IndexScan): HistoryStatement {
   const range = newestFirst ? descendingRange(dated) : ascendingRange(dated);
   const columns = dated ? ['effective_time', 'log_offset'] : ['log_offset'];
   const order = (alias: string, backwards: boolean): string =>
     columns.map((column) => `${alias}.${column}${backwards ? ' DESC' : ''}`).join(', ');
   return {
-    name: `history transfers ${along}${dated ? ' dated' : ''}${newestFirst ? ' newest first' : ''}`,
+    name: `history transfers ${index}${dated ? ' dated' : ''}${newestFirst ? ' newest first' : ''}`,
     sql: `
 WITH w AS MATERIALIZED (
   SELECT t.* FROM ledger.transfers t
-   WHERE t.partition = $1::text::integer AND ${ACCESS[along]} AND ${range}
+   WHERE t.partition = $1::text::integer AND ${INDEX_CONDITIONS[index]} AND ${range}
    ORDER BY ${order('t', newestFirst)} LIMIT $7::text::bigint)
-SELECT e.seen::text, ${microsOf(`z.${dated ? 'effective_time' : 'time'}`)} AS seen_time, z.log_offset::text AS seen_offset, f.*
+SELECT e.seen::text, ${microsSql(`z.${dated ? 'effective_time' : 'time'}`)} AS seen_time, z.log_offset::text AS seen_offset, f.*
   FROM (SELECT count(*) AS seen FROM w) e
   LEFT JOIN LATERAL (SELECT w.* FROM w ORDER BY ${order('w', !newestFirst)} LIMIT 1) z ON true
   LEFT JOIN LATERAL (
@@ -91,22 +91,22 @@ SELECT e.seen::text, ${microsOf(`z.${dated ? 'effective_time' : 'time'}`)} AS se
 }
 
 const STATEMENTS = new Map<string, HistoryStatement>();
-for (const along of ['all', 'debit', 'credit', 'ids'] as const) {
+for (const index of ['all', 'debit', 'credit', 'ids'] as const) {
   for (const dated of [false, true]) {
     for (const newestFirst of [false, true]) {
-      const walk = { along, dated, newestFirst };
-      STATEMENTS.set(keyOf(walk), statementOf(walk));
+      const scan = { index, dated, newestFirst };
+      STATEMENTS.set(keyOf(scan), statementOf(scan));
     }
   }
 }
 
-function keyOf({ along, dated, newestFirst }: Walk): string {
-  return `${along} ${dated} ${newestFirst}`;
+function keyOf({ index, dated, newestFirst }: IndexScan): string {
+  return `${index} ${dated} ${newestFirst}`;
 }
 
 /** The bounds of a scan, which starts after `after` and ends at `until`. */
 export interface Bounds {
-  readonly after: ListPlace;
+  readonly after: ListCursor;
   /**
    * The end of the scan, or undefined if it is unbounded.
    * - Oldest first: the last offset of the range, or for a dated scan its exclusive end time.
@@ -114,57 +114,61 @@ export interface Bounds {
    */
   readonly until: number | undefined;
   /** The last offset that is visible to the query. */
-  readonly reflected: number;
+  readonly visible: number;
 }
 
 export interface Window {
   readonly rows: readonly TextRow[];
   /** The position up to which the window was scanned, or undefined if the scan reached its end. */
-  readonly seen: ListPlace | undefined;
+  readonly scannedTo: ListCursor | undefined;
 }
 
-export async function windowOf(
+export async function readWindow(
   database: HistoryDatabase,
   group: number,
-  walk: Walk,
-  question: TransfersQuestion,
+  scan: IndexScan,
+  query: PastTransfersQuery,
   bounds: Bounds,
-  size: { readonly look: number; readonly give: number },
+  size: { readonly scanLimit: number; readonly resultLimit: number },
 ): Promise<Window> {
-  const statement = STATEMENTS.get(keyOf(walk));
-  if (!statement) throw new Error(`There is no statement that scans the index ${walk.along}.`);
-  const { account, side, ledger, kinds, results, codes, minAmount, maxAmount, by } = question;
+  const statement = STATEMENTS.get(keyOf(scan));
+  if (!statement) throw new Error(`There is no statement that scans the index ${scan.index}.`);
+  const { account, side, ledger, kinds, results, codes, minAmount, maxAmount, by } = query;
   const json = (values: readonly unknown[] | undefined): string | null =>
     values === undefined ? null : JSON.stringify(values);
   const number = (value: number | undefined): string | null => (value === undefined ? null : String(value));
-  const subject = walk.along === 'ids' ? json(question.ids ?? []) : walk.along === 'all' ? null : number(account);
+  const indexKey = scan.index === 'ids' ? json(query.ids ?? []) : scan.index === 'all' ? null : number(account);
   const found = await database.rows(statement, [
-    ...[String(group), subject, String(bounds.after.time), String(bounds.after.offset)],
-    ...[number(bounds.until), String(bounds.reflected), String(size.look), String(size.give)],
+    ...[String(group), indexKey, String(bounds.after.time), String(bounds.after.offset)],
+    ...[number(bounds.until), String(bounds.visible), String(size.scanLimit), String(size.resultLimit)],
     ...[number(account), side ?? null, ledger ?? null, json(kinds), json(results), json(codes?.map(String))],
-    ...[minAmount ?? null, maxAmount ?? null, by === 'posting' || walk.dated ? 'all' : 'undated'],
+    ...[minAmount ?? null, maxAmount ?? null, by === 'posting' || scan.dated ? 'all' : 'undated'],
   ]);
   const first = found[0];
   if (!first) throw new Error('The query for a window of transfers returned no row; expected at least one.');
   const rows = found.filter((row) => (row['log_offset'] ?? null) !== null);
-  if (whole(first['seen']) < size.look) return { rows, seen: cutShort(rows, size.give, by, undefined) };
-  const seen = { time: by === 'posting' ? 0 : whole(first['seen_time']), offset: whole(first['seen_offset']) };
-  return { rows, seen: cutShort(rows, size.give, by, seen) };
+  if (parseSafeInteger(first['seen']) < size.scanLimit)
+    return { rows, scannedTo: windowEnd(rows, size.resultLimit, by, undefined) };
+  const scannedTo = {
+    time: by === 'posting' ? 0 : parseSafeInteger(first['seen_time']),
+    offset: parseSafeInteger(first['seen_offset']),
+  };
+  return { rows, scannedTo: windowEnd(rows, size.resultLimit, by, scannedTo) };
 }
 
 /** If the result limit may have cut off matching rows, the window ends at the last row that was returned. */
-function cutShort(
+function windowEnd(
   rows: readonly TextRow[],
-  give: number,
-  by: TransfersQuestion['by'],
-  seen: ListPlace | undefined,
-): ListPlace | undefined {
+  resultLimit: number,
+  by: PastTransfersQuery['by'],
+  scannedTo: ListCursor | undefined,
+): ListCursor | undefined {
   const last = rows.at(-1);
-  return rows.length < give || !last ? seen : placeOf(last, by);
+  return rows.length < resultLimit || !last ? scannedTo : listPositionOf(last, by);
 }
 
 /** Returns the position of a row in list order. */
-export function placeOf(row: TextRow, by: TransfersQuestion['by']): ListPlace {
-  const time = by === 'posting' ? 0 : whole(row['effective_time'] ?? row['time']);
-  return { time, offset: whole(row['log_offset']) };
+export function listPositionOf(row: TextRow, by: PastTransfersQuery['by']): ListCursor {
+  const time = by === 'posting' ? 0 : parseSafeInteger(row['effective_time'] ?? row['time']);
+  return { time, offset: parseSafeInteger(row['log_offset']) };
 }

@@ -10,10 +10,10 @@ import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type ChangedAccounts } from './changed-accounts';
 import { type CopyRows } from './copy-rows';
-import { type AccountTerms, KnownAccount } from './known-account';
-import { type KnownAccounts } from './known-accounts';
-import { type KnownLedger, type KnownLedgers } from './known-ledgers';
-import { type Place } from './place';
+import { type AccountSettings, CachedAccount } from './known-account';
+import { type AccountCache } from './known-accounts';
+import { type CachedLedger, type LedgerCache } from './known-ledgers';
+import { type RecordContext } from './place';
 import { type NewRows } from './table-rows';
 
 /** The fields of a new account other than its limits and closed flag. */
@@ -27,13 +27,13 @@ interface AccountExtras {
 export class AccountRows {
   constructor(
     private readonly rows: NewRows,
-    private readonly ledgers: KnownLedgers,
-    private readonly accounts: KnownAccounts,
+    private readonly ledgers: LedgerCache,
+    private readonly accounts: AccountCache,
     private readonly changed: ChangedAccounts,
   ) {}
 
   /** Adds the row for a ledger that the record created. */
-  createdLedger(command: CreateLedgerCommand, number: number, { offset, time }: Place): void {
+  addLedger(command: CreateLedgerCommand, number: number, { offset, time }: RecordContext): void {
     const { ledgers } = this.rows;
     const { code, scale, defaultMinBalance, defaultMaxBalance } = command;
     const halfUp = command.rounding === 1;
@@ -55,7 +55,7 @@ export class AccountRows {
    * machine's rule: the ledger is created if the command is valid and its code is not in use. Ledgers are numbered in
    * order of creation.
    */
-  systemLedger(command: CreateLedgerCommand, place: Place): void {
+  addSystemLedger(command: CreateLedgerCommand, context: RecordContext): void {
     const { code, scale, rounding, defaultMinBalance: min = 0n, defaultMaxBalance: max = 0n } = command;
     const valid =
       isLedgerCode(code) &&
@@ -65,60 +65,60 @@ export class AccountRows {
       min >= -MAX_MINOR &&
       max >= 0n &&
       max <= MAX_MINOR;
-    if (valid && !this.ledgers.find(code)) this.createdLedger(command, this.ledgers.count + 1, place);
+    if (valid && !this.ledgers.find(code)) this.addLedger(command, this.ledgers.count + 1, context);
   }
 
   /** Adds the row for an account that the record opened explicitly. */
-  opened(command: OpenAccountCommand, outcome: OutcomeRow, place: Place): void {
+  addOpenedAccount(command: OpenAccountCommand, outcome: OutcomeRow, context: RecordContext): void {
     const ledger = this.ledgers.get(outcome.ledgerNumber);
     const min = limitOf(command.min, 'min', ledger);
     const max = limitOf(command.max, 'max', ledger);
-    this.add(outcome.creditHandle, command.name, ledger, { min, max, closed: false }, command, place);
+    this.add(outcome.creditHandle, command.name, ledger, { min, max, closed: false }, command, context);
   }
 
   /** Adds the row for an account that a transfer opened automatically, with the ledger's default limits. */
-  openedByTransfer(name: string, handle: number, ledger: KnownLedger, place: Place): void {
-    const terms = { min: ledger.defaultMinBalance, max: ledger.defaultMaxBalance, closed: false };
-    this.add(handle, name, ledger, terms, { userData: 0n, metadata: Buffer.alloc(0) }, place);
+  addAutoOpenedAccount(name: string, handle: number, ledger: CachedLedger, context: RecordContext): void {
+    const settings = { min: ledger.defaultMinBalance, max: ledger.defaultMaxBalance, closed: false };
+    this.add(handle, name, ledger, settings, { userData: 0n, metadata: Buffer.alloc(0) }, context);
   }
 
   /** Adds an in-transit account, which carries money between partitions. It has no limits and is closed to clients. */
-  openedInTransit(name: string, handle: number, ledger: KnownLedger, place: Place): void {
-    const terms = { min: undefined, max: undefined, closed: true };
-    this.add(handle, name, ledger, terms, { userData: 0n, metadata: Buffer.alloc(0) }, place);
+  addInTransitAccount(name: string, handle: number, ledger: CachedLedger, context: RecordContext): void {
+    const settings = { min: undefined, max: undefined, closed: true };
+    this.add(handle, name, ledger, settings, { userData: 0n, metadata: Buffer.alloc(0) }, context);
   }
 
   /** Adds the row for a successful or refused account update, with the account's settings before and after it. */
-  change(command: UpdateAccountCommand, outcome: OutcomeRow, place: Place): void {
+  addAccountChange(command: UpdateAccountCommand, outcome: OutcomeRow, context: RecordContext): void {
     const account = outcome.creditHandle === 0 ? undefined : this.accounts.get(outcome.creditHandle);
-    const before = account?.terms;
+    const before = account?.settings;
     if (account && outcome.result === ResultCode.OK) {
-      account.terms = changedTerms(account.terms, command, account.ledger);
-      this.changed.changeTerms(account);
+      account.settings = applyUpdate(account.settings, command, account.ledger);
+      this.changed.markSettingsChanged(account);
     }
     const { changes } = this.rows;
     changes.row();
-    changes.int4(place.group);
-    changes.int8(place.offset);
-    changes.timestamptz(place.time);
+    changes.int4(context.group);
+    changes.int8(context.offset);
+    changes.timestamptz(context.time);
     changes.ascii(resultName(outcome.result));
     if (account) changes.int8(account.handle);
     else changes.null();
     if (account) changes.null();
     else changes.text('name' in command.account ? command.account.name : `#${command.account.handle}`);
-    terms(changes, before, account?.ledger);
-    terms(changes, account?.terms, account?.ledger);
+    settings(changes, before, account?.ledger);
+    settings(changes, account?.settings, account?.ledger);
   }
 
   private add(
     handle: number,
     name: string,
-    ledger: KnownLedger,
-    terms: AccountTerms,
+    ledger: CachedLedger,
+    settings: AccountSettings,
     extras: AccountExtras,
-    { offset, time }: Place,
+    { offset, time }: RecordContext,
   ): void {
-    const account = new KnownAccount(handle, ledger, terms);
+    const account = new CachedAccount(handle, ledger, settings);
     this.accounts.add(account);
     this.changed.open(account);
     const { accounts } = this.rows;
@@ -126,9 +126,9 @@ export class AccountRows {
     accounts.int8(handle);
     accounts.text(name);
     accounts.ascii(ledger.code);
-    limitOrNull(accounts, terms.min, ledger.scale);
-    limitOrNull(accounts, terms.max, ledger.scale);
-    accounts.bool(terms.closed);
+    limitOrNull(accounts, settings.min, ledger.scale);
+    limitOrNull(accounts, settings.max, ledger.scale);
+    accounts.bool(settings.closed);
     accounts.numeric(extras.userData, 0);
     accounts.bytes(extras.metadata);
     accounts.timestamptz(time);
@@ -138,26 +138,26 @@ export class AccountRows {
   }
 }
 
-function changedTerms(
-  terms: AccountTerms,
+function applyUpdate(
+  settings: AccountSettings,
   { min, max, closed }: UpdateAccountCommand,
-  ledger: KnownLedger,
-): AccountTerms {
+  ledger: CachedLedger,
+): AccountSettings {
   return {
-    min: min === undefined ? terms.min : limitOf(min, 'min', ledger),
-    max: max === undefined ? terms.max : limitOf(max, 'max', ledger),
-    closed: closed ?? terms.closed,
+    min: min === undefined ? settings.min : limitOf(min, 'min', ledger),
+    max: max === undefined ? settings.max : limitOf(max, 'max', ledger),
+    closed: closed ?? settings.closed,
   };
 }
 
-function terms(rows: CopyRows, of: AccountTerms | undefined, ledger: KnownLedger | undefined): void {
-  limitOrNull(rows, of?.min, ledger?.scale ?? 0);
-  limitOrNull(rows, of?.max, ledger?.scale ?? 0);
-  if (of === undefined) rows.null();
-  else rows.bool(of.closed);
+function settings(rows: CopyRows, values: AccountSettings | undefined, ledger: CachedLedger | undefined): void {
+  limitOrNull(rows, values?.min, ledger?.scale ?? 0);
+  limitOrNull(rows, values?.max, ledger?.scale ?? 0);
+  if (values === undefined) rows.null();
+  else rows.bool(values.closed);
 }
 
-function limitOf(spec: LimitSpec, side: 'min' | 'max', ledger: KnownLedger): bigint | undefined {
+function limitOf(spec: LimitSpec, side: 'min' | 'max', ledger: CachedLedger): bigint | undefined {
   if (spec.kind === 'none') return undefined;
   if (spec.kind === 'default') return side === 'min' ? ledger.defaultMinBalance : ledger.defaultMaxBalance;
   const limit = minorFromLimit(spec.text, side, ledger.scale);

@@ -1,11 +1,11 @@
-import { type KnownAccount } from './known-account';
+import { type CachedAccount } from './known-account';
 
-const FIRST_SLOTS = 1024;
+const INITIAL_SLOTS = 1024;
 /**
  * 2^32 divided by the golden ratio, which scatters consecutive keys (Knuth, The Art of Computer Programming, vol. 3,
  * 6.4).
  */
-const SPREAD = 0x9e3779b1;
+const HASH_MULTIPLIER = 0x9e3779b1;
 
 /**
  * A hash table of accounts by handle, with open addressing and a load factor of at most one half. Each row needs four
@@ -14,37 +14,37 @@ const SPREAD = 0x9e3779b1;
  */
 export class AccountSlots {
   /** The handle in each slot, or 0 if the slot is free. */
-  private handles = new Float64Array(FIRST_SLOTS);
-  private accounts: (KnownAccount | undefined)[] = Array.from({ length: FIRST_SLOTS });
+  private handles = new Float64Array(INITIAL_SLOTS);
+  private accounts: (CachedAccount | undefined)[] = Array.from({ length: INITIAL_SLOTS });
   /** For each slot, 1 if its account has been looked up. */
-  private marks = new Uint8Array(FIRST_SLOTS);
-  private taken = 0;
+  private marks = new Uint8Array(INITIAL_SLOTS);
+  private usedSlots = 0;
   private marked = 0;
 
   /** Number of accounts that have been looked up since the last {@link retainAccessed}. */
-  get asked(): number {
+  get accessedCount(): number {
     return this.marked;
   }
 
-  find(handle: number): KnownAccount | undefined {
-    const slot = this.ask(handle);
+  find(handle: number): CachedAccount | undefined {
+    const slot = this.findSlot(handle);
     return slot < 0 ? undefined : this.accounts[slot];
   }
 
   has(handle: number): boolean {
-    return this.ask(handle) >= 0;
+    return this.findSlot(handle) >= 0;
   }
 
   /** Adds an account that is not in the table yet, and marks it as looked up. */
-  add(account: KnownAccount): void {
-    if (this.taken * 2 >= this.handles.length) this.grow();
+  add(account: CachedAccount): void {
+    if (this.usedSlots * 2 >= this.handles.length) this.grow();
     this.put(account, 1);
-    this.taken++;
+    this.usedSlots++;
     this.marked++;
   }
 
   /** Returns a new table that contains only the accounts that have been looked up, with their marks cleared. */
-  keepAsked(): AccountSlots {
+  retainAccessed(): AccountSlots {
     const kept = new AccountSlots();
     this.accounts.forEach((account, slot) => {
       if (account !== undefined && this.marks[slot] === 1) kept.add(account);
@@ -58,7 +58,7 @@ export class AccountSlots {
    * Finds a handle and marks it as looked up.
    * @returns its slot, or -1 if it is not in the table
    */
-  private ask(handle: number): number {
+  private findSlot(handle: number): number {
     const { handles, marks } = this;
     const mask = handles.length - 1;
     for (let slot = slotOf(handle, mask); ; slot = (slot + 1) & mask) {
@@ -84,7 +84,7 @@ export class AccountSlots {
     });
   }
 
-  private put(account: KnownAccount, marked: number): void {
+  private put(account: CachedAccount, marked: number): void {
     const { handles } = this;
     const mask = handles.length - 1;
     let slot = slotOf(account.handle, mask);
@@ -97,5 +97,5 @@ export class AccountSlots {
 
 /** Handles are sequential, so their lower 32 bits are enough to distinguish them. */
 function slotOf(handle: number, mask: number): number {
-  return (Math.imul(handle, SPREAD) >>> 8) & mask;
+  return (Math.imul(handle, HASH_MULTIPLIER) >>> 8) & mask;
 }

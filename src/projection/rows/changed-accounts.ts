@@ -1,21 +1,21 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type ChangedBalance } from './balance-updates';
-import { type KnownAccount } from './known-account';
+import { type CachedAccount } from './known-account';
 import { type CopyRows } from './copy-rows';
 
 /** The accounts that one change set modifies. Each row is updated once, however many records touch it. */
 export class ChangedAccounts {
-  private readonly accounts: KnownAccount[] = [];
-  private readonly changedTerms: KnownAccount[] = [];
+  private readonly accounts: CachedAccount[] = [];
+  private readonly withChangedSettings: CachedAccount[] = [];
   private changed: ChangedBalance[] = [];
-  private terms: string[] = [];
+  private settings: string[] = [];
 
-  get termUpdates(): number {
-    return this.changedTerms.length;
+  get settingsUpdateCount(): number {
+    return this.withChangedSettings.length;
   }
 
   /** Must be called before the account is changed. */
-  touch(account: KnownAccount): void {
+  touch(account: CachedAccount): void {
     if (account.changedIn === this) return;
     account.changedIn = this;
     account.versionBefore = account.version;
@@ -23,15 +23,15 @@ export class ChangedAccounts {
   }
 
   /** Registers a new account, which has no row yet. */
-  open(account: KnownAccount): void {
+  open(account: CachedAccount): void {
     this.touch(account);
     account.openedIn = this;
   }
 
-  changeTerms(account: KnownAccount): void {
-    if (account.termsChangedIn === this) return;
-    account.termsChangedIn = this;
-    this.changedTerms.push(account);
+  markSettingsChanged(account: CachedAccount): void {
+    if (account.settingsChangedIn === this) return;
+    account.settingsChangedIn = this;
+    this.withChangedSettings.push(account);
   }
 
   /**
@@ -41,7 +41,7 @@ export class ChangedAccounts {
   end(balances: CopyRows): void {
     this.copyOpened(balances);
     this.changed = this.accounts.filter((account) => account.openedIn !== this).map(balanceOf);
-    this.terms = this.termsNow();
+    this.settings = this.buildSettingsArrays();
   }
 
   /** The new balances of accounts that already had a row. Only valid after {@link end}. */
@@ -50,8 +50,8 @@ export class ChangedAccounts {
   }
 
   /** Array literals of handle, minimum, maximum and closed for the updated accounts. Only valid after {@link end}. */
-  termArrays(): readonly string[] {
-    return this.terms;
+  settingsArrays(): readonly string[] {
+    return this.settings;
   }
 
   private copyOpened(balances: CopyRows): void {
@@ -69,19 +69,19 @@ export class ChangedAccounts {
     }
   }
 
-  private termsNow(): string[] {
+  private buildSettingsArrays(): string[] {
     const columns: (string | number)[][] = [[], [], [], []];
-    for (const { handle, ledger, terms } of this.changedTerms) {
+    for (const { handle, ledger, settings } of this.withChangedSettings) {
       columns[0]?.push(handle);
-      columns[1]?.push(limitText(terms.min, ledger.scale) ?? 'NULL');
-      columns[2]?.push(limitText(terms.max, ledger.scale) ?? 'NULL');
-      columns[3]?.push(String(terms.closed));
+      columns[1]?.push(limitText(settings.min, ledger.scale) ?? 'NULL');
+      columns[2]?.push(limitText(settings.max, ledger.scale) ?? 'NULL');
+      columns[3]?.push(String(settings.closed));
     }
     return columns.map((column) => `{${column.join(',')}}`);
   }
 }
 
-function balanceOf(account: KnownAccount): ChangedBalance {
+function balanceOf(account: CachedAccount): ChangedBalance {
   const { credits, creditsPending, debits, debitsPending, handle, lastOffset, ledger, version, versionBefore } =
     account;
   const totals = { debits, credits, debitsPending, creditsPending };

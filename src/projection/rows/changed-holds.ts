@@ -1,6 +1,6 @@
 import { type CopyRows } from './copy-rows';
 import { type Queries } from '../database';
-import { narrowed, type Quantity } from './exact-sum';
+import { toQuantity, type Quantity } from './exact-sum';
 import { minorUnits } from './known-ledgers';
 
 export type HoldEnd = 'posted' | 'voided' | 'expired';
@@ -20,7 +20,7 @@ interface NewHold {
 
 /** The holds that are created or ended in one change set. */
 export class ChangedHolds {
-  private readonly made = new Map<number, NewHold>();
+  private readonly created = new Map<number, NewHold>();
   private readonly ends = new Map<number, { readonly status: HoldEnd; readonly offset: number }>();
   /** Amounts of holds that were loaded from the database. */
   private readonly amounts = new Map<number, Quantity>();
@@ -30,13 +30,14 @@ export class ChangedHolds {
   /** Number of existing rows that have to be updated. */
   get updates(): number {
     let count = 0;
-    for (const number of this.ends.keys()) if (!this.made.has(number)) count++;
+    for (const number of this.ends.keys()) if (!this.created.has(number)) count++;
     return count;
   }
 
-  make(hold: NewHold): void {
-    if (this.made.has(hold.number)) throw new Error(`Hold ${hold.number} is created by the log for the second time.`);
-    this.made.set(hold.number, hold);
+  create(hold: NewHold): void {
+    if (this.created.has(hold.number))
+      throw new Error(`Hold ${hold.number} is created by the log for the second time.`);
+    this.created.set(hold.number, hold);
   }
 
   end(number: number, status: HoldEnd, offset: number): void {
@@ -46,7 +47,7 @@ export class ChangedHolds {
 
   /** @throws Error if the hold was neither created in this change set nor loaded from the database */
   amountOf(number: number): Quantity {
-    const amount = this.made.get(number)?.amount ?? this.amounts.get(number);
+    const amount = this.created.get(number)?.amount ?? this.amounts.get(number);
     if (amount === undefined)
       throw new Error(`An outcome names hold ${number}, which no earlier record of the log created.`);
     return amount;
@@ -59,12 +60,12 @@ export class ChangedHolds {
       'SELECT number, amount FROM ledger.holds WHERE partition = $1::text::integer AND number = ANY (ARRAY(SELECT unnest($2::text::bigint[])))',
       [String(this.group), `{${numbers.join(',')}}`],
     );
-    for (const row of rows) this.amounts.set(Number(row['number']), narrowed(minorUnits(row['amount']) ?? 0n));
+    for (const row of rows) this.amounts.set(Number(row['number']), toQuantity(minorUnits(row['amount']) ?? 0n));
   }
 
   /** Writes the rows of the holds that were created in this change set, in their final state. */
-  copyMade(rows: CopyRows): void {
-    for (const hold of this.made.values()) {
+  writeNewRows(rows: CopyRows): void {
+    for (const hold of this.created.values()) {
       const end = this.ends.get(hold.number);
       rows.row();
       rows.int4(this.group);
@@ -85,7 +86,7 @@ export class ChangedHolds {
   endArrays(): string[] {
     const columns: (string | number)[][] = [[], [], []];
     for (const [number, { status, offset }] of this.ends) {
-      if (this.made.has(number)) continue;
+      if (this.created.has(number)) continue;
       columns[0]?.push(number);
       columns[1]?.push(status);
       columns[2]?.push(offset);

@@ -1,7 +1,7 @@
 import { NUMERIC_MAX_BYTES, writeNumeric } from './numeric-wire';
 
 /** Size of one buffer. Rows are written to a list of buffers, so that no buffer ever has to be copied to grow. */
-const PIECE_BYTES = 256 * 1024;
+const BUFFER_BYTES = 256 * 1024;
 /** Signature, flags and header extension length (PostgreSQL manual, COPY, "Binary Format"). */
 const HEADER = Buffer.from('PGCOPY\n\xff\r\n\0\0\0\0\0\0\0\0\0', 'latin1');
 const TRAILER = Buffer.from([0xff, 0xff]);
@@ -10,30 +10,30 @@ export const POSTGRES_EPOCH = 946_684_800_000_000;
 /** The timestamp value `infinity` (src/include/datatype/timestamp.h, DT_NOEND). */
 const INFINITY = 2n ** 63n - 1n;
 const TWO_TO_32 = 2 ** 32;
-const NOTHING = Buffer.alloc(0);
+const EMPTY_BUFFER = Buffer.alloc(0);
 
 /**
  * Encodes rows in the binary format of COPY. Call {@link row}, then one method per column, in column order. Each method
  * must match the column's type, because Postgres does not convert the bytes.
  */
 export class CopyRows {
-  private readonly pieces: Buffer[] = [HEADER];
+  private readonly buffers: Buffer[] = [HEADER];
   /** The current buffer. It is allocated with the first row, because most tables get no rows in a given change set. */
-  protected piece: Buffer = NOTHING;
+  protected buffer: Buffer = EMPTY_BUFFER;
   protected at = 0;
-  private missing = 0;
+  private remainingFields = 0;
   /** Number of rows that have been started. */
   count = 0;
 
   /** @param columnCount the number of columns in each row */
-  constructor(protected readonly fieldsOfRow: number) {}
+  constructor(protected readonly columnCount: number) {}
 
   row(): void {
-    if (this.missing !== 0) this.refuseIncomplete();
+    if (this.remainingFields !== 0) this.throwIncompleteRow();
     this.reserve(2);
-    this.piece[this.at++] = this.fieldsOfRow >>> 8;
-    this.piece[this.at++] = this.fieldsOfRow;
-    this.missing = this.fieldsOfRow;
+    this.buffer[this.at++] = this.columnCount >>> 8;
+    this.buffer[this.at++] = this.columnCount;
+    this.remainingFields = this.columnCount;
     this.count++;
   }
 
@@ -44,20 +44,20 @@ export class CopyRows {
   /** Writes NULL to each of the next `count` columns. */
   nulls(count: number): void {
     this.reserve(4 * count);
-    this.missing -= count;
+    this.remainingFields -= count;
     // NULL is encoded as a length of -1, which has all bits set.
-    this.piece.fill(0xff, this.at, this.at + 4 * count);
+    this.buffer.fill(0xff, this.at, this.at + 4 * count);
     this.at += 4 * count;
   }
 
   bool(value: boolean): void {
     this.field(1);
-    this.piece[this.at++] = value ? 1 : 0;
+    this.buffer[this.at++] = value ? 1 : 0;
   }
 
   int4(value: number): void {
     this.field(4);
-    this.word(value);
+    this.writeUint32(value);
   }
 
   /** @param value a safe integer */
@@ -65,8 +65,8 @@ export class CopyRows {
     if (!Number.isSafeInteger(value)) throw new Error(`A bigint column takes safe integers; ${value} is not one.`);
     this.field(8);
     // Both halves are written modulo 2^32, which yields the two's complement representation.
-    this.word(Math.floor(value / TWO_TO_32));
-    this.word(value);
+    this.writeUint32(Math.floor(value / TWO_TO_32));
+    this.writeUint32(value);
   }
 
   /** @param micros microseconds since the Unix epoch */
@@ -77,7 +77,7 @@ export class CopyRows {
   /** Writes the timestamp `infinity`. */
   infinity(): void {
     this.field(8);
-    this.at = this.piece.writeBigInt64BE(INFINITY, this.at);
+    this.at = this.buffer.writeBigInt64BE(INFINITY, this.at);
   }
 
   /**
@@ -86,10 +86,10 @@ export class CopyRows {
    */
   numeric(minor: bigint | number, scale: number): void {
     this.reserve(4 + NUMERIC_MAX_BYTES);
-    this.missing--;
+    this.remainingFields--;
     const before = this.at;
-    const end = writeNumeric(this.piece, before + 4, minor, scale);
-    this.word(end - before - 4);
+    const end = writeNumeric(this.buffer, before + 4, minor, scale);
+    this.writeUint32(end - before - 4);
     this.at = end;
   }
 
@@ -97,38 +97,38 @@ export class CopyRows {
   text(value: string): void {
     const length = Buffer.byteLength(value);
     this.field(length);
-    this.at += this.piece.write(value, this.at, length, 'utf8');
+    this.at += this.buffer.write(value, this.at, length, 'utf8');
   }
 
   /** A faster alternative to {@link text} for ASCII-only values, such as result names, ledger codes and UUIDs. */
   ascii(value: string): void {
     const { length } = value;
     this.field(length);
-    const { piece } = this;
+    const { buffer } = this;
     let { at } = this;
     // The values are so short that a loop is faster than a native call.
-    for (let i = 0; i < length; i++) piece[at++] = value.charCodeAt(i);
+    for (let i = 0; i < length; i++) buffer[at++] = value.charCodeAt(i);
     this.at = at;
   }
 
   bytes(value: Uint8Array): void {
     this.field(value.length);
-    this.piece.set(value, this.at);
+    this.buffer.set(value, this.at);
     this.at += value.length;
   }
 
   /** Number of bytes written so far. */
   get byteLength(): number {
-    return this.pieces.reduce((sum, piece) => sum + piece.length, this.at);
+    return this.buffers.reduce((sum, buffer) => sum + buffer.length, this.at);
   }
 
   /** Returns the complete COPY data. No rows can be added afterwards. */
   finish(): readonly Buffer[] {
-    if (this.missing !== 0) this.refuseIncomplete();
-    this.pieces.push(this.piece.subarray(0, this.at), TRAILER);
-    this.piece = NOTHING;
+    if (this.remainingFields !== 0) this.throwIncompleteRow();
+    this.buffers.push(this.buffer.subarray(0, this.at), TRAILER);
+    this.buffer = EMPTY_BUFFER;
     this.at = 0;
-    return this.pieces;
+    return this.buffers;
   }
 
   /**
@@ -137,28 +137,28 @@ export class CopyRows {
    */
   private field(length: number): void {
     this.reserve(4 + length);
-    this.missing--;
-    this.word(length);
+    this.remainingFields--;
+    this.writeUint32(length);
   }
 
   /** Writes 32 bits, big-endian. Writing byte by byte takes a third of the time of Buffer's methods. */
-  private word(value: number): void {
-    const { at, piece } = this;
-    piece[at] = value >>> 24;
-    piece[at + 1] = value >>> 16;
-    piece[at + 2] = value >>> 8;
-    piece[at + 3] = value;
+  private writeUint32(value: number): void {
+    const { at, buffer } = this;
+    buffer[at] = value >>> 24;
+    buffer[at + 1] = value >>> 16;
+    buffer[at + 2] = value >>> 8;
+    buffer[at + 3] = value;
     this.at = at + 4;
   }
 
   protected reserve(bytes: number): void {
-    if (this.at + bytes <= this.piece.length) return;
-    this.pieces.push(this.piece.subarray(0, this.at));
-    this.piece = Buffer.allocUnsafe(Math.max(PIECE_BYTES, bytes));
+    if (this.at + bytes <= this.buffer.length) return;
+    this.buffers.push(this.buffer.subarray(0, this.at));
+    this.buffer = Buffer.allocUnsafe(Math.max(BUFFER_BYTES, bytes));
     this.at = 0;
   }
 
-  private refuseIncomplete(): never {
-    throw new Error(`Row ${this.count} of a copy lacks ${this.missing} of its ${this.fieldsOfRow} fields.`);
+  private throwIncompleteRow(): never {
+    throw new Error(`Row ${this.count} of a copy lacks ${this.remainingFields} of its ${this.columnCount} fields.`);
   }
 }

@@ -1,12 +1,12 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 import { plus, type Quantity } from './exact-sum';
-import { type KnownAccount } from './known-account';
+import { type CachedAccount } from './known-account';
 
 /** Bucket width of each level in microseconds: an exact moment, an hour and a day. */
 const BUCKETS = [0, 3_600_000_000, 86_400_000_000] as const;
 
 interface Total {
-  readonly account: KnownAccount;
+  readonly account: CachedAccount;
   readonly byEffective: boolean;
   /** Index in {@link BUCKETS}. */
   readonly level: number;
@@ -33,7 +33,7 @@ export class DatedTotals {
    * @param effective the transfer's effective time
    * @param posted the transfer's posting time
    */
-  move(payer: KnownAccount, payee: KnownAccount, amount: Quantity, effective: number, posted: number): void {
+  addTransfer(payer: CachedAccount, payee: CachedAccount, amount: Quantity, effective: number, posted: number): void {
     for (const [time, byEffective] of [
       [effective, true],
       [posted, false],
@@ -42,9 +42,9 @@ export class DatedTotals {
       if (!Number.isSafeInteger(time)) continue;
       for (const [level, width] of BUCKETS.entries()) {
         const at = width === 0 ? time : Math.floor(time / width) * width;
-        const from = this.of(payer, byEffective, level, at);
+        const from = this.totalFor(payer, byEffective, level, at);
         from.debits = plus(from.debits, amount);
-        const to = this.of(payee, byEffective, level, at);
+        const to = this.totalFor(payee, byEffective, level, at);
         to.credits = plus(to.credits, amount);
       }
     }
@@ -66,7 +66,7 @@ export class DatedTotals {
     return columns.map((column) => `{${column.join(',')}}`);
   }
 
-  private of(account: KnownAccount, byEffective: boolean, level: number, at: number): Total {
+  private totalFor(account: CachedAccount, byEffective: boolean, level: number, at: number): Total {
     const key = `${account.handle} ${byEffective} ${level} ${at}`;
     let total = this.totals.get(key);
     if (!total) {

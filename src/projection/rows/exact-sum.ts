@@ -17,10 +17,10 @@ export function minus(a: Quantity, b: Quantity): Quantity {
     const difference = a - b;
     if (Number.isSafeInteger(difference)) return difference;
   }
-  return narrowed(BigInt(a) - BigInt(b));
+  return toQuantity(BigInt(a) - BigInt(b));
 }
 
-export function narrowed(value: bigint): Quantity {
+export function toQuantity(value: bigint): Quantity {
   const double = Number(value);
   return Number.isSafeInteger(double) ? double : value;
 }

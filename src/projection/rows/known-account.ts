@@ -1,9 +1,9 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 import { minus, plus, type Quantity } from './exact-sum';
-import { type KnownLedger } from './known-ledgers';
+import { type CachedLedger } from './known-ledgers';
 
 /** The properties of an account, other than its balance, that can change. */
-export interface AccountTerms {
+export interface AccountSettings {
   /** The balance limits in minor units; undefined means no limit. */
   readonly min: bigint | undefined;
   readonly max: bigint | undefined;
@@ -18,7 +18,7 @@ export interface Effect {
 }
 
 /** The state of an account after the records projected so far. The next row's running totals are computed from it. */
-export class KnownAccount {
+export class CachedAccount {
   debits: Quantity = 0;
   credits: Quantity = 0;
   debitsPending: Quantity = 0;
@@ -31,31 +31,31 @@ export class KnownAccount {
   changedIn: object | undefined;
   /** The change set that opened the account. The database has no row for it until that change set is committed. */
   openedIn: object | undefined;
-  termsChangedIn: object | undefined;
+  settingsChangedIn: object | undefined;
 
   constructor(
     readonly handle: number,
-    readonly ledger: KnownLedger,
-    public terms: AccountTerms,
+    readonly ledger: CachedLedger,
+    public settings: AccountSettings,
   ) {}
 
   /** Debits the account in the common case, where no hold is involved. */
   pay(amount: Quantity, offset: number): void {
     this.debits = plus(this.debits, amount);
-    this.count(offset);
+    this.recordChange(offset);
   }
 
   receive(amount: Quantity, offset: number): void {
     this.credits = plus(this.credits, amount);
-    this.count(offset);
+    this.recordChange(offset);
   }
 
-  payAs({ moved, held, released }: Effect, offset: number): void {
+  applyDebit({ moved, held, released }: Effect, offset: number): void {
     this.pay(moved, offset);
     this.debitsPending = minus(plus(this.debitsPending, held), released);
   }
 
-  receiveAs({ moved, held, released }: Effect, offset: number): void {
+  applyCredit({ moved, held, released }: Effect, offset: number): void {
     this.receive(moved, offset);
     this.creditsPending = minus(plus(this.creditsPending, held), released);
   }
@@ -65,7 +65,7 @@ export class KnownAccount {
     return formatMinor(BigInt(quantity), this.ledger.scale);
   }
 
-  private count(offset: number): void {
+  private recordChange(offset: number): void {
     this.version++;
     this.lastOffset = offset;
   }

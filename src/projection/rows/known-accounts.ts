@@ -1,19 +1,19 @@
 import { AccountSlots } from './account-slots';
 import { type Queries, type TextRow } from '../database';
-import { narrowed, type Quantity } from './exact-sum';
-import { KnownAccount } from './known-account';
-import { type KnownLedgers, minorUnits } from './known-ledgers';
+import { toQuantity, type Quantity } from './exact-sum';
+import { CachedAccount } from './known-account';
+import { type LedgerCache, minorUnits } from './known-ledgers';
 
 /** Number of accounts that are cached between transactions. Each takes about 300 bytes. */
-const KEPT = 200_000;
+const DEFAULT_CAPACITY = 200_000;
 
 /** A cache of recently used accounts. When it is full, the accounts not used since the last eviction are evicted. */
-export class KnownAccounts {
+export class AccountCache {
   private slots = new AccountSlots();
 
-  constructor(private readonly kept = KEPT) {}
+  constructor(private readonly capacity = DEFAULT_CAPACITY) {}
 
-  find(handle: number): KnownAccount | undefined {
+  find(handle: number): CachedAccount | undefined {
     return this.slots.find(handle);
   }
 
@@ -22,7 +22,7 @@ export class KnownAccounts {
   }
 
   /** @throws Error if the account was neither loaded from the database nor opened by an earlier record */
-  get(handle: number): KnownAccount {
+  get(handle: number): CachedAccount {
     const account = this.find(handle);
     if (account === undefined) {
       throw new Error(
@@ -32,25 +32,25 @@ export class KnownAccounts {
     return account;
   }
 
-  add(account: KnownAccount): void {
+  add(account: CachedAccount): void {
     if (this.find(account.handle))
       throw new Error(`Account ${account.handle} is opened by the log for the second time.`);
     this.slots.add(account);
   }
 
   /** Whether it is time to evict unused accounts. */
-  get areMany(): boolean {
-    return this.slots.asked >= this.kept / 2;
+  get needsEviction(): boolean {
+    return this.slots.accessedCount >= this.capacity / 2;
   }
 
   /** Evicts the accounts not used since the last eviction. Call this only once the database has their balances. */
-  forgetUnused(): void {
-    if (!this.areMany) return;
-    this.slots = this.slots.keepAsked();
+  evictUnused(): void {
+    if (!this.needsEviction) return;
+    this.slots = this.slots.retainAccessed();
   }
 
   /** Loads the given accounts from the database, skipping those that are cached or have no row. */
-  async load(database: Queries, handles: Iterable<number>, ledgers: KnownLedgers): Promise<void> {
+  async load(database: Queries, handles: Iterable<number>, ledgers: LedgerCache): Promise<void> {
     const missing: number[] = [];
     for (const handle of handles) if (this.find(handle) === undefined) missing.push(handle);
     if (missing.length === 0) return;
@@ -66,11 +66,11 @@ export class KnownAccounts {
   }
 }
 
-function accountOf(row: TextRow, ledgers: KnownLedgers): KnownAccount {
+function accountOf(row: TextRow, ledgers: LedgerCache): CachedAccount {
   const code = row['ledger'] ?? '';
   const ledger = ledgers.find(code);
   if (!ledger) throw new Error(`The database has account ${row['handle']} of ledger "${code}", but no such ledger.`);
-  const account = new KnownAccount(Number(row['handle']), ledger, {
+  const account = new CachedAccount(Number(row['handle']), ledger, {
     min: minorUnits(row['min_balance']),
     max: minorUnits(row['max_balance']),
     closed: row['closed'] === 'true',
@@ -86,5 +86,5 @@ function accountOf(row: TextRow, ledgers: KnownLedgers): KnownAccount {
 
 /** Parses a total. Postgres keeps the decimal places of the summed values, so the text is at the ledger's scale. */
 function quantity(text: string | null | undefined): Quantity {
-  return narrowed(minorUnits(text) ?? 0n);
+  return toQuantity(minorUnits(text) ?? 0n);
 }

@@ -1,7 +1,7 @@
 import { type Database } from '../database';
 
 /** The ledger properties needed to write transfer and account rows. Limits are in minor units; undefined means none. */
-export interface KnownLedger {
+export interface CachedLedger {
   readonly number: number;
   readonly code: string;
   readonly scale: number;
@@ -11,15 +11,15 @@ export interface KnownLedger {
 }
 
 /** Caches all ledgers, since there are few of them and they never change. */
-export class KnownLedgers {
-  private readonly byNumber = new Map<number, KnownLedger>();
-  private readonly byCode = new Map<string, KnownLedger>();
+export class LedgerCache {
+  private readonly byNumber = new Map<number, CachedLedger>();
+  private readonly byCode = new Map<string, CachedLedger>();
 
   get count(): number {
     return this.byNumber.size;
   }
 
-  add(ledger: KnownLedger): void {
+  add(ledger: CachedLedger): void {
     if (this.byNumber.has(ledger.number) || this.byCode.has(ledger.code)) {
       throw new Error(`Ledger ${ledger.number} (${ledger.code}) is created by the log for the second time.`);
     }
@@ -27,24 +27,24 @@ export class KnownLedgers {
     this.byCode.set(ledger.code, ledger);
   }
 
-  find(code: string): KnownLedger | undefined {
+  find(code: string): CachedLedger | undefined {
     return this.byCode.get(code);
   }
 
   /** @throws Error if no earlier record created the ledger; outcomes only refer to ledgers that exist */
-  get(number: number): KnownLedger {
+  get(number: number): CachedLedger {
     const ledger = this.byNumber.get(number);
     if (!ledger) throw new Error(`An outcome names ledger ${number}, which no earlier record of the log created.`);
     return ledger;
   }
 }
 
-export async function loadLedgers(database: Database): Promise<KnownLedgers> {
+export async function loadLedgers(database: Database): Promise<LedgerCache> {
   const { rows } = await database.query(
     `SELECT number::text, code, scale::text, rounding, default_min_balance::text AS min, default_max_balance::text AS max
        FROM ledger.ledgers ORDER BY number`,
   );
-  const ledgers = new KnownLedgers();
+  const ledgers = new LedgerCache();
   for (const row of rows) {
     ledgers.add({
       number: Number(row['number']),

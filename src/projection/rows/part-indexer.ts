@@ -1,12 +1,12 @@
 import { type Database, DatabaseLostError } from '../database';
-import { makeMissingIndexes, partsWithoutIndexes } from './transfer-parts';
+import { createMissingIndexes, partsWithoutIndexes } from './transfer-parts';
 
 /**
  * Builds the large indexes of full table parts on a separate connection while the next part is being loaded, which
  * keeps two cores busy.
  */
 export class PartIndexer {
-  private working: Promise<void> = Promise.resolve();
+  private queue: Promise<void> = Promise.resolve();
   private failure: Error | undefined;
   private database: Database | undefined;
   private isClosed = false;
@@ -17,14 +17,15 @@ export class PartIndexer {
    * Creates an indexer and queues the parts that an earlier session left without indexes. If no second connection is
    * available, it indexes those parts right away and returns undefined, and the session must build indexes itself.
    */
-  static async over(
+  static async create(
     database: Database,
-    openBeside: (() => Promise<Database>) | undefined,
+    openExtraConnection: (() => Promise<Database>) | undefined,
   ): Promise<PartIndexer | undefined> {
-    const indexer = openBeside && (await canBeOpened(openBeside)) ? new PartIndexer(openBeside) : undefined;
+    const indexer =
+      openExtraConnection && (await canConnect(openExtraConnection)) ? new PartIndexer(openExtraConnection) : undefined;
     for (const part of await partsWithoutIndexes(database)) {
       if (indexer) indexer.add(part);
-      else await makeMissingIndexes(database, part);
+      else await createMissingIndexes(database, part);
     }
     return indexer;
   }
@@ -34,18 +35,18 @@ export class PartIndexer {
    * @param part the name of the part
    */
   add(part: string): void {
-    this.working = this.working.then(() => this.make(part));
+    this.queue = this.queue.then(() => this.buildIndexes(part));
   }
 
   /** Throws if building an index has failed. No further indexes are built after a failure. */
-  check(): void {
+  throwIfFailed(): void {
     if (this.failure) throw this.failure;
   }
 
   /** Resolves when all queued indexes are built. Rejects if {@link throwIfFailed} would throw. */
-  async settled(): Promise<void> {
-    await this.working;
-    this.check();
+  async waitUntilIdle(): Promise<void> {
+    await this.queue;
+    this.throwIfFailed();
   }
 
   /**
@@ -54,28 +55,28 @@ export class PartIndexer {
   async close(): Promise<void> {
     this.isClosed = true;
     await this.database?.close();
-    await this.working;
+    await this.queue;
   }
 
-  private async make(part: string): Promise<void> {
+  private async buildIndexes(part: string): Promise<void> {
     if (this.isClosed || this.failure) return;
     try {
       const database = await this.open();
       this.database = database;
       try {
-        if (!this.isClosed) await makeMissingIndexes(database, part);
+        if (!this.isClosed) await createMissingIndexes(database, part);
       } finally {
         this.database = undefined;
         await database.close();
       }
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
-      this.failure = new Error(`The indexes of ledger.${part} could not be made: ${why}`, { cause: error });
+      const reason = error instanceof Error ? error.message : String(error);
+      this.failure = new Error(`The indexes of ledger.${part} could not be made: ${reason}`, { cause: error });
     }
   }
 }
 
-async function canBeOpened(open: () => Promise<Database>): Promise<boolean> {
+async function canConnect(open: () => Promise<Database>): Promise<boolean> {
   try {
     const database = await open();
     await database.close();

@@ -1,5 +1,5 @@
 /** The partition, offset and timestamp of a record. */
-export interface Place {
+export interface RecordContext {
   /** The record's partition. */
   readonly group: number;
   /** The record's offset, or -1 for a system record, which has none. */

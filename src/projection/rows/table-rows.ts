@@ -1,5 +1,5 @@
 import { CopyRows } from './copy-rows';
-import { UsualRows } from './usual-rows';
+import { PlainTransferRows } from './usual-rows';
 
 /** New rows of one table. */
 export interface TableRows {
@@ -20,11 +20,11 @@ export const TRANSFERS = 'ledger.transfers';
  * The columns written for a typical transfer; all others keep their defaults. If there is user data, its column goes
  * between this list and the next.
  */
-const USUAL = [
+const PLAIN_TRANSFER_COLUMNS = [
   ...['partition', 'log_offset', 'time', 'id', 'debit_account', 'credit_account', 'ledger', 'amount', 'amount_moved'],
   'code',
 ] as const;
-const TOTALS_OF_USUAL = ['payer_debits', 'payer_credits', 'payee_debits', 'payee_credits'] as const;
+const PLAIN_TOTAL_COLUMNS = ['payer_debits', 'payer_credits', 'payee_debits', 'payee_credits'] as const;
 
 const COLUMNS = {
   ledgers: [
@@ -99,8 +99,8 @@ const COLUMNS = {
     'group_index',
     'group_size',
   ],
-  usual: [...USUAL, ...TOTALS_OF_USUAL],
-  usualWithUserData: [...USUAL, 'user_data', ...TOTALS_OF_USUAL],
+  usual: [...PLAIN_TRANSFER_COLUMNS, ...PLAIN_TOTAL_COLUMNS],
+  usualWithUserData: [...PLAIN_TRANSFER_COLUMNS, 'user_data', ...PLAIN_TOTAL_COLUMNS],
   holds: [
     'partition',
     'number',
@@ -154,21 +154,25 @@ type TableName = keyof typeof COLUMNS;
 
 /** The new transfer rows on one side of the boundary. */
 class NewTransfers {
-  readonly any = rowsOf('transfers');
+  readonly general = rowsOf('transfers');
   /** Successful plain transfers between accounts that have nothing on hold. */
-  readonly usual = new UsualRows(false);
+  readonly usual = new PlainTransferRows(false);
   /**
    * Like `usual`, but with user data. Postgres checks `numeric(20, 0)` slowly, so zeros use the column default instead.
    */
-  readonly usualWithUserData = new UsualRows(true);
+  readonly usualWithUserData = new PlainTransferRows(true);
 
   get count(): number {
-    return this.any.count + this.usual.count + this.usualWithUserData.count;
+    return this.general.count + this.usual.count + this.usualWithUserData.count;
   }
 
   tables(isBeyond: boolean): readonly TransferTableRows[] {
-    const { any, usual, usualWithUserData } = this;
-    const kinds = [tableOf('usual', usual), tableOf('usualWithUserData', usualWithUserData), tableOf('transfers', any)];
+    const { general, usual, usualWithUserData } = this;
+    const kinds = [
+      tableOf('usual', usual),
+      tableOf('usualWithUserData', usualWithUserData),
+      tableOf('transfers', general),
+    ];
     return kinds.map((kind) => ({ ...kind, table: TRANSFERS, isBeyond }));
   }
 }
@@ -179,7 +183,7 @@ export class NewRows {
   readonly accounts = rowsOf('accounts');
   readonly balances = rowsOf('balances');
   readonly transfers = new NewTransfers();
-  readonly transfersBeyond = new NewTransfers();
+  readonly transfersPastBoundary = new NewTransfers();
   readonly holds = rowsOf('holds');
   readonly changes = rowsOf('account_changes');
   readonly batches = rowsOf('batches');
@@ -195,7 +199,7 @@ export class NewRows {
 
   /** Returns the row buffers for a transfer at this offset. */
   transfersAt(offset: number): NewTransfers {
-    return offset < this.boundary ? this.transfers : this.transfersBeyond;
+    return offset < this.boundary ? this.transfers : this.transfersPastBoundary;
   }
 
   tables(): readonly (TableRows | TransferTableRows)[] {
@@ -204,7 +208,7 @@ export class NewRows {
       tableOf('accounts', this.accounts),
       tableOf('balances', this.balances),
       ...this.transfers.tables(false),
-      ...this.transfersBeyond.tables(true),
+      ...this.transfersPastBoundary.tables(true),
       tableOf('holds', this.holds),
       tableOf('account_changes', this.changes),
       tableOf('batches', this.batches),

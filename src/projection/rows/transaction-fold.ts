@@ -12,40 +12,40 @@ import { PACKED_ROW_BYTES, readPackedRow } from '../../ledger/commands/packed-ro
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { AccountRows } from './account-rows';
 import { ChangedAccounts } from './changed-accounts';
-import { ChangedCrossings } from './changed-crossings';
+import { ChangedCrossTransfers } from './changed-crossings';
 import { ChangedHolds } from './changed-holds';
-import { CrossingRows } from './crossing-rows';
+import { CrossTransferRows } from './crossing-rows';
 import { type Checkpoint } from '../checkpoint';
 import { type Queries } from '../database';
 import { DatedTotals } from './dated-totals';
-import { type KnownAccounts } from './known-accounts';
-import { type KnownCrossings } from './known-crossings';
-import { type KnownLedgers } from './known-ledgers';
-import { type Place } from './place';
+import { type AccountCache } from './known-accounts';
+import { type CrossTransferCache } from './known-crossings';
+import { type LedgerCache } from './known-ledgers';
+import { type RecordContext } from './place';
 import { type FetchedBatch } from '../source';
 import { NewRows, type TableRows, type TransferTableRows } from './table-rows';
 import { TransferRows } from './transfer-rows';
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY_BUFFER = Buffer.alloc(0);
 
 /** The checkpoint after a transaction, and the time of its last batch in microseconds. */
 export type TransactionEnd = Checkpoint & { readonly batchTime: number };
 
 /** The cached state from which new rows are computed. */
-export interface KnownRows {
-  readonly ledgers: KnownLedgers;
-  readonly accounts: KnownAccounts;
-  readonly crossings: KnownCrossings;
+export interface ProjectionCaches {
+  readonly ledgers: LedgerCache;
+  readonly accounts: AccountCache;
+  readonly crossTransfers: CrossTransferCache;
 }
 
 /**
  * Accumulates consecutive batches into new rows, balance updates and a checkpoint, which are written in one database
  * transaction. It updates the cached accounts as it goes, so the cache must be discarded if the transaction fails.
  */
-export class TransactionFold {
+export class ChangeSet {
   readonly accounts = new ChangedAccounts();
   readonly holds: ChangedHolds;
-  readonly crossings = new ChangedCrossings();
+  readonly crossTransfers = new ChangedCrossTransfers();
   readonly dated = new DatedTotals();
   /** Number of records added, not counting system records, which have no offset. */
   records = 0;
@@ -54,21 +54,21 @@ export class TransactionFold {
   private readonly rows: NewRows;
   private readonly accountRows: AccountRows;
   private readonly transferRows: TransferRows;
-  private readonly crossingRows: CrossingRows;
-  private at: TransactionEnd;
+  private readonly crossTransferRows: CrossTransferRows;
+  private position: TransactionEnd;
   /** Offset of the first record in this change set. */
   readonly firstOffset: number;
 
   constructor(
     from: Checkpoint,
     private readonly group: number,
-    private readonly known: KnownRows,
+    private readonly caches: ProjectionCaches,
     /** Transfers at or past this offset are collected separately; see {@link NewRows}. */
     boundary = Infinity,
   ) {
-    const { ledgers, accounts } = known;
+    const { ledgers, accounts } = caches;
     this.rows = new NewRows(boundary);
-    this.at = { ...from, batchTime: 0 };
+    this.position = { ...from, batchTime: 0 };
     this.firstOffset = from.offset + 1;
     this.holds = new ChangedHolds(group);
     this.accountRows = new AccountRows(this.rows, ledgers, accounts, this.accounts);
@@ -81,42 +81,47 @@ export class TransactionFold {
       dated: this.dated,
       accountRows: this.accountRows,
     });
-    this.crossingRows = new CrossingRows({
-      ...{ rows: this.rows, ledgers, accounts, accountRows: this.accountRows, transferRows: this.transferRows },
-      ...{ known: known.crossings, changed: this.crossings },
+    this.crossTransferRows = new CrossTransferRows({
+      rows: this.rows,
+      ledgers,
+      accounts,
+      accountRows: this.accountRows,
+      transferRows: this.transferRows,
+      known: caches.crossTransfers,
+      changed: this.crossTransfers,
     });
   }
 
   get lastIndex(): number {
-    return this.at.index;
+    return this.position.index;
   }
 
   get lastOffset(): number {
-    return this.at.offset;
+    return this.position.offset;
   }
 
   /** Number of new rows for `ledger.transfers`. */
   get transfers(): number {
-    return this.rows.transfers.count + this.rows.transfersBeyond.count;
+    return this.rows.transfers.count + this.rows.transfersPastBoundary.count;
   }
 
   /**
    * Offsets of refused transfers that spend their id unless an earlier row already did, which only the database knows.
    */
-  get undecided(): readonly number[] {
-    return this.transferRows.undecided;
+  get tentativeIdSpends(): readonly number[] {
+    return this.transferRows.tentativeIdSpends;
   }
 
   /**
    * Loads the uncached accounts and holds that the batches refer to. Call this before adding the batches.
    * @param whenReadable resolves with the database once earlier change sets can be read from it
    */
-  async prepare(settled: () => Promise<Queries>, batches: readonly FetchedBatch[]): Promise<void> {
-    const { accounts, ledgers } = this.known;
+  async prepare(whenReadable: () => Promise<Queries>, batches: readonly FetchedBatch[]): Promise<void> {
+    const { accounts, ledgers } = this.caches;
     const outcomes = batches.map((batch) => batch.outcomes);
-    const { handles, holds } = needsOf(outcomes, (handle) => accounts.has(handle));
+    const { handles, holds } = findRequiredRows(outcomes, (handle) => accounts.has(handle));
     if (handles.size === 0 && holds.length === 0) return;
-    const database = await settled();
+    const database = await whenReadable();
     await accounts.load(database, [...handles], ledgers);
     await this.holds.load(database, holds);
   }
@@ -133,7 +138,7 @@ export class TransactionFold {
     if (header.count > 0) this.addBatch(header);
     this.records += header.count;
     this.bytes += batch.length;
-    this.at = {
+    this.position = {
       index: header.index,
       offset: header.baseOffset + header.count - 1,
       // A copy, so that these 32 bytes don't keep the whole batch in memory.
@@ -145,9 +150,9 @@ export class TransactionFold {
   /** Completes the change set and returns its checkpoint. Nothing can be added afterwards. */
   end(): TransactionEnd {
     this.accounts.end(this.rows.balances);
-    this.holds.copyMade(this.rows.holds);
-    this.crossings.copyBegun(this.rows.crossings);
-    return this.at;
+    this.holds.writeNewRows(this.rows.holds);
+    this.crossTransfers.writeNewRows(this.rows.crossings);
+    return this.position;
   }
 
   copies(): readonly (TableRows | TransferTableRows)[] {
@@ -164,7 +169,7 @@ export class TransactionFold {
   }
 
   private assertFollows(header: BatchHeader, outcomes: Buffer): void {
-    const { index, offset, hash } = this.at;
+    const { index, offset, hash } = this.position;
     if (header.group !== this.group || header.index !== index + 1) {
       throw new Error(
         `The node gave batch ${header.index} of group ${header.group}; batch ${index + 1} of group ${this.group} was asked for.`,
@@ -203,7 +208,7 @@ export class TransactionFold {
         this.addRecord(header, ordinal, outcomes, chunk.record(i), chunk);
       }
     }
-    for (; ordinal < header.count; ordinal++) this.addRecord(header, ordinal, outcomes, NOTHING);
+    for (; ordinal < header.count; ordinal++) this.addRecord(header, ordinal, outcomes, EMPTY_BUFFER);
   }
 
   /** Adds one `callers` row for each run of consecutive chunks with the same subject. */
@@ -230,46 +235,52 @@ export class TransactionFold {
    */
   private addPacked(header: BatchHeader, ordinal: number, chunk: Chunk, i: number, outcomes: Buffer): boolean {
     if (chunk.width !== PACKED_ROW_BYTES) return false;
-    const place = { group: this.group, offset: header.baseOffset + ordinal, time: header.time };
-    return this.transferRows.packedDone(chunk.body, i * PACKED_ROW_BYTES, outcomes, ordinal * OUTCOME_ROW_BYTES, place);
+    const context = { group: this.group, offset: header.baseOffset + ordinal, time: header.time };
+    return this.transferRows.tryAddPacked(
+      chunk.body,
+      i * PACKED_ROW_BYTES,
+      outcomes,
+      ordinal * OUTCOME_ROW_BYTES,
+      context,
+    );
   }
 
   /** @param chunk undefined if the record is missing from a malformed payload */
   private addRecord(header: BatchHeader, ordinal: number, outcomes: Buffer, bytes: Buffer, chunk?: Chunk): void {
-    const at = ordinal * OUTCOME_ROW_BYTES;
-    const place = { group: this.group, offset: header.baseOffset + ordinal, time: header.time };
-    if (!isOutcomeRowSet(outcomes, at)) {
-      throw new Error(`The node gave the record at offset ${place.offset} without its outcome.`);
+    const position = ordinal * OUTCOME_ROW_BYTES;
+    const context = { group: this.group, offset: header.baseOffset + ordinal, time: header.time };
+    if (!isOutcomeRowSet(outcomes, position)) {
+      throw new Error(`The node gave the record at offset ${context.offset} without its outcome.`);
     }
-    const outcome = decodeOutcomeRow(outcomes, at);
+    const outcome = decodeOutcomeRow(outcomes, position);
     if (outcome.replayed) return;
-    if (outcome.result === ResultCode.MALFORMED_RECORD) return this.addMalformed(bytes, place);
+    if (outcome.result === ResultCode.MALFORMED_RECORD) return this.addMalformed(bytes, context);
     const command = chunk?.width === PACKED_ROW_BYTES ? packedCommand(bytes) : decodeCommand(bytes);
     if (command === undefined) {
-      throw new Error(`The record at offset ${place.offset} has an outcome, but cannot be decoded by this program.`);
+      throw new Error(`The record at offset ${context.offset} has an outcome, but cannot be decoded by this program.`);
     }
-    this.addCommand(command, outcome, place, chunk?.subject ?? '');
+    this.addCommand(command, outcome, context, chunk?.subject ?? '');
   }
 
-  private addCommand(command: Command, outcome: OutcomeRow, place: Place, subject: string): void {
-    const done = outcome.result === ResultCode.OK;
+  private addCommand(command: Command, outcome: OutcomeRow, context: RecordContext, subject: string): void {
+    const succeeded = outcome.result === ResultCode.OK;
     switch (command.kind) {
       case 'transfer':
       case 'refer':
-        this.transferRows.transfer(command, outcome, place);
+        this.transferRows.transfer(command, outcome, context);
         break;
       case 'expire_hold':
         // No effect means that the hold had not expired, so nothing happened.
-        if (outcome.effect === 'released') this.transferRows.expiry(outcome, place);
+        if (outcome.effect === 'released') this.transferRows.addExpiry(outcome, context);
         break;
       case 'update_account':
-        this.accountRows.change(command, outcome, place);
+        this.accountRows.addAccountChange(command, outcome, context);
         break;
       case 'open_account':
-        if (done) this.accountRows.opened(command, outcome, place);
+        if (succeeded) this.accountRows.addOpenedAccount(command, outcome, context);
         break;
       case 'create_ledger':
-        if (done) this.accountRows.createdLedger(command, outcome.ledgerNumber, place);
+        if (succeeded) this.accountRows.addLedger(command, outcome.ledgerNumber, context);
         break;
       case 'set_dedup_age':
       case 'create_access_key':
@@ -291,12 +302,12 @@ export class TransactionFold {
       case 'settle_crossing':
       case 'finish_crossings':
       case 'resolve_crossing':
-        this.crossingRows.add(command, outcome, place, subject);
+        this.crossTransferRows.add(command, outcome, context, subject);
         break;
     }
   }
 
-  private addMalformed(bytes: Uint8Array, { group, offset, time }: Place): void {
+  private addMalformed(bytes: Uint8Array, { group, offset, time }: RecordContext): void {
     const { malformed } = this.rows;
     malformed.row();
     malformed.int4(group);
@@ -307,13 +318,13 @@ export class TransactionFold {
 
   /** System records take no offsets, so no outcomes are kept for them. */
   private addSystemRecords(header: BatchHeader, payload: Buffer): void {
-    const place = { group: this.group, offset: -1, time: header.time };
+    const context = { group: this.group, offset: -1, time: header.time };
     for (const chunk of chunksOf(payload)) {
       if (chunk.type !== RecordType.Ledger || chunk.width !== 0) continue;
       for (let i = 0; i < chunk.count; i++) {
         const command = decodeCommand(chunk.record(i));
-        if (command?.kind === 'create_ledger') this.accountRows.systemLedger(command, place);
-        else if (command && !WITHOUT_ROWS.has(command.kind)) {
+        if (command?.kind === 'create_ledger') this.accountRows.addSystemLedger(command, context);
+        else if (command && !COMMANDS_WITHOUT_ROWS.has(command.kind)) {
           throw new Error(
             `Batch ${header.index} of the system has a command "${command.kind}" whose outcome this program cannot know: upgrade this node.`,
           );
@@ -324,7 +335,7 @@ export class TransactionFold {
 }
 
 /** System commands that produce no rows. */
-const WITHOUT_ROWS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
+const COMMANDS_WITHOUT_ROWS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
   'set_dedup_age',
   'create_access_key',
   'revoke_access_key',
@@ -361,36 +372,36 @@ function packedCommand(bytes: Buffer): TransferCommand {
     ledger: '',
     code,
     userData,
-    metadata: NOTHING,
+    metadata: EMPTY_BUFFER,
     flags,
   };
 }
 
 const TWO_TO_32 = 2 ** 32;
-const HOLD_UPPER = 2 ** 24;
+const HOLD_HIGH_BYTE_FACTOR = 2 ** 24;
 
 /** The accounts and holds that must be loaded before outcomes can be turned into rows. */
-interface OutcomeNeeds {
+interface RequiredRows {
   readonly handles: ReadonlySet<number>;
   /** Holds that are partially posted. Their outcomes don't include the amount that was on hold. */
   readonly holds: readonly number[];
 }
 
 /** @param isCached returns true for an account that does not need to be loaded */
-function needsOf(outcomes: readonly Buffer[], isKnown: (handle: number) => boolean): OutcomeNeeds {
+function findRequiredRows(outcomes: readonly Buffer[], isCached: (handle: number) => boolean): RequiredRows {
   const handles = new Set<number>();
   const holds: number[] = [];
   for (const rows of outcomes) {
-    for (let at = 0; at < rows.length; at += OUTCOME_ROW_BYTES) {
-      const flags = rows.readUInt16LE(at + 2);
+    for (let position = 0; position < rows.length; position += OUTCOME_ROW_BYTES) {
+      const flags = rows.readUInt16LE(position + 2);
       // A retry produces no row, and a record without an outcome has no accounts.
       if ((flags & OutcomeFlag.ROW_IS_SET) === 0 || (flags & OutcomeFlag.REPLAYED) !== 0) continue;
-      const debit = rows.readUInt32LE(at + 12) * TWO_TO_32 + rows.readUInt32LE(at + 8);
-      const credit = rows.readUInt32LE(at + 20) * TWO_TO_32 + rows.readUInt32LE(at + 16);
-      if (debit !== 0 && !isKnown(debit)) handles.add(debit);
-      if (credit !== 0 && !isKnown(credit)) handles.add(credit);
+      const debit = rows.readUInt32LE(position + 12) * TWO_TO_32 + rows.readUInt32LE(position + 8);
+      const credit = rows.readUInt32LE(position + 20) * TWO_TO_32 + rows.readUInt32LE(position + 16);
+      if (debit !== 0 && !isCached(debit)) handles.add(debit);
+      if (credit !== 0 && !isCached(credit)) handles.add(credit);
       if ((flags & OutcomeFlag.POSTS_PART) !== 0) {
-        holds.push(rows.readUInt8(at + 1) * HOLD_UPPER + rows.readUIntLE(at + 57, 3));
+        holds.push(rows.readUInt8(position + 1) * HOLD_HIGH_BYTE_FACTOR + rows.readUIntLE(position + 57, 3));
       }
     }
   }

@@ -3,7 +3,7 @@
  * them from ledger partitions. Each part has its own indexes, so the cost of inserting a row doesn't grow with the
  * history, and a bulk load can be indexed afterwards by sorting, at a fifth of the cost.
  */
-import { type Database, PATIENCE_WITH_ROWS, type Queries, type Transaction } from '../database';
+import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
 
 /** Offsets per part. Smaller parts make queries slower, larger ones make writes slower. */
 const PART_OFFSETS = 2 ** 21;
@@ -26,10 +26,10 @@ const LARGE_INDEXES = {
   credit: '(credit_account, log_offset)',
   time: 'USING brin (time)',
 } as const;
-const LARGE = Object.entries(LARGE_INDEXES);
+const LARGE_INDEX_ENTRIES = Object.entries(LARGE_INDEXES);
 
 /** Sorting two million rows is a fifth faster with runs that fit in the CPU cache than with the default of 64 MB. */
-const SORTING = `SET LOCAL maintenance_work_mem = '8MB'; SET LOCAL max_parallel_maintenance_workers = 0;`;
+const SORT_SETTINGS_SQL = `SET LOCAL maintenance_work_mem = '8MB'; SET LOCAL max_parallel_maintenance_workers = 0;`;
 /** The advisory lock that is held while a part's large indexes are built. Its two keys are arbitrary constants. */
 const INDEX_LOCK = `pg_advisory_xact_lock(1818517351, 1768842355)`;
 
@@ -62,12 +62,12 @@ export class TransferPart {
   }
 
   /** Creates the primary key and the large indexes, in the transaction that created the table. */
-  async makeIndexes(transaction: Transaction): Promise<void> {
+  async createIndexes(transaction: Transaction): Promise<void> {
     const { name } = this;
     const key = `ALTER TABLE ledger.${name} ADD CONSTRAINT ${name}_pkey PRIMARY KEY (partition, log_offset)`;
-    await transaction.script(`${SORTING} ${key}`, PATIENCE_WITH_ROWS);
-    for (const [suffix, columns] of LARGE)
-      await transaction.script(largeIndex(name, suffix, columns), PATIENCE_WITH_ROWS);
+    await transaction.script(`${SORT_SETTINGS_SQL} ${key}`, FULL_SCAN_TIMEOUT_MS);
+    for (const [suffix, columns] of LARGE_INDEX_ENTRIES)
+      await transaction.script(largeIndex(name, suffix, columns), FULL_SCAN_TIMEOUT_MS);
   }
 }
 
@@ -75,21 +75,24 @@ export class TransferPart {
  * Creates the missing large indexes and primary key of a part that is no longer written to. Each gets its own
  * transaction, so that readers are not blocked. Two sessions may safely do this at the same time.
  */
-export async function makeMissingIndexes(database: Database, part: string): Promise<void> {
+export async function createMissingIndexes(database: Database, part: string): Promise<void> {
   const key = `CREATE UNIQUE INDEX IF NOT EXISTS ${part}_pkey ON ledger.${part} (partition, log_offset);`;
-  for (const index of [`${SORTING} ${key}`, ...LARGE.map(([suffix, columns]) => largeIndex(part, suffix, columns))]) {
+  for (const index of [
+    `${SORT_SETTINGS_SQL} ${key}`,
+    ...LARGE_INDEX_ENTRIES.map(([suffix, columns]) => largeIndex(part, suffix, columns)),
+  ]) {
     await database.transaction((transaction) =>
-      transaction.script(`SELECT ${INDEX_LOCK}; ${index}`, PATIENCE_WITH_ROWS),
+      transaction.script(`SELECT ${INDEX_LOCK}; ${index}`, FULL_SCAN_TIMEOUT_MS),
     );
   }
-  await database.transaction((transaction) => transaction.script(declareKey(part)));
+  await database.transaction((transaction) => transaction.script(addPrimaryKeySql(part)));
 }
 
 /**
  * Returns SQL that promotes the unique index to the primary key. This is quick but needs an exclusive lock. While it
  * waits for a reader, later readers queue behind it, so it gives up early and the next session retries.
  */
-function declareKey(part: string): string {
+function addPrimaryKeySql(part: string): string {
   return `
     SELECT ${INDEX_LOCK};
     SET LOCAL lock_timeout = '500ms';
@@ -104,12 +107,12 @@ function declareKey(part: string): string {
 
 /** Returns the parts whose indexes or primary key were incomplete when a projector stopped. */
 export async function partsWithoutIndexes(queries: Queries): Promise<string[]> {
-  const names = LARGE.map(([suffix]) => `c.relname || '_${suffix}'`).join(', ');
+  const names = LARGE_INDEX_ENTRIES.map(([suffix]) => `c.relname || '_${suffix}'`).join(', ');
   const { rows } = await queries.query(
     `SELECT c.relname::text AS name FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid
       WHERE i.inhparent = 'ledger.transfers'::regclass
         AND ((SELECT count(*) FROM pg_index x JOIN pg_class n ON n.oid = x.indexrelid
-               WHERE x.indrelid = c.oid AND n.relname IN (${names})) < ${LARGE.length}
+               WHERE x.indrelid = c.oid AND n.relname IN (${names})) < ${LARGE_INDEX_ENTRIES.length}
              OR NOT EXISTS (SELECT FROM pg_constraint k WHERE k.conrelid = c.oid AND k.contype = 'p'))
       ORDER BY c.oid`,
   );
@@ -122,7 +125,7 @@ export class TransferParts {
    * @param size the number of offsets per part
    */
   constructor(
-    private behind: number,
+    private endOffset: number,
     readonly size: number,
   ) {}
 
@@ -136,30 +139,30 @@ export class TransferParts {
 
   /** The first offset for which no part exists. */
   get end(): number {
-    return this.behind;
+    return this.endOffset;
   }
 
   /** Whether a row at this offset needs a new part. */
-  lack(lastOffset: number): boolean {
-    return lastOffset >= this.behind;
+  needsNewPart(lastOffset: number): boolean {
+    return lastOffset >= this.endOffset;
   }
 
   /** Yields the new parts that rows in this offset range need. The caller must create their tables. */
-  *open(firstOffset: number, lastOffset: number): Generator<TransferPart> {
-    while (this.lack(lastOffset)) yield this.next(firstOffset);
+  *allocate(firstOffset: number, lastOffset: number): Generator<TransferPart> {
+    while (this.needsNewPart(lastOffset)) yield this.next(firstOffset);
   }
 
   /** Allocates the next part, for rows starting at `firstOffset`. */
   next(firstOffset: number): TransferPart {
-    const begin = Math.floor(Math.max(this.behind, firstOffset) / this.size) * this.size;
-    const first = Math.max(this.behind, begin);
-    this.behind = begin + this.size;
-    return new TransferPart(first, this.behind);
+    const begin = Math.floor(Math.max(this.endOffset, firstOffset) / this.size) * this.size;
+    const first = Math.max(this.endOffset, begin);
+    this.endOffset = begin + this.size;
+    return new TransferPart(first, this.endOffset);
   }
 
   /** Extends the newest part up to `end`, after it has received more rows than planned. */
-  stretch(end: number): void {
-    this.behind = Math.max(this.behind, end);
+  extendTo(end: number): void {
+    this.endOffset = Math.max(this.endOffset, end);
   }
 }
 
@@ -168,5 +171,5 @@ function partName(first: number): string {
 }
 
 function largeIndex(part: string, suffix: string, columns: string): string {
-  return `${SORTING} CREATE INDEX IF NOT EXISTS ${part}_${suffix} ON ledger.${part} ${columns};`;
+  return `${SORT_SETTINGS_SQL} CREATE INDEX IF NOT EXISTS ${part}_${suffix} ON ledger.${part} ${columns};`;
 }

@@ -2,39 +2,41 @@
 import { type Transaction } from '../database';
 import { type BalanceUpdates } from './balance-updates';
 import { type ChangedAccounts } from './changed-accounts';
-import { type ChangedCrossings } from './changed-crossings';
+import { type ChangedCrossTransfers } from './changed-crossings';
 import { type ChangedHolds } from './changed-holds';
 import { type DatedTotals } from './dated-totals';
-import { type TransactionFold } from './transaction-fold';
+import { type ChangeSet } from './transaction-fold';
 import { type TransferPart } from './transfer-parts';
 
 /**
  * Writes everything except balances, which are updated once for several change sets.
  * @param loadingPart the table part that this transaction is bulk-loading, if any; it isn't attached yet
  */
-export async function writeFold(
+export async function writeChangeSet(
   transaction: Transaction,
-  fold: TransactionFold,
+  changeSet: ChangeSet,
   group: number,
-  filled: TransferPart | undefined,
+  loadingPart: TransferPart | undefined,
 ): Promise<void> {
-  for (const copied of fold.copies()) {
-    const { table, columns, rows } = copied;
+  for (const tableRows of changeSet.copies()) {
+    const { table, columns, rows } = tableRows;
     if (rows.count === 0) continue;
     // Transfers before the boundary belong to the last existing part.
-    const isFilled =
-      filled !== undefined && 'isBeyond' in copied && (copied.isBeyond || fold.firstOffset >= filled.first);
-    const target = isFilled ? `ledger.${filled.name}` : table;
+    const goesToLoadingPart =
+      loadingPart !== undefined &&
+      'isBeyond' in tableRows &&
+      (tableRows.isBeyond || changeSet.firstOffset >= loadingPart.first);
+    const target = goesToLoadingPart ? `ledger.${loadingPart.name}` : table;
     const written = await transaction.copy(target, columns, rows.finish());
     assertCount(target, written, rows.count);
   }
-  const { accounts, crossings, dated, holds } = fold;
-  if (accounts.termUpdates > 0) {
-    assertCount('ledger.accounts', await updateTerms(transaction, accounts), accounts.termUpdates);
+  const { accounts, crossTransfers, dated, holds } = changeSet;
+  if (accounts.settingsUpdateCount > 0) {
+    assertCount('ledger.accounts', await updateAccountSettings(transaction, accounts), accounts.settingsUpdateCount);
   }
   if (holds.updates > 0) assertCount('ledger.holds', await endHolds(transaction, holds, group), holds.updates);
-  if (crossings.updates > 0) {
-    assertCount('ledger.crossings', await endCrossings(transaction, crossings), crossings.updates);
+  if (crossTransfers.updates > 0) {
+    assertCount('ledger.crossings', await endCrossTransfers(transaction, crossTransfers), crossTransfers.updates);
   }
   if (dated.size > 0) assertCount('ledger.dated_totals', await addDatedTotals(transaction, dated), dated.size);
 }
@@ -61,14 +63,14 @@ export async function updateBalances(transaction: Transaction, balances: Balance
   return affected;
 }
 
-async function updateTerms(transaction: Transaction, accounts: ChangedAccounts): Promise<number> {
+async function updateAccountSettings(transaction: Transaction, accounts: ChangedAccounts): Promise<number> {
   const { affected } = await transaction.query(
     `UPDATE ledger.accounts a
         SET min_balance = d.min, max_balance = d.max, closed = d.closed
        FROM unnest($1::text::bigint[], $2::text::numeric[], $3::text::numeric[], $4::text::boolean[])
             AS d (handle, min, max, closed)
       WHERE a.handle = d.handle`,
-    accounts.termArrays(),
+    accounts.settingsArrays(),
   );
   return affected;
 }
@@ -89,7 +91,7 @@ async function endHolds(transaction: Transaction, holds: ChangedHolds, group: nu
  * Updates only cross-partition transfers that are still in flight, so that another writer's change is never
  * overwritten.
  */
-async function endCrossings(transaction: Transaction, crossings: ChangedCrossings): Promise<number> {
+async function endCrossTransfers(transaction: Transaction, crossTransfers: ChangedCrossTransfers): Promise<number> {
   const { affected } = await transaction.query(
     `UPDATE ledger.crossings c
         SET status = d.status, result = d.result, ended_offset = d.ended, command = NULL,
@@ -97,7 +99,7 @@ async function endCrossings(transaction: Transaction, crossings: ChangedCrossing
        FROM unnest($1::text::text[], $2::text::integer[], $3::text::bigint[], $4::text::text[], $5::text::text[],
                    $6::text::bigint[], $7::text::bigint[]) AS d (side, payer, start, status, result, micros, ended)
       WHERE c.side = d.side AND c.payer_partition = d.payer AND c.start_offset = d.start AND c.command IS NOT NULL`,
-    crossings.endArrays(),
+    crossTransfers.endArrays(),
   );
   return affected;
 }

@@ -8,7 +8,7 @@ import { HISTORY_WITH_SUBJECT, STATEMENT_WITH_SUBJECT } from './callers';
  * Returns SQL for the name of an account of `row` that is in another partition, or null for a local account. A hold's
  * expiry has no account names, so they are taken from the transfer that created the hold.
  */
-export function nameElsewhere(row: string, side: 'debit' | 'credit'): string {
+export function remoteAccountNameSql(row: string, side: 'debit' | 'credit'): string {
   return `(CASE WHEN right(${row}.kind, 6) <> 'expiry' THEN ${row}.unknown_${side} ELSE (
           SELECT m.unknown_${side} FROM ledger.holds g JOIN ledger.transfers m ON m.partition = g.partition AND m.log_offset = g.log_offset
            WHERE g.partition = ${row}.partition AND g.number = ${row}.hold) END)`;
@@ -17,18 +17,18 @@ export function nameElsewhere(row: string, side: 'debit' | 'credit'): string {
 /** A cross-partition transfer appears only in the history of its payer's partition. */
 const HISTORY = `${HISTORY_WITH_SUBJECT.trimEnd().replace(/;$/, '')}
  WHERE t.kind <> 'crossing' AND NOT starts_with(t.kind, 'arrival_');`
-  .replace('coalesce(d.name, t.unknown_debit)', `coalesce(${nameElsewhere('t', 'debit')}, d.name)`)
-  .replace('coalesce(c.name, t.unknown_credit)', `coalesce(${nameElsewhere('t', 'credit')}, c.name)`);
+  .replace('coalesce(d.name, t.unknown_debit)', `coalesce(${remoteAccountNameSql('t', 'debit')}, d.name)`)
+  .replace('coalesce(c.name, t.unknown_credit)', `coalesce(${remoteAccountNameSql('t', 'credit')}, c.name)`);
 
 const STATEMENT = STATEMENT_WITH_SUBJECT.replace('       e.kind,', `       replace(e.kind, 'arrival_', '') AS kind,`)
   .replace('o.name AS other_account', 'coalesce(e.remote COLLATE "C", o.name) AS other_account')
   .replace(
     `credit_account AS other, 'debit'`,
-    `credit_account AS other, ${nameElsewhere('t', 'credit')} AS remote, 'debit'`,
+    `credit_account AS other, ${remoteAccountNameSql('t', 'credit')} AS remote, 'debit'`,
   )
   .replace(
     `credit_account, debit_account, 'credit'`,
-    `credit_account, debit_account, ${nameElsewhere('t', 'debit')}, 'credit'`,
+    `credit_account, debit_account, ${remoteAccountNameSql('t', 'debit')}, 'credit'`,
   )
   .replaceAll('FROM ledger.transfers\n        UNION', 'FROM ledger.transfers t\n        UNION')
   .replace('FROM ledger.transfers) e', 'FROM ledger.transfers t) e')
@@ -38,13 +38,13 @@ const STATEMENT = STATEMENT_WITH_SUBJECT.replace('       e.kind,', `       repla
  * Returns SQL that rejects a partition that the ledger does not have. Every partition but the first is recognized by
  * its schema; see union-schema.ts.
  */
-function demandPartition(partition: string): string {
+function requirePartitionSql(partition: string): string {
   return `IF ${partition} IS NULL OR ${partition} < 0 OR ${partition} > 0 AND to_regnamespace(format('ledger_%s', ${partition})) IS NULL THEN
     RAISE EXCEPTION 'the ledger has no partition %', ${partition} USING ERRCODE = 'invalid_parameter_value';
   END IF;`;
 }
 
-export const CROSSINGS = `
+export const CROSS_TRANSFERS = `
 CREATE TABLE ledger.crossings (
   partition integer NOT NULL,
   side text COLLATE "C" NOT NULL,
@@ -119,7 +119,7 @@ BEGIN
     RAISE EXCEPTION 'the token is not one that a node of this software gave' USING ERRCODE = 'invalid_parameter_value';
   END IF;
   FOR n IN 1..cardinality(partitions) LOOP
-    ${demandPartition('partitions[n]')}
+    ${requirePartitionSql('partitions[n]')}
   END LOOP;
   LOOP
     IF EXISTS (SELECT FROM ledger.checkpoint c WHERE left(c.cluster_id, 16) <> cluster) THEN
@@ -147,7 +147,7 @@ DECLARE
   give_up_at timestamptz := clock_timestamp() + timeout;
   reached bigint;
 BEGIN
-  ${demandPartition('of_partition')}
+  ${requirePartitionSql('of_partition')}
   LOOP
     SELECT log_offset INTO reached FROM ledger.checkpoint WHERE partition = of_partition;
     EXIT WHEN reached >= wanted;

@@ -70,7 +70,7 @@ SELECT a.name AS account,
 `;
 
 /** Schema migration 4: views for people and reports, with names instead of handles and with derived values. */
-export const EVERY_KIND_VIEWS = `
+export const TRANSFER_KIND_VIEWS = `
 CREATE VIEW ledger.account_balances AS
 SELECT a.name AS account,
        a.ledger,

@@ -1,5 +1,5 @@
-import { type Database, PATIENCE_WITH_ROWS, type Transaction } from '../database';
-import { BASE, schemaSteps } from './schema';
+import { type Database, FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
+import { BOOTSTRAP_SQL, schemaSteps } from './schema';
 
 /** Serializes transactions that change tables or views. The projector lock is not enough, since it is per group. */
 export const SCHEMA_LOCK = `SELECT pg_advisory_xact_lock(hashtextextended('ledger-node schema', 0))`;
@@ -12,20 +12,20 @@ export const SCHEMA_LOCK = `SELECT pg_advisory_xact_lock(hashtextextended('ledge
 export async function migrate(database: Database): Promise<void> {
   await database.transaction(async (transaction) => {
     await transaction.query(SCHEMA_LOCK);
-    await refuseForeignSchema(transaction);
-    await transaction.script(BASE);
+    await assertOwnSchema(transaction);
+    await transaction.script(BOOTSTRAP_SQL);
     const steps = schemaSteps(database.persistence);
-    const taken = await stepsTaken(transaction);
-    if (taken === 0) await refuseEncoding(transaction);
-    if (taken > steps.length) {
+    const appliedCount = await countAppliedSteps(transaction);
+    if (appliedCount === 0) await assertSupportedEncoding(transaction);
+    if (appliedCount > steps.length) {
       throw new Error(
-        `The schema "ledger" of the database is at version ${taken}, this program knows ${steps.length}: ` +
+        `The schema "ledger" of the database is at version ${appliedCount}, this program knows ${steps.length}: ` +
           'a newer version of the program has migrated it. Upgrade this node, or give it another database.',
       );
     }
     for (const [i, step] of steps.entries()) {
-      if (i < taken) continue;
-      await transaction.script(step.sql, PATIENCE_WITH_ROWS);
+      if (i < appliedCount) continue;
+      await transaction.script(step.sql, FULL_SCAN_TIMEOUT_MS);
       await transaction.query('INSERT INTO ledger.migrations (version, name) VALUES ($1::text::integer, $2)', [
         String(i + 1),
         step.name,
@@ -34,7 +34,7 @@ export async function migrate(database: Database): Promise<void> {
   });
 }
 
-async function stepsTaken(transaction: Transaction): Promise<number> {
+async function countAppliedSteps(transaction: Transaction): Promise<number> {
   const { rows } = await transaction.query('SELECT coalesce(max(version), 0)::text AS version FROM ledger.migrations');
   return Number(rows[0]?.['version']);
 }
@@ -43,7 +43,7 @@ async function stepsTaken(transaction: Transaction): Promise<number> {
  * Rejects an encoding that cannot store every name. SQL_ASCII is fine, because it stores UTF-8 bytes unchanged. Only a
  * new database is checked: an existing one keeps working until a name does not fit.
  */
-async function refuseEncoding(transaction: Transaction): Promise<void> {
+async function assertSupportedEncoding(transaction: Transaction): Promise<void> {
   const encoding = (await transaction.query('SHOW server_encoding')).rows[0]?.['server_encoding'];
   if (encoding === 'UTF8' || encoding === 'SQL_ASCII') return;
   throw new Error(
@@ -53,7 +53,7 @@ async function refuseEncoding(transaction: Transaction): Promise<void> {
 }
 
 /** Refuses to write to a `ledger` schema that contains another application's tables. */
-async function refuseForeignSchema(transaction: Transaction): Promise<void> {
+async function assertOwnSchema(transaction: Transaction): Promise<void> {
   const { rows } = await transaction.query(
     `SELECT string_agg(tablename, ', ') AS tables FROM pg_catalog.pg_tables
       WHERE schemaname = 'ledger' HAVING bool_and(tablename <> 'migrations')`,

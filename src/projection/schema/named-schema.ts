@@ -1,9 +1,9 @@
 import { type Database, type Queries, type TableResult, type Transaction } from '../database';
 
 /** Matches function and procedure bodies. Postgres stores them as text, so they must use the schema's final name. */
-const BODIES = /(\$(?:procedure|function)\$[\s\S]*?\$(?:procedure|function)\$)/;
+const ROUTINE_BODIES = /(\$(?:procedure|function)\$[\s\S]*?\$(?:procedure|function)\$)/;
 /** Matches each use of the schema name: before a dot, in CREATE SCHEMA, and as a string in catalog lookups. */
-const NAMED = /\bledger(?=\.)|(?<=SCHEMA IF NOT EXISTS )ledger\b|'ledger'/g;
+const SCHEMA_NAME = /\bledger(?=\.)|(?<=SCHEMA IF NOT EXISTS )ledger\b|'ledger'/g;
 
 /** Wraps a database and rewrites every statement to use another schema name instead of `ledger`. */
 export class NamedSchema implements Database {
@@ -11,7 +11,7 @@ export class NamedSchema implements Database {
   constructor(
     private readonly inner: Database,
     private readonly name: string,
-    private readonly later = name,
+    private readonly finalName = name,
   ) {}
 
   get persistence(): Database['persistence'] {
@@ -23,25 +23,25 @@ export class NamedSchema implements Database {
   }
 
   query(...[sql, parameters]: Parameters<Queries['query']>): ReturnType<Queries['query']> {
-    return this.inner.query(this.renamed(sql), parameters);
+    return this.inner.query(this.rewrite(sql), parameters);
   }
 
   table(...[sql, parameters]: Parameters<Queries['table']>): Promise<TableResult> {
-    return this.inner.table(this.renamed(sql), parameters);
+    return this.inner.table(this.rewrite(sql), parameters);
   }
 
-  script(...[sql, patience]: Parameters<Queries['script']>): Promise<void> {
-    return this.inner.script(this.renamed(sql), patience);
+  script(...[sql, timeoutMs]: Parameters<Queries['script']>): Promise<void> {
+    return this.inner.script(this.rewrite(sql), timeoutMs);
   }
 
   transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {
     return this.inner.transaction((transaction) =>
       work({
-        query: (sql, parameters) => transaction.query(this.renamed(sql), parameters),
-        table: (sql, parameters) => transaction.table(this.renamed(sql), parameters),
-        script: (sql, patience) => transaction.script(this.renamed(sql), patience),
-        copy: (table, columns, rows) => transaction.copy(this.renamed(table), columns, rows),
-        bounded: (statement) => transaction.bounded({ ...statement, sql: this.renamed(statement.sql) }),
+        query: (sql, parameters) => transaction.query(this.rewrite(sql), parameters),
+        table: (sql, parameters) => transaction.table(this.rewrite(sql), parameters),
+        script: (sql, timeoutMs) => transaction.script(this.rewrite(sql), timeoutMs),
+        copy: (table, columns, rows) => transaction.copy(this.rewrite(table), columns, rows),
+        queryBounded: (statement) => transaction.queryBounded({ ...statement, sql: this.rewrite(statement.sql) }),
       }),
     );
   }
@@ -53,8 +53,8 @@ export class NamedSchema implements Database {
     return this.inner.close();
   }
 
-  private renamed(sql: string): string {
-    return inSchema(sql, this.name, this.later);
+  private rewrite(sql: string): string {
+    return inSchema(sql, this.name, this.finalName);
   }
 }
 
@@ -62,10 +62,10 @@ export class NamedSchema implements Database {
  * Rewrites SQL for another schema.
  * @param sql a statement that uses the schema name `ledger`
  */
-export function inSchema(sql: string, name: string, later = name): string {
+export function inSchema(sql: string, name: string, finalName = name): string {
   if (name === 'ledger') return sql;
   return sql
-    .split(BODIES)
-    .map((part, i) => part.replace(NAMED, (found) => found.replace('ledger', i % 2 === 1 ? later : name)))
+    .split(ROUTINE_BODIES)
+    .map((part, i) => part.replace(SCHEMA_NAME, (found) => found.replace('ledger', i % 2 === 1 ? finalName : name)))
     .join('');
 }

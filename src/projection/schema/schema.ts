@@ -4,11 +4,11 @@
  */
 import { type Database } from '../database';
 import { CALLERS } from './callers';
-import { CROSSINGS } from './crossings';
+import { CROSS_TRANSFERS } from './crossings';
 import { DATED_TOTALS_BY_SIDE } from './dated-totals-by-side';
 import { EFFECTIVE_BALANCES } from './effective-balances';
-import { EVERY_KIND_TABLES } from './every-kind-tables';
-import { EVERY_KIND_VIEWS } from './every-kind-views';
+import { TRANSFER_KIND_TABLES } from './every-kind-tables';
+import { TRANSFER_KIND_VIEWS } from './every-kind-views';
 import { TRANSFER_PARTS } from './transfer-parts-tables';
 import { VIEWS } from './views';
 
@@ -18,7 +18,7 @@ interface SchemaStep {
 }
 
 /** Creates the schema and its migrations table. It is idempotent. */
-export const BASE = `
+export const BOOTSTRAP_SQL = `
 CREATE SCHEMA IF NOT EXISTS ledger;
 CREATE TABLE IF NOT EXISTS ledger.migrations (
   version integer PRIMARY KEY,
@@ -147,15 +147,15 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
   const steps = [
     { name: 'tables', sql: TABLES },
     { name: 'views', sql: VIEWS },
-    { name: 'tables for transfers of every kind', sql: EVERY_KIND_TABLES },
-    { name: 'views for transfers of every kind', sql: EVERY_KIND_VIEWS },
+    { name: 'tables for transfers of every kind', sql: TRANSFER_KIND_TABLES },
+    { name: 'views for transfers of every kind', sql: TRANSFER_KIND_VIEWS },
     { name: 'balances as of an effective time', sql: EFFECTIVE_BALANCES },
     { name: 'an index for lists by effective time', sql: EFFECTIVE_INDEX },
     { name: 'transfers in parts', sql: TRANSFER_PARTS },
     { name: 'debits and credits as of an effective time', sql: DATED_TOTALS_BY_SIDE },
     { name: 'no user data by default', sql: USER_DATA_DEFAULT },
     { name: 'who wrote which records', sql: CALLERS },
-    { name: 'transfers between partitions, and tokens of several', sql: CROSSINGS },
+    { name: 'transfers between partitions, and tokens of several', sql: CROSS_TRANSFERS },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(TABLE_WITH_ROWS, 'CREATE UNLOGGED TABLE') }));

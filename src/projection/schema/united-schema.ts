@@ -16,7 +16,7 @@ export function schemaOf(partition: number, partitions: number): string {
 }
 
 /** The tables and views to combine, each with its columns that contain handles, which are only unique per partition. */
-const UNITED: Readonly<Record<string, readonly string[]>> = {
+const UNION_RELATIONS: Readonly<Record<string, readonly string[]>> = {
   accounts: ['handle'],
   balances: ['account'],
   transfers: ['debit_account', 'credit_account'],
@@ -33,23 +33,23 @@ const UNITED: Readonly<Record<string, readonly string[]>> = {
   account_statement: [],
 };
 /** Views that get an `in_transit` column, so that users can filter out the internal in-transit accounts. */
-const WITH_TRANSIT = new Set(['account_balances', 'account_statement']);
+const VIEWS_WITH_TRANSIT_FLAG = new Set(['account_balances', 'account_statement']);
 /** Functions that can be copied unchanged, because they only read tables that the `ledger` schema has as views. */
-const SAME_FUNCTIONS = ['offset_at', 'wait_for_offset'];
+const COPIED_FUNCTIONS = ['offset_at', 'wait_for_offset'];
 
 /**
  * Creates the views over all partitions, once every partition has been migrated. Each projector calls this after
  * migrating its own schema.
  * @param database a connection that does not rewrite schema names
  */
-export async function uniteSchemas(database: Database, partitions: number): Promise<void> {
+export async function createUnionViews(database: Database, partitions: number): Promise<void> {
   await database.transaction(async (transaction) => {
     await transaction.query(SCHEMA_LOCK);
     const all = Array.from({ length: partitions }, (_, partition) => schemaOf(partition, partitions));
     for (const schema of all) if ((await versionOf(transaction, schema)) !== SCHEMA_VERSION) return;
-    const united = await versionOf(transaction, 'ledger');
-    if (united !== undefined && united >= SCHEMA_VERSION) return;
-    if (united === undefined) await refuseForeign(transaction);
+    const unionVersion = await versionOf(transaction, 'ledger');
+    if (unionVersion !== undefined && unionVersion >= SCHEMA_VERSION) return;
+    if (unionVersion === undefined) await assertSchemaIsEmpty(transaction);
     else await dropUnion(transaction);
     await transaction.script(`
       CREATE SCHEMA IF NOT EXISTS ledger;
@@ -60,13 +60,13 @@ export async function uniteSchemas(database: Database, partitions: number): Prom
     for (const schema of all) {
       await transaction.script(`CREATE INDEX IF NOT EXISTS holds_made ON ${schema}.holds (log_offset)`);
     }
-    for (const [name, handles] of Object.entries(UNITED)) {
-      await transaction.script(await viewOver(transaction, all, name, handles));
+    for (const [name, handles] of Object.entries(UNION_RELATIONS)) {
+      await transaction.script(await unionViewSql(transaction, all, name, handles));
     }
     await transaction.script(SAGAS);
-    await transaction.script(await sameFunctions(transaction));
-    await transaction.script(functionsOver(all));
-    await transaction.script(`COMMENT ON SCHEMA ledger IS '${markOf(SCHEMA_VERSION)}'`);
+    await transaction.script(await copiedFunctionsSql(transaction));
+    await transaction.script(unionFunctionsSql(all));
+    await transaction.script(`COMMENT ON SCHEMA ledger IS '${versionComment(SCHEMA_VERSION)}'`);
   });
 }
 
@@ -74,11 +74,11 @@ export async function uniteSchemas(database: Database, partitions: number): Prom
  * Drops the views of an older version before a migration, because they would prevent changes to their tables. {@link
  * createUnionViews} recreates them afterwards.
  */
-export async function separateSchemas(database: Database): Promise<void> {
+export async function dropOutdatedUnionViews(database: Database): Promise<void> {
   await database.transaction(async (transaction) => {
     await transaction.query(SCHEMA_LOCK);
-    const united = await versionOf(transaction, 'ledger');
-    if (united !== undefined && united < SCHEMA_VERSION) await dropUnion(transaction);
+    const unionVersion = await versionOf(transaction, 'ledger');
+    if (unionVersion !== undefined && unionVersion < SCHEMA_VERSION) await dropUnion(transaction);
   });
 }
 
@@ -92,7 +92,7 @@ async function dropUnion(transaction: Transaction): Promise<void> {
   for (const { statement } of rows) await transaction.script(statement ?? '');
 }
 
-function markOf(version: number): string {
+function versionComment(version: number): string {
   return `All partitions of the ledger, version ${version}`;
 }
 
@@ -105,13 +105,13 @@ async function versionOf(transaction: Transaction, schema: string): Promise<numb
     const version = Number(/^All partitions of the ledger, version (\d+)$/.exec(rows[0]?.['mark'] ?? '')?.[1]);
     return Number.isInteger(version) ? version : undefined;
   }
-  const there = await transaction.query(`SELECT to_regclass('${schema}.migrations')::text AS there`);
-  if (there.rows[0]?.['there'] === null) return undefined;
+  const migrationsTable = await transaction.query(`SELECT to_regclass('${schema}.migrations')::text AS there`);
+  if (migrationsTable.rows[0]?.['there'] === null) return undefined;
   const { rows } = await transaction.query(`SELECT max(version)::text AS version FROM ${schema}.migrations`);
   return Number(rows[0]?.['version']);
 }
 
-async function refuseForeign(transaction: Transaction): Promise<void> {
+async function assertSchemaIsEmpty(transaction: Transaction): Promise<void> {
   const { rows } = await transaction.query(
     `SELECT count(*)::text AS count FROM pg_class WHERE relnamespace = to_regnamespace('ledger')`,
   );
@@ -121,7 +121,7 @@ async function refuseForeign(transaction: Transaction): Promise<void> {
   );
 }
 
-async function viewOver(
+async function unionViewSql(
   transaction: Transaction,
   schemas: readonly string[],
   name: string,
@@ -133,12 +133,12 @@ async function viewOver(
   );
   const columns = rows.map((row) => row['column'] ?? '');
   const parts = schemas.map((schema, partition) => {
-    const shown = columns.map((column) =>
+    const selected = columns.map((column) =>
       handles.includes(column) && partition > 0 ? `${column} + ${partition * PARTITION_HANDLES} AS ${column}` : column,
     );
-    if (!columns.includes('partition')) shown.push(`${partition} AS partition`);
-    if (WITH_TRANSIT.has(name)) shown.push(`starts_with(account, 'in-transit:') AS in_transit`);
-    return `SELECT ${shown.join(', ')} FROM ${schema}.${name}`;
+    if (!columns.includes('partition')) selected.push(`${partition} AS partition`);
+    if (VIEWS_WITH_TRANSIT_FLAG.has(name)) selected.push(`starts_with(account, 'in-transit:') AS in_transit`);
+    return `SELECT ${selected.join(', ')} FROM ${schema}.${name}`;
   });
   return `CREATE VIEW ledger.${name} AS\n${parts.join('\nUNION ALL\n')};`;
 }
@@ -173,10 +173,10 @@ SELECT p.id,
 COMMENT ON VIEW ledger.sagas IS 'Transfers between partitions, with what both sides have done.';
 `;
 
-async function sameFunctions(transaction: Transaction): Promise<string> {
+async function copiedFunctionsSql(transaction: Transaction): Promise<string> {
   const { rows } = await transaction.query(
     `SELECT pg_get_functiondef(oid) AS definition FROM pg_proc
-      WHERE pronamespace = 'ledger_0'::regnamespace AND proname IN (${SAME_FUNCTIONS.map((name) => `'${name}'`).join(', ')})`,
+      WHERE pronamespace = 'ledger_0'::regnamespace AND proname IN (${COPIED_FUNCTIONS.map((name) => `'${name}'`).join(', ')})`,
   );
   return rows.map(({ definition }) => `${(definition ?? '').replaceAll('ledger_0.', 'ledger.')};`).join('\n');
 }
@@ -185,7 +185,7 @@ async function sameFunctions(transaction: Transaction): Promise<string> {
  * Returns SQL for the balance functions over all partitions. Postgres evaluates a condition without columns before it
  * calls the function, so `balance_at_offset` queries only one partition.
  */
-function functionsOver(schemas: readonly string[]): string {
+function unionFunctionsSql(schemas: readonly string[]): string {
   const totals = `TABLE (debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric,
                posted numeric, as_of_offset bigint)`;
   const each = (part: (schema: string, partition: number) => string, between: string): string =>
@@ -198,7 +198,8 @@ $function$;
 CREATE FUNCTION ledger.balance_at(account_name text, moment timestamptz) RETURNS ${totals}
 LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
   ${each(
-    (schema, i) => `SELECT b.* FROM ${schema}.accounts a, ${balanceThen(schema, i)} b WHERE a.name = account_name`,
+    (schema, i) =>
+      `SELECT b.* FROM ${schema}.accounts a, ${balanceAtMomentSql(schema, i)} b WHERE a.name = account_name`,
     '\n  UNION ALL ',
   )}
 $function$;
@@ -206,7 +207,7 @@ CREATE FUNCTION ledger.effective_balance(account_name text, moment timestamptz) 
 LANGUAGE sql STABLE PARALLEL SAFE AS $function$
   ${each(
     (schema, i) => `
-  SELECT coalesce((SELECT b.posted FROM ${balanceThen(schema, i)} b), 0)
+  SELECT coalesce((SELECT b.posted FROM ${balanceAtMomentSql(schema, i)} b), 0)
          + ${schema}.dated_sum(a.handle, true, moment) - ${schema}.dated_sum(a.handle, false, moment)
     FROM ${schema}.accounts a WHERE a.name = account_name`,
     '\n  UNION ALL ',
@@ -214,6 +215,6 @@ LANGUAGE sql STABLE PARALLEL SAFE AS $function$
 $function$;`;
 }
 
-function balanceThen(schema: string, partition: number): string {
+function balanceAtMomentSql(schema: string, partition: number): string {
   return `${schema}.balance_at_offset(a.handle, ${schema}.offset_at(moment, ${partition}))`;
 }

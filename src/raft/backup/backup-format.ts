@@ -36,7 +36,7 @@ export const FrameType = { HEADER: 1, SNAPSHOT: 2, LOG: 3, OUTCOMES: 4, END: 5 }
 
 const MAGIC = 0x4b424e4c;
 const VERSION = 2;
-const WITHOUT_ATTACHMENTS = 1;
+const VERSION_WITHOUT_ATTACHMENTS = 1;
 
 /** Describes a backup and the node that it comes from. */
 export interface BackupHeader {
@@ -81,10 +81,10 @@ export class BackupError extends Error {
   constructor(
     /** Position in the backup, in bytes. */
     readonly position: number,
-    what: string,
+    problem: string,
     options?: ErrorOptions,
   ) {
-    super(`The backup cannot be used: at byte ${position}, ${what}.`, options);
+    super(`The backup cannot be used: at byte ${position}, ${problem}.`, options);
   }
 }
 
@@ -92,7 +92,7 @@ export function encodePreface({ snapshot }: Pick<BackupHeader, 'snapshot'>): Buf
   const preface = Buffer.alloc(BACKUP_PREFACE_BYTES);
   preface.writeUInt32LE(MAGIC, 0);
   const isPlain = (snapshot?.attachments ?? []).length === 0;
-  preface.writeUInt16LE(isPlain ? WITHOUT_ATTACHMENTS : VERSION, 4);
+  preface.writeUInt16LE(isPlain ? VERSION_WITHOUT_ATTACHMENTS : VERSION, 4);
   return preface;
 }
 
@@ -106,7 +106,7 @@ export function checkPreface(preface: Buffer): void {
     throw new BackupError(0, 'it does not begin with the header of a backup');
   }
   const version = preface.readUInt16LE(4);
-  if (version < WITHOUT_ATTACHMENTS || version > VERSION) {
+  if (version < VERSION_WITHOUT_ATTACHMENTS || version > VERSION) {
     throw new BackupError(
       4,
       `it has format ${version}, but this program knows formats up to ${VERSION}; use a newer program`,
@@ -158,7 +158,7 @@ export function encodeBackupHeader(header: BackupHeader): Buffer {
 }
 
 const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
-const headerShape = z.object({
+const headerSchema = z.object({
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
   nodeName: z.string().min(1),
   nodeId: z.string().regex(/^[0-9a-f]{16}$/),
@@ -192,7 +192,7 @@ const headerShape = z.object({
  */
 export function decodeBackupHeader(data: Buffer, position: number): BackupHeader {
   try {
-    const { before, configuration, snapshot, ...rest } = headerShape.parse(JSON.parse(data.toString('utf8')));
+    const { before, configuration, snapshot, ...rest } = headerSchema.parse(JSON.parse(data.toString('utf8')));
     return {
       ...rest,
       before: { ...before, hash: Buffer.from(before.hash, 'hex') },
@@ -200,9 +200,9 @@ export function decodeBackupHeader(data: Buffer, position: number): BackupHeader
       snapshot,
     };
   } catch (cause) {
-    const known =
+    const isFormatError =
       cause instanceof z.ZodError || cause instanceof SyntaxError || cause instanceof ConfigurationFormatError;
-    if (!known) throw cause;
+    if (!isFormatError) throw cause;
     throw new BackupError(position, 'its header is invalid', { cause });
   }
 }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { BATCH_HEADER_BYTES, BatchFormatError, type BatchHeader, readHeader, verifyBatch } from '../../log/batch';
-import { breakOfContinuity, endAfter } from '../../log/continuity';
+import { continuityViolation, boundaryAfter } from '../../log/continuity';
 import type { LogBoundary } from '../../log/log-store';
 import {
   BACKUP_PREFACE_BYTES,
@@ -42,9 +42,9 @@ export class BackupReader implements BackupSource {
     /** Byte position at which this group's backup starts. */
     private readonly start: number,
     readonly header: BackupHeader,
-    opening: readonly Buffer[],
+    initialParts: readonly Buffer[],
   ) {
-    for (const part of opening) this.hash.update(part);
+    for (const part of initialParts) this.hash.update(part);
     this.frames = 1;
     this.end = header.before;
   }
@@ -98,9 +98,9 @@ export class BackupReader implements BackupSource {
     for (let at = 0; at < data.length;) {
       const position = framePosition + FRAME_HEADER_BYTES + at;
       const { header, bytes } = this.batchAt(data, at, position);
-      const fault = breakOfContinuity(this.end, header, this.header.group);
-      if (fault) throw new BackupError(position, `entry ${header.index} does not continue the log: ${fault}`);
-      this.end = endAfter(header);
+      const problem = continuityViolation(this.end, header, this.header.group);
+      if (problem) throw new BackupError(position, `entry ${header.index} does not continue the log: ${problem}`);
+      this.end = boundaryAfter(header);
       batches.push(bytes);
       at += bytes.length;
     }
@@ -170,7 +170,7 @@ async function nextFrame(bytes: ByteQueue): Promise<{ head: Buffer; data: Buffer
 /** Reads exact byte counts from a stream that delivers chunks of arbitrary size. */
 class ByteQueue {
   private readonly pieces: AsyncIterator<Buffer>;
-  private rest: Buffer = Buffer.alloc(0);
+  private buffered: Buffer = Buffer.alloc(0);
   /** Bytes taken so far. */
   position = 0;
 
@@ -183,9 +183,9 @@ class ByteQueue {
     const taken = Buffer.allocUnsafe(length);
     let filled = 0;
     while (filled < length && (await this.fill())) {
-      const part = this.rest.subarray(0, length - filled);
+      const part = this.buffered.subarray(0, length - filled);
       filled += part.copy(taken, filled);
-      this.rest = this.rest.subarray(part.length);
+      this.buffered = this.buffered.subarray(part.length);
     }
     this.position += filled;
     return taken.subarray(0, filled);
@@ -195,12 +195,12 @@ class ByteQueue {
    * Returns the next bytes without consuming them. The result is shorter than `length` only at the end of the stream.
    */
   async peek(length: number): Promise<Buffer> {
-    while (this.rest.length < length) {
+    while (this.buffered.length < length) {
       const next = await this.pieces.next();
       if (next.done === true) break;
-      this.rest = Buffer.concat([this.rest, next.value]);
+      this.buffered = Buffer.concat([this.buffered, next.value]);
     }
-    return this.rest.subarray(0, length);
+    return this.buffered.subarray(0, length);
   }
 
   async isEmpty(): Promise<boolean> {
@@ -209,10 +209,10 @@ class ByteQueue {
 
   /** Reads from the stream until at least one byte is buffered. Returns false at the end of the stream. */
   private async fill(): Promise<boolean> {
-    while (this.rest.length === 0) {
+    while (this.buffered.length === 0) {
       const next = await this.pieces.next();
       if (next.done === true) return false;
-      this.rest = next.value;
+      this.buffered = next.value;
     }
     return true;
   }

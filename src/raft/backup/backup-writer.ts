@@ -19,17 +19,17 @@ async function* writeGroup(source: BackupSource): AsyncGenerator<Buffer, void, u
   const hash = createHash('sha256');
   let frames = 0;
   let bytes = 0;
-  const counted = (part: Buffer): Buffer => {
+  const hashAndCount = (part: Buffer): Buffer => {
     hash.update(part);
     bytes += part.length;
     return part;
   };
   function* frame(type: number, data: Buffer): Generator<Buffer, void, undefined> {
     frames += 1;
-    yield counted(encodeFrameHeader(type, data));
-    yield counted(data);
+    yield hashAndCount(encodeFrameHeader(type, data));
+    yield hashAndCount(data);
   }
-  yield counted(encodePreface(source.header));
+  yield hashAndCount(encodePreface(source.header));
   yield* frame(FrameType.HEADER, encodeBackupHeader(source.header));
   for await (const piece of source.snapshot()) yield* frame(FrameType.SNAPSHOT, piece);
   for await (const { batches, outcomes } of source.entries()) {

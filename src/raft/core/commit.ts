@@ -1,5 +1,5 @@
 import { invariant } from './errors';
-import { isAtLeast } from './raft-log';
+import { isAtLeastAsUpToDate } from './raft-log';
 import { quorumIndex } from './quorum';
 import type { RaftState } from './raft-state';
 
@@ -24,12 +24,12 @@ export function hasCommittedInTerm(r: RaftState): boolean {
 }
 
 /** Clears `mayHaveLost` once the durable log is at least as up to date as the log that may have been lost. */
-export function settleLoss(r: RaftState): void {
+export function clearLossIfRecovered(r: RaftState): void {
   if (r.lost === undefined || r.installing !== undefined) return;
   const { durable } = r.log;
-  if (!isAtLeast({ index: durable, term: r.log.termOf(durable) }, r.lost)) return;
+  if (!isAtLeastAsUpToDate({ index: durable, term: r.log.termOf(durable) }, r.lost)) return;
   r.lost = undefined;
-  r.outbox.lossSettled = true;
+  r.outbox.lossRecovered = true;
 }
 
 export function appliedTo(r: RaftState, index: number): void {

@@ -1,6 +1,6 @@
 import {
   canonicalConfiguration,
-  configurationFault,
+  configurationProblem,
   isJoint,
   isMember,
   isVoter,
@@ -29,8 +29,8 @@ export function changedConfiguration(from: Configuration, change: ConfigurationC
   if (to.voters.length === 0) return 'no_voter_left';
   if (to.servers.length > MAX_MEMBERS) return 'too_many_members';
   const canonical = canonicalConfiguration(to);
-  const fault = configurationFault(canonical);
-  invariant(fault === undefined, () => `The change ${change.type} gives an invalid configuration: ${fault}`);
+  const problem = configurationProblem(canonical);
+  invariant(problem === undefined, () => `The change ${change.type} gives an invalid configuration: ${problem}`);
   return canonical;
 }
 
@@ -57,17 +57,17 @@ function apply(from: Configuration, change: ConfigurationChange): Configuration 
       return withLearners({ ...from, voters: [...from.voters, change.id] });
     case 'remove':
       if (!isMember(from, change.id)) return 'not_a_member';
-      return change.forGood === true ? removedForGood(from, change.id) : without(from, change.id);
+      return change.forGood === true ? withPermanentRemoval(from, change.id) : withoutServer(from, change.id);
     case 'readmit':
-      return readmitted(from, change.name);
+      return withReadmission(from, change.name);
     case 'replace':
       if (!isMember(from, change.old)) return 'not_a_member';
       if (isMember(from, change.server.id)) return 'already_member';
-      return withLearner(without(from, change.old), change.server);
+      return withLearner(withoutServer(from, change.old), change.server);
     case 'updateServer':
       return withServer(from, change.server);
     case 'setVoters':
-      return joint(from, change.voters);
+      return enterJoint(from, change.voters);
   }
 }
 
@@ -84,7 +84,7 @@ function withLearner(from: Configuration, server: Server): Configuration {
   };
 }
 
-function without(from: Configuration, id: NodeId): Configuration {
+function withoutServer(from: Configuration, id: NodeId): Configuration {
   return {
     voters: from.voters.filter((other) => other !== id),
     votersOutgoing: [],
@@ -94,13 +94,13 @@ function without(from: Configuration, id: NodeId): Configuration {
   };
 }
 
-function removedForGood(from: Configuration, id: NodeId): Configuration {
+function withPermanentRemoval(from: Configuration, id: NodeId): Configuration {
   const name = from.servers.find((server) => server.id === id)?.name ?? '';
   const removed = [...(from.removed ?? []), { id, name }];
-  return { ...without(from, id), removed: removed.slice(-MAX_REMOVED) };
+  return { ...withoutServer(from, id), removed: removed.slice(-MAX_REMOVED) };
 }
 
-function readmitted(from: Configuration, name: string): Configuration | InvalidChange {
+function withReadmission(from: Configuration, name: string): Configuration | InvalidChange {
   const removed = (from.removed ?? []).filter((server) => server.name !== name);
   if (removed.length === (from.removed?.length ?? 0)) return 'unchanged';
   const { voters, votersOutgoing, learners, servers } = from;
@@ -114,7 +114,7 @@ function withServer(from: Configuration, server: Server): Configuration | Invali
   return { ...from, servers: from.servers.map((other) => (other.id === server.id ? server : other)) };
 }
 
-function joint(from: Configuration, voters: readonly NodeId[]): Configuration | InvalidChange {
+function enterJoint(from: Configuration, voters: readonly NodeId[]): Configuration | InvalidChange {
   const wanted = [...new Set(voters)];
   if (wanted.some((id) => !isMember(from, id))) return 'not_a_member';
   if (wanted.length === from.voters.length && wanted.every((id) => isVoter(from, id))) return 'unchanged';

@@ -8,7 +8,7 @@ export const MAX_REMOVED = 64;
 
 const NODE_ID = /^[0-9a-f]{16}$/;
 /** Maximum length of a name or address, so that a corrupt payload cannot exhaust memory. */
-const MAX_TEXT = 1024;
+const MAX_TEXT_LENGTH = 1024;
 
 export const EMPTY_CONFIGURATION: Configuration = Object.freeze({
   voters: [],
@@ -74,8 +74,8 @@ export function decodeConfiguration(bytes: Buffer): Configuration {
     servers: serverList(parsed['servers']),
     ...withRemoved(removedList(parsed['removed'])),
   });
-  const fault = configurationFault(configuration);
-  if (fault !== undefined) throw new ConfigurationFormatError(fault);
+  const problem = configurationProblem(configuration);
+  if (problem !== undefined) throw new ConfigurationFormatError(problem);
   return configuration;
 }
 
@@ -101,7 +101,7 @@ export function withRemoved(removed: readonly RemovedServer[] | undefined): Pick
 }
 
 /** Returns a sentence that explains why the configuration is invalid, or undefined if it is valid. */
-export function configurationFault(configuration: Configuration): string | undefined {
+export function configurationProblem(configuration: Configuration): string | undefined {
   const { voters, votersOutgoing, learners, servers } = configuration;
   for (const [list, name] of [
     [voters, 'voters'],
@@ -155,7 +155,9 @@ function serverList(list: unknown): Server[] {
     const { id, name, rpcAddr } = server;
     if (!isNodeId(id)) throw new ConfigurationFormatError('A server in the configuration has no node id.');
     if (!isText(name) || !isText(rpcAddr)) {
-      throw new ConfigurationFormatError(`Server ${id} has no name and address of at most ${MAX_TEXT} characters.`);
+      throw new ConfigurationFormatError(
+        `Server ${id} has no name and address of at most ${MAX_TEXT_LENGTH} characters.`,
+      );
     }
     return { id, name, rpcAddr };
   });
@@ -173,5 +175,5 @@ function removedList(list: unknown): RemovedServer[] {
 }
 
 function isText(value: unknown): value is string {
-  return typeof value === 'string' && value.length <= MAX_TEXT;
+  return typeof value === 'string' && value.length <= MAX_TEXT_LENGTH;
 }

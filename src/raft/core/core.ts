@@ -1,4 +1,4 @@
-import { advanceCommit, appliedTo, settleLoss } from './commit';
+import { advanceCommit, appliedTo, clearLossIfRecovered } from './commit';
 import { isVoter } from './configuration';
 import { campaign, ownVoteDurable, peerGone } from './election';
 import { snapshotInstalled } from './follower';
@@ -8,7 +8,7 @@ import { leaveJointIfCommitted, propose, proposeConfiguration } from './proposal
 import { RaftState } from './raft-state';
 import { requestRead, startReadRound } from './read-index';
 import type { Ready, StorageAck } from './ready';
-import { takeReady, type Reported } from './take-ready';
+import { takeReady, type ReportedState } from './take-ready';
 import { appendLoaded, flushAppends, loadingEnded, peerUnreachable, snapshotSent } from './replication';
 import { linkChanged, wakeFollower } from './resting';
 import { statusOf, type CoreStatus } from './status';
@@ -36,12 +36,12 @@ import type {
  */
 export class RaftCore {
   private readonly r: RaftState;
-  private readonly reported: Reported;
+  private readonly reported: ReportedState;
 
   constructor(options: CoreOptions) {
     this.r = new RaftState(options);
     this.reported = { hardState: options.hardState, role: this.r.role, leader: this.r.leader };
-    settleLoss(this.r);
+    clearLossIfRecovered(this.r);
     const { voters, votersOutgoing } = this.r.configuration;
     // A sole voter need not wait for an election timeout, because no other node could become leader.
     if (voters.length === 1 && votersOutgoing.length === 0 && isVoter(this.r.configuration, this.r.id))
@@ -50,14 +50,14 @@ export class RaftCore {
 
   /** Advances logical time by one tick. Heartbeats and election timeouts are counted in ticks (see CoreOptions). */
   tick(): void {
-    if (this.r.resting) return;
+    if (this.r.quiescent) return;
     if (this.r.isLeader) tickLeader(this.r);
     else tickElection(this.r);
   }
 
   /** Whether the node is quiescent. Ticks have no effect until it wakes up, so the caller may stop sending them. */
-  get isResting(): boolean {
-    return this.r.resting;
+  get isQuiescent(): boolean {
+    return this.r.quiescent;
   }
 
   /** Reports that the result of CoreOptions.quiescence.isLinked has changed for this peer. */
@@ -142,7 +142,7 @@ export class RaftCore {
     if (r.installing === undefined) r.log.durableTo(ack.index, ack.entryTerm);
     if (ack.hardState !== undefined) ownVoteDurable(r, ack.hardState.term, ack.hardState.vote);
     if (r.isLeader) advanceCommit(r);
-    settleLoss(r);
+    clearLossIfRecovered(r);
   }
 
   /**

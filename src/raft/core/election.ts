@@ -1,7 +1,7 @@
 import { memberIds, isVoter } from './configuration';
 import type { PreVote, PreVoteResp, TimeoutNow, Vote, VoteResp } from './messages';
 import { voteResult } from './quorum';
-import { isAtLeast } from './raft-log';
+import { isAtLeastAsUpToDate } from './raft-log';
 import type { RaftState } from './raft-state';
 import { wake } from './resting';
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles';
@@ -11,11 +11,11 @@ import { NO_NODE, type NodeId } from './types';
  * While the leader's process is down, a campaign is retried at a random time within this many heartbeat intervals. That
  * is long enough for campaigns to collide rarely.
  */
-const CAMPAIGN_HEARTBEATS = 2;
+const CAMPAIGN_RETRY_HEARTBEATS = 2;
 /** A candidate allows the other voters this multiple of the time that it needed to persist its own vote. */
-const SLOWER_DISKS = 2;
+const VOTE_GRACE_FACTOR = 2;
 /** Upper bound on that extra time, in minimum election timeouts, since a disk that stalled may have recovered. */
-const MOST_TIMEOUTS = 8;
+const MAX_VOTE_GRACE_TIMEOUTS = 8;
 
 /** Learners never campaign, nor does a node that may have lost entries or is installing a snapshot. */
 export function mayCampaign(r: RaftState): boolean {
@@ -56,17 +56,18 @@ function campaignNow(r: RaftState, transfer: boolean): void {
 /** Called when this node's vote for itself in `term` has become durable. */
 export function ownVoteDurable(r: RaftState, term: number, vote: NodeId): void {
   if (r.role !== 'candidate' || term !== r.term || vote !== r.id) return;
-  r.electionTimeout += patience(r);
+  r.electionTimeout += voteGraceTicks(r);
   recordVote(r, r.id, true);
 }
 
 export function handleVoteRequest(r: RaftState, m: PreVote | Vote): void {
   const preVote = m.type === 'preVote';
-  const free = r.vote === m.from || (r.vote === NO_NODE && r.leader === NO_NODE) || (preVote && m.term > r.term);
+  const canVote = r.vote === m.from || (r.vote === NO_NODE && r.leader === NO_NODE) || (preVote && m.term > r.term);
   const candidate = { index: m.lastIndex, term: m.lastTerm };
   // Vote even if this node is not a voter in its own configuration. The candidate, which counts the votes, may have a
   // newer configuration.
-  const granted = free && r.log.isUpToDate(candidate) && (r.lost === undefined || isAtLeast(candidate, r.lost));
+  const granted =
+    canVote && r.log.isUpToDate(candidate) && (r.lost === undefined || isAtLeastAsUpToDate(candidate, r.lost));
   if (preVote) {
     // A granted pre-vote carries the term of the request. A denial carries this node's own term, which may be newer.
     const term = granted ? m.term : r.term;
@@ -82,12 +83,12 @@ export function handleVoteRequest(r: RaftState, m: PreVote | Vote): void {
 }
 
 export function handleVoteResp(r: RaftState, m: PreVoteResp | VoteResp): void {
-  const awaited =
+  const isExpected =
     m.type === 'preVoteResp'
       ? // The term of a grant shows whether it belongs to this campaign or to an earlier one.
         r.role === 'preCandidate' && (m.reject || m.term === r.term + 1)
       : r.role === 'candidate';
-  if (awaited) recordVote(r, m.from, !m.reject);
+  if (isExpected) recordVote(r, m.from, !m.reject);
 }
 
 export function handleTimeoutNow(r: RaftState, m: TimeoutNow): void {
@@ -108,15 +109,15 @@ export function peerGone(r: RaftState, peer: NodeId): void {
   if (r.leader === peer) {
     wake(r);
     r.leader = NO_NODE;
-    r.goneLeader = peer;
-    r.electionTimeout = Math.min(r.electionTimeout, r.electionElapsed + ticksUntilTurn(r, peer));
+    r.exitedLeader = peer;
+    r.electionTimeout = Math.min(r.electionTimeout, r.electionElapsed + campaignDelayTicks(r, peer));
     return;
   }
-  if (r.leader !== NO_NODE || r.goneLeader !== peer) return;
+  if (r.leader !== NO_NODE || r.exitedLeader !== peer) return;
   const { heartbeatTicks } = r.options;
   // Give a campaign that is in progress enough time for the responses to arrive.
-  const least = r.role === 'follower' ? 1 : heartbeatTicks + patience(r);
-  const wait = r.electionElapsed + least + r.draw(CAMPAIGN_HEARTBEATS * heartbeatTicks);
+  const minTicks = r.role === 'follower' ? 1 : heartbeatTicks + voteGraceTicks(r);
+  const wait = r.electionElapsed + minTicks + r.randomBelow(CAMPAIGN_RETRY_HEARTBEATS * heartbeatTicks);
   r.electionTimeout = Math.min(r.electionTimeout, wait);
 }
 
@@ -124,7 +125,7 @@ export function peerGone(r: RaftState, peer: NodeId): void {
  * All followers learn at about the same time that their leader is down. They campaign in configuration order, half a
  * heartbeat interval apart, so the first one can start immediately without risking a split vote.
  */
-function ticksUntilTurn(r: RaftState, gone: NodeId): number {
+function campaignDelayTicks(r: RaftState, gone: NodeId): number {
   const candidates = memberIds(r.configuration).filter((id) => id !== gone && isVoter(r.configuration, id));
   return 1 + Math.max(0, candidates.indexOf(r.id)) * Math.ceil(r.options.heartbeatTicks / 2);
 }
@@ -141,8 +142,8 @@ function recordVote(r: RaftState, id: NodeId, granted: boolean): void {
 }
 
 /** Extra ticks to allow for the other voters to persist their votes, estimated from the latency of this node's disk. */
-function patience(r: RaftState): number {
-  return Math.min(SLOWER_DISKS * r.votingTicks, MOST_TIMEOUTS * r.minElectionTicks);
+function voteGraceTicks(r: RaftState): number {
+  return Math.min(VOTE_GRACE_FACTOR * r.votingTicks, MAX_VOTE_GRACE_TIMEOUTS * r.minElectionTicks);
 }
 
 function otherVoters(r: RaftState): NodeId[] {

@@ -9,6 +9,6 @@ export class RaftMessageError extends Error {
 }
 
 /** The message is a function so that it is only formatted on failure. */
-export function invariant(holds: boolean, otherwise: () => string): asserts holds {
-  if (!holds) throw new RaftInvariantError(otherwise());
+export function invariant(condition: boolean, message: () => string): asserts condition {
+  if (!condition) throw new RaftInvariantError(message());
 }

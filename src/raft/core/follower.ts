@@ -1,8 +1,8 @@
-import { settleLoss } from './commit';
+import { clearLossIfRecovered } from './commit';
 import { invariant } from './errors';
 import type { Append, Heartbeat, InstallSnapshot } from './messages';
 import type { RaftState } from './raft-state';
-import { restsWith } from './resting';
+import { acceptQuiesceRequest } from './resting';
 import type { Entry, NodeId, SnapshotMeta } from './types';
 import { NO_NODE } from './types';
 
@@ -19,8 +19,8 @@ export function handleAppend(r: RaftState, m: Append): void {
     reject(r, m.from, m.prevIndex, m.prevTerm);
     return;
   }
-  const fresh = firstConflict(r, m.entries);
-  if (fresh !== undefined) replaceLog(r, m.entries.slice(fresh));
+  const conflictAt = firstConflict(r, m.entries);
+  if (conflictAt !== undefined) replaceLog(r, m.entries.slice(conflictAt));
   const lastMatched = m.prevIndex + m.entries.length;
   // Commit only up to the end of this message: beyond it, the log may still hold entries that the leader does not have.
   log.commitTo(Math.min(m.commit, lastMatched));
@@ -40,7 +40,7 @@ export function handleHeartbeat(r: RaftState, m: Heartbeat): void {
     to: m.from,
     term: r.term,
     context: m.context,
-    ...(restsWith(r, m) && { rest: true }),
+    ...(acceptQuiesceRequest(r, m) && { rest: true }),
   });
 }
 
@@ -74,7 +74,7 @@ export function snapshotInstalled(r: RaftState, meta: SnapshotMeta): void {
   r.log.resetTo(meta);
   r.membership.reset(meta);
   r.installing = undefined;
-  settleLoss(r);
+  clearLossIfRecovered(r);
   if (r.leader !== NO_NODE && !r.isLeader) accept(r, r.leader, meta.index);
 }
 

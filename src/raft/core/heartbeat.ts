@@ -1,5 +1,5 @@
 import type { RaftState } from './raft-state';
-import { mayRest } from './resting';
+import { mayQuiesce } from './resting';
 
 /**
  * Sends every peer the commit index and the newest read round that awaits confirmation. The round is repeated in every
@@ -7,9 +7,9 @@ import { mayRest } from './resting';
  */
 export function broadcastHeartbeat(r: RaftState): void {
   r.heartbeatElapsed = 0;
-  const rest = mayRest(r);
+  const rest = mayQuiesce(r);
   for (const [id, peer] of r.progress) {
-    if (!rest) peer.rests = false;
+    if (!rest) peer.quiescent = false;
     r.outbox.messages.push({
       type: 'heartbeat',
       from: r.id,

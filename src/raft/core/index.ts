@@ -5,7 +5,7 @@ export * from './options';
 export * from './ready';
 export type { CoreStatus, PeerStatus } from './status';
 export { RaftCore } from './core';
-export { isAtLeast } from './raft-log';
+export { isAtLeastAsUpToDate } from './raft-log';
 export { RaftInvariantError, RaftMessageError } from './errors';
 export {
   ConfigurationFormatError,

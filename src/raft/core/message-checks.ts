@@ -80,14 +80,18 @@ function checkAppendResp(r: RaftState, m: AppendResp): void {
     m,
     () => `it responds for entry ${m.index} with the hint ${m.hintIndex}, ${m.hintTerm}`,
   );
-  const beyond = r.isLeader && m.term === r.term && !m.reject && m.index > r.log.lastIndex;
-  refuseUnless(!beyond, m, () => `it acknowledges entry ${m.index}, but the leader's log ends at ${r.log.lastIndex}`);
+  const isBeyondLog = r.isLeader && m.term === r.term && !m.reject && m.index > r.log.lastIndex;
+  refuseUnless(
+    !isBeyondLog,
+    m,
+    () => `it acknowledges entry ${m.index}, but the leader's log ends at ${r.log.lastIndex}`,
+  );
 }
 
 function isIndex(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0;
 }
 
-function refuseUnless(holds: boolean, m: Message, why: () => string): void {
-  if (!holds) throw new RaftMessageError(`The message ${m.type} from ${m.from} was not processed: ${why()}.`);
+function refuseUnless(condition: boolean, m: Message, reason: () => string): void {
+  if (!condition) throw new RaftMessageError(`The message ${m.type} from ${m.from} was not processed: ${reason()}.`);
 }

@@ -12,7 +12,7 @@ interface Envelope {
   readonly group?: number;
 }
 
-interface Clocked {
+interface WithClock {
   /** The sender's wall clock in microseconds since the Unix epoch. Used by the replica, not by the core. */
   readonly clock?: number;
 }
@@ -41,7 +41,7 @@ export interface Vote extends Envelope {
   readonly transfer: boolean;
 }
 
-export interface VoteResp extends Envelope, Clocked {
+export interface VoteResp extends Envelope, WithClock {
   readonly type: 'voteResp';
   readonly reject: boolean;
 }
@@ -56,7 +56,7 @@ export interface Append extends Envelope {
   readonly commit: number;
 }
 
-export interface AppendResp extends Envelope, Clocked {
+export interface AppendResp extends Envelope, WithClock {
   readonly type: 'appendResp';
   readonly reject: boolean;
   /**
@@ -77,7 +77,7 @@ export interface AppendResp extends Envelope, Clocked {
   readonly lost: boolean;
 }
 
-export interface Heartbeat extends Envelope, Clocked {
+export interface Heartbeat extends Envelope, WithClock {
   readonly type: 'heartbeat';
   /** The commit index, but not above the index up to which the receiver's log is known to match. */
   readonly commit: number;
@@ -87,7 +87,7 @@ export interface Heartbeat extends Envelope, Clocked {
   readonly rest?: boolean;
 }
 
-export interface HeartbeatResp extends Envelope, Clocked {
+export interface HeartbeatResp extends Envelope, WithClock {
   readonly type: 'heartbeatResp';
   readonly context: number;
   /** The follower has agreed and is now quiescent. */

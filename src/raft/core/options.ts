@@ -25,7 +25,7 @@ export interface RandomSource {
 }
 
 /** Determines when an idle group may become quiescent; see quiescence.ts. */
-export interface RestOptions {
+export interface QuiescenceOptions {
   /** Number of idle ticks before the group may become quiescent. */
   readonly afterTicks: number;
   /** Whether messages can be sent to this peer and received from it. Report changes with `linkChanged`. */
@@ -45,7 +45,7 @@ export interface CoreOptions {
   readonly electionTicks: readonly [min: number, max: number];
   readonly heartbeatTicks: number;
   /** If omitted, the group never becomes quiescent. */
-  readonly rest?: RestOptions;
+  readonly quiescence?: QuiescenceOptions;
   readonly random: RandomSource;
   /** Limits on unacknowledged appends per peer. Nothing more is sent once either is reached. */
   readonly maxInflightMessages: number;

@@ -11,7 +11,7 @@ export class Outbox {
   readonly snapshotsToSend: { to: NodeId }[] = [];
   readonly reads: { peer: NodeId; from: number }[] = [];
   installSnapshot: SnapshotMeta | undefined;
-  lossSettled = false;
+  lossRecovered = false;
 
   get isEmpty(): boolean {
     return (
@@ -22,7 +22,7 @@ export class Outbox {
       this.snapshotsToSend.length === 0 &&
       this.reads.length === 0 &&
       this.installSnapshot === undefined &&
-      !this.lossSettled
+      !this.lossRecovered
     );
   }
 

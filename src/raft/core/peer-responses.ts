@@ -3,7 +3,7 @@ import type { AppendResp, HeartbeatResp } from './messages';
 import type { Progress } from './progress';
 import type { RaftState } from './raft-state';
 import { confirmReads } from './read-index';
-import { restIfAllDo } from './resting';
+import { quiesceIfFollowersHave } from './resting';
 
 /** The response may be late, a duplicate, or for an append that is no longer tracked. */
 export function handleAppendResp(r: RaftState, m: AppendResp): void {
@@ -21,8 +21,8 @@ export function handleHeartbeatResp(r: RaftState, m: HeartbeatResp): void {
   // The peer is alive, so check now whether an append or its response was lost.
   peer.probeSent = false;
   if (peer.match < r.log.lastIndex) peer.mustSend = true;
-  peer.rests = m.rest === true;
-  if (peer.rests) restIfAllDo(r);
+  peer.quiescent = m.rest === true;
+  if (peer.quiescent) quiesceIfFollowersHave(r);
   if (m.context > peer.readRound && m.context <= r.reads.newestRound) {
     peer.readRound = m.context;
     confirmReads(r);

@@ -36,7 +36,7 @@ export class Progress {
   /** The newest read round that this peer has confirmed. */
   readRound = 0;
   /** The peer is quiescent until it receives another message. */
-  rests = false;
+  quiescent = false;
   /** In the snapshot state, the minimum index of the snapshot. */
   snapshotIndex = 0;
   /** Ticks since entries or a snapshot were requested from the replica. */
@@ -62,7 +62,7 @@ export class Progress {
   }
 
   /** Marks the peer as inactive, because there is no connection to it. */
-  becomeSilent(): void {
+  markInactive(): void {
     this.heardThisPeriod = false;
     this.heardLastPeriod = false;
   }

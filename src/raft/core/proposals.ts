@@ -29,7 +29,7 @@ export function propose(
   const refusal = proposalRefusal(r);
   if (refusal !== undefined) return refusal;
   wakeForWork(r);
-  if (!r.uncommitted.hasRoomFor(bytesOf(payload))) return 'too_much_uncommitted';
+  if (!r.uncommitted.hasCapacityFor(bytesOf(payload))) return 'too_much_uncommitted';
   return positionOf(appendOwn(r, kind, payload, count));
 }
 

@@ -24,7 +24,7 @@ export class RaftLog {
   private pending: Entry[] = [];
   private truncateFrom: number | undefined;
   /** The last index that the replica's log must have after the replica has executed the last Ready. */
-  private handedLast: number | undefined;
+  private expectedLastIndex: number | undefined;
 
   constructor(
     private readonly view: LogView,
@@ -83,7 +83,7 @@ export class RaftLog {
 
   /** Whether the candidate's log is at least as up to date as this one (3.6.1). */
   isUpToDate(candidate: LogPosition): boolean {
-    return isAtLeast(candidate, { index: this.lastIndex, term: this.lastTerm });
+    return isAtLeastAsUpToDate(candidate, { index: this.lastIndex, term: this.lastTerm });
   }
 
   /** Appends a leader's own entry. Leaders never overwrite their log (Leader Append-Only, figure 3.2). */
@@ -111,7 +111,7 @@ export class RaftLog {
 
   /** Removes and returns the pending changes. From then on, the replica's log must reflect them. */
   takeChanges(): LogChanges {
-    if (this.pending.length > 0) this.handedLast = this.lastIndex;
+    if (this.pending.length > 0) this.expectedLastIndex = this.lastIndex;
     const changes = { truncateFrom: this.truncateFrom, entries: this.pending };
     this.pending = [];
     this.truncateFrom = undefined;
@@ -121,9 +121,9 @@ export class RaftLog {
   /** Throws if the replica calls the core again before it has appended the entries of the last Ready. */
   checkHandedOver(): void {
     invariant(
-      this.handedLast === undefined || this.view.lastIndex === this.handedLast,
+      this.expectedLastIndex === undefined || this.view.lastIndex === this.expectedLastIndex,
       () =>
-        `The last Ready's entries end at ${this.handedLast}, but the log ends at ${this.view.lastIndex}: ` +
+        `The last Ready's entries end at ${this.expectedLastIndex}, but the log ends at ${this.view.lastIndex}: ` +
         'the replica has to append them before it calls the core again.',
     );
   }
@@ -182,7 +182,7 @@ export class RaftLog {
         ` (term ${this.view.termAt(this.view.lastIndex)}) with ${this.pending.length} entries waiting.`,
     );
     this.commit = this.applied = this.handedOver = this.durable = snapshot.index;
-    this.handedLast = undefined;
+    this.expectedLastIndex = undefined;
   }
 
   /**
@@ -204,6 +204,6 @@ export class RaftLog {
 }
 
 /** Whether a log that ends at `a` is at least as up to date as one that ends at `b` (3.6.1). */
-export function isAtLeast(a: LogPosition, b: LogPosition): boolean {
+export function isAtLeastAsUpToDate(a: LogPosition, b: LogPosition): boolean {
   return a.term > b.term || (a.term === b.term && a.index >= b.index);
 }

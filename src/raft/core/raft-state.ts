@@ -1,4 +1,4 @@
-import { configurationFault, memberIds } from './configuration';
+import { configurationProblem, memberIds } from './configuration';
 import { invariant } from './errors';
 import { Membership } from './membership';
 import type { CoreOptions } from './options';
@@ -37,7 +37,7 @@ export class RaftState {
   role: Role = 'follower';
   leader: NodeId = NO_NODE;
   /** The previous leader, if its process has exited and there is no new leader yet. */
-  goneLeader: NodeId = NO_NODE;
+  exitedLeader: NodeId = NO_NODE;
 
   /** Ticks since the election timer was reset. On a leader, ticks since the last check that a quorum is active. */
   electionElapsed = 0;
@@ -46,7 +46,7 @@ export class RaftState {
   votingTicks = 0;
   heartbeatElapsed = 0;
   /** While this is true, ticks are ignored until the next `wake`; see quiescence.ts. */
-  resting = false;
+  quiescent = false;
   /** Follower only: true if it left quiescence on its own and has not heard from its leader since. */
   awaitsHeartbeat = false;
   /** Leader only: ticks since the last proposal or leadership transfer. A new leader starts out as idle. */
@@ -100,12 +100,12 @@ export class RaftState {
   }
 
   /** Whether this node has heard from a leader within the minimum election timeout. If so, it denies votes (4.2.3). */
-  get hearsLeader(): boolean {
+  get hasActiveLeader(): boolean {
     return this.leader !== NO_NODE && this.electionElapsed < this.minElectionTicks;
   }
 
   /** Whether this node has cast a vote in this term that is not durable yet, and therefore cannot be counted yet. */
-  get isVoting(): boolean {
+  get isPersistingVote(): boolean {
     const { term, vote } = this.stored;
     return this.vote !== NO_NODE && (vote !== this.vote || term !== this.term);
   }
@@ -114,11 +114,11 @@ export class RaftState {
   restartElectionTimer(): void {
     const [min, max] = this.options.electionTicks;
     this.electionElapsed = 0;
-    this.electionTimeout = min + this.draw(max - min);
+    this.electionTimeout = min + this.randomBelow(max - min);
   }
 
   /** A random integer in [0, below). */
-  draw(below: number): number {
+  randomBelow(below: number): number {
     const drawn = this.options.random.next();
     invariant(drawn >= 0 && drawn < 1, () => `The random source returned ${drawn}, which is not in [0, 1).`);
     return Math.floor(drawn * below);
@@ -160,9 +160,9 @@ function checkOptions(options: CoreOptions): void {
     Number.isSafeInteger(hardState.term) && hardState.term >= 0,
     () => `The hard state's term must be an integer of at least 0, not ${hardState.term}.`,
   );
-  const fault = configurationFault(snapshotMeta.configuration);
+  const problem = configurationProblem(snapshotMeta.configuration);
   invariant(
-    fault === undefined,
-    () => `The configuration of the snapshot at ${snapshotMeta.index} is invalid: ${fault}`,
+    problem === undefined,
+    () => `The configuration of the snapshot at ${snapshotMeta.index} is invalid: ${problem}`,
   );
 }

@@ -64,5 +64,5 @@ export interface Ready {
   /** Replace log and state with this received snapshot, then call `core.snapshotInstalled`. */
   readonly installSnapshot?: SnapshotMeta;
   /** CoreOptions.mayHaveLost no longer applies, so the loss mark on disk can be removed. */
-  readonly lossSettled?: true;
+  readonly lossRecovered?: true;
 }

@@ -6,7 +6,7 @@ import type { Entry, NodeId } from './types';
 const MAX_ENTRIES_PER_MESSAGE = 1024;
 
 /** A request to the replica for a snapshot or for entries is repeated after this many minimum election timeouts. */
-const REMINDER_TIMEOUTS = 10;
+const REQUEST_RETRY_TIMEOUTS = 10;
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
@@ -69,13 +69,13 @@ export function snapshotSent(r: RaftState, id: NodeId, ok: boolean, index: numbe
 
 /** Repeats unanswered requests to the replica, so that no peer waits forever for a report that was lost. */
 export function repeatRequests(r: RaftState): void {
-  const reminderTicks = REMINDER_TIMEOUTS * r.minElectionTicks;
+  const retryTicks = REQUEST_RETRY_TIMEOUTS * r.minElectionTicks;
   for (const [id, peer] of r.progress) {
     if (!peer.loading && peer.state !== 'snapshot') continue;
     peer.waitedTicks += 1;
     // While the peer is inactive, the request is postponed rather than dropped, because the peer may respond at any
     // time.
-    if (peer.waitedTicks < reminderTicks || !peer.recentActive) continue;
+    if (peer.waitedTicks < retryTicks || !peer.recentActive) continue;
     peer.waitedTicks = 0;
     peer.loading = false;
     if (peer.state === 'snapshot') r.outbox.snapshotsToSend.push({ to: id });

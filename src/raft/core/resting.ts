@@ -19,43 +19,43 @@ import { NO_NODE, type NodeId } from './types';
  * Whether this leader should ask its followers to become quiescent: the group has been idle for a while, and every
  * reachable member is fully caught up. An unreachable member wakes the group when it reconnects.
  */
-export function mayRest(r: RaftState): boolean {
-  const { rest } = r.options;
+export function mayQuiesce(r: RaftState): boolean {
+  const { quiescence: rest } = r.options;
   const { log } = r;
   if (rest === undefined || !r.isLeader || r.idleTicks < rest.afterTicks) return false;
   if (log.commit !== log.lastIndex || log.applied !== log.commit || log.durable !== log.lastIndex) return false;
   if (r.reads.pending > 0 || r.transferee !== NO_NODE || isJoint(r.configuration)) return false;
-  for (const [id, peer] of r.progress) if (rest.isLinked(id) && !isLevel(r, peer)) return false;
+  for (const [id, peer] of r.progress) if (rest.isLinked(id) && !isFullyReplicated(r, peer)) return false;
   return voteResult(r.configuration, (id) => id === r.id || rest.isLinked(id)) === 'won';
 }
 
 /** Makes the leader quiescent once all reachable followers are quiescent. */
-export function restIfAllDo(r: RaftState): void {
-  if (!mayRest(r)) return;
-  const { rest } = r.options;
-  for (const [id, peer] of r.progress) if (rest?.isLinked(id) === true && !peer.rests) return;
-  for (const [id, peer] of r.progress) if (rest?.isLinked(id) !== true) peer.becomeSilent();
-  r.resting = true;
+export function quiesceIfFollowersHave(r: RaftState): void {
+  if (!mayQuiesce(r)) return;
+  const { quiescence: rest } = r.options;
+  for (const [id, peer] of r.progress) if (rest?.isLinked(id) === true && !peer.quiescent) return;
+  for (const [id, peer] of r.progress) if (rest?.isLinked(id) !== true) peer.markInactive();
+  r.quiescent = true;
 }
 
 /** Handles a leader's request to become quiescent. Returns whether this follower agreed. */
-export function restsWith(r: RaftState, m: Heartbeat): boolean {
-  const { rest } = r.options;
+export function acceptQuiesceRequest(r: RaftState, m: Heartbeat): boolean {
+  const { quiescence: rest } = r.options;
   const { log } = r;
   if (m.rest !== true || rest === undefined || r.lost !== undefined || r.installing !== undefined) return false;
-  r.resting =
+  r.quiescent =
     log.lastIndex === m.commit && log.commit === m.commit && log.durable === m.commit && rest.isLinked(m.from);
-  return r.resting;
+  return r.quiescent;
 }
 
 /** Ends quiescence, so that ticks count again. A leader sends heartbeats on the next tick. */
 export function wake(r: RaftState): void {
-  if (!r.resting) return;
-  r.resting = false;
+  if (!r.quiescent) return;
+  r.quiescent = false;
   r.electionElapsed = 0;
   r.heartbeatElapsed = r.options.heartbeatTicks;
   for (const peer of r.progress.values()) {
-    peer.rests = false;
+    peer.quiescent = false;
     // Quiescent peers send nothing, so their silence must not fail the next quorum check.
     if (peer.recentActive) peer.heardThisPeriod = true;
   }
@@ -72,17 +72,17 @@ export function wakeForWork(r: RaftState): void {
  * merely quiescent.
  */
 export function wakeFollower(r: RaftState): void {
-  if (!r.resting) return;
+  if (!r.quiescent) return;
   wake(r);
   r.awaitsHeartbeat = !r.isLeader;
-  askForHeartbeat(r);
+  requestHeartbeat(r);
 }
 
 /**
  * Asks the leader for a heartbeat. The request is repeated until the leader responds, because it can be lost, or can
  * overtake this follower's earlier agreement to become quiescent.
  */
-export function askForHeartbeat(r: RaftState): void {
+export function requestHeartbeat(r: RaftState): void {
   if (!r.awaitsHeartbeat || r.leader === NO_NODE) return;
   r.outbox.messages.push({ type: 'heartbeatResp', from: r.id, to: r.leader, term: r.term, context: 0 });
 }
@@ -92,6 +92,6 @@ export function linkChanged(r: RaftState, peer: NodeId): void {
   if (r.isLeader ? r.progress.has(peer) : r.leader === peer) wakeFollower(r);
 }
 
-function isLevel(r: RaftState, peer: Progress): boolean {
+function isFullyReplicated(r: RaftState, peer: Progress): boolean {
   return peer.state === 'replicate' && peer.match === r.log.lastIndex && !peer.loading;
 }

@@ -12,24 +12,24 @@ import { EntryKind, NO_NODE, type NodeId } from './types';
  */
 export function becomeFollower(r: RaftState, term: number, leader: NodeId): void {
   invariant(term >= r.term, () => `The term cannot go back from ${r.term} to ${term}.`);
-  const led = r.isLeader;
+  const wasLeader = r.isLeader;
   if (term > r.term) {
     r.term = term;
     r.vote = NO_NODE;
   }
   r.role = 'follower';
-  r.resting = false;
+  r.quiescent = false;
   r.leader = leader;
   r.votes.clear();
-  if (led) {
+  if (wasLeader) {
     r.progress.clear();
     r.uncommitted.reset(0);
     r.transferee = NO_NODE;
     r.termStart = 0;
     refuseAllReads(r);
   }
-  if (leader !== NO_NODE) r.goneLeader = NO_NODE;
-  if (led || leader !== NO_NODE) r.restartElectionTimer();
+  if (leader !== NO_NODE) r.exitedLeader = NO_NODE;
+  if (wasLeader || leader !== NO_NODE) r.restartElectionTimer();
 }
 
 /** A pre-vote changes neither the term nor the vote (9.6). */
@@ -64,11 +64,11 @@ export function becomeLeader(r: RaftState): void {
   );
   r.role = 'leader';
   r.leader = r.id;
-  r.goneLeader = NO_NODE;
+  r.exitedLeader = NO_NODE;
   r.votes.clear();
   r.electionElapsed = 0;
   r.heartbeatElapsed = 0;
-  r.idleTicks = r.options.rest?.afterTicks ?? 0;
+  r.idleTicks = r.options.quiescence?.afterTicks ?? 0;
   r.uncommitted.reset(r.log.lastIndex);
   invariant(memberIds(r.configuration).length > 0, () => `Node ${r.id} cannot lead an empty configuration.`);
   r.updateProgress();

@@ -13,15 +13,15 @@ import { NO_NODE } from './types';
 /** Handles a message. If the message violates the protocol, throws RaftMessageError and changes nothing. */
 export function step(r: RaftState, m: Message): void {
   checkMessage(r, m);
-  wakeBy(r, m);
+  wakeOnMessage(r, m);
   if (m.term > r.term && !acceptHigherTerm(r, m)) return;
   if (m.term < r.term) answerLowerTerm(r, m);
   else dispatch(r, m);
 }
 
 /** Every message wakes a quiescent member, except a request or an agreement to become quiescent. */
-function wakeBy(r: RaftState, m: Message): void {
-  if (!r.resting || ('rest' in m && m.rest === true)) return;
+function wakeOnMessage(r: RaftState, m: Message): void {
+  if (!r.quiescent || ('rest' in m && m.rest === true)) return;
   if (m.from === r.leader) wake(r);
   else wakeFollower(r);
 }
@@ -33,10 +33,10 @@ function wakeBy(r: RaftState, m: Message): void {
 function acceptHigherTerm(r: RaftState, m: Message): boolean {
   switch (m.type) {
     case 'preVote':
-      return !r.hearsLeader;
+      return !r.hasActiveLeader;
     case 'vote':
       // A removed or partitioned node must not depose a leader that this node still hears from (4.2.3).
-      if (r.hearsLeader && !m.transfer) return false;
+      if (r.hasActiveLeader && !m.transfer) return false;
       becomeFollower(r, m.term, NO_NODE);
       return true;
     case 'preVoteResp':

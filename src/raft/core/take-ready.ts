@@ -4,7 +4,7 @@ import type { Ready } from './ready';
 import type { HardState, NodeId, Role } from './types';
 
 /** The state that the replica knows from earlier Readys, so that a Ready contains only changes. */
-export interface Reported {
+export interface ReportedState {
   hardState: HardState;
   role: Role;
   leader: NodeId;
@@ -12,7 +12,7 @@ export interface Reported {
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
-export function takeReady(r: RaftState, reported: Reported): Ready | undefined {
+export function takeReady(r: RaftState, reported: ReportedState): Ready | undefined {
   const hardStateChanged = r.term !== reported.hardState.term || r.vote !== reported.hardState.vote;
   const softStateChanged = r.role !== reported.role || r.leader !== reported.leader;
   const committed = committedRange(r);
@@ -53,7 +53,7 @@ export function takeReady(r: RaftState, reported: Reported): Ready | undefined {
     ready.committed = committed;
   }
   if (outbox.installSnapshot !== undefined) ready.installSnapshot = outbox.installSnapshot;
-  if (outbox.lossSettled) ready.lossSettled = true;
+  if (outbox.lossRecovered) ready.lossRecovered = true;
   return ready;
 }
 

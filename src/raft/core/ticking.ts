@@ -3,7 +3,7 @@ import { campaign, mayCampaign } from './election';
 import { voteResult } from './quorum';
 import type { RaftState } from './raft-state';
 import { repeatRequests } from './replication';
-import { askForHeartbeat, restIfAllDo } from './resting';
+import { requestHeartbeat, quiesceIfFollowersHave } from './resting';
 import { becomeFollower } from './roles';
 import { tickTransfer } from './transfer';
 import { NO_NODE } from './types';
@@ -14,12 +14,12 @@ import { NO_NODE } from './types';
  * no election would ever complete.
  */
 export function tickElection(r: RaftState): void {
-  if (r.leader === NO_NODE && r.isVoting) {
+  if (r.leader === NO_NODE && r.isPersistingVote) {
     r.votingTicks += 1;
     return;
   }
   r.electionElapsed += 1;
-  if (r.electionElapsed % r.options.heartbeatTicks === 0) askForHeartbeat(r);
+  if (r.electionElapsed % r.options.heartbeatTicks === 0) requestHeartbeat(r);
   if (r.electionElapsed < r.electionTimeout) return;
   if (mayCampaign(r)) campaign(r);
   else r.restartElectionTimer();
@@ -41,7 +41,7 @@ export function tickLeader(r: RaftState): void {
   if (r.heartbeatElapsed < r.options.heartbeatTicks) return;
   broadcastHeartbeat(r);
   // The leader may have no reachable followers, in which case no heartbeat response would trigger this check.
-  restIfAllDo(r);
+  quiesceIfFollowersHave(r);
 }
 
 /**

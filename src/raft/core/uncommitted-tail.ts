@@ -18,7 +18,7 @@ export class UncommittedTail {
    * A single proposal above the limit is accepted if nothing else is uncommitted, because otherwise it could never
    * succeed.
    */
-  hasRoomFor(bytes: number): boolean {
+  hasCapacityFor(bytes: number): boolean {
     return this.total === 0 || this.total + bytes <= this.maxBytes;
   }
 

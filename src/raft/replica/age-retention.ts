@@ -1,6 +1,6 @@
 import type { SegmentedLog, SegmentView } from '../../log/segmented-log';
 import type { SnapshotStore } from '../snapshot';
-import { UNREAD_TIMES, type UnreadLog } from './unread-log';
+import { UNREAD_RETENTION_FACTOR, type UnreadLog } from './unread-log';
 
 interface AgeRetentionOptions {
   readonly log: Pick<SegmentedLog, 'segmentViews' | 'rollBefore' | 'truncatePrefix'>;
@@ -39,7 +39,7 @@ export class AgeRetention {
     await log.rollBefore(now - age / SEGMENTS_PER_AGE);
     const upTo = lastExpired(
       log.segmentViews(),
-      (lastIndex) => now - (unread?.has(lastIndex) ? age * UNREAD_TIMES : age),
+      (lastIndex) => now - (unread?.has(lastIndex) ? age * UNREAD_RETENTION_FACTOR : age),
     );
     if (upTo === 0 || upTo > appliedIndex()) return;
     if ((store.newest?.meta.index ?? 0) < upTo) await takeSnapshot();

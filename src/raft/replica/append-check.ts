@@ -1,7 +1,7 @@
 import type { WriteRefusedError } from './errors';
 
 /** The decision about a write. */
-export type Judgement =
+export type AppendDecision =
   | 'append'
   /**
    * The decision depends on entries that are in the log but not applied yet. Check again after more have been applied.
@@ -29,12 +29,12 @@ export interface LogProgress {
  */
 export interface AppendCheck {
   /** Whether this write has to be checked with `decide`. */
-  concerns(chunk: Buffer): boolean;
+  appliesTo(chunk: Buffer): boolean;
   /**
    * Decides about a write. Every write that got `append` since the last call of `appended` or `dropped` will precede
    * this one in the log.
    */
-  judge(chunk: Buffer, progress: LogProgress): Judgement;
+  decide(chunk: Buffer, progress: LogProgress): AppendDecision;
   /** Reports that the writes that got `append` are now in the log at this index. */
   appended(index: number): void;
   /** Reports that the writes that got `append` were not appended. */

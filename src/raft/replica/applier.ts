@@ -12,14 +12,14 @@ interface IndexWaiter {
 }
 
 /** Maximum time for which the state machine may block the event loop. READ_BYTES is how much log is read at once. */
-const SLICE_MILLIS = 8;
+const SLICE_MS = 8;
 const READ_BYTES = 1 << 20;
 
 /** Maximum delay for applying committed batches that no caller is waiting for. */
-const GATHER_MILLIS = 10;
+const COALESCE_MS = 10;
 
 /** Applying resumes if no snapshot chunk has arrived for this long, since the transfer may have failed. */
-const SNAPSHOT_PATIENCE_MILLIS = 2_000;
+const SNAPSHOT_IDLE_TIMEOUT_MS = 2_000;
 
 interface ApplierEvents {
   /** Called for each batch in order, right after it was applied. */
@@ -34,7 +34,7 @@ export class Applier {
   private stopped: ReplicaError | undefined;
   private paused = false;
   private waiters: IndexWaiter[] = [];
-  private stopGathering: (() => void) | undefined;
+  private stopCoalescing: (() => void) | undefined;
   /** Set while applying is suspended for an incoming snapshot. */
   private stopYielding: (() => void) | undefined;
   /** Batches that were already read, but are waiting for the first of them to be prepared. */
@@ -76,10 +76,10 @@ export class Applier {
    * because the state machine's code and tables stay in the CPU caches. Returns false and does nothing if a caller is
    * waiting.
    */
-  gather(index: number): boolean {
+  coalesce(index: number): boolean {
     if (this.hasWaiters || this.stopped) return false;
     this.commit = Math.max(this.commit, index);
-    this.stopGathering ??= this.scheduler.every(GATHER_MILLIS, () => this.run());
+    this.stopCoalescing ??= this.scheduler.every(COALESCE_MS, () => this.run());
     return true;
   }
 
@@ -92,7 +92,7 @@ export class Applier {
     if (this.stopped || this.appliedTo >= this.commit) return;
     if (this.waiters.some(({ index }) => index <= this.commit)) return;
     this.endYielding();
-    this.stopYielding = this.scheduler.every(SNAPSHOT_PATIENCE_MILLIS, () => this.resume());
+    this.stopYielding = this.scheduler.every(SNAPSHOT_IDLE_TIMEOUT_MS, () => this.resume());
   }
 
   /** Stops applying until `stateReplaced` is called. */
@@ -105,7 +105,7 @@ export class Applier {
     this.appliedTo = index;
     this.commit = Math.max(this.commit, index);
     this.paused = false;
-    this.wake();
+    this.resolveWaiters();
     this.resume();
   }
 
@@ -121,7 +121,7 @@ export class Applier {
         ),
       );
     }
-    if (this.stopGathering && !this.hasWaiters) this.scheduler.defer(() => this.run());
+    if (this.stopCoalescing && !this.hasWaiters) this.scheduler.defer(() => this.run());
     if (this.stopYielding && index <= this.commit) this.scheduler.defer(() => this.resume());
     return new Promise((resolve, reject) => this.waiters.push({ index, deadlineAt, resolve, reject }));
   }
@@ -143,14 +143,14 @@ export class Applier {
 
   stop(error: ReplicaError): void {
     this.stopped = error;
-    this.endGathering();
+    this.endCoalescing();
     this.endYielding();
     for (const waiter of this.waiters.splice(0)) waiter.reject(error);
   }
 
-  private endGathering(): void {
-    this.stopGathering?.();
-    this.stopGathering = undefined;
+  private endCoalescing(): void {
+    this.stopCoalescing?.();
+    this.stopCoalescing = undefined;
   }
 
   private endYielding(): void {
@@ -164,7 +164,7 @@ export class Applier {
   }
 
   private run(): void {
-    this.endGathering();
+    this.endCoalescing();
     if (this.running || this.stopped || this.paused || this.stopYielding) return;
     this.running = true;
     try {
@@ -175,7 +175,7 @@ export class Applier {
   }
 
   private slice(): void {
-    const until = this.clock.monotonicMillis() + SLICE_MILLIS;
+    const until = this.clock.monotonicMs() + SLICE_MS;
     while (this.appliedTo < this.commit && !this.stopped && !this.paused) {
       const backlog = this.machine.backlog?.();
       if (backlog) return this.continueAfter(backlog);
@@ -234,8 +234,8 @@ export class Applier {
       const outcomes = this.machine.apply(batch, header);
       this.appliedTo = header.index;
       this.events.applied(header, outcomes, batch);
-      this.wake();
-      if (this.clock.monotonicMillis() >= until && this.appliedTo < this.commit) return false;
+      this.resolveWaiters();
+      if (this.clock.monotonicMs() >= until && this.appliedTo < this.commit) return false;
     }
     return true;
   }
@@ -262,7 +262,7 @@ export class Applier {
     );
   }
 
-  private wake(): void {
+  private resolveWaiters(): void {
     if (this.waiters.length === 0) return;
     const ready = this.waiters.filter((waiter) => waiter.index <= this.appliedTo);
     if (ready.length === 0) return;

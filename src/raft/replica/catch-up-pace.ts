@@ -5,14 +5,14 @@ import type { Clock, Scheduler } from '../../platform/environment';
  * Extra bytes that a peer may be sent per byte of log growth. To catch up, the peer must receive faster than the log
  * grows.
  */
-const SHARE_OF_GROWTH = 2;
-const MILLIS_PER_SECOND = 1_000;
+const LOG_GROWTH_FACTOR = 2;
+const MS_PER_SECOND = 1_000;
 
 interface Debt {
   bytes: number;
   /** The time and the log growth at which `bytes` was calculated. */
   at: number;
-  grown: number;
+  logGrowthBytes: number;
 }
 
 /**
@@ -21,14 +21,14 @@ interface Debt {
  * growth of the log, so that it catches up under any load. Bytes sent beyond that allowance are its debt, and it waits
  * until the debt is paid off.
  */
-export class CatchUpPace {
+export class CatchUpThrottle {
   private readonly debts = new Map<NodeId, Debt>();
-  private grown = 0;
+  private logGrowthBytes = 0;
   /** For each waiting peer, the index from which it needs entries. */
-  private readonly wanted = new Map<NodeId, number>();
+  private readonly waitingFrom = new Map<NodeId, number>();
 
   constructor(
-    private readonly clock: Pick<Clock, 'monotonicMillis'>,
+    private readonly clock: Pick<Clock, 'monotonicMs'>,
     private readonly scheduler: Pick<Scheduler, 'every'>,
     private readonly bytesPerSecond: number,
   ) {
@@ -37,7 +37,7 @@ export class CatchUpPace {
   }
 
   logGrew(bytes: number): void {
-    this.grown += bytes;
+    this.logGrowthBytes += bytes;
   }
 
   sent(peer: NodeId, bytes: number): void {
@@ -47,15 +47,15 @@ export class CatchUpPace {
   }
 
   /** Returns a promise that resolves when more may be sent to the peer, or undefined if more may be sent now. */
-  turn(peer: NodeId): Promise<void> | undefined {
+  untilAllowed(peer: NodeId): Promise<void> | undefined {
     const debt = this.debtOf(peer);
     if (debt.bytes === 0) {
       this.debts.delete(peer);
       return undefined;
     }
-    const millis = Math.ceil((debt.bytes * MILLIS_PER_SECOND) / this.bytesPerSecond);
+    const delayMs = Math.ceil((debt.bytes * MS_PER_SECOND) / this.bytesPerSecond);
     return new Promise((resolve) => {
-      const cancel = this.scheduler.every(millis, () => {
+      const cancel = this.scheduler.every(delayMs, () => {
         cancel();
         resolve();
       });
@@ -68,31 +68,32 @@ export class CatchUpPace {
    * @returns a promise that resolves after `load` was called; undefined if `load` was called immediately or an earlier
    * call is still waiting
    */
-  whenTurn(peer: NodeId, from: number, load: (from: number) => void): Promise<void> | undefined {
-    if (this.wanted.has(peer)) {
-      this.wanted.set(peer, from);
+  whenAllowed(peer: NodeId, from: number, load: (from: number) => void): Promise<void> | undefined {
+    if (this.waitingFrom.has(peer)) {
+      this.waitingFrom.set(peer, from);
       return undefined;
     }
-    const turn = this.turn(peer);
-    if (turn === undefined) {
+    const untilAllowed = this.untilAllowed(peer);
+    if (untilAllowed === undefined) {
       load(from);
       return undefined;
     }
-    this.wanted.set(peer, from);
-    return turn.then(() => {
-      const newest = this.wanted.get(peer) ?? from;
-      this.wanted.delete(peer);
+    this.waitingFrom.set(peer, from);
+    return untilAllowed.then(() => {
+      const newest = this.waitingFrom.get(peer) ?? from;
+      this.waitingFrom.delete(peer);
       load(newest);
     });
   }
 
   private debtOf(peer: NodeId): Debt {
-    const at = this.clock.monotonicMillis();
-    const { grown } = this;
+    const at = this.clock.monotonicMs();
+    const { logGrowthBytes } = this;
     const before = this.debts.get(peer);
-    if (before === undefined) return { bytes: 0, at, grown };
+    if (before === undefined) return { bytes: 0, at, logGrowthBytes };
     const paid =
-      ((at - before.at) * this.bytesPerSecond) / MILLIS_PER_SECOND + SHARE_OF_GROWTH * (grown - before.grown);
-    return { bytes: Math.max(0, before.bytes - paid), at, grown };
+      ((at - before.at) * this.bytesPerSecond) / MS_PER_SECOND +
+      LOG_GROWTH_FACTOR * (logGrowthBytes - before.logGrowthBytes);
+    return { bytes: Math.max(0, before.bytes - paid), at, logGrowthBytes };
   }
 }

@@ -1,7 +1,7 @@
 import { EntryKind } from '../core';
 import type { AppendCheck, LogProgress } from './append-check';
 import { ReplicaError } from './errors';
-import { settle, type Proposal } from './proposal-queue';
+import { rejectProposal, type Proposal } from './proposal-queue';
 
 interface CheckedWritesOptions {
   readonly check: AppendCheck | undefined;
@@ -9,7 +9,7 @@ interface CheckedWritesOptions {
   /** Resolves when this replica's state reflects everything that any node acknowledged before the call. */
   readonly upToDate: (deadlineAt: number) => Promise<void>;
   /** Requeues proposals so that they are checked again. */
-  readonly again: (proposals: readonly Proposal[]) => void;
+  readonly requeue: (proposals: readonly Proposal[]) => void;
 }
 
 /**
@@ -33,7 +33,7 @@ export class CheckedWrites {
     // Only record entries start with a chunk type. The first byte of other entries, such as a version entry, means
     // something else.
     const isChecked = ({ kind, chunk }: Proposal): boolean =>
-      kind === EntryKind.records && check?.concerns(chunk) === true;
+      kind === EntryKind.records && check?.appliesTo(chunk) === true;
     if (!check || !proposals.some(isChecked)) return proposals;
     return proposals.filter((proposal) => !isChecked(proposal) || this.isNew(check, proposal));
   }
@@ -48,26 +48,27 @@ export class CheckedWrites {
 
   /** Called after an entry was applied, so that the waiting proposals are checked again. */
   applied(): void {
-    if (this.waiting.length > 0) this.options.again(this.waiting.splice(0));
+    if (this.waiting.length > 0) this.options.requeue(this.waiting.splice(0));
   }
 
   expire(now: number): void {
     if (this.waiting.length === 0) return;
-    for (const proposal of this.waiting) if (proposal.deadlineAt <= now) settle(proposal, undecided());
+    for (const proposal of this.waiting)
+      if (proposal.deadlineAt <= now) rejectProposal(proposal, outcomeUnknownError());
     this.waiting = this.waiting.filter(({ settled }) => !settled);
   }
 
   rejectAll(error: ReplicaError): void {
-    for (const proposal of this.waiting.splice(0)) settle(proposal, error);
+    for (const proposal of this.waiting.splice(0)) rejectProposal(proposal, error);
   }
 
   private isNew(check: AppendCheck, proposal: Proposal): boolean {
     const progress = this.options.progress();
-    const judgement = check.judge(proposal.chunk, progress);
-    if (judgement === 'append') return true;
-    if (judgement === 'wait') this.waiting.push(proposal);
-    else if ('replayed' in judgement) answer(proposal, judgement.replayed, progress);
-    else if (this.confirmed.has(proposal)) settle(proposal, judgement.refused);
+    const decision = check.decide(proposal.chunk, progress);
+    if (decision === 'append') return true;
+    if (decision === 'wait') this.waiting.push(proposal);
+    else if ('replayed' in decision) resolveAsReplayed(proposal, decision.replayed, progress);
+    else if (this.confirmed.has(proposal)) rejectProposal(proposal, decision.refused);
     else this.confirm(proposal);
     return false;
   }
@@ -80,24 +81,24 @@ export class CheckedWrites {
     this.options.upToDate(proposal.deadlineAt).then(
       () => {
         this.confirmed.add(proposal);
-        this.options.again([proposal]);
+        this.options.requeue([proposal]);
       },
       (error: unknown) => {
         if (!(error instanceof ReplicaError)) throw error;
-        settle(proposal, error);
+        rejectProposal(proposal, error);
       },
     );
   }
 }
 
-function answer(proposal: Proposal, baseOffset: number, { appliedIndex, appliedTerm }: LogProgress): void {
+function resolveAsReplayed(proposal: Proposal, baseOffset: number, { appliedIndex, appliedTerm }: LogProgress): void {
   if (proposal.settled) return;
   proposal.settled = true;
   const outcomes = Buffer.alloc(0);
   proposal.resolve({ index: appliedIndex, term: appliedTerm, baseOffset, time: 0, outcomes, replayed: true });
 }
 
-function undecided(): ReplicaError {
+function outcomeUnknownError(): ReplicaError {
   return new ReplicaError(
     'OUTCOME_UNKNOWN',
     'The write may repeat an earlier one, whose outcome was not known before the deadline. Send it again unchanged.',

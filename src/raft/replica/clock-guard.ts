@@ -8,31 +8,31 @@ import type { Clock } from '../../platform/environment';
  */
 export class ClockGuard {
   private readonly samples = new Map<string, { wallMicros: number; takenAt: number; freshUntil: number }>();
-  private restingSince: number | undefined;
+  private quiescentSince: number | undefined;
 
   constructor(
     private readonly clock: Clock,
     private readonly limitMicros: number,
-    private readonly sampleLifeMillis: number,
+    private readonly sampleLifetimeMs: number,
   ) {}
 
   /** @param peerMicros the peer's wall clock when it sent the message that has just arrived */
   observe(peer: string, peerMicros: number): void {
     if (!Number.isSafeInteger(peerMicros) || peerMicros <= 0) return;
-    const takenAt = this.clock.monotonicMillis();
-    this.samples.set(peer, { wallMicros: peerMicros, takenAt, freshUntil: takenAt + this.sampleLifeMillis });
+    const takenAt = this.clock.monotonicMs();
+    this.samples.set(peer, { wallMicros: peerMicros, takenAt, freshUntil: takenAt + this.sampleLifetimeMs });
   }
 
   /** While the group is quiescent, peers send no samples, so the existing samples do not expire. */
-  rest(): void {
-    this.restingSince ??= this.clock.monotonicMillis();
+  quiesce(): void {
+    this.quiescentSince ??= this.clock.monotonicMs();
   }
 
   wake(): void {
-    if (this.restingSince === undefined) return;
-    const rested = this.clock.monotonicMillis() - this.restingSince;
-    for (const sample of this.samples.values()) sample.freshUntil += rested;
-    this.restingSince = undefined;
+    if (this.quiescentSince === undefined) return;
+    const quiescentMs = this.clock.monotonicMs() - this.quiescentSince;
+    for (const sample of this.samples.values()) sample.freshUntil += quiescentMs;
+    this.quiescentSince = undefined;
   }
 
   /**
@@ -41,21 +41,21 @@ export class ClockGuard {
    */
   trusts(self: string, voters: readonly string[]): boolean {
     const wall = this.clock.wallMicros();
-    const now = this.clock.monotonicMillis();
-    let [heard, behind] = [0, 0];
+    const now = this.clock.monotonicMs();
+    let [sampled, behind] = [0, 0];
     for (const voter of voters) {
       if (voter === self) continue;
       const sample = this.samples.get(voter);
-      if (!sample || (this.restingSince ?? now) > sample.freshUntil) continue;
-      heard += 1;
+      if (!sample || (this.quiescentSince ?? now) > sample.freshUntil) continue;
+      sampled += 1;
       // Extrapolate the peer's clock to now. Comparing only on arrival would miss a jump of the local clock until the
       // next sample.
       const peerNow = sample.wallMicros + (now - sample.takenAt) * 1_000;
       if (wall - peerNow > this.limitMicros) behind += 1;
     }
-    if (heard === 0) return true;
+    if (sampled === 0) return true;
     const majority = Math.floor(voters.length / 2) + 1;
     // This node is never behind itself, so with two voters the one peer decides alone.
-    return behind < Math.min(majority, heard);
+    return behind < Math.min(majority, sampled);
   }
 }

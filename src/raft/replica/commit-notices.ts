@@ -6,12 +6,12 @@ import type { RaftCore } from '../core';
  * this avoids waking a follower just for the commit index, which would compete with the response to the client.
  * Linearizable reads are not delayed, because their heartbeat round carries the commit index.
  */
-const WAIT_MILLIS = 5;
+const ANNOUNCE_DELAY_MS = 5;
 
 /** Announces a leader's commit index to its followers when there are no new entries to carry it. */
-export class CommitNotices {
+export class CommitAnnouncer {
   private stopWaiting: (() => void) | undefined;
-  private due = 0;
+  private pendingCommit = 0;
 
   constructor(
     private readonly core: Pick<RaftCore, 'announceCommit' | 'unannouncedCommit'>,
@@ -22,8 +22,8 @@ export class CommitNotices {
   /** Must be called whenever the commit index may have advanced. */
   check(): void {
     if (this.stopWaiting !== undefined) return;
-    this.due = this.core.unannouncedCommit();
-    if (this.due > 0) this.stopWaiting = this.scheduler.every(WAIT_MILLIS, () => this.announce());
+    this.pendingCommit = this.core.unannouncedCommit();
+    if (this.pendingCommit > 0) this.stopWaiting = this.scheduler.every(ANNOUNCE_DELAY_MS, () => this.announce());
   }
 
   stop(): void {
@@ -32,9 +32,9 @@ export class CommitNotices {
   }
 
   private announce(): void {
-    this.core.announceCommit(this.due);
+    this.core.announceCommit(this.pendingCommit);
     this.send();
-    this.due = this.core.unannouncedCommit();
-    if (this.due === 0) this.stop();
+    this.pendingCommit = this.core.unannouncedCommit();
+    if (this.pendingCommit === 0) this.stop();
   }
 }

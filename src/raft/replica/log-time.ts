@@ -22,24 +22,24 @@ export class LogTime {
   constructor(private readonly clock: Clock) {}
 
   /** Reports the timestamp of the log's last entry. */
-  endsAt(time: number): void {
+  setLastEntryTime(time: number): void {
     if (time === this.newest) return;
     // No-ops and configuration entries don't advance log time, so their timestamps may be behind it and must not reset
     // it. After a truncation, log time restarts from the new last entry.
-    if (time < this.newest || time > this.running()) {
+    if (time < this.newest || time > this.extrapolated()) {
       this.from = time;
-      this.since = this.clock.monotonicMillis();
+      this.since = this.clock.monotonicMs();
     }
     this.newest = time;
   }
 
   /** @param wallMicros undefined if this node's wall clock is not trusted */
   at(wallMicros: number | undefined): number {
-    return Math.max(wallMicros ?? 0, this.running());
+    return Math.max(wallMicros ?? 0, this.extrapolated());
   }
 
-  private running(): number {
-    const elapsedMicros = (this.clock.monotonicMillis() - this.since) * 1_000;
+  private extrapolated(): number {
+    const elapsedMicros = (this.clock.monotonicMs() - this.since) * 1_000;
     return this.from + Math.floor(elapsedMicros * CATCH_UP_RATE);
   }
 }

@@ -67,7 +67,7 @@ export class ProposalQueue {
     if (
       this.size >= this.limits.queueProposals ||
       (this.size > 0 && this.bytes + proposal.chunk.length > this.limits.queueBytes) ||
-      this.isShareFull(proposal.chunk.length)
+      this.isSharedQueueFull(proposal.chunk.length)
     ) {
       throw new ReplicaError(
         'OVERLOADED',
@@ -113,7 +113,7 @@ export class ProposalQueue {
     this.waiting = [];
     this.head = 0;
     this.count(-this.bytes);
-    for (const proposal of rejected) settle(proposal, error);
+    for (const proposal of rejected) rejectProposal(proposal, error);
   }
 
   /** Rejects proposals past their deadline. They were never proposed, so nothing happened. */
@@ -121,7 +121,7 @@ export class ProposalQueue {
     for (let at = this.head; at < this.waiting.length; at += 1) {
       const proposal = this.waiting[at];
       if (proposal && !proposal.settled && proposal.deadlineAt <= now) {
-        settle(
+        rejectProposal(
           proposal,
           new ReplicaError('NO_LEADER', 'The write was not proposed before its deadline. Nothing happened.'),
         );
@@ -135,7 +135,7 @@ export class ProposalQueue {
     if (sharedQueue) sharedQueue.bytes += bytes;
   }
 
-  private isShareFull(bytes: number): boolean {
+  private isSharedQueueFull(bytes: number): boolean {
     const { sharedQueue } = this.limits;
     return sharedQueue !== undefined && sharedQueue.bytes > 0 && sharedQueue.bytes + bytes > sharedQueue.maxBytes;
   }
@@ -151,7 +151,7 @@ export class ProposalQueue {
   }
 }
 
-export function settle(proposal: Proposal, error: ReplicaError | WriteRefusedError): void {
+export function rejectProposal(proposal: Proposal, error: ReplicaError | WriteRefusedError): void {
   if (proposal.settled) return;
   proposal.settled = true;
   proposal.reject(error);

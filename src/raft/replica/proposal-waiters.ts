@@ -1,6 +1,6 @@
 import type { BatchHeader } from '../../log/batch';
 import { ReplicaError } from './errors';
-import { settle, type Proposal } from './proposal-queue';
+import { rejectProposal, type Proposal } from './proposal-queue';
 
 /** Bytes of one outcome row; see the ledger's outcome rows. */
 const OUTCOME_ROW_BYTES = 64;
@@ -63,7 +63,7 @@ export class ProposalWaiters {
     for (const all of this.byIndex.values()) {
       for (const waiting of all) {
         for (const proposal of waiting.proposals) {
-          if (proposal.deadlineAt <= now) settle(proposal, outcomeUnknown());
+          if (proposal.deadlineAt <= now) rejectProposal(proposal, outcomeUnknown());
         }
       }
     }
@@ -86,7 +86,7 @@ export class ProposalWaiters {
   }
 
   private reject(proposals: readonly Proposal[], error: ReplicaError): void {
-    for (const proposal of proposals) settle(proposal, error);
+    for (const proposal of proposals) rejectProposal(proposal, error);
   }
 }
 

@@ -1,7 +1,7 @@
 import type { NodeId, RaftCore } from '../core';
 import { CheckedWrites } from './checked-writes';
 import { ReplicaError } from './errors';
-import { settle, type Applied, type Proposal, type ProposalQueue } from './proposal-queue';
+import { rejectProposal, type Applied, type Proposal, type ProposalQueue } from './proposal-queue';
 import type { ProposalWaiters } from './proposal-waiters';
 import type { ReadyLoop } from './ready-loop';
 import type { ReplicaOptions } from './replica-options';
@@ -30,7 +30,7 @@ export class Proposer {
       check: options.appendCheck,
       progress: () => ({ term: core.term, appliedIndex: this.applied.index, appliedTerm: this.applied.term }),
       upToDate,
-      again: (proposals) => {
+      requeue: (proposals) => {
         this.queue.putBack(proposals);
         this.deferPump();
       },
@@ -137,7 +137,7 @@ export class Proposer {
 }
 
 function rejectAll(proposals: readonly Proposal[], error: ReplicaError): void {
-  for (const proposal of proposals) settle(proposal, error);
+  for (const proposal of proposals) rejectProposal(proposal, error);
 }
 
 function diskFull(): ReplicaError {

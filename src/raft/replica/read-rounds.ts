@@ -40,7 +40,7 @@ export class ReadRounds {
     private lastContext: number,
     private readonly start: (context: number) => void,
     private readonly now: () => number,
-    private readonly retryMillis: number,
+    private readonly retryMs: number,
     private readonly maxReaders: number,
   ) {}
 
@@ -98,7 +98,7 @@ export class ReadRounds {
   tick(): void {
     const now = this.now();
     this.waiting = this.waiting.filter((reader) => !this.rejectIfExpired(reader, now));
-    if (!this.round || this.round.isRefused || now - this.round.startedAt >= this.retryMillis) this.retry();
+    if (!this.round || this.round.isRefused || now - this.round.startedAt >= this.retryMs) this.retry();
   }
 
   rejectAll(error: ReplicaError): void {

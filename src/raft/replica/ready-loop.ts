@@ -1,8 +1,8 @@
 import { DiskFullError } from '../../platform/disk-space';
 import { LogDamageError } from '../../log/log-errors';
 import { RaftMessageError, type Message, type NodeId, type RaftCore, type Ready } from '../core';
-import { CatchUpPace } from './catch-up-pace';
-import { CommitNotices } from './commit-notices';
+import { CatchUpThrottle } from './catch-up-pace';
+import { CommitAnnouncer } from './commit-notices';
 import { entryOf, verifyEntry } from './entries';
 import type { ReplicaOptions } from './replica-options';
 
@@ -12,7 +12,7 @@ interface ReadyHandlers {
    * Like `committed`, but may delay applying because more commits are expected. If it returns false, call `committed`
    * instead.
    */
-  gather(to: number): boolean;
+  coalesce(to: number): boolean;
   readConfirmed(context: number, index: number): void;
   readRefused(context: number): void;
   softStateChanged(role: string, leader: NodeId): void;
@@ -60,8 +60,8 @@ export class ReadyLoop {
   /** Peers for which a failed read was logged and has not succeeded since. */
   private readonly unreadable = new Set<NodeId>();
   private readonly retryAtTick = new Set<NodeId>();
-  private readonly pace: CatchUpPace;
-  private readonly notices: CommitNotices;
+  private readonly throttle: CatchUpThrottle;
+  private readonly announcer: CommitAnnouncer;
 
   constructor(
     private readonly core: RaftCore,
@@ -69,8 +69,8 @@ export class ReadyLoop {
     private readonly handlers: ReadyHandlers,
   ) {
     const { clock, scheduler, limits } = options;
-    this.pace = new CatchUpPace(clock, scheduler, limits.catchUpBytes);
-    this.notices = new CommitNotices(core, scheduler, () => this.guarded(() => this.drain()));
+    this.throttle = new CatchUpThrottle(clock, scheduler, limits.catchUpBytes);
+    this.announcer = new CommitAnnouncer(core, scheduler, () => this.guarded(() => this.drain()));
   }
 
   /** Passes a peer's message to the core. An invalid message is logged and dropped. */
@@ -110,7 +110,7 @@ export class ReadyLoop {
     try {
       for (let ready = this.core.ready(); ready && !this.stopped; ready = this.core.ready()) this.handle(ready);
       if (this.stopped) return;
-      this.notices.check();
+      this.announcer.check();
       this.handlers.drained();
     } finally {
       this.draining = false;
@@ -131,7 +131,7 @@ export class ReadyLoop {
 
   stop(): void {
     this.stopped = true;
-    this.notices.stop();
+    this.announcer.stop();
   }
 
   private handle(ready: Ready): void {
@@ -139,7 +139,7 @@ export class ReadyLoop {
       ready.truncateFrom === undefined ? undefined : this.options.log.truncateSuffix(ready.truncateFrom);
     for (const entry of ready.entries) {
       this.options.log.append(entry.data);
-      this.pace.logGrew(entry.data.length);
+      this.throttle.logGrew(entry.data.length);
     }
     for (const message of ready.messages) this.send(message);
     this.persist(ready, truncation);
@@ -153,7 +153,7 @@ export class ReadyLoop {
     for (const read of ready.reads) this.load(read.peer, read.from);
     for (const { to } of ready.snapshotsToSend) this.sendSnapshot(to);
     if (ready.installSnapshot) this.install(ready.installSnapshot);
-    if (ready.lossSettled) this.background(this.options.lossSettled());
+    if (ready.lossRecovered) this.background(this.options.lossRecovered());
   }
 
   /** Applying is slow, so it is deferred if the leader is waiting for this node to persist and acknowledge entries. */
@@ -162,7 +162,7 @@ export class ReadyLoop {
       this.handlers.committed(to);
       return;
     }
-    if (entries.length === 1 && entries[0]!.data.length <= SMALL_ENTRY_BYTES && this.handlers.gather(to)) return;
+    if (entries.length === 1 && entries[0]!.data.length <= SMALL_ENTRY_BYTES && this.handlers.coalesce(to)) return;
     this.options.scheduler.defer(() => {
       if (!this.stopped) this.guarded(() => this.handlers.committed(to));
     });
@@ -198,7 +198,7 @@ export class ReadyLoop {
   }
 
   private load(peer: NodeId, from: number): void {
-    const waiting = this.pace.whenTurn(peer, from, (newest) => this.loadNow(peer, newest));
+    const waiting = this.throttle.whenAllowed(peer, from, (newest) => this.loadNow(peer, newest));
     if (waiting) this.background(waiting);
   }
 
@@ -207,7 +207,7 @@ export class ReadyLoop {
     this.background(
       this.options.log.read(from, this.options.limits.messageBytes).then(
         (batches) => this.guarded(() => this.loaded(peer, batches)),
-        (error: unknown) => this.notLoaded(peer, from, error),
+        (error: unknown) => this.loadFailed(peer, from, error),
       ),
     );
   }
@@ -218,7 +218,7 @@ export class ReadyLoop {
     if (batches.length === 0) this.core.entriesLoaded(peer);
     // The core sends nothing if the peer no longer needs these entries.
     else if (this.core.appendFor(peer, batches.map(entryOf)))
-      for (const batch of batches) this.pace.sent(peer, batch.length);
+      for (const batch of batches) this.throttle.sent(peer, batch.length);
     this.drain();
   }
 
@@ -227,7 +227,7 @@ export class ReadyLoop {
    * A corrupt log terminates the process: the log is only repaired when it is opened, so the peer would otherwise wait
    * forever.
    */
-  private notLoaded(peer: NodeId, from: number, error: unknown): void {
+  private loadFailed(peer: NodeId, from: number, error: unknown): void {
     if (error instanceof LogDamageError) {
       this.background(Promise.reject(error));
       return;

@@ -9,13 +9,13 @@ import type { StateMachine } from './state-machine';
 
 /** Timeouts and intervals, counted in ticks of `tickMs`. */
 export interface ReplicaTiming {
-  readonly tickMillis: number;
+  readonly tickMs: number;
   readonly electionTicks: readonly [number, number];
   readonly heartbeatTicks: number;
   /**
    * A group that is idle for this many ticks becomes quiescent; see core/quiescence.ts. If undefined, it never does.
    */
-  readonly restTicks?: number;
+  readonly quiesceTicks?: number;
 }
 
 /** Limits of one replica. */
@@ -56,7 +56,7 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
 };
 
 /** Sends and installs whole snapshots; see SnapshotTransfer and Snapshotter. */
-interface SnapshotMover {
+interface SnapshotHandler {
   /** Sends the newest snapshot. Resolves to its index, or to undefined if that failed. */
   send(to: NodeId, term: number): Promise<number | undefined>;
   /** Replaces log and state with the received snapshot that `meta` describes. */
@@ -77,7 +77,7 @@ export interface ReplicaOptions {
   /** Resolves when the hard state is durable. */
   saveHardState(hardState: HardState): Promise<void>;
   /** Called when the log again holds everything that it may have lost, so that `mayHaveLost` can be cleared. */
-  lossSettled(): Promise<void>;
+  lossRecovered(): Promise<void>;
   /** Whether the disk is too full for new writes. A leader with a full disk refuses its callers' proposals. */
   diskFull?(): boolean;
   /** Detects duplicate writes. If omitted, every write is appended. */
@@ -85,7 +85,7 @@ export interface ReplicaOptions {
   send(to: NodeId, message: Message): void;
   /** Whether messages can be sent to this peer and received from it. Report changes with `linkChanged`. */
   readonly isLinked?: (peer: NodeId) => boolean;
-  readonly snapshots: SnapshotMover;
+  readonly snapshots: SnapshotHandler;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly random: Random;
@@ -94,7 +94,7 @@ export interface ReplicaOptions {
   readonly events: EventLog;
   readonly listener: ReplicaListener;
   /** If true, the replica records when entries are committed, for tracing. */
-  readonly timesCommits?: boolean;
+  readonly recordCommitTime?: boolean;
 }
 
 export interface ReplicaListener {

@@ -24,8 +24,8 @@ import { LogTime } from './log-time';
 import { Sealer } from './sealer';
 
 /** Interval between deadline checks. A caller may be answered up to this long after its deadline. */
-const EXPIRE_EVERY_MILLIS = 50;
-const CLOCK_SAMPLE_LIFE_MILLIS = 5_000;
+const EXPIRY_INTERVAL_MS = 50;
+const CLOCK_SAMPLE_LIFETIME_MS = 5_000;
 
 /** One member of one Raft group: drives the pure core, the log and the state machine, and answers its callers. */
 export class Replica {
@@ -73,9 +73,9 @@ export class Replica {
       seal: (kind, index, term, commit, payload, count) =>
         entryOf(sealer.seal(kind, index, term, commit, payload, count)),
       ...(options.mayHaveLost && { mayHaveLost: options.mayHaveLost }),
-      ...restOptions(options),
+      ...quiescenceOptions(options),
     });
-    this.clockGuard = new ClockGuard(clock, limits.clockLeadMicros, CLOCK_SAMPLE_LIFE_MILLIS);
+    this.clockGuard = new ClockGuard(clock, limits.clockLeadMicros, CLOCK_SAMPLE_LIFETIME_MS);
     this.applier = new Applier(
       log,
       options.machine,
@@ -90,14 +90,14 @@ export class Replica {
     );
     this.loop = new ReadyLoop(this.core, options, {
       committed: (to) => this.entriesCommitted(to),
-      gather: (to) => this.rounds.isIdle && this.applier.gather(to),
+      coalesce: (to) => this.rounds.isIdle && this.applier.coalesce(to),
       readConfirmed: (context, index) => this.rounds.confirmed(context, index),
       readRefused: (context) => this.rounds.refused(context),
       softStateChanged: (_role, leader) => this.leaderChanged(leader),
       configurationMayHaveChanged: () => this.refreshConfiguration(),
       durable: () => this.proposer.pump(),
       drained: () => {
-        if (!this.core.isResting) this.keepTicking();
+        if (!this.core.isQuiescent) this.keepTicking();
       },
     });
     this.proposer = new Proposer(
@@ -107,7 +107,7 @@ export class Replica {
       new ProposalQueue(limits),
       options,
       () => this.trustsClock(),
-      (deadlineAt) => this.linearizable(deadlineAt - clock.monotonicMillis()),
+      (deadlineAt) => this.linearizable(deadlineAt - clock.monotonicMs()),
     );
     this.rounds = new ReadRounds(
       randomReadContext(options.random),
@@ -116,8 +116,8 @@ export class Replica {
           this.core.readIndex(context);
           this.loop.drain();
         }),
-      () => clock.monotonicMillis(),
-      timing.tickMillis * timing.heartbeatTicks * 2,
+      () => clock.monotonicMs(),
+      timing.tickMs * timing.heartbeatTicks * 2,
       limits.waitingReads,
     );
   }
@@ -130,15 +130,15 @@ export class Replica {
   }
 
   /** Whether the group is idle and has stopped its ticks and heartbeats; see core/quiescence.ts. */
-  get isResting(): boolean {
-    return this.core.isResting;
+  get isQuiescent(): boolean {
+    return this.core.isQuiescent;
   }
 
   /**
    * Ends quiescence because a request is waiting on this group. A quiescent member would not notice a failed leader.
    */
   wake(): void {
-    if (!this.core.isResting) return;
+    if (!this.core.isQuiescent) return;
     this.loop.guarded(() => {
       this.core.wake();
       this.loop.drain();
@@ -161,18 +161,18 @@ export class Replica {
   }
 
   /** Commits a chunk if this replica is the leader. Rejects with ReplicaError. */
-  submit(kind: number, chunk: Buffer, count: number, deadlineMillis: number): Promise<Applied> {
+  submit(kind: number, chunk: Buffer, count: number, deadlineMs: number): Promise<Applied> {
     if (this.stopped) return Promise.reject(new ReplicaError('STOPPING', 'This node is stopping.'));
     if (this.leader !== this.id) {
       return Promise.reject(new ReplicaError('NOT_LEADER', 'This node is not the leader.', this.leader));
     }
-    return this.proposer.submit(kind, chunk, count, this.options.clock.monotonicMillis() + deadlineMillis);
+    return this.proposer.submit(kind, chunk, count, this.options.clock.monotonicMs() + deadlineMs);
   }
 
   /** Resolves when this replica's state reflects everything that any node acknowledged before the call. */
-  async linearizable(deadlineMillis: number): Promise<void> {
-    const startedAt = this.options.clock.monotonicMillis();
-    const deadlineAt = startedAt + deadlineMillis;
+  async linearizable(deadlineMs: number): Promise<void> {
+    const startedAt = this.options.clock.monotonicMs();
+    const deadlineAt = startedAt + deadlineMs;
     if (this.stopped) throw new ReplicaError('STOPPING', 'This node is stopping.');
     const index = await this.rounds.request(deadlineAt);
     await this.applier.waitFor(index, deadlineAt);
@@ -180,9 +180,9 @@ export class Replica {
   }
 
   /** Resolves when the entry at `index` is applied. */
-  waitApplied(index: number, deadlineMillis: number): Promise<void> {
+  waitApplied(index: number, deadlineMs: number): Promise<void> {
     if (index > this.appliedIndex) this.wake();
-    return this.applier.waitFor(index, this.options.clock.monotonicMillis() + deadlineMillis);
+    return this.applier.waitFor(index, this.options.clock.monotonicMs() + deadlineMs);
   }
 
   /**
@@ -195,7 +195,7 @@ export class Replica {
 
   /** Milliseconds since the state was last known to be up to date; infinite before the first linearizable read. */
   staleness(): number {
-    return this.options.clock.monotonicMillis() - this.freshAt;
+    return this.options.clock.monotonicMs() - this.freshAt;
   }
 
   /** Proposes a membership change. Returns the reason if it cannot be made now. */
@@ -301,27 +301,27 @@ export class Replica {
   private keepTicking(): void {
     if (this.stopTicking !== undefined || this.stopped) return;
     this.clockGuard.wake();
-    this.stopTicking = this.options.scheduler.every(this.options.timing.tickMillis, () => this.tick());
+    this.stopTicking = this.options.scheduler.every(this.options.timing.tickMs, () => this.tick());
   }
 
   /**
    * Stops the tick timer of a quiescent replica. The timer keeps running while calls are pending, because ticks enforce
    * their deadlines.
    */
-  private restIfIdle(): void {
+  private stopTickingIfIdle(): void {
     const { core, proposer, rounds, applier } = this;
-    if (!core.isResting || !proposer.isIdle || !rounds.isIdle || applier.hasWaiters || this.waiters.size > 0) return;
+    if (!core.isQuiescent || !proposer.isIdle || !rounds.isIdle || applier.hasWaiters || this.waiters.size > 0) return;
     this.stopTicking?.();
     this.stopTicking = undefined;
-    this.clockGuard.rest();
+    this.clockGuard.quiesce();
   }
 
   private tick(): void {
     this.loop.guarded(() => this.loop.tick());
-    this.logTime.endsAt(this.options.log.lastTime);
+    this.logTime.setLastEntryTime(this.options.log.lastTime);
     this.rounds.tick();
-    const now = this.options.clock.monotonicMillis();
-    if (now - this.expiredAt >= EXPIRE_EVERY_MILLIS) {
+    const now = this.options.clock.monotonicMs();
+    if (now - this.expiredAt >= EXPIRY_INTERVAL_MS) {
       this.expiredAt = now;
       this.proposer.expire(now);
       this.waiters.expire(now);
@@ -329,7 +329,7 @@ export class Replica {
       this.warnIfLogAhead();
     }
     this.proposer.pump();
-    this.restIfIdle();
+    this.stopTickingIfIdle();
   }
 
   private trustsClock(): boolean {
@@ -350,8 +350,8 @@ export class Replica {
   }
 
   private entriesCommitted(to: number): void {
-    const { clock, timesCommits } = this.options;
-    if (timesCommits === true) this.committedAt = clock.monotonicMillis();
+    const { clock, recordCommitTime: timesCommits } = this.options;
+    if (timesCommits === true) this.committedAt = clock.monotonicMs();
     this.applier.committed(to);
     this.rounds.committed();
   }
@@ -381,7 +381,7 @@ export class Replica {
   }
 }
 
-function restOptions({ timing, isLinked }: ReplicaOptions): Pick<CoreOptions, 'rest'> {
-  const { restTicks: afterTicks } = timing;
-  return afterTicks === undefined || isLinked === undefined ? {} : { rest: { afterTicks, isLinked } };
+function quiescenceOptions({ timing, isLinked }: ReplicaOptions): Pick<CoreOptions, 'quiescence'> {
+  const { quiesceTicks: afterTicks } = timing;
+  return afterTicks === undefined || isLinked === undefined ? {} : { quiescence: { afterTicks, isLinked } };
 }

@@ -70,11 +70,11 @@ export class Sealer {
   }
 
   private timeAfter(previous: number, kind: number): number {
-    this.logTime.endsAt(previous);
+    this.logTime.setLastEntryTime(previous);
     // The first entry of a log always uses the clock, because there is no earlier timestamp to continue from.
     const now = advancesLogTime(kind) || previous === 0 ? this.logTime.at(this.clock.wallMicros()) : 0;
     const time = Math.max(now, previous + 1);
-    this.logTime.endsAt(time);
+    this.logTime.setLastEntryTime(time);
     return time;
   }
 

@@ -10,7 +10,7 @@ import {
   type StoredSnapshot,
 } from '../snapshot';
 import { CallError, type IncomingCall } from '../transport';
-import type { CatchUpPace } from './catch-up-pace';
+import type { CatchUpThrottle } from './catch-up-pace';
 import type { EventLog } from '../../platform/environment';
 
 /** The method numbers of the calls that transfer a snapshot. */
@@ -32,7 +32,7 @@ export interface SnapshotTransferOptions {
   readonly call: (to: NodeId, group: number, method: number, body: Buffer, deadlineMs: number) => Promise<Buffer>;
   /** Passes the completed snapshot to the core, as a message from the node that sent it. */
   readonly step: (message: Message) => void;
-  readonly pace: CatchUpPace;
+  readonly throttle: CatchUpThrottle;
   /** Called before a snapshot at `index` is sent. From then on the peer needs the log after it. */
   readonly onSending: (to: NodeId, index: number) => void;
   /** Called for each chunk that this node has received and written. */
@@ -45,9 +45,9 @@ export interface SnapshotTransferOptions {
 }
 
 const CHUNK_BYTES = 1 << 20;
-const CALL_MILLIS = 10_000;
+const CALL_TIMEOUT_MS = 10_000;
 /** Assumed read rate of a slow disk (16 MB per second). It extends the timeout of calls that verify a file. */
-const VERIFIED_BYTES_PER_MILLI = 16_000;
+const VERIFIED_BYTES_PER_MS = 16_000;
 const BEGIN_BYTES = 24;
 const RECEIVED_BYTES = 8;
 const OFFSET_BYTES = 8;
@@ -74,14 +74,14 @@ export class SnapshotTransfer {
     try {
       const reader = await store.read(newest.meta.index);
       try {
-        let at = readU64(await this.ask(to, this.options.calls.begin, encodeBegin(newest)), 0);
+        let at = readU64(await this.callPeer(to, this.options.calls.begin, encodeBegin(newest)), 0);
         while (at < newest.bytes) {
           const bytes = await reader.read(at, Math.min(CHUNK_BYTES, newest.bytes - at));
           await this.sendChunk(to, this.options.calls.chunk, at, bytes);
           at += bytes.length;
         }
         for (const attachment of newest.meta.attachments ?? []) await this.sendAttachment(to, attachment);
-        await this.ask(to, this.options.calls.finish, u64(term), newest.bytes);
+        await this.callPeer(to, this.options.calls.finish, u64(term), newest.bytes);
       } finally {
         await reader.close();
       }
@@ -115,7 +115,7 @@ export class SnapshotTransfer {
   /** Sends only the part of the attachment that the peer does not have yet. */
   private async sendAttachment(to: NodeId, attachment: Attachment): Promise<void> {
     const { attachments, calls } = this.options;
-    let at = readU64(await this.ask(to, calls.attachmentBegin, encodeAttachment(attachment)), 0);
+    let at = readU64(await this.callPeer(to, calls.attachmentBegin, encodeAttachment(attachment)), 0);
     while (at < attachment.bytes) {
       const bytes = await attachments.read(attachment.name, at, Math.min(CHUNK_BYTES, attachment.bytes - at));
       if (bytes.length === 0)
@@ -123,7 +123,7 @@ export class SnapshotTransfer {
       at = readU64(await this.sendChunk(to, calls.attachmentChunk, at, bytes), 0);
     }
     try {
-      await this.ask(to, calls.attachmentFinish, encodeAttachment(attachment), attachment.bytes);
+      await this.callPeer(to, calls.attachmentFinish, encodeAttachment(attachment), attachment.bytes);
     } catch (error) {
       // The attachment may be corrupt on this disk, in which case no peer could ever use it.
       if (error instanceof CallError && error.reason === 'DAMAGED') await attachments.recheck(attachment.name);
@@ -136,10 +136,10 @@ export class SnapshotTransfer {
    * limit.
    */
   private async sendChunk(to: NodeId, method: number, at: number, bytes: Buffer): Promise<Buffer> {
-    const { pace } = this.options;
-    await pace.turn(to);
-    pace.sent(to, bytes.length);
-    return this.ask(to, method, Buffer.concat([u64(at), bytes]));
+    const { throttle } = this.options;
+    await throttle.untilAllowed(to);
+    throttle.sent(to, bytes.length);
+    return this.callPeer(to, method, Buffer.concat([u64(at), bytes]));
   }
 
   /**
@@ -228,9 +228,9 @@ export class SnapshotTransfer {
   }
 
   /** @param toVerify number of bytes that the peer rereads and verifies before it responds */
-  private ask(to: NodeId, method: number, body: Buffer, toVerify = 0): Promise<Buffer> {
-    const millis = CALL_MILLIS + Math.ceil(toVerify / VERIFIED_BYTES_PER_MILLI);
-    return this.options.call(to, this.options.group, method, body, millis);
+  private callPeer(to: NodeId, method: number, body: Buffer, toVerify = 0): Promise<Buffer> {
+    const timeoutMs = CALL_TIMEOUT_MS + Math.ceil(toVerify / VERIFIED_BYTES_PER_MS);
+    return this.options.call(to, this.options.group, method, body, timeoutMs);
   }
 }
 

@@ -1,13 +1,13 @@
 import { NO_HASH, type BatchHeader } from '../../log/batch';
-import { type RoomOnDisk, DiskFullError } from '../../platform/disk-space';
+import { type FreeSpaceMonitor, DiskFullError } from '../../platform/disk-space';
 import type { LogBoundary } from '../../log/log-store';
 import type { SegmentedLog } from '../../log/segmented-log';
 import { EMPTY_CONFIGURATION, type Configuration, type SnapshotMeta } from '../core';
 import { SnapshotError, type SnapshotFileMeta, type SnapshotStore, type StoredSnapshot } from '../snapshot';
-import { StableStoreError, whenRoom, type StableStore } from '../stable';
+import { StableStoreError, retryOnFullDisk, type StableStore } from '../stable';
 import type { EventLog } from '../../platform/environment';
 import type { StateMachine } from './state-machine';
-import { UNREAD_TIMES, type UnreadLog } from './unread-log';
+import { UNREAD_RETENTION_FACTOR, type UnreadLog } from './unread-log';
 
 interface SnapshotterOptions {
   readonly group: number;
@@ -22,7 +22,7 @@ interface SnapshotterOptions {
   /** The part of the log that readers still need, which retention keeps longer. */
   readonly unread?: UnreadLog | undefined;
   /** Lets an installation wait while the disk is full. Without it, a full disk is an error like any other. */
-  readonly space?: RoomOnDisk | undefined;
+  readonly space?: FreeSpaceMonitor | undefined;
   readonly events: EventLog;
 }
 
@@ -74,7 +74,7 @@ export class Snapshotter {
   private stopped = false;
   private checking: Promise<void> = Promise.resolve();
   private holds = 0;
-  private forbidden: string | undefined;
+  private disabledReason: string | undefined;
 
   constructor(private readonly options: SnapshotterOptions) {}
 
@@ -105,7 +105,7 @@ export class Snapshotter {
       } catch (error) {
         if (!(error instanceof SnapshotError)) throw error;
         events.warn({ file, err: error }, 'a snapshot cannot be read; falling back to an older one');
-        await store.setAside(file, error);
+        await store.quarantine(file, error);
         continue;
       }
       // After a crash between storing a received snapshot and resetting the log, the log does not contain its last
@@ -132,7 +132,7 @@ export class Snapshotter {
     const { index, term, baseOffset, count, hash, time } = header;
     this.end = { index, term, nextOffset: baseOffset + count, hash, time };
     this.bytesSince += bytes;
-    if (this.bytesSince < this.options.snapshotBytes || this.taking || this.stopped || this.forbidden) return;
+    if (this.bytesSince < this.options.snapshotBytes || this.taking || this.stopped || this.disabledReason) return;
     this.takeInBackground();
   }
 
@@ -140,10 +140,10 @@ export class Snapshotter {
    * Must be called every few seconds. Retries a snapshot that failed on a full disk, and trims the log if the disk is
    * full.
    */
-  upkeep(): void {
-    if (this.taking || this.stopped || this.forbidden) return;
+  runMaintenance(): void {
+    if (this.taking || this.stopped || this.disabledReason) return;
     if (this.retry) this.retry.left -= 1;
-    if (this.retry ? this.retry.left <= 0 : this.couldMakeRoom()) this.takeInBackground();
+    if (this.retry ? this.retry.left <= 0 : this.couldFreeSpace()) this.takeInBackground();
   }
 
   /**
@@ -151,7 +151,8 @@ export class Snapshotter {
    * snapshot.
    */
   take(): Promise<number> {
-    if (this.forbidden !== undefined) return Promise.reject(new Error(`Snapshots are disabled: ${this.forbidden}`));
+    if (this.disabledReason !== undefined)
+      return Promise.reject(new Error(`Snapshots are disabled: ${this.disabledReason}`));
     this.taking ??= this.writeAfterInstall().finally(() => {
       this.taking = undefined;
     });
@@ -160,14 +161,14 @@ export class Snapshotter {
 
   /** Takes a snapshot now because the newest one turned out to be damaged, and peers and the next start need one. */
   replaceNewest(): void {
-    if (!this.taking && !this.stopped && this.forbidden === undefined) this.takeInBackground();
+    if (!this.taking && !this.stopped && this.disabledReason === undefined) this.takeInBackground();
   }
 
   /**
    * Disables snapshots because the state in memory is wrong. A restart from an older snapshot will repair the state.
    */
-  forbid(why: string): void {
-    this.forbidden = why;
+  disable(reason: string): void {
+    this.disabledReason = reason;
   }
 
   /** Replaces state and log with the snapshot that `wanted` describes, which has been received completely. */
@@ -188,7 +189,7 @@ export class Snapshotter {
     // The pointer is written last, because resetting the log may free the space that it needs. Until then, a restart
     // uses the newest snapshot in the folder.
     await log.reset(stored.meta);
-    await whenRoom(this.options.space, () => this.savePointer(stored.meta, stored.file));
+    await retryOnFullDisk(this.options.space, () => this.savePointer(stored.meta, stored.file));
     this.end = stored.meta;
     this.bytesSince = 0;
     this.attached.stateReplaced(stored.meta.index);
@@ -217,10 +218,10 @@ export class Snapshotter {
   }
 
   /** Checks in the background that the older snapshots are intact, before one of them is needed as a fallback. */
-  private async checkOlder(than: number): Promise<void> {
+  private async checkOlder(beforeIndex: number): Promise<void> {
     const { store, events } = this.options;
     for (const snapshot of store.list()) {
-      if (snapshot.meta.index >= than || this.stopped) continue;
+      if (snapshot.meta.index >= beforeIndex || this.stopped) continue;
       try {
         const error = await store.check(snapshot);
         if (error) events.warn({ file: snapshot.file, err: error }, 'quarantined a damaged older snapshot');
@@ -312,11 +313,11 @@ export class Snapshotter {
   }
 
   private get isDiskFull(): boolean {
-    return this.options.space?.hasRoomFor(0) === false;
+    return this.options.space?.hasSpaceFor(0) === false;
   }
 
   /** Whether the disk is full and a new snapshot would allow some of the log to be dropped. */
-  private couldMakeRoom(): boolean {
+  private couldFreeSpace(): boolean {
     return this.isDiskFull && this.holds === 0 && this.lastDroppable(this.end.index) > 0;
   }
 
@@ -347,7 +348,7 @@ export class Snapshotter {
     let total = segments.reduce((sum, segment) => sum + segment.bytes, 0);
     let upTo = 0;
     for (const segment of segments) {
-      const bound = unread?.has(segment.lastIndex) ? retentionBytes * UNREAD_TIMES : retentionBytes;
+      const bound = unread?.has(segment.lastIndex) ? retentionBytes * UNREAD_RETENTION_FACTOR : retentionBytes;
       if (total - segment.bytes < bound || segment.lastIndex > index) break;
       total -= segment.bytes;
       upTo = segment.lastIndex;

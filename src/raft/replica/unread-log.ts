@@ -27,4 +27,4 @@ export class UnreadLog {
 }
 
 /** Unread log is kept up to this multiple of the retention limit. */
-export const UNREAD_TIMES = 4;
+export const UNREAD_RETENTION_FACTOR = 4;

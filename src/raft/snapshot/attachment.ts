@@ -58,9 +58,9 @@ export function decodeAttachments(bytes: Buffer): readonly Attachment[] | undefi
   if (bytes.length < LENGTH_BYTES) return undefined;
   const end = LENGTH_BYTES + bytes.readUInt32LE(0);
   if (end > bytes.length) return undefined;
-  const list = parsed(bytes.toString('utf8', LENGTH_BYTES, end));
+  const list = tryParseJson(bytes.toString('utf8', LENGTH_BYTES, end));
   if (!isList(list)) return undefined;
-  const attachments = list.map(attachmentIn);
+  const attachments = list.map(toAttachment);
   return attachments.every((one) => one !== undefined) ? attachments : undefined;
 }
 
@@ -68,7 +68,7 @@ export function isAttachment({ name, bytes }: Attachment): boolean {
   return NAME.test(name) && Number.isSafeInteger(bytes) && bytes > 0;
 }
 
-function attachmentIn(entry: unknown): Attachment | undefined {
+function toAttachment(entry: unknown): Attachment | undefined {
   if (!isList(entry)) return undefined;
   const [name, bytes] = entry;
   if (typeof name !== 'string' || typeof bytes !== 'number') return undefined;
@@ -79,7 +79,7 @@ function isList(value: unknown): value is readonly unknown[] {
   return Array.isArray(value);
 }
 
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {

@@ -4,7 +4,7 @@ import { asSnapshotError, SnapshotError } from './snapshot-error';
 const SYNC_EVERY_BYTES = 8 * 1024 * 1024;
 
 /** The store's callbacks for a transfer that has finished or was aborted. */
-interface IncomingOutcome<T> {
+interface IncomingCallbacks<T> {
   finish(): Promise<T>;
   abort(): Promise<void>;
 }
@@ -20,7 +20,7 @@ export class IncomingSnapshot<T> {
     private receivedBytes: number,
     /** Length of the whole file, according to the sender. */
     readonly totalBytes: number,
-    private readonly outcome: IncomingOutcome<T>,
+    private readonly callbacks: IncomingCallbacks<T>,
   ) {}
 
   /** Number of bytes received so far, which is also the offset at which to resume. */
@@ -62,7 +62,7 @@ export class IncomingSnapshot<T> {
       await this.syncOrAbort(() => this.file.sync());
       this.ended = true;
       await this.file.close();
-      return this.outcome.finish();
+      return this.callbacks.finish();
     });
   }
 
@@ -78,7 +78,7 @@ export class IncomingSnapshot<T> {
     if (this.ended) return;
     this.ended = true;
     await this.file.close();
-    await this.outcome.abort();
+    await this.callbacks.abort();
   }
 
   /**

@@ -7,7 +7,7 @@ const BLOCK_BYTES = 1 << 20;
  * that reading gigabytes does not create gigabytes of garbage.
  */
 export class SequentialReader {
-  private using: Buffer = Buffer.alloc(0);
+  private current: Buffer = Buffer.alloc(0);
   private spare: Buffer = Buffer.allocUnsafeSlow(BLOCK_BYTES);
   private filling: Promise<Buffer>;
   /** Scratch buffer for a read that spans two blocks. */
@@ -22,18 +22,18 @@ export class SequentialReader {
 
   /** Reads the next bytes; fewer than `length` only at the end of the file. They are valid until the next call. */
   async next(length: number): Promise<Buffer> {
-    if (this.using.length >= length) {
-      const bytes = this.using.subarray(0, length);
-      this.using = this.using.subarray(length);
+    if (this.current.length >= length) {
+      const bytes = this.current.subarray(0, length);
+      this.current = this.current.subarray(length);
       return bytes;
     }
     if (this.joined.length < length) this.joined = Buffer.allocUnsafeSlow(length);
     let filled = 0;
     while (filled < length) {
-      if (this.using.length === 0) await this.swapBlocks();
-      if (this.using.length === 0) break;
-      const taken = this.using.copy(this.joined, filled, 0, length - filled);
-      this.using = this.using.subarray(taken);
+      if (this.current.length === 0) await this.swapBlocks();
+      if (this.current.length === 0) break;
+      const taken = this.current.copy(this.joined, filled, 0, length - filled);
+      this.current = this.current.subarray(taken);
       filled += taken;
     }
     return this.joined.subarray(0, filled);
@@ -46,7 +46,7 @@ export class SequentialReader {
 
   private async swapBlocks(): Promise<void> {
     const filled = await this.filling;
-    this.using = filled;
+    this.current = filled;
     this.filling = filled.length < BLOCK_BYTES ? Promise.resolve(Buffer.alloc(0)) : this.fill(this.spare);
     this.spare = filled;
   }

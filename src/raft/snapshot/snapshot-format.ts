@@ -39,7 +39,7 @@ import { SnapshotError } from './snapshot-error';
  *    24       SHA-256 over everything before the trailer
  */
 export const SNAPSHOT_FORMAT_VERSION = 2;
-const WITHOUT_ATTACHMENTS = 1;
+const VERSION_WITHOUT_ATTACHMENTS = 1;
 export const HEADER_FIXED_BYTES = 120;
 export const CHUNK_HEADER_BYTES = 8;
 export const TRAILER_BYTES = 56;
@@ -73,7 +73,7 @@ export function encodeHeader(owner: SnapshotOwner, meta: SnapshotFileMeta): Buff
   const length = HEADER_FIXED_BYTES + configuration.length + attachments.length;
   const header = Buffer.alloc(Math.ceil(length / 8) * 8);
   header.writeUInt32LE(MAGIC, 0);
-  header.writeUInt16LE(attachments.length > 0 ? SNAPSHOT_FORMAT_VERSION : WITHOUT_ATTACHMENTS, 4);
+  header.writeUInt16LE(attachments.length > 0 ? SNAPSHOT_FORMAT_VERSION : VERSION_WITHOUT_ATTACHMENTS, 4);
   header.writeUInt32LE(header.length, 8);
   header.write(owner.clusterId, 16, CLUSTER_ID_BYTES, 'latin1');
   header.writeUInt32LE(owner.group, 48);
@@ -91,18 +91,18 @@ export function encodeHeader(owner: SnapshotOwner, meta: SnapshotFileMeta): Buff
 
 /** The length of the whole header, given its first HEADER_FIXED_BYTES. Throws SnapshotError. */
 export function headerLength(fixed: Buffer): number {
-  if (fixed.length < HEADER_FIXED_BYTES) throw damaged(`it ends after ${fixed.length} bytes`);
-  if (fixed.readUInt32LE(0) !== MAGIC) throw damaged('it does not begin with the header of a snapshot');
+  if (fixed.length < HEADER_FIXED_BYTES) throw damagedError(`it ends after ${fixed.length} bytes`);
+  if (fixed.readUInt32LE(0) !== MAGIC) throw damagedError('it does not begin with the header of a snapshot');
   const length = fixed.readUInt32LE(8);
-  if (length < HEADER_FIXED_BYTES || length > MAX_HEADER_BYTES) throw damaged(`its header has ${length} bytes`);
+  if (length < HEADER_FIXED_BYTES || length > MAX_HEADER_BYTES) throw damagedError(`its header has ${length} bytes`);
   return length;
 }
 
 /** Parses and validates a complete header. Throws SnapshotError if it is invalid. */
 export function decodeHeader(header: Buffer): { readonly owner: SnapshotOwner; readonly meta: SnapshotFileMeta } {
-  if (header.length !== headerLength(header)) throw damaged('its header is cut off');
+  if (header.length !== headerLength(header)) throw damagedError('its header is cut off');
   if (header.readUInt32LE(CRC_AT) !== headerChecksum(header))
-    throw damaged('the checksum of its header does not match');
+    throw damagedError('the checksum of its header does not match');
   // The version is checked after the checksum, which is computed the same way in all versions, so that a corrupt
   // version number is not mistaken for a newer format.
   const version = header.readUInt16LE(4);
@@ -111,7 +111,7 @@ export function decodeHeader(header: Buffer): { readonly owner: SnapshotOwner; r
     throw new SnapshotError('NEWER_FORMAT', message);
   }
   const configurationEnd = HEADER_FIXED_BYTES + header.readUInt32LE(52);
-  if (configurationEnd > header.length) throw damaged('its configuration ends beyond its header');
+  if (configurationEnd > header.length) throw damagedError('its configuration ends beyond its header');
   const clusterId = header.toString('latin1', 16, 16 + CLUSTER_ID_BYTES);
   const numbers = {
     index: readU64(header, 56),
@@ -119,14 +119,15 @@ export function decodeHeader(header: Buffer): { readonly owner: SnapshotOwner; r
     nextOffset: readU64(header, 72),
     time: readU64(header, 80),
   };
-  if (Object.values(numbers).some((value) => value < 0)) throw damaged('a number in its header is beyond 2^53');
+  if (Object.values(numbers).some((value) => value < 0)) throw damagedError('a number in its header is beyond 2^53');
   return {
     owner: { clusterId: clusterId.startsWith('\0') ? '' : clusterId, group: header.readUInt32LE(48) },
     meta: {
       ...numbers,
       hash: Buffer.from(header.subarray(88, 88 + HASH_BYTES)),
       configuration: readConfiguration(header.subarray(HEADER_FIXED_BYTES, configurationEnd)),
-      attachments: version === WITHOUT_ATTACHMENTS ? undefined : readAttachments(header.subarray(configurationEnd)),
+      attachments:
+        version === VERSION_WITHOUT_ATTACHMENTS ? undefined : readAttachments(header.subarray(configurationEnd)),
     },
   };
 }
@@ -140,9 +141,9 @@ export function encodeChunkHeader(chunk: Buffer): Buffer {
 
 /** Throws SnapshotError if the chunk does not match its header. */
 export function verifyChunk(header: Buffer, chunk: Buffer, at: number): void {
-  if (chunk.length !== header.readUInt32LE(0)) throw damaged('it ends within a chunk', at);
+  if (chunk.length !== header.readUInt32LE(0)) throw damagedError('it ends within a chunk', at);
   if (header.readUInt32LE(4) !== chunkChecksum(header, chunk))
-    throw damaged('the checksum of a chunk does not match', at);
+    throw damagedError('the checksum of a chunk does not match', at);
 }
 
 export interface Totals {
@@ -163,14 +164,14 @@ export function encodeTrailer(totals: Totals): Buffer {
 
 /** Throws SnapshotError if the trailer does not match the file before it. */
 export function verifyTrailer(trailer: Buffer, found: Totals, at: number): void {
-  if (trailer.length !== TRAILER_BYTES || trailer.readUInt32LE(0) !== 0) throw damaged('its end is missing', at);
-  if (!trailer.equals(encodeTrailer(found))) throw damaged('its content does not match its trailer', at);
+  if (trailer.length !== TRAILER_BYTES || trailer.readUInt32LE(0) !== 0) throw damagedError('its end is missing', at);
+  if (!trailer.equals(encodeTrailer(found))) throw damagedError('its content does not match its trailer', at);
 }
 
 /** @param at position of the damage in the file */
-export function damaged(why: string, at?: number): SnapshotError {
+export function damagedError(reason: string, at?: number): SnapshotError {
   const where = at === undefined ? '' : ` at byte ${at}`;
-  return new SnapshotError('DAMAGED', `The snapshot is damaged${where}: ${why}.`);
+  return new SnapshotError('DAMAGED', `The snapshot is damaged${where}: ${reason}.`);
 }
 
 function headerChecksum(header: Buffer): number {
@@ -183,7 +184,7 @@ function chunkChecksum(header: Buffer, chunk: Buffer): number {
 
 function readAttachments(bytes: Buffer): readonly Attachment[] {
   const attachments = decodeAttachments(bytes);
-  if (!attachments) throw damaged('its list of attachments is invalid');
+  if (!attachments) throw damagedError('its list of attachments is invalid');
   return attachments;
 }
 
@@ -191,7 +192,7 @@ function readConfiguration(bytes: Buffer): Configuration {
   try {
     return decodeConfiguration(bytes);
   } catch (error) {
-    if (error instanceof ConfigurationFormatError) throw damaged(error.message);
+    if (error instanceof ConfigurationFormatError) throw damagedError(error.message);
     throw error;
   }
 }

@@ -4,7 +4,7 @@ import { SequentialReader } from './sequential-reader';
 import { asSnapshotError } from './snapshot-error';
 import {
   CHUNK_HEADER_BYTES,
-  damaged,
+  damagedError,
   decodeHeader,
   HEADER_FIXED_BYTES,
   headerLength,
@@ -70,11 +70,11 @@ export class SnapshotReader {
     let head: Buffer;
     for (;;) {
       head = Buffer.from(await source.next(CHUNK_HEADER_BYTES));
-      if (head.length < CHUNK_HEADER_BYTES) throw damaged('its end is missing', at);
+      if (head.length < CHUNK_HEADER_BYTES) throw damagedError('its end is missing', at);
       const length = head.readUInt32LE(0);
       if (length === 0) break;
       if (length > MAX_CHUNK_BYTES || at + length > this.bytes)
-        throw damaged(`a chunk of ${length} bytes is too long`, at);
+        throw damagedError(`a chunk of ${length} bytes is too long`, at);
       const chunk = await source.next(length);
       verifyChunk(head, chunk, at);
       hash.update(head).update(chunk);
@@ -85,7 +85,8 @@ export class SnapshotReader {
     }
     const trailer = Buffer.concat([head, await source.next(TRAILER_BYTES - CHUNK_HEADER_BYTES)]);
     verifyTrailer(trailer, { chunks: count, bytes, hash: hash.digest() }, at);
-    if (at + TRAILER_BYTES !== this.bytes) throw damaged(`${this.bytes - at - TRAILER_BYTES} bytes follow its end`);
+    if (at + TRAILER_BYTES !== this.bytes)
+      throw damagedError(`${this.bytes - at - TRAILER_BYTES} bytes follow its end`);
   }
 
   /** Reads the whole file. Rejects with SnapshotError if anything is damaged. */

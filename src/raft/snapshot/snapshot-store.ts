@@ -21,7 +21,7 @@ interface SnapshotStoreOptions {
  * Disk space that must remain free after a snapshot is received, so that installing it can write a new log segment and
  * the snapshot pointer.
  */
-const ROOM_TO_INSTALL_BYTES = 4 * 1024 * 1024;
+const INSTALL_RESERVE_BYTES = 4 * 1024 * 1024;
 
 /** A complete snapshot on disk. */
 export interface StoredSnapshot {
@@ -39,12 +39,12 @@ interface RefusedSnapshot {
 }
 
 /** By default, `removeOld` keeps the newest snapshot and one as a fallback. */
-const KEPT = 2;
+const DEFAULT_KEEP_COUNT = 2;
 
-const COMPLETE = /^([0-9]+)-([0-9]+)\.snap$/;
-const PARTIAL = '.part';
-const TEMPORARY = '.tmp';
-const DAMAGED = '.damaged';
+const COMPLETE_FILE_NAME = /^([0-9]+)-([0-9]+)\.snap$/;
+const PARTIAL_SUFFIX = '.part';
+const TEMPORARY_SUFFIX = '.tmp';
+const DAMAGED_SUFFIX = '.damaged';
 /** How many damaged snapshots are kept for analysis. */
 const MAX_DAMAGED = 4;
 
@@ -66,8 +66,8 @@ export class SnapshotStore {
     try {
       await files.makeDirectory(directory);
       for (const file of await files.list(directory)) {
-        if (file.endsWith(TEMPORARY)) await files.unlink(join(directory, file));
-        else if (COMPLETE.test(file)) await store.take(file);
+        if (file.endsWith(TEMPORARY_SUFFIX)) await files.unlink(join(directory, file));
+        else if (COMPLETE_FILE_NAME.test(file)) await store.loadFile(file);
       }
     } catch (error) {
       throw asSnapshotError(error);
@@ -87,9 +87,9 @@ export class SnapshotStore {
   /** Verifies snapshots from newest to oldest and returns the first intact one. Unusable ones are quarantined. */
   async newestValid(): Promise<StoredSnapshot | undefined> {
     for (const snapshot of [...this.list()].reverse()) {
-      const error = await this.faultIn(snapshot);
+      const error = await this.findError(snapshot);
       if (error === undefined) return snapshot;
-      await this.setAside(snapshot.file, error);
+      await this.quarantine(snapshot.file, error);
     }
     return undefined;
   }
@@ -99,23 +99,23 @@ export class SnapshotStore {
    * @returns the error that describes the corruption, or undefined if there is none
    */
   async check(snapshot: StoredSnapshot): Promise<SnapshotError | undefined> {
-    const error = await this.faultIn(snapshot);
+    const error = await this.findError(snapshot);
     if (error?.code !== 'DAMAGED') return undefined;
-    await this.setAside(snapshot.file, error);
+    await this.quarantine(snapshot.file, error);
     return error;
   }
 
   /** Moves a snapshot from the list to `refused`, so that it is no longer used. A damaged file is also renamed. */
-  async setAside(file: string, error: SnapshotError): Promise<void> {
+  async quarantine(file: string, error: SnapshotError): Promise<void> {
     this.stored.delete(file);
     this.refused.push({ file, error });
     if (error.code !== 'DAMAGED') return;
     const { files, directory } = this.options;
     try {
-      const before = (await files.list(directory)).filter((name) => name.endsWith(DAMAGED));
+      const before = (await files.list(directory)).filter((name) => name.endsWith(DAMAGED_SUFFIX));
       for (const old of before.slice(0, Math.max(0, before.length + 1 - MAX_DAMAGED)))
         await files.unlink(join(directory, old));
-      await this.publish(this.pathOf(file), file + DAMAGED);
+      await this.publish(this.pathOf(file), file + DAMAGED_SUFFIX);
     } catch (cause) {
       throw asSnapshotError(cause);
     }
@@ -125,7 +125,7 @@ export class SnapshotStore {
   async write(meta: SnapshotFileMeta, chunks: AsyncIterable<Buffer> | Iterable<Buffer>): Promise<StoredSnapshot> {
     const { files } = this.options;
     const name = nameOf(meta);
-    const temporary = this.pathOf(name + TEMPORARY);
+    const temporary = this.pathOf(name + TEMPORARY_SUFFIX);
     try {
       const file = await files.open(temporary, 'create');
       let bytes: number;
@@ -137,7 +137,7 @@ export class SnapshotStore {
       await this.publish(temporary, name);
       return this.add({ meta, file: name, bytes });
     } catch (error) {
-      if (!isBeingWritten(error)) await this.removeIfThere(temporary);
+      if (!isBeingWritten(error)) await this.removeIfExists(temporary);
       throw asSnapshotError(error);
     }
   }
@@ -166,13 +166,13 @@ export class SnapshotStore {
   ): Promise<IncomingSnapshot<StoredSnapshot>> {
     const { files } = this.options;
     const name = nameOf(meta);
-    const partial = `${name}-${totalBytes}${PARTIAL}`;
+    const partial = `${name}-${totalBytes}${PARTIAL_SUFFIX}`;
     const path = this.pathOf(partial);
     try {
       await this.removeOtherParts(partial);
       const file = await files.open(path, (await files.exists(path)) ? 'update' : 'create');
       const received = Math.min(await file.size(), totalBytes);
-      if (!this.hasRoomFor(totalBytes - received)) {
+      if (!this.hasSpaceFor(totalBytes - received)) {
         await file.close();
         throw new SnapshotError(
           'DISK_FULL',
@@ -181,7 +181,7 @@ export class SnapshotStore {
       }
       return new IncomingSnapshot(file, received, totalBytes, {
         finish: () => this.finishReceive(path, meta, accept),
-        abort: () => this.removeIfThere(path),
+        abort: () => this.removeIfExists(path),
       });
     } catch (error) {
       throw asSnapshotError(error);
@@ -189,12 +189,12 @@ export class SnapshotStore {
   }
 
   /** Removes all but the newest `keep` snapshots. Those that are open stay readable. */
-  async removeOld(keep = KEPT): Promise<void> {
+  async removeOld(keep = DEFAULT_KEEP_COUNT): Promise<void> {
     if (!Number.isInteger(keep) || keep < 1) throw new RangeError(`At least one snapshot must be kept, not ${keep}.`);
     const old = this.list().slice(0, -keep);
     for (const { file } of old) {
       this.stored.delete(file);
-      await this.removeIfThere(this.pathOf(file));
+      await this.removeIfExists(this.pathOf(file));
     }
     if (old.length > 0) await this.options.files.syncDirectory(this.options.directory);
   }
@@ -202,18 +202,18 @@ export class SnapshotStore {
   /** Whether a partially received snapshot exists. */
   async isReceiving(): Promise<boolean> {
     const { files, directory } = this.options;
-    return (await files.list(directory)).some((file) => file.endsWith(PARTIAL));
+    return (await files.list(directory)).some((file) => file.endsWith(PARTIAL_SUFFIX));
   }
 
-  private hasRoomFor(bytes: number): boolean {
+  private hasSpaceFor(bytes: number): boolean {
     const { space } = this.options;
-    return !space || space.freeBytes - bytes >= ROOM_TO_INSTALL_BYTES;
+    return !space || space.freeBytes - bytes >= INSTALL_RESERVE_BYTES;
   }
 
   private async removeOtherParts(kept: string): Promise<void> {
     const { files, directory } = this.options;
     for (const file of await files.list(directory)) {
-      if (file.endsWith(PARTIAL) && file !== kept) await files.unlink(join(directory, file));
+      if (file.endsWith(PARTIAL_SUFFIX) && file !== kept) await files.unlink(join(directory, file));
     }
   }
 
@@ -236,13 +236,13 @@ export class SnapshotStore {
       await this.publish(path, name);
       return this.add({ meta, file: name, bytes });
     } catch (error) {
-      if (!(error instanceof SnapshotError && error.code === 'MISSING')) await this.removeIfThere(path);
+      if (!(error instanceof SnapshotError && error.code === 'MISSING')) await this.removeIfExists(path);
       throw error;
     }
   }
 
   /** Reads a file's header and adds the file to the list, or to `refused` if it is unusable. */
-  private async take(file: string): Promise<void> {
+  private async loadFile(file: string): Promise<void> {
     try {
       const { meta, bytes } = await this.inspect(this.pathOf(file), false);
       if (nameOf(meta) !== file)
@@ -250,7 +250,7 @@ export class SnapshotStore {
       this.add({ meta, file, bytes });
     } catch (error) {
       if (!(error instanceof SnapshotError)) throw error;
-      await this.setAside(file, error);
+      await this.quarantine(file, error);
     }
   }
 
@@ -268,7 +268,7 @@ export class SnapshotStore {
     }
   }
 
-  private async faultIn(snapshot: StoredSnapshot): Promise<SnapshotError | undefined> {
+  private async findError(snapshot: StoredSnapshot): Promise<SnapshotError | undefined> {
     try {
       await this.inspect(this.pathOf(snapshot.file), true);
       return undefined;
@@ -288,7 +288,7 @@ export class SnapshotStore {
     return snapshot;
   }
 
-  private async removeIfThere(path: string): Promise<void> {
+  private async removeIfExists(path: string): Promise<void> {
     try {
       await this.options.files.unlink(path);
     } catch (error) {

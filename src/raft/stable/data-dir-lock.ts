@@ -47,8 +47,8 @@ export class DataDirLock {
     const holder: Holder = { pid: processes.ownPid, start: processes.startOf(processes.ownPid) };
     const content = JSON.stringify(holder);
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-      if (createWhole(path, content, processes.ownPid)) return new DataDirLock(path, content);
-      const found = readIfThere(path);
+      if (createAtomically(path, content, processes.ownPid)) return new DataDirLock(path, content);
+      const found = readIfExists(path);
       if (found === undefined) continue;
       const other = parseHolder(found);
       if (other && isHeldBy(other, processes)) throw new DataDirInUseError(dataDir, other.pid);
@@ -59,7 +59,7 @@ export class DataDirLock {
 
   /** Does nothing if another process has taken over the lock. */
   release(): void {
-    if (readIfThere(this.path) === this.content) rmSync(this.path, { force: true });
+    if (readIfExists(this.path) === this.content) rmSync(this.path, { force: true });
   }
 }
 
@@ -67,7 +67,7 @@ export class DataDirLock {
  * Atomically creates the file with its content, so that no process reads a partial file. Returns false if the file
  * exists.
  */
-function createWhole(path: string, content: string, pid: number): boolean {
+function createAtomically(path: string, content: string, pid: number): boolean {
   const temporary = `${path}.${pid}`;
   writeFileSync(temporary, content, { mode: 0o600 });
   try {
@@ -85,18 +85,18 @@ function createWhole(path: string, content: string, pid: number): boolean {
  * Renames the lock file and checks its content again before deleting it, since another process may have replaced it.
  */
 function removeStale(path: string, stale: string, pid: number): void {
-  const aside = `${path}.stale.${pid}`;
+  const renamed = `${path}.stale.${pid}`;
   try {
-    renameSync(path, aside);
+    renameSync(path, renamed);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
     throw error;
   }
-  if (readFileSync(aside, 'utf8') === stale) rmSync(aside, { force: true });
-  else renameSync(aside, path);
+  if (readFileSync(renamed, 'utf8') === stale) rmSync(renamed, { force: true });
+  else renameSync(renamed, path);
 }
 
-function readIfThere(path: string): string | undefined {
+function readIfExists(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {

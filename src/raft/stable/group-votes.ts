@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { FileSystem } from '../../platform/files';
 import type { HardState } from '../core/types';
-import { failed, type StableDatabase } from './stable-database';
+import { writeFailedError, type StableDatabase } from './stable-database';
 import { encodeRecord, groupKey } from './stable-records';
 import { StableStoreError, type VoteState } from './stable-store';
 import { VoteFile, type Slots } from './vote-file';
@@ -10,7 +10,7 @@ import { SLOT_BYTES, type SlotRecord } from './vote-slot';
 
 const FILE_NAME = 'vote';
 
-export interface VotesPlace {
+export interface VoteStorage {
   readonly files: FileSystem;
   /** The group's folder. */
   readonly directory: string;
@@ -26,37 +26,37 @@ export class GroupVotes {
   private failure: StableStoreError | undefined;
 
   private constructor(
-    private readonly place: VotesPlace,
+    private readonly storage: VoteStorage,
     private file: VoteFile | undefined,
     private recovery: Recovery,
     private readonly slots: Slots | undefined,
   ) {}
 
   /** Creates the vote file of a new group or a new incarnation. The first record must already be in the database. */
-  static async create(place: VotesPlace, hardState: HardState): Promise<GroupVotes> {
-    await place.files.makeDirectory(place.directory);
+  static async create(storage: VoteStorage, hardState: HardState): Promise<GroupVotes> {
+    await storage.files.makeDirectory(storage.directory);
     const first: RecoveredVote = { kind: 'ok', hardState, sequence: 1, levelSequence: 1, finish: 'nothing' };
-    const file = await VoteFile.create(place.files, join(place.directory, FILE_NAME), slotRecord(place, first));
-    return new GroupVotes(place, file, first, undefined);
+    const file = await VoteFile.create(storage.files, join(storage.directory, FILE_NAME), slotRecord(storage, first));
+    return new GroupVotes(storage, file, first, undefined);
   }
 
   /** Recovers the vote from disk and completes a write that a crash interrupted. */
-  static async open(place: VotesPlace, level: VoteCopies['level']): Promise<GroupVotes> {
-    const opened = await VoteFile.open(place.files, join(place.directory, FILE_NAME));
-    const recovery = recoverVote({ owner: place.owner(), slots: opened?.slots ?? 'missing', level });
+  static async open(storage: VoteStorage, level: VoteCopies['level']): Promise<GroupVotes> {
+    const opened = await VoteFile.open(storage.files, join(storage.directory, FILE_NAME));
+    const recovery = recoverVote({ owner: storage.owner(), slots: opened?.slots ?? 'missing', level });
     if (recovery.kind === 'ok' && recovery.finish === 'file') {
       await opened?.file.close();
-      return GroupVotes.create(place, recovery.hardState);
+      return GroupVotes.create(storage, recovery.hardState);
     }
-    if (recovery.kind === 'ok' && recovery.finish === 'slot') await opened?.file.write(slotRecord(place, recovery));
-    return new GroupVotes(place, opened?.file, recovery, opened?.slots);
+    if (recovery.kind === 'ok' && recovery.finish === 'slot') await opened?.file.write(slotRecord(storage, recovery));
+    return new GroupVotes(storage, opened?.file, recovery, opened?.slots);
   }
 
   get state(): VoteState {
-    const { recovery, place, slots } = this;
+    const { recovery, storage, slots } = this;
     if (recovery.kind === 'ok') return { kind: 'ok', hardState: recovery.hardState };
     const damaged = slots?.findIndex(({ kind }) => kind === 'damaged') ?? -1;
-    return { ...recovery, file: join(place.directory, FILE_NAME), position: Math.max(0, damaged) * SLOT_BYTES };
+    return { ...recovery, file: join(storage.directory, FILE_NAME), position: Math.max(0, damaged) * SLOT_BYTES };
   }
 
   /** Resolves when both copies are durable, or the vote file alone on a full disk. */
@@ -74,7 +74,7 @@ export class GroupVotes {
 
   private async saveNow(hardState: HardState): Promise<void> {
     if (this.failure) throw this.failure;
-    const { recovery, file, place } = this;
+    const { recovery, file, storage } = this;
     if (recovery.kind === 'doubtful' || file === undefined) {
       const why = recovery.kind === 'doubtful' ? recovery.why : 'the store is closed';
       throw new StableStoreError('VOTE_DOUBTFUL', `This node must not vote: ${why}. It needs a new incarnation.`);
@@ -82,23 +82,23 @@ export class GroupVotes {
     assertFollows(recovery.hardState, hardState);
     if (hardState.term === recovery.hardState.term && hardState.vote === recovery.hardState.vote) return;
     const sequence = recovery.sequence + 1;
-    const key = groupKey(place.owner().group, 'vote');
+    const key = groupKey(storage.owner().group, 'vote');
     const record: LevelVote = { sequence, hardState };
     try {
-      const outcome = await place.database.write([[key, encodeRecord(key, record)]]);
+      const outcome = await storage.database.write([[key, encodeRecord(key, record)]]);
       const levelSequence = outcome === 'durable' ? sequence : recovery.levelSequence;
       const next: RecoveredVote = { kind: 'ok', hardState, sequence, levelSequence, finish: 'nothing' };
-      await file.write(slotRecord(place, next));
+      await file.write(slotRecord(storage, next));
       this.recovery = next;
     } catch (error) {
-      this.failure = error instanceof StableStoreError ? error : failed(error);
+      this.failure = error instanceof StableStoreError ? error : writeFailedError(error);
       throw this.failure;
     }
   }
 }
 
-function slotRecord(place: VotesPlace, { hardState, sequence, levelSequence }: RecoveredVote): SlotRecord {
-  return { ...place.owner(), hardState, sequence, levelSequence };
+function slotRecord(storage: VoteStorage, { hardState, sequence, levelSequence }: RecoveredVote): SlotRecord {
+  return { ...storage.owner(), hardState, sequence, levelSequence };
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Stores votes, identity and other small records that must never be lost. See docs/internals/stable-storage.md. */
 export { DataDirInUseError, DataDirLock } from './data-dir-lock';
 export { MemoryKeyValues } from './key-values';
-export { auditLevel, type LevelFault } from './level-audit';
+export { auditLevel, type LevelProblem } from './level-audit';
 export { LevelStableStore } from './level-stable-store';
 export { recreateStable } from './recreate';
 export { systemProcesses, type ProcessTable } from './process-table';
@@ -13,5 +13,5 @@ export {
   type StableStore,
   type VoteState,
 } from './stable-store';
-export { whenRoom } from './when-room';
-export { ownerByVotes } from './vote-owner';
+export { retryOnFullDisk } from './when-room';
+export { ownerFromVoteFiles } from './vote-owner';

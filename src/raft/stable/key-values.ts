@@ -14,13 +14,13 @@ export interface KeyValues {
   close(): Promise<void>;
 }
 
-type KeyValuesFault = 'locked' | 'damaged' | 'full' | 'failed';
+type KeyValuesErrorKind = 'locked' | 'damaged' | 'full' | 'failed';
 
 export class KeyValuesError extends Error {
   override readonly name = 'KeyValuesError';
 
   constructor(
-    readonly fault: KeyValuesFault,
+    readonly kind: KeyValuesErrorKind,
     message: string,
     options: ErrorOptions,
   ) {
@@ -40,7 +40,7 @@ export class LevelKeyValues implements KeyValues {
     try {
       await db.open();
     } catch (error) {
-      throw wrapped(error, `the database in ${directory} could not be opened`);
+      throw wrapError(error, `the database in ${directory} could not be opened`);
     }
     return new LevelKeyValues(db);
   }
@@ -49,7 +49,7 @@ export class LevelKeyValues implements KeyValues {
     try {
       return await this.db.iterator().all();
     } catch (error) {
-      throw wrapped(error, 'the database could not be read');
+      throw wrapError(error, 'the database could not be read');
     }
   }
 
@@ -61,7 +61,7 @@ export class LevelKeyValues implements KeyValues {
       // Without `sync`, level resolves before the write is on disk.
       await this.db.batch(operations, { sync: true });
     } catch (error) {
-      throw wrapped(error, 'the database could not be written');
+      throw wrapError(error, 'the database could not be written');
     }
   }
 
@@ -91,17 +91,17 @@ export class MemoryKeyValues implements KeyValues {
 }
 
 /** A full disk is detected by the message, because LevelDB passes on the system's error message but not its code. */
-const FULL = /no space left on device|disk quota exceeded|file too large/i;
+const DISK_FULL_MESSAGE = /no space left on device|disk quota exceeded|file too large/i;
 
-function wrapped(error: unknown, what: string): KeyValuesError {
+function wrapError(error: unknown, context: string): KeyValuesError {
   // `open` wraps the underlying error in another one, so look at the cause first.
   const outer = error as { code?: string; cause?: { code?: string; message?: string }; message?: string };
   const reason = outer.cause?.code === undefined ? outer : outer.cause;
-  return new KeyValuesError(faultOf(reason), `${what}: ${reason.message ?? 'unknown reason'}`, { cause: error });
+  return new KeyValuesError(errorKindOf(reason), `${context}: ${reason.message ?? 'unknown reason'}`, { cause: error });
 }
 
-function faultOf(reason: { code?: string; message?: string }): KeyValuesFault {
+function errorKindOf(reason: { code?: string; message?: string }): KeyValuesErrorKind {
   if (reason.code === 'LEVEL_LOCKED') return 'locked';
   if (reason.code === 'LEVEL_CORRUPTION') return 'damaged';
-  return FULL.test(reason.message ?? '') ? 'full' : 'failed';
+  return DISK_FULL_MESSAGE.test(reason.message ?? '') ? 'full' : 'failed';
 }

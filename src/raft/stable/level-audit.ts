@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import type { FileSystem } from '../../platform/files';
 import { crc32c, masked } from './crc32c';
 
-export interface LevelFault {
+export interface LevelProblem {
   /** `tail` if no intact record follows. That can be corruption, or just the last write, torn by a crash. */
   readonly kind: 'damage' | 'tail';
   readonly file: string;
@@ -41,21 +41,21 @@ const UNCOMPRESSED = 0;
  */
 const MAX_FILE_BYTES = 64 * 1024 * 1024;
 
-export async function auditLevel(files: FileSystem, directory: string): Promise<LevelFault[]> {
+export async function auditLevel(files: FileSystem, directory: string): Promise<LevelProblem[]> {
   const names = (await files.exists(directory)) ? await files.list(directory) : [];
-  const faults: LevelFault[] = [];
+  const problems: LevelProblem[] = [];
   for (const name of names) {
-    const verify = LOG_NAME.test(name) ? logFault : TABLE_NAME.test(name) ? tableFault : undefined;
+    const verify = LOG_NAME.test(name) ? checkLogFile : TABLE_NAME.test(name) ? checkTableFile : undefined;
     if (!verify && name !== CURRENT) continue;
     const file = join(directory, name);
     const bytes = await contentOf(files, file);
-    const fault = verify ? verify(bytes) : currentFault(bytes, names);
-    if (fault) faults.push({ file, ...fault });
+    const problem = verify ? verify(bytes) : checkCurrentFile(bytes, names);
+    if (problem) problems.push({ file, ...problem });
   }
-  return faults;
+  return problems;
 }
 
-type Fault = Omit<LevelFault, 'file'>;
+type FileProblem = Omit<LevelProblem, 'file'>;
 
 async function contentOf(files: FileSystem, path: string): Promise<Buffer> {
   const file = await files.open(path, 'read');
@@ -67,17 +67,17 @@ async function contentOf(files: FileSystem, path: string): Promise<Buffer> {
   }
 }
 
-function currentFault(bytes: Buffer, names: readonly string[]): Fault | undefined {
+function checkCurrentFile(bytes: Buffer, names: readonly string[]): FileProblem | undefined {
   const manifest = /^(MANIFEST-\d+)\n$/.exec(bytes.toString('latin1'))?.[1];
   if (manifest !== undefined && names.includes(manifest)) return undefined;
   return damage(0, 'It does not name an existing manifest.');
 }
 
-function damage(position: number, what: string): Fault {
+function damage(position: number, what: string): FileProblem {
   return { kind: 'damage', position, what };
 }
 
-function logFault(bytes: Buffer): Fault | undefined {
+function checkLogFile(bytes: Buffer): FileProblem | undefined {
   for (let at = 0; at < bytes.length;) {
     const end = recordEnd(bytes, at);
     if (end !== undefined) {
@@ -127,7 +127,7 @@ function beginsWrite(bytes: Buffer, at: number): boolean {
  * Verifies the footer and the checksum of every block. Tables are synced before they are used, so a crash cannot
  * explain a mismatch.
  */
-function tableFault(table: Buffer): Fault | undefined {
+function checkTableFile(table: Buffer): FileProblem | undefined {
   const footer = table.length - FOOTER_BYTES;
   if (footer < 0 || table.readBigUInt64LE(table.length - 8) !== TABLE_MAGIC) {
     return damage(Math.max(0, footer), 'The table does not end with a valid footer.');
@@ -135,10 +135,10 @@ function tableFault(table: Buffer): Fault | undefined {
   try {
     const meta = readHandle(table, footer);
     const index = readHandle(table, meta.next);
-    const fault = blockFault(table, meta, footer) ?? blockFault(table, index, footer);
-    if (fault) return fault;
+    const problem = checkBlock(table, meta, footer) ?? checkBlock(table, index, footer);
+    if (problem) return problem;
     for (const block of dataBlocks(table, index)) {
-      const found = blockFault(table, block, footer);
+      const found = checkBlock(table, block, footer);
       if (found) return found;
     }
     return undefined;
@@ -153,7 +153,7 @@ interface Handle {
   readonly size: number;
 }
 
-function blockFault(table: Buffer, { offset, size }: Handle, end: number): Fault | undefined {
+function checkBlock(table: Buffer, { offset, size }: Handle, end: number): FileProblem | undefined {
   const trailer = offset + size;
   if (trailer + TRAILER_BYTES > end) return damage(end, 'A block lies beyond the end of the table.');
   if (table.readUInt32LE(trailer + 1) === masked(crc32c(table, offset, trailer + 1))) return undefined;

@@ -1,11 +1,11 @@
 import { dirname, join } from 'node:path';
 import type { FileSystem } from '../../platform/files';
 import type { HardState, LogPosition, NodeId } from '../core/types';
-import { GroupVotes, type VotesPlace } from './group-votes';
+import { GroupVotes, type VoteStorage } from './group-votes';
 import { LevelKeyValues, type Change, type KeyValues } from './key-values';
 import { groupFolder, groupFolders } from './group-folders';
 import { StableContents } from './stable-contents';
-import { failed, StableDatabase } from './stable-database';
+import { writeFailedError, StableDatabase } from './stable-database';
 import {
   encodeRecord,
   groupKey,
@@ -31,7 +31,7 @@ export interface LevelStableStoreOptions {
   readonly openKeyValues?: (directory: string) => Promise<KeyValues>;
 }
 
-const OPENED_AT_ONCE = 32;
+const OPEN_CONCURRENCY = 32;
 
 const NO_VOTE: HardState = { term: 0, vote: '' };
 
@@ -62,7 +62,7 @@ export class LevelStableStore implements StableStore {
       return store;
     } catch (error) {
       await database.close();
-      throw error instanceof StableStoreError ? error : failed(error);
+      throw error instanceof StableStoreError ? error : writeFailedError(error);
     }
   }
 
@@ -86,7 +86,7 @@ export class LevelStableStore implements StableStore {
   }
 
   async joinCluster(clusterId: string, partitions: number): Promise<void> {
-    const identity = this.initialised();
+    const identity = this.requireIdentity();
     if (identity.clusterId !== '' && identity.clusterId !== clusterId) {
       const message = `This node belongs to cluster ${identity.clusterId} and cannot join cluster ${clusterId}.`;
       throw new StableStoreError('ALREADY_INITIALISED', message);
@@ -95,11 +95,11 @@ export class LevelStableStore implements StableStore {
   }
 
   async leaveCluster(): Promise<void> {
-    await this.saveIdentity({ ...this.initialised(), clusterId: '', partitions: 0 }, []);
+    await this.saveIdentity({ ...this.requireIdentity(), clusterId: '', partitions: 0 }, []);
   }
 
   async reincarnate(nodeId: NodeId): Promise<void> {
-    const identity = this.initialised();
+    const identity = this.requireIdentity();
     const incarnation = identity.incarnation + 1;
     const states = [...this.votes.keys()].map((group) => [group, this.firstHardState(group)] as const);
     const changes = states.flatMap(([group, hardState]): Change[] => [
@@ -122,7 +122,7 @@ export class LevelStableStore implements StableStore {
   }
 
   async createGroup(group: number): Promise<void> {
-    this.initialised();
+    this.requireIdentity();
     if (this.votes.has(group)) throw new StableStoreError('GROUP_EXISTS', `Group ${group} already exists.`);
     // Clear the deletion mark too. If deleting an earlier group with this number was interrupted, the next start would
     // otherwise delete the new group.
@@ -214,14 +214,14 @@ export class LevelStableStore implements StableStore {
    * thousand groups.
    */
   private async openVotes(groups: readonly number[]): Promise<void> {
-    for (let from = 0; from < groups.length; from += OPENED_AT_ONCE) {
-      const some = groups.slice(from, from + OPENED_AT_ONCE);
+    for (let from = 0; from < groups.length; from += OPEN_CONCURRENCY) {
+      const batch = groups.slice(from, from + OPEN_CONCURRENCY);
       const opened = await Promise.allSettled(
-        some.map((group) => GroupVotes.open(this.placeOf(group), this.contents.votes.get(group) ?? 'missing')),
+        batch.map((group) => GroupVotes.open(this.storageOf(group), this.contents.votes.get(group) ?? 'missing')),
       );
       for (const [i, result] of opened.entries()) {
         if (result.status === 'rejected') throw result.reason;
-        this.votes.set(some[i]!, result.value);
+        this.votes.set(batch[i]!, result.value);
       }
     }
   }
@@ -251,9 +251,9 @@ export class LevelStableStore implements StableStore {
 
   private async createVotes(group: number, hardState: HardState): Promise<GroupVotes> {
     try {
-      return await GroupVotes.create(this.placeOf(group), hardState);
+      return await GroupVotes.create(this.storageOf(group), hardState);
     } catch (error) {
-      throw failed(error);
+      throw writeFailedError(error);
     }
   }
 
@@ -263,13 +263,13 @@ export class LevelStableStore implements StableStore {
     return { term: state.kind === 'ok' ? state.hardState.term : state.highestTermSeen, vote: '' };
   }
 
-  private placeOf(group: number): VotesPlace {
+  private storageOf(group: number): VoteStorage {
     return {
       files: this.options.files,
       directory: groupFolder(this.options.dataDir, group),
       database: this.database,
       owner: () => {
-        const { nodeId, incarnation, clusterId } = this.initialised();
+        const { nodeId, incarnation, clusterId } = this.requireIdentity();
         return { group, nodeId, incarnation, clusterId };
       },
     };
@@ -290,7 +290,7 @@ export class LevelStableStore implements StableStore {
     return votes;
   }
 
-  private initialised(): IdentityRecord {
+  private requireIdentity(): IdentityRecord {
     const { identity } = this.contents;
     if (identity) return identity;
     throw new StableStoreError('NOT_INITIALISED', 'This data directory does not belong to a node yet.');

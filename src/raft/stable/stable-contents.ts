@@ -35,7 +35,7 @@ export class StableContents {
   /** Throws StableStoreError if a damaged record cannot be skipped. */
   static read(entries: Entries): StableContents {
     const contents = new StableContents();
-    for (const [key, value] of entries) contents.take(key, value);
+    for (const [key, value] of entries) contents.addRecord(key, value);
     return contents;
   }
 
@@ -44,7 +44,7 @@ export class StableContents {
       records.delete(group);
   }
 
-  private take(key: string, value: Buffer): void {
+  private addRecord(key: string, value: Buffer): void {
     if (key === IDENTITY_KEY) {
       this.identity = this.required(key, value, identityRecord);
       this.refuseNewer(this.identity.formatVersion);
@@ -54,26 +54,26 @@ export class StableContents {
       this.peers = this.optional(key, value, peersRecord) ?? [];
       return;
     }
-    const place = parseGroupKey(key);
-    if (place?.name === 'vote') {
-      this.votes.set(place.group, decodeRecord(key, value, voteRecord) ?? 'damaged');
-    } else if (place?.name === 'snapshot') {
+    const groupRecord = parseGroupKey(key);
+    if (groupRecord?.name === 'vote') {
+      this.votes.set(groupRecord.group, decodeRecord(key, value, voteRecord) ?? 'damaged');
+    } else if (groupRecord?.name === 'snapshot') {
       const pointer = this.optional(key, value, snapshotRecord);
-      if (pointer) this.snapshots.set(place.group, pointer);
-    } else if (place?.name === 'loss') {
+      if (pointer) this.snapshots.set(groupRecord.group, pointer);
+    } else if (groupRecord?.name === 'loss') {
       const loss = decodeRecord(key, value, positionRecord);
-      if (loss) this.losses.set(place.group, loss);
-      else this.damagedLosses.add(place.group);
-    } else if (place?.name === 'end') {
+      if (loss) this.losses.set(groupRecord.group, loss);
+      else this.damagedLosses.add(groupRecord.group);
+    } else if (groupRecord?.name === 'end') {
       const end = this.optional(key, value, positionRecord);
-      if (end) this.ends.set(place.group, end);
-    } else if (place?.name === 'deleted') {
-      this.deleted.add(place.group);
+      if (end) this.ends.set(groupRecord.group, end);
+    } else if (groupRecord?.name === 'deleted') {
+      this.deleted.add(groupRecord.group);
     } else this.damage.push(`the key "${key}" is unknown`);
   }
 
-  private required<T>(key: string, value: Buffer, shape: z.ZodType<T>): T {
-    const record = decodeRecord(key, value, shape);
+  private required<T>(key: string, value: Buffer, schema: z.ZodType<T>): T {
+    const record = decodeRecord(key, value, schema);
     if (record !== undefined) return record;
     const message =
       `The record "${key}" of this data directory is damaged. Restore the directory from a backup, or remove it; then` +
@@ -85,8 +85,8 @@ export class StableContents {
    * Decodes a record that may be skipped if it is corrupt, because it can be recovered from elsewhere: snapshots from
    * their files, and peers through gossip.
    */
-  private optional<T>(key: string, value: Buffer, shape: z.ZodType<T>): T | undefined {
-    const record = decodeRecord(key, value, shape);
+  private optional<T>(key: string, value: Buffer, schema: z.ZodType<T>): T | undefined {
+    const record = decodeRecord(key, value, schema);
     if (record === undefined) this.damage.push(`the record "${key}" is damaged and was skipped`);
     return record;
   }

@@ -36,7 +36,7 @@ export class StableDatabase {
       return { database: new StableDatabase(openKeyValues, current), entries: await current.entries() };
     } catch (error) {
       await current?.close();
-      throw openingFailed(error);
+      throw openFailedError(error);
     }
   }
 
@@ -73,11 +73,11 @@ export class StableDatabase {
       await this.current.write(changes);
       return 'durable';
     } catch (error) {
-      if (error instanceof KeyValuesError && error.fault === 'full') {
+      if (error instanceof KeyValuesError && error.kind === 'full') {
         await this.abandon();
         return 'full';
       }
-      this.failure = failed(error);
+      this.failure = writeFailedError(error);
       throw this.failure;
     }
   }
@@ -90,20 +90,20 @@ export class StableDatabase {
 }
 
 /** The error for a failed write or sync. */
-export function failed(cause: unknown): StableStoreError {
+export function writeFailedError(cause: unknown): StableStoreError {
   const message = cause instanceof Error ? cause.message : String(cause);
   return new StableStoreError('FAILED', `${message}. It is unknown what is on disk now: restart this process.`, {
     cause,
   });
 }
 
-function openingFailed(error: unknown): StableStoreError {
-  if (error instanceof KeyValuesError && error.fault === 'locked') {
+function openFailedError(error: unknown): StableStoreError {
+  if (error instanceof KeyValuesError && error.kind === 'locked') {
     return new StableStoreError('LOCKED', `${error.message}: another process is using this data directory.`, {
       cause: error,
     });
   }
-  if (error instanceof KeyValuesError && error.fault === 'full') {
+  if (error instanceof KeyValuesError && error.kind === 'full') {
     return new StableStoreError('DISK_FULL', `${error.message}: free some space on the disk and start again.`, {
       cause: error,
     });

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { z } from 'zod';
-import { canonicalConfiguration, configurationFault, isNodeId } from '../core/configuration';
+import { canonicalConfiguration, configurationProblem, isNodeId } from '../core/configuration';
 
 /**
  * A record in the database is a CRC-32 over key and value, followed by JSON. A record under the wrong key counts as
@@ -22,7 +22,7 @@ const configuration = z
     removed: z.array(z.object({ id: nodeId, name: z.string() })).default([]),
   })
   .transform(canonicalConfiguration)
-  .refine((value) => configurationFault(value) === undefined);
+  .refine((value) => configurationProblem(value) === undefined);
 
 export const identityRecord = z.object({
   formatVersion: count,
@@ -70,10 +70,10 @@ export function encodeRecord(key: string, value: unknown): Buffer {
 }
 
 /** Returns undefined if the record is damaged, belongs to another key or does not have this shape. */
-export function decodeRecord<T>(key: string, record: Buffer, shape: z.ZodType<T>): T | undefined {
+export function decodeRecord<T>(key: string, record: Buffer, schema: z.ZodType<T>): T | undefined {
   const json = record.subarray(CRC_BYTES);
   if (record.length < CRC_BYTES || record.readUInt32LE(0) !== checksum(key, json)) return undefined;
-  const parsed = shape.safeParse(JSON.parse(json.toString('utf8')));
+  const parsed = schema.safeParse(JSON.parse(json.toString('utf8')));
   return parsed.success ? parsed.data : undefined;
 }
 

@@ -19,7 +19,7 @@ export interface VoteOwner {
  * the files are inconclusive: they have no readable record, no record written since the node joined a cluster, or
  * records from two clusters.
  */
-export async function ownerByVotes(files: FileSystem, dataDir: string): Promise<VoteOwner | undefined> {
+export async function ownerFromVoteFiles(files: FileSystem, dataDir: string): Promise<VoteOwner | undefined> {
   const records: SlotRecord[] = [];
   const groups = await groupFolders(files, dataDir);
   for (const group of groups) {

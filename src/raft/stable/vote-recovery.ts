@@ -43,20 +43,20 @@ export function recoverVote({ owner, slots, level }: VoteCopies): Recovery {
   const doubtful = (why: string): Recovery => ({ kind: 'doubtful', why, highestTermSeen: highestTerm(slots, level) });
   if (level === 'missing') return doubtful('the database has no record of this group’s votes');
   if (level === 'damaged') return doubtful('the record of this group’s votes in the database is damaged');
-  if (slots === 'missing' || isOfEarlierNode(slots, owner)) {
+  if (slots === 'missing' || isFromEarlierIncarnation(slots, owner)) {
     if (level.sequence === 1) return fromLevel(level, 'file');
     return doubtful(slots === 'missing' ? 'the vote file is missing' : 'the vote file is from an earlier incarnation');
   }
-  const foreign = valid(slots).find((record) => !belongs(record, owner));
+  const foreign = validRecords(slots).find((record) => !belongsToOwner(record, owner));
   if (foreign) {
     return doubtful(
       `the vote file belongs to node ${foreign.nodeId}, incarnation ${foreign.incarnation}, group ${foreign.group}`,
     );
   }
-  const [newest, older] = inOrder(slots);
-  if (newest === undefined) return doubtful(`both slots of the vote file are unreadable: ${whyDamaged(slots)}`);
-  const fault = disagreement(newest, older, level);
-  if (fault !== undefined) return doubtful(fault);
+  const [newest, older] = newestAndOther(slots);
+  if (newest === undefined) return doubtful(`both slots of the vote file are unreadable: ${describeDamage(slots)}`);
+  const problem = disagreement(newest, older, level);
+  if (problem !== undefined) return doubtful(problem);
   if (level.sequence === newest.sequence + 1) return fromLevel(level, 'slot');
   return {
     kind: 'ok',
@@ -81,7 +81,7 @@ function disagreement(newest: SlotRecord, older: Slot, level: LevelVote): string
   if (level.sequence > sequence + 1) {
     return `the vote file is at vote ${sequence}, but the database is at ${level.sequence}: the file has lost durable data`;
   }
-  if (level.sequence === sequence && !same(level.hardState, newest.hardState)) {
+  if (level.sequence === sequence && !isSameHardState(level.hardState, newest.hardState)) {
     return `the database and the vote file disagree about vote ${sequence}`;
   }
   // The slot that is written next may be torn, but only while the database is ahead.
@@ -89,18 +89,22 @@ function disagreement(newest: SlotRecord, older: Slot, level: LevelVote): string
   if (older.kind === 'damaged') return `a slot of the vote file is unreadable: ${older.why}`;
   const before = older.kind === 'empty' ? 0 : older.record.sequence;
   if (before !== sequence - 1) return `the vote file holds votes ${before} and ${sequence}, which are not consecutive`;
-  if (older.kind === 'valid' && level.sequence === before && !same(level.hardState, older.record.hardState)) {
+  if (
+    older.kind === 'valid' &&
+    level.sequence === before &&
+    !isSameHardState(level.hardState, older.record.hardState)
+  ) {
     return `the database and the vote file disagree about vote ${before}`;
   }
   return undefined;
 }
 
-function valid(slots: Slots): SlotRecord[] {
+function validRecords(slots: Slots): SlotRecord[] {
   return slots.flatMap((slot) => (slot.kind === 'valid' ? [slot.record] : []));
 }
 
 /** The newest readable record, if there is one, and the other slot. */
-function inOrder(slots: Slots): [SlotRecord | undefined, Slot] {
+function newestAndOther(slots: Slots): [SlotRecord | undefined, Slot] {
   const [first, second] = slots;
   const [a, b] = [recordIn(first), recordIn(second)];
   return (a?.sequence ?? 0) > (b?.sequence ?? 0) ? [a, second] : [b, first];
@@ -110,7 +114,7 @@ function recordIn(slot: Slot): SlotRecord | undefined {
   return slot.kind === 'valid' ? slot.record : undefined;
 }
 
-function belongs(record: SlotRecord, owner: Owner): boolean {
+function belongsToOwner(record: SlotRecord, owner: Owner): boolean {
   return (
     record.group === owner.group &&
     record.nodeId === owner.nodeId &&
@@ -120,21 +124,21 @@ function belongs(record: SlotRecord, owner: Owner): boolean {
 }
 
 /** A new incarnation is written to the database first. A crash after that leaves the vote file of the previous one. */
-function isOfEarlierNode(slots: Slots, owner: Owner): boolean {
-  const records = valid(slots);
+function isFromEarlierIncarnation(slots: Slots, owner: Owner): boolean {
+  const records = validRecords(slots);
   return records.length > 0 && records.every(({ incarnation }) => incarnation < owner.incarnation);
 }
 
-function same(a: HardState, b: HardState): boolean {
+function isSameHardState(a: HardState, b: HardState): boolean {
   return a.term === b.term && a.vote === b.vote;
 }
 
 function highestTerm(slots: VoteCopies['slots'], level: VoteCopies['level']): number {
-  const terms = slots === 'missing' ? [] : valid(slots).map((record) => record.hardState.term);
+  const terms = slots === 'missing' ? [] : validRecords(slots).map((record) => record.hardState.term);
   if (typeof level === 'object') terms.push(level.hardState.term);
   return Math.max(0, ...terms);
 }
 
-function whyDamaged(slots: Slots): string {
+function describeDamage(slots: Slots): string {
   return slots.map((slot) => (slot.kind === 'damaged' ? slot.why : 'it is empty')).join('; ');
 }

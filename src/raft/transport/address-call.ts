@@ -3,7 +3,7 @@ import { decodeFailure, decodeResponse, encodeRequestPrefix } from './call-codec
 import type { TransportEnvironment, TransportLimits } from './environment';
 import { FrameType, type Frame } from './frame';
 import type { FrameConnection } from './frame-connection';
-import { dialPeer, RefusedError, type Established } from './handshake';
+import { dialPeer, RefusedError, type EstablishedConnection } from './handshake';
 import type { Identity } from './hello';
 import { WireFormatError } from './wire-format-error';
 
@@ -12,7 +12,7 @@ export interface AddressCallOptions {
   readonly group?: number;
 }
 
-export interface AddressAnswer {
+export interface AddressResponse {
   /** The node that answered. */
   readonly peer: Identity;
   readonly body: Buffer;
@@ -29,10 +29,10 @@ export async function callAddress(
   options: AddressCallOptions,
   environment: TransportEnvironment,
   limits: TransportLimits,
-): Promise<AddressAnswer> {
-  const deadlineAt = environment.clock.monotonicMillis() + options.deadlineMs;
+): Promise<AddressResponse> {
+  const deadlineAt = environment.clock.monotonicMs() + options.deadlineMs;
   const { connection, peer } = await connect(address, options.deadlineMs, environment, limits);
-  const remainingMs = Math.max(1, deadlineAt - environment.clock.monotonicMillis());
+  const remainingMs = Math.max(1, deadlineAt - environment.clock.monotonicMs());
   const cancel = environment.timers.after(remainingMs, () =>
     connection.close(
       new CallError('DEADLINE_EXCEEDED', 'NO_ANSWER', `no answer from ${address} in time`, { sent: true }),
@@ -40,7 +40,7 @@ export async function callAddress(
   );
   try {
     connection.send(FrameType.request, options.group ?? 0, [encodeRequestPrefix(1, method, remainingMs), body]);
-    const answer = await oneAnswer(connection, address);
+    const answer = await awaitResponse(connection, address);
     const { lane: _lane, ...identity } = peer;
     return { peer: identity, body: answer };
   } finally {
@@ -54,7 +54,7 @@ async function connect(
   deadlineMs: number,
   environment: TransportEnvironment,
   limits: TransportLimits,
-): Promise<Established> {
+): Promise<EstablishedConnection> {
   try {
     const handshakeMs = Math.min(limits.handshakeMs, deadlineMs);
     return await dialPeer(address, 'bulk', environment, { ...limits, handshakeMs });
@@ -65,7 +65,7 @@ async function connect(
   }
 }
 
-function oneAnswer(connection: FrameConnection, address: string): Promise<Buffer> {
+function awaitResponse(connection: FrameConnection, address: string): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     connection.start({
       onFrame: (frame: Frame) => {

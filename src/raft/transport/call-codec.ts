@@ -1,7 +1,7 @@
 import { CallError } from './call-error';
 import { MAX_U32 } from './frame';
 import { WireReader } from './wire-reader';
-import { cutText, WireWriter } from './wire-writer';
+import { truncateText, WireWriter } from './wire-writer';
 
 /** Length of the prefix before the body of each request. */
 export const REQUEST_PREFIX_BYTES = 16;
@@ -56,13 +56,13 @@ export function encodeFailure(callId: number, error: CallError): Buffer {
   const details = Object.entries(error.details).slice(0, MAX_DETAILS);
   const writer = new WireWriter(256)
     .u32(callId)
-    .text(cutText(error.code, MAX_NAME_BYTES), MAX_NAME_BYTES, 'The code')
-    .text(cutText(error.reason, MAX_NAME_BYTES), MAX_NAME_BYTES, 'The reason')
-    .text(cutText(error.message, MAX_MESSAGE_BYTES), MAX_MESSAGE_BYTES, 'The message')
+    .text(truncateText(error.code, MAX_NAME_BYTES), MAX_NAME_BYTES, 'The code')
+    .text(truncateText(error.reason, MAX_NAME_BYTES), MAX_NAME_BYTES, 'The reason')
+    .text(truncateText(error.message, MAX_MESSAGE_BYTES), MAX_MESSAGE_BYTES, 'The message')
     .u16(details.length);
   for (const [key, value] of details) {
-    writer.text(cutText(key, MAX_NAME_BYTES), MAX_NAME_BYTES, 'A detail');
-    writer.text(cutText(value, MAX_MESSAGE_BYTES), MAX_MESSAGE_BYTES, 'A detail');
+    writer.text(truncateText(key, MAX_NAME_BYTES), MAX_NAME_BYTES, 'A detail');
+    writer.text(truncateText(value, MAX_MESSAGE_BYTES), MAX_MESSAGE_BYTES, 'A detail');
   }
   return writer.finish();
 }

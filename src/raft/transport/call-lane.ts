@@ -23,7 +23,7 @@ interface PendingCall {
  * Sends calls to one peer, each at most once. The error of a failed call says whether any part of the request may have
  * been sent.
  */
-export class CallLane {
+export class CallChannel {
   private readonly link: PeerLink;
   private readonly pending = new Map<number, PendingCall>();
   /** Calls that were not passed to a connection yet, in order. */
@@ -41,7 +41,7 @@ export class CallLane {
       onConnected: (connection) => this.pump(connection),
       onDrain: () => this.pump(this.link.connection),
       onFrame: (frame) => this.onFrame(frame),
-      onLost: (cause) => this.rejectAll((sent) => lost(sent, cause)),
+      onLost: (cause) => this.rejectAll((sent) => connectionLostError(sent, cause)),
     });
   }
 
@@ -58,18 +58,20 @@ export class CallLane {
         return;
       }
       const call: PendingCall = {
-        callId: this.freeCallId(),
+        callId: this.nextFreeCallId(),
         group,
         method,
         body,
-        deadlineAt: this.environment.clock.monotonicMillis() + deadlineMs,
+        deadlineAt: this.environment.clock.monotonicMs() + deadlineMs,
         resolve,
         reject,
         cancelTimer: () => undefined,
         sent: false,
         settled: false,
       };
-      call.cancelTimer = this.environment.timers.after(deadlineMs, () => this.settle(call, tooLate(call, deadlineMs)));
+      call.cancelTimer = this.environment.timers.after(deadlineMs, () =>
+        this.settle(call, deadlineError(call, deadlineMs)),
+      );
       this.pending.set(call.callId, call);
       this.queue.add(call);
       this.queuedBytes += body.length;
@@ -103,7 +105,7 @@ export class CallLane {
     return undefined;
   }
 
-  private freeCallId(): number {
+  private nextFreeCallId(): number {
     do {
       this.lastCallId = (this.lastCallId + 1) % MAX_U32;
     } while (this.pending.has(this.lastCallId));
@@ -121,7 +123,7 @@ export class CallLane {
       this.queue.delete(call);
       this.queuedBytes -= call.body.length;
       call.sent = true;
-      const remainingMs = call.deadlineAt - this.environment.clock.monotonicMillis();
+      const remainingMs = call.deadlineAt - this.environment.clock.monotonicMs();
       const prefix = encodeRequestPrefix(call.callId, call.method, remainingMs);
       connection.send(FrameType.request, call.group, [prefix, call.body]);
     }
@@ -155,7 +157,7 @@ export class CallLane {
   }
 }
 
-function tooLate(call: PendingCall, deadlineMs: number): CallError {
+function deadlineError(call: PendingCall, deadlineMs: number): CallError {
   return call.sent
     ? new CallError('DEADLINE_EXCEEDED', 'NO_ANSWER', `the peer did not answer within ${deadlineMs} ms`, { sent: true })
     : new CallError('DEADLINE_EXCEEDED', 'DEADLINE_BEFORE_SENT', `no connection to the peer within ${deadlineMs} ms`, {
@@ -163,7 +165,7 @@ function tooLate(call: PendingCall, deadlineMs: number): CallError {
       });
 }
 
-function lost(sent: boolean, cause: Error): CallError {
+function connectionLostError(sent: boolean, cause: Error): CallError {
   return sent
     ? new CallError('UNAVAILABLE', 'CONNECTION_LOST', `the connection broke before the answer: ${cause.message}`, {
         sent,

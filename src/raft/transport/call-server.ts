@@ -64,7 +64,7 @@ export class CallServer {
       const { callId, method, timeoutMs, body } = decodeRequest(frame.body);
       const handler = this.handlers.get(method) ?? this.groups.get(frame.group)?.get(method);
       if (handler === undefined) {
-        fail(connection, callId, this.unknown(frame.group, method));
+        fail(connection, callId, this.noHandlerError(frame.group, method));
         return;
       }
       if (connection.bufferedBytes > this.limits.maxQueueBytes) {
@@ -74,16 +74,16 @@ export class CallServer {
         fail(connection, callId, overloaded(running));
         return;
       }
-      const deadline = this.environment.clock.monotonicMillis() + timeoutMs;
+      const deadline = this.environment.clock.monotonicMs() + timeoutMs;
       running += 1;
       void this.run(handler, { from: peer.nodeId, peer, group: frame.group, body, deadline }).then((outcome) => {
         running -= 1;
-        this.answer(connection, frame.group, callId, outcome);
+        this.respond(connection, frame.group, callId, outcome);
       });
     };
   }
 
-  private unknown(group: number, method: number): CallError {
+  private noHandlerError(group: number, method: number): CallError {
     const isKnown = [...this.groups.values()].some((handlers) => handlers.has(method));
     if (!isKnown) return unknownMethod(method);
     return new CallError('NOT_FOUND', 'GROUP_UNKNOWN', `this node does not hold group ${group}`, { sent: true });
@@ -100,7 +100,7 @@ export class CallServer {
     }
   }
 
-  private answer(connection: FrameConnection, group: number, callId: number, outcome: Buffer | CallError): void {
+  private respond(connection: FrameConnection, group: number, callId: number, outcome: Buffer | CallError): void {
     if (outcome instanceof CallError) {
       fail(connection, callId, outcome);
       return;

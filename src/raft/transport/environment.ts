@@ -1,24 +1,24 @@
 import type { Duplex } from 'node:stream';
 import type { Clock, EventLog, Random } from '../../platform/environment';
-import { upkeepTimers } from '../../platform/upkeep-timers';
+import { maintenanceTimers } from '../../platform/upkeep-timers';
 import type { Hello, Identity } from './hello';
 
 /** Timers are injected, so that tests can control time. */
 export interface Timers {
   /** Runs `task` once after `ms` milliseconds. The returned function cancels the timer. */
-  after(millis: number, task: () => void): () => void;
+  after(ms: number, task: () => void): () => void;
   /** Runs `task` every `ms` milliseconds until the returned function is called. The first run may come earlier. */
-  every(millis: number, task: () => void): () => void;
+  every(ms: number, task: () => void): () => void;
 }
 
 /** Timers that don't keep the process alive. */
 export const systemTimers: Timers = {
-  after: (millis, task) => {
-    const timer = setTimeout(task, millis);
+  after: (ms, task) => {
+    const timer = setTimeout(task, ms);
     timer.unref();
     return () => clearTimeout(timer);
   },
-  every: (millis, task) => upkeepTimers.every(millis, task),
+  every: (ms, task) => maintenanceTimers.every(ms, task),
 };
 
 export type Role = 'dialer' | 'acceptor';
@@ -27,7 +27,7 @@ export type Role = 'dialer' | 'acceptor';
 export type Admission = { readonly ok: true } | { readonly ok: false; readonly reason: string };
 
 export interface TransportEnvironment {
-  readonly clock: Pick<Clock, 'monotonicMillis'>;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly timers: Timers;
   readonly random: Random;
   readonly log: EventLog;
@@ -73,7 +73,7 @@ export interface TransportLimits {
    * because these attempts tell a member that has lost its disk that it belongs to a cluster, before it bootstraps a
    * new one.
    */
-  readonly backoffGoneMs: number;
+  readonly backoffRefusedMs: number;
   /** Maximum bytes queued for sending to a peer, per channel. */
   readonly maxQueueBytes: number;
   /** Maximum number of outstanding calls from this node to one peer. */
@@ -95,7 +95,7 @@ export const DEFAULT_LIMITS: TransportLimits = {
   idleMs: 4_000,
   backoffMinMs: 50,
   backoffMaxMs: 1_000,
-  backoffGoneMs: 250,
+  backoffRefusedMs: 250,
   maxQueueBytes: 32 * 1024 * 1024,
   maxPendingCalls: 4_096,
   maxServedCalls: 1_024,

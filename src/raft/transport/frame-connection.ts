@@ -11,7 +11,7 @@ import { WireFormatError } from './wire-format-error';
  */
 const PONG_BACKLOG_BYTES = 64 * 1024;
 
-const FULL_BYTES = 256 * 1024;
+const HIGH_WATER_BYTES = 256 * 1024;
 
 const NO_PARTS: readonly Buffer[] = [];
 
@@ -37,7 +37,7 @@ export class FrameConnection {
   private corked = false;
   private closed = false;
   private closeCause: Error | undefined;
-  private silentMs = 0;
+  private idleForMs = 0;
   private cancelTimer: () => void = () => undefined;
 
   constructor(
@@ -68,7 +68,7 @@ export class FrameConnection {
    * frame that it holds back is known to be unsent if the connection breaks.
    */
   get isFull(): boolean {
-    return this.stream.writableNeedDrain && this.stream.writableLength >= FULL_BYTES;
+    return this.stream.writableNeedDrain && this.stream.writableLength >= HIGH_WATER_BYTES;
   }
 
   /** Passes held and new frames to `owner`, which replaces the previous one. */
@@ -89,7 +89,7 @@ export class FrameConnection {
   /** Called after the handshake: allows long frames, and starts pings and the idle timeout. */
   establish(role: 'dialer' | 'acceptor'): void {
     this.reader.maxFrameBytes = this.limits.maxFrameBytes;
-    this.watch(role);
+    this.startKeepAlive(role);
   }
 
   /** Queues a frame. The parts must not be changed afterwards. The frame's checksum covers the first `checkedParts`. */
@@ -138,7 +138,7 @@ export class FrameConnection {
 
   private onData(chunk: Buffer): void {
     if (this.closed) return;
-    this.silentMs = 0;
+    this.idleForMs = 0;
     this.reader.feed(chunk);
     this.deliver();
   }
@@ -148,7 +148,7 @@ export class FrameConnection {
       while (this.owner !== undefined && !this.closed) {
         const frame = this.reader.next();
         if (frame === undefined) return;
-        this.take(frame, this.owner);
+        this.handleFrame(frame, this.owner);
       }
     } catch (error) {
       this.close(error as Error);
@@ -156,18 +156,18 @@ export class FrameConnection {
     }
   }
 
-  private take(frame: Frame, owner: ConnectionOwner): void {
+  private handleFrame(frame: Frame, owner: ConnectionOwner): void {
     if (frame.type === FrameType.pong) return;
     if (frame.type !== FrameType.ping) owner.onFrame(frame);
     else if (this.bufferedBytes < PONG_BACKLOG_BYTES) this.send(FrameType.pong, 0, NO_PARTS);
   }
 
-  private watch(role: 'dialer' | 'acceptor'): void {
+  private startKeepAlive(role: 'dialer' | 'acceptor'): void {
     this.cancelTimer = this.environment.timers.every(this.limits.pingMs, () => {
       // Idle time is counted in timer ticks rather than by a clock, so that time during which this process was
       // suspended, and could not read, does not count against the peer.
-      this.silentMs += this.limits.pingMs;
-      if (this.silentMs > this.limits.idleMs) {
+      this.idleForMs += this.limits.pingMs;
+      if (this.idleForMs > this.limits.idleMs) {
         this.close(new Error(`nothing was heard from the peer for ${this.limits.idleMs} ms`));
         return;
       }

@@ -1,7 +1,7 @@
 import { copyInto, rarelyCountedBuffer } from '../../platform/rarely-counted-memory';
 import { decodeFrameHeader, FRAME_HEADER_BYTES, verifyFrame, type Frame, type FrameHeader } from './frame';
 
-const NOTHING: Buffer = Buffer.alloc(0);
+const EMPTY_BUFFER: Buffer = Buffer.alloc(0);
 
 /**
  * Splits a stream of bytes into frames. Each body is copied once into a buffer of exactly its length, so that the
@@ -11,9 +11,9 @@ export class FrameReader {
   private readonly headerBytes = Buffer.alloc(FRAME_HEADER_BYTES);
   private headerFilled = 0;
   private header: FrameHeader | undefined;
-  private body = NOTHING;
+  private body = EMPTY_BUFFER;
   private bodyFilled = 0;
-  private chunk = NOTHING;
+  private chunk = EMPTY_BUFFER;
   private at = 0;
 
   /** `maxFrameBytes` limits how much memory a peer can make this node allocate. It is raised after the handshake. */
@@ -38,7 +38,7 @@ export class FrameReader {
     if (this.bodyFilled < header.bodyBytes) return undefined;
     const body = this.body;
     this.header = undefined;
-    this.body = NOTHING;
+    this.body = EMPTY_BUFFER;
     this.bodyFilled = 0;
     verifyFrame(header, body);
     return { type: header.type, group: header.group, body };

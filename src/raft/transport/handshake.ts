@@ -3,11 +3,11 @@ import { clusterConflict, nameConflictText } from '../../platform/cluster-identi
 import type { Role, TransportEnvironment, TransportLimits } from './environment';
 import { FrameType, PEER_PREFACE, type Frame } from './frame';
 import { FrameConnection } from './frame-connection';
-import { decodeHello, decodeRefusal, encodeHello, encodeRefusal, type Hello, type Lane } from './hello';
+import { decodeHello, decodeRefusal, encodeHello, encodeRefusal, type Hello, type Channel } from './hello';
 import { WireFormatError } from './wire-format-error';
 
 /** A connection to an accepted peer. Its frames are held until the connection is started. */
-export interface Established {
+export interface EstablishedConnection {
   readonly connection: FrameConnection;
   readonly peer: Hello;
 }
@@ -18,12 +18,12 @@ export class RefusedError extends Error {
 }
 
 /** Returns the reason why this node must not communicate with the peer, or undefined if it may. */
-function conflict(environment: TransportEnvironment, peer: Hello, role: Role, stream: Duplex): string | undefined {
+function refusalReason(environment: TransportEnvironment, peer: Hello, role: Role, stream: Duplex): string | undefined {
   const mine = environment.identity();
-  const between = clusterConflict(mine, peer);
-  if (between === 'name')
+  const mismatch = clusterConflict(mine, peer);
+  if (mismatch === 'name')
     return nameConflictText(`node "${mine.nodeName}"`, mine.clusterName, `node "${peer.nodeName}"`, peer.clusterName);
-  if (between === 'id') {
+  if (mismatch === 'id') {
     return `node "${peer.nodeName}" belongs to cluster ${peer.clusterId}, this node "${mine.nodeName}" to cluster ${mine.clusterId}`;
   }
   const admission = environment.admit(peer, role, stream);
@@ -34,25 +34,25 @@ function conflict(environment: TransportEnvironment, peer: Hello, role: Role, st
  * Waits for `work` until the timeout expires or `signal` is aborted. On any failure, calls `abandon` to close what was
  * opened.
  */
-async function within<T>(
+async function withTimeout<T>(
   environment: TransportEnvironment,
-  millis: number,
+  timeoutMs: number,
   signal: AbortSignal | undefined,
   work: Promise<T>,
   abandon: () => void,
 ): Promise<T> {
   let stop: () => void = () => undefined;
-  const tooLate = new Promise<never>((_resolve, reject) => {
+  const timedOut = new Promise<never>((_resolve, reject) => {
     const aborted = () => reject(new Error('the connection is no longer needed'));
     signal?.addEventListener('abort', aborted);
-    const cancel = environment.timers.after(millis, () => reject(new Error(`no connection within ${millis} ms`)));
+    const cancel = environment.timers.after(timeoutMs, () => reject(new Error(`no connection within ${timeoutMs} ms`)));
     stop = () => {
       signal?.removeEventListener('abort', aborted);
       cancel();
     };
   });
   try {
-    return await Promise.race([work, tooLate]);
+    return await Promise.race([work, timedOut]);
   } catch (error) {
     abandon();
     throw error;
@@ -62,7 +62,7 @@ async function within<T>(
 }
 
 /** Waits for the next frame of the handshake. Later frames are held. */
-function oneFrame(connection: FrameConnection): Promise<Frame> {
+function nextFrame(connection: FrameConnection): Promise<Frame> {
   return new Promise((resolve, reject) => {
     connection.start({
       onFrame: (frame) => {
@@ -80,39 +80,39 @@ function oneFrame(connection: FrameConnection): Promise<Frame> {
  */
 export async function dialPeer(
   address: string,
-  lane: Lane,
+  lane: Channel,
   environment: TransportEnvironment,
   limits: TransportLimits,
   signal?: AbortSignal,
-): Promise<Established> {
+): Promise<EstablishedConnection> {
   let stream: Duplex | undefined;
   const attempt = new AbortController();
-  const work = async (): Promise<Established> => {
+  const work = async (): Promise<EstablishedConnection> => {
     const dialed = environment.dial(address, attempt.signal).then((socket) => {
       stream = socket;
       if (attempt.signal.aborted) socket.destroy();
       return socket;
     });
-    const socket = await within(environment, limits.connectMs, undefined, dialed, () => attempt.abort());
+    const socket = await withTimeout(environment, limits.connectMs, undefined, dialed, () => attempt.abort());
     // Without a listener, an error event would crash the process. The next read or write reports the error.
     socket.on('error', () => undefined);
     socket.write(Buffer.of(PEER_PREFACE));
     stream = await environment.secure(socket, 'dialer');
     const connection = new FrameConnection(stream, environment, limits);
     connection.send(FrameType.hello, 0, [encodeHello({ ...environment.identity(), lane })]);
-    const peer = readAnswer(await oneFrame(connection));
-    const reason = conflict(environment, peer, 'dialer', stream);
+    const peer = readHelloResponse(await nextFrame(connection));
+    const reason = refusalReason(environment, peer, 'dialer', stream);
     if (reason !== undefined) throw new RefusedError(reason);
     connection.establish('dialer');
     return { connection, peer };
   };
-  return within(environment, limits.handshakeMs, signal, work(), () => {
+  return withTimeout(environment, limits.handshakeMs, signal, work(), () => {
     attempt.abort();
     stream?.destroy();
   });
 }
 
-function readAnswer(frame: Frame): Hello {
+function readHelloResponse(frame: Frame): Hello {
   if (frame.type === FrameType.refused) throw new RefusedError(`the peer refused: ${decodeRefusal(frame.body)}`);
   if (frame.type !== FrameType.helloOk) {
     throw new WireFormatError('unexpected', `a hello was answered by a frame of type ${frame.type}`);
@@ -128,13 +128,13 @@ export async function acceptPeer(
   socket: Duplex,
   environment: TransportEnvironment,
   limits: TransportLimits,
-): Promise<Established> {
+): Promise<EstablishedConnection> {
   let stream = socket;
   socket.on('error', () => undefined);
-  const work = async (): Promise<Established> => {
+  const work = async (): Promise<EstablishedConnection> => {
     stream = await environment.secure(socket, 'acceptor');
     const connection = new FrameConnection(stream, environment, limits);
-    const frame = await oneFrame(connection);
+    const frame = await nextFrame(connection);
     if (frame.type !== FrameType.hello) {
       throw new WireFormatError(
         'unexpected',
@@ -142,13 +142,13 @@ export async function acceptPeer(
       );
     }
     const peer = helloOrRefuse(frame, connection);
-    const reason = conflict(environment, peer, 'acceptor', stream);
+    const reason = refusalReason(environment, peer, 'acceptor', stream);
     if (reason !== undefined) throw refuse(connection, reason);
     connection.establish('acceptor');
     connection.send(FrameType.helloOk, 0, [encodeHello({ ...environment.identity(), lane: peer.lane })]);
     return { connection, peer };
   };
-  return within(environment, limits.handshakeMs, undefined, work(), () => {
+  return withTimeout(environment, limits.handshakeMs, undefined, work(), () => {
     // After a refusal, the stream closes itself once the refusal has been sent.
     if (!stream.writableEnded) stream.destroy();
     if (!socket.writableEnded) socket.destroy();

@@ -2,7 +2,7 @@ import { CLUSTER_NAME_RULE, isClusterName, type ClusterIdentity } from '../../pl
 import { isNodeId } from '../core/configuration';
 import { WireFormatError } from './wire-format-error';
 import { WireReader } from './wire-reader';
-import { cutText, WireWriter } from './wire-writer';
+import { truncateText, WireWriter } from './wire-writer';
 
 /** A peer with another protocol version is refused, with a message that names both versions. */
 const PROTOCOL_VERSION = 1;
@@ -11,7 +11,7 @@ const PROTOCOL_VERSION = 1;
  * Raft messages and calls use separate connections (channels), so that heartbeats never wait behind bulk data. In
  * fields and logs, the channel is called `lane`.
  */
-export type Lane = 'raft' | 'bulk';
+export type Channel = 'raft' | 'bulk';
 
 export interface Identity extends ClusterIdentity {
   /** 16 hex digits. A new data directory gets a new node id. */
@@ -20,11 +20,11 @@ export interface Identity extends ClusterIdentity {
 }
 
 export interface Hello extends Identity {
-  readonly lane: Lane;
+  readonly lane: Channel;
 }
 
 const MAGIC = 0x31504e4c; // "LNP1"
-const LANES: readonly Lane[] = ['raft', 'bulk'];
+const CHANNELS: readonly Channel[] = ['raft', 'bulk'];
 const MAX_CLUSTER_ID_BYTES = 32;
 const MAX_NODE_NAME_BYTES = 255;
 const MAX_REASON_BYTES = 1024;
@@ -69,7 +69,7 @@ export function encodeHello(hello: Hello): Buffer {
   return new WireWriter()
     .u32(MAGIC)
     .u16(PROTOCOL_VERSION)
-    .u16(LANES.indexOf(hello.lane))
+    .u16(CHANNELS.indexOf(hello.lane))
     .text(hello.clusterId, MAX_CLUSTER_ID_BYTES, 'The cluster id')
     .text(hello.nodeId, 16, 'The node id')
     .text(nameOnWire(hello), MAX_NODE_NAME_BYTES, 'The node name')
@@ -90,7 +90,7 @@ export function decodeHello(body: Buffer): Hello {
       `the peer speaks version ${version} of the protocol, this node version ${PROTOCOL_VERSION}`,
     );
   }
-  const lane = LANES[reader.u16('lane')];
+  const lane = CHANNELS[reader.u16('lane')];
   if (lane === undefined) throw new WireFormatError('malformed', 'the lane is unknown');
   const hello: Hello = {
     lane,
@@ -109,7 +109,9 @@ export function decodeHello(body: Buffer): Hello {
 
 /** Encodes the body of REFUSED. A reason that is too long is truncated. */
 export function encodeRefusal(reason: string): Buffer {
-  return new WireWriter().text(cutText(reason, MAX_REASON_BYTES), MAX_REASON_BYTES, 'The reason of a refusal').finish();
+  return new WireWriter()
+    .text(truncateText(reason, MAX_REASON_BYTES), MAX_REASON_BYTES, 'The reason of a refusal')
+    .finish();
 }
 
 export function decodeRefusal(body: Buffer): string {

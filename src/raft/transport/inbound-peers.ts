@@ -5,9 +5,9 @@ import type { CallServer } from './call-server';
 import type { TransportEnvironment, TransportLimits } from './environment';
 import { FrameType, type Frame } from './frame';
 import type { FrameConnection } from './frame-connection';
-import { acceptPeer, type Established } from './handshake';
+import { acceptPeer, type EstablishedConnection } from './handshake';
 import type { Hello } from './hello';
-import { LogAllowance } from '../../platform/log-allowance';
+import { LogRateLimiter } from '../../platform/log-allowance';
 import { decodeMessage } from './message-decoder';
 import { WireFormatError } from './wire-format-error';
 
@@ -16,7 +16,7 @@ export type MessageHandler = (group: number, from: NodeId, message: Message) => 
 interface Accepted {
   readonly peer: Hello;
   /** Sequence number of the connection, in order of acceptance. */
-  readonly number: number;
+  readonly sequence: number;
 }
 
 /** Manages the connections that peers have opened to this node. */
@@ -24,9 +24,9 @@ export class InboundPeers {
   /** Sockets that are still in the handshake, oldest first. */
   private readonly handshakes = new Set<Duplex>();
   private readonly established = new Map<FrameConnection, Accepted>();
-  private lastNumber = 0;
+  private lastSequence = 0;
   /** Anyone who can reach the port can trigger these warnings, so they are rate-limited. */
-  private readonly refusals: LogAllowance;
+  private readonly warnings: LogRateLimiter;
   private closed = false;
 
   constructor(
@@ -37,7 +37,7 @@ export class InboundPeers {
     /** Called when the result of `hasRaftConnection` may have changed for this peer. */
     private readonly onConnection: (peer: NodeId) => void,
   ) {
-    this.refusals = new LogAllowance(environment.clock, environment.log);
+    this.warnings = new LogRateLimiter(environment.clock, environment.log);
   }
 
   get count(): number {
@@ -46,28 +46,28 @@ export class InboundPeers {
 
   /** Takes over a connection after its preface byte was read. */
   accept(socket: Duplex, remote: string): void {
-    if (this.closed || !this.hasRoom(remote)) {
+    if (this.closed || !this.ensureCapacity(remote)) {
       socket.on('error', () => undefined);
       socket.destroy();
       return;
     }
     this.handshakes.add(socket);
-    const number = ++this.lastNumber;
+    const sequence = ++this.lastSequence;
     acceptPeer(socket, this.environment, this.limits).then(
       (established) => {
         this.handshakes.delete(socket);
-        this.serve(established, number, remote);
+        this.serve(established, sequence, remote);
       },
       (error: Error) => {
         this.handshakes.delete(socket);
-        if (!this.closed) this.refusals.warn({ remote }, `refused a connection from a peer: ${error.message}`);
+        if (!this.closed) this.warnings.warn({ remote }, `refused a connection from a peer: ${error.message}`);
       },
     );
   }
 
   /** Whether the given node has an open inbound connection for Raft messages. */
-  hears(nodeId: NodeId): boolean {
-    return this.messagesFrom(nodeId) !== undefined;
+  hasRaftConnection(nodeId: NodeId): boolean {
+    return this.raftConnectionFrom(nodeId) !== undefined;
   }
 
   /** Closes all connections from the given node. That node may reconnect if it is still admitted. */
@@ -85,23 +85,23 @@ export class InboundPeers {
    * At the connection limit, aborts the oldest handshake, whose peer is probably unresponsive. Returns false if there
    * is none to abort.
    */
-  private hasRoom(remote: string): boolean {
+  private ensureCapacity(remote: string): boolean {
     if (this.count < this.limits.maxInboundConnections) return true;
     const [oldest] = this.handshakes;
     const what = oldest ? 'gave up the oldest handshake with a peer' : 'refused a peer';
-    this.refusals.warn({ remote }, `${what}: ${this.count} connections are open already`);
+    this.warnings.warn({ remote }, `${what}: ${this.count} connections are open already`);
     if (!oldest) return false;
     this.handshakes.delete(oldest);
     oldest.destroy();
     return true;
   }
 
-  private serve({ connection, peer }: Established, number: number, remote: string): void {
-    if (this.closed || (peer.lane === 'raft' && !this.supersedes(peer.nodeId, number))) {
+  private serve({ connection, peer }: EstablishedConnection, sequence: number, remote: string): void {
+    if (this.closed || (peer.lane === 'raft' && !this.supersedes(peer.nodeId, sequence))) {
       connection.close();
       return;
     }
-    this.established.set(connection, { peer, number });
+    this.established.set(connection, { peer, sequence });
     this.onConnection(peer.nodeId);
     connection.start({
       onFrame: peer.lane === 'raft' ? this.messageSession(peer) : this.calls.session(connection, peer),
@@ -110,7 +110,7 @@ export class InboundPeers {
         this.onConnection(peer.nodeId);
         const fields = { peer: peer.nodeId, peerName: peer.nodeName, lane: peer.lane, remote };
         if (cause instanceof WireFormatError) {
-          this.refusals.warn({ ...fields, fault: cause.fault }, `closed the connection of a peer: ${cause.message}`);
+          this.warnings.warn({ ...fields, fault: cause.fault }, `closed the connection of a peer: ${cause.message}`);
         } else {
           this.environment.log.debug(
             fields,
@@ -125,16 +125,18 @@ export class InboundPeers {
    * A node has only one connection for Raft messages, so an older one is dead even if TCP has not noticed that yet.
    * @returns false if the given connection is the older one, because its handshake took longer
    */
-  private supersedes(nodeId: NodeId, number: number): boolean {
-    const other = this.messagesFrom(nodeId);
-    if (other && other.number > number) return false;
+  private supersedes(nodeId: NodeId, sequence: number): boolean {
+    const other = this.raftConnectionFrom(nodeId);
+    if (other && other.sequence > sequence) return false;
     other?.connection.close();
     return true;
   }
 
-  private messagesFrom(nodeId: NodeId): { readonly connection: FrameConnection; readonly number: number } | undefined {
-    for (const [connection, { peer, number }] of this.established) {
-      if (peer.nodeId === nodeId && peer.lane === 'raft') return { connection, number };
+  private raftConnectionFrom(
+    nodeId: NodeId,
+  ): { readonly connection: FrameConnection; readonly sequence: number } | undefined {
+    for (const [connection, { peer, sequence }] of this.established) {
+      if (peer.nodeId === nodeId && peer.lane === 'raft') return { connection, sequence };
     }
     return undefined;
   }

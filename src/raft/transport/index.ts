@@ -1,7 +1,7 @@
 /** Framed TCP between peers. See docs/internals/peer-protocol.md. */
 export { CallError } from './call-error';
 export type { CallHandler, IncomingCall } from './call-server';
-export type { AddressAnswer, AddressCallOptions } from './address-call';
+export type { AddressResponse, AddressCallOptions } from './address-call';
 export {
   DEFAULT_LIMITS,
   systemTimers,

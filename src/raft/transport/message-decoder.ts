@@ -3,7 +3,7 @@ import { ConfigurationFormatError, decodeConfiguration } from '../core/configura
 import type { Message, MessageType } from '../core/messages';
 import { EntryKind, type Configuration, type Entry, type NodeId, type ReadRefusalReason } from '../core/types';
 import type { Frame } from './frame';
-import { At, Bit, MESSAGE_FIXED_BYTES, MESSAGE_NUMBERS, REFUSAL_NUMBERS } from './message-layout';
+import { Offset, Bit, MESSAGE_FIXED_BYTES, MESSAGE_NUMBERS, REFUSAL_NUMBERS } from './message-layout';
 import { hasNodeId } from './node-id-numbers';
 import { WireFormatError } from './wire-format-error';
 
@@ -12,7 +12,7 @@ const REFUSALS = new Map(
   Object.entries(REFUSAL_NUMBERS).map(([reason, number]) => [number, reason as ReadRefusalReason | '']),
 );
 
-interface Fixed {
+interface FixedFields {
   readonly bits: number;
   readonly small: number;
   /** The sender's clock, or 0 if the message does not carry it. */
@@ -32,26 +32,27 @@ export function decodeMessage(frame: Frame, from: NodeId, to: NodeId): Message {
   if (body.length < MESSAGE_FIXED_BYTES) {
     throw new WireFormatError('truncated', `a message of ${body.length} bytes is shorter than its fixed part`);
   }
-  const type = TYPES.get(body.readUInt8(At.type));
-  if (type === undefined) throw new WireFormatError('malformed', `message type ${body.readUInt8(At.type)} is unknown`);
-  if (!hasNodeId(body, from, At.from) || !hasNodeId(body, to, At.to)) {
+  const type = TYPES.get(body.readUInt8(Offset.type));
+  if (type === undefined)
+    throw new WireFormatError('malformed', `message type ${body.readUInt8(Offset.type)} is unknown`);
+  if (!hasNodeId(body, from, Offset.from) || !hasNodeId(body, to, Offset.to)) {
     throw new WireFormatError('unexpected', `a ${type} on the connection from ${from} to ${to} names other nodes`);
   }
   const fixed = readFixed(body);
   if (type !== 'append' && type !== 'snapshot' && fixed.rest.length > 0) {
     throw new WireFormatError('malformed', `${fixed.rest.length} bytes too many in a ${type}`);
   }
-  return build(type, { group: frame.group, from, to, term: readNumber(body, At.term) }, fixed);
+  return build(type, { group: frame.group, from, to, term: readNumber(body, Offset.term) }, fixed);
 }
 
-function readFixed(body: Buffer): Fixed {
+function readFixed(body: Buffer): FixedFields {
   return {
-    bits: body.readUInt8(At.bits),
-    small: body.readUInt32LE(At.small),
-    clock: readNumber(body, At.clock),
-    a: readNumber(body, At.a),
-    b: readNumber(body, At.b),
-    c: readNumber(body, At.c),
+    bits: body.readUInt8(Offset.bits),
+    small: body.readUInt32LE(Offset.small),
+    clock: readNumber(body, Offset.clock),
+    a: readNumber(body, Offset.a),
+    b: readNumber(body, Offset.b),
+    c: readNumber(body, Offset.c),
     rest: body.subarray(MESSAGE_FIXED_BYTES),
   };
 }
@@ -67,7 +68,7 @@ interface Envelope {
  * Appends and their responses are on the write path, so their fields are listed explicitly. An object spread would take
  * longer than the rest of the decoding.
  */
-function build(type: MessageType, envelope: Envelope, fixed: Fixed): Message & { readonly group: number } {
+function build(type: MessageType, envelope: Envelope, fixed: FixedFields): Message & { readonly group: number } {
   const { group, from, to, term } = envelope;
   const { a, b, c, bits, clock } = fixed;
   switch (type) {
@@ -88,9 +89,9 @@ function build(type: MessageType, envelope: Envelope, fixed: Fixed): Message & {
       return { type, group, from, to, term, clock, reject, index: a, hintIndex: b, hintTerm: c, lost };
     }
     case 'heartbeat':
-      return { type, ...envelope, ...clockOf(clock), commit: a, context: b, ...restOf(bits) };
+      return { type, ...envelope, ...clockOf(clock), commit: a, context: b, ...quiesceFlagOf(bits) };
     case 'heartbeatResp':
-      return { type, ...envelope, ...clockOf(clock), context: a, ...restOf(bits) };
+      return { type, ...envelope, ...clockOf(clock), context: a, ...quiesceFlagOf(bits) };
     case 'timeoutNow':
       return { type, ...envelope };
     case 'readIndex':
@@ -106,12 +107,12 @@ function clockOf(clock: number): { clock?: number } {
   return clock === 0 ? {} : { clock };
 }
 
-function restOf(bits: number): { rest?: true } {
+function quiesceFlagOf(bits: number): { rest?: true } {
   return (bits & Bit.rest) === 0 ? {} : { rest: true };
 }
 
 /** Reads consecutive sealed batches, each with its length in the header. */
-function readEntries(fixed: Fixed, prevIndex: number): Entry[] {
+function readEntries(fixed: FixedFields, prevIndex: number): Entry[] {
   const { rest, small: count } = fixed;
   const entries: Entry[] = [];
   let at = 0;

@@ -1,6 +1,6 @@
 import { encodeConfiguration } from '../core/configuration';
 import type { Message } from '../core/messages';
-import { At, Bit, MESSAGE_FIXED_BYTES, MESSAGE_NUMBERS, REFUSAL_NUMBERS, type Numbers } from './message-layout';
+import { Offset, Bit, MESSAGE_FIXED_BYTES, MESSAGE_NUMBERS, REFUSAL_NUMBERS, type Numbers } from './message-layout';
 import { writeNodeId } from './node-id-numbers';
 
 /**
@@ -33,19 +33,19 @@ export function encodeMessage(message: Message): EncodedMessage {
 
 function encodeFixed(message: Message): Buffer {
   const fixed = Buffer.allocUnsafe(MESSAGE_FIXED_BYTES);
-  fixed.writeUInt8(MESSAGE_NUMBERS[message.type], At.type);
-  fixed.writeUInt8(bitsOf(message), At.bits);
-  fixed.writeUInt16LE(0, At.reserved);
-  fixed.writeUInt32LE(smallOf(message), At.small);
-  writeNodeId(fixed, message.from, At.from);
-  writeNodeId(fixed, message.to, At.to);
-  writeNumber(fixed, message.term, At.term);
-  writeNumber(fixed, 'clock' in message ? (message.clock ?? 0) : 0, At.clock);
+  fixed.writeUInt8(MESSAGE_NUMBERS[message.type], Offset.type);
+  fixed.writeUInt8(bitsOf(message), Offset.bits);
+  fixed.writeUInt16LE(0, Offset.reserved);
+  fixed.writeUInt32LE(smallOf(message), Offset.small);
+  writeNodeId(fixed, message.from, Offset.from);
+  writeNodeId(fixed, message.to, Offset.to);
+  writeNumber(fixed, message.term, Offset.term);
+  writeNumber(fixed, 'clock' in message ? (message.clock ?? 0) : 0, Offset.clock);
   const [a, b, c, d] = numbersOf(message);
-  writeNumber(fixed, a, At.a);
-  writeNumber(fixed, b, At.b);
-  writeNumber(fixed, c, At.c);
-  writeNumber(fixed, d, At.d);
+  writeNumber(fixed, a, Offset.a);
+  writeNumber(fixed, b, Offset.b);
+  writeNumber(fixed, c, Offset.c);
+  writeNumber(fixed, d, Offset.d);
   return fixed;
 }
 

@@ -4,10 +4,10 @@ import { FRAME_HEADER_BYTES, FrameType, type Frame } from './frame';
 import type { FrameConnection } from './frame-connection';
 import { encodeMessage, type EncodedMessage } from './message-encoder';
 import { PeerLink } from './peer-link';
-import { nobodyListens } from './tcp-dial';
+import { isConnectionRefused } from './tcp-dial';
 import { WireFormatError } from './wire-format-error';
 
-interface MessageLaneOwner {
+interface RaftChannelOwner {
   /** Called when messages were dropped: at most once per turn of the event loop, and never from within `send`. */
   onUnreachable(): void;
   /** Called when the peer's machine refuses connections. Never called from within `send`. */
@@ -25,7 +25,7 @@ interface Waiting {
  * Sends Raft messages to one peer, in order but without a guarantee of delivery, which Raft does not need. Without a
  * connection, or with a full queue, messages are dropped, and the owner is told that the peer is unreachable.
  */
-export class MessageLane {
+export class RaftChannel {
   private readonly link: PeerLink;
   /** Messages are queued during the handshake, so that the first vote request is not lost. */
   private waiting: Waiting[] = [];
@@ -39,7 +39,7 @@ export class MessageLane {
     address: string,
     environment: TransportEnvironment,
     private readonly limits: TransportLimits,
-    private readonly owner: MessageLaneOwner,
+    private readonly owner: RaftChannelOwner,
   ) {
     this.link = new PeerLink({ peerId, address, lane: 'raft', keepConnected: true }, environment, limits, {
       onConnected: (connection) => {
@@ -48,7 +48,7 @@ export class MessageLane {
       },
       onDrain: () => undefined,
       onFrame: rejectFrame,
-      onLost: (cause) => this.lost(cause),
+      onLost: (cause) => this.connectionLost(cause),
     });
     this.link.wake();
   }
@@ -104,9 +104,9 @@ export class MessageLane {
     this.waitingBytes = 0;
   }
 
-  private lost(cause: Error): void {
+  private connectionLost(cause: Error): void {
     this.owner.onConnection();
-    if (nobodyListens(cause)) this.owner.onGone();
+    if (isConnectionRefused(cause)) this.owner.onGone();
     const dropped = this.waiting.length;
     this.waiting = [];
     this.waitingBytes = 0;

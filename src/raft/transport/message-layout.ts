@@ -11,7 +11,7 @@ import type { ReadRefusalReason } from '../core/types';
  */
 export const MESSAGE_FIXED_BYTES = 72;
 
-export const At = {
+export const Offset = {
   type: 0,
   bits: 1,
   reserved: 2,

@@ -8,18 +8,18 @@ interface NodeIdNumbers {
 }
 
 /** Maximum size of the cache. A cluster has far fewer nodes. */
-const MOST_KNOWN = 1_000;
+const MAX_CACHED_IDS = 1_000;
 
-const known = new Map<NodeId, NodeIdNumbers>();
+const cache = new Map<NodeId, NodeIdNumbers>();
 
 /** Throws RangeError for an invalid id. */
 function numbersOf(id: NodeId): NodeIdNumbers {
-  const found = known.get(id);
+  const found = cache.get(id);
   if (found !== undefined) return found;
   if (!isNodeId(id)) throw new RangeError(`A node id must be 16 lower-case hex digits, but it is "${String(id)}".`);
-  if (known.size >= MOST_KNOWN) known.clear();
+  if (cache.size >= MAX_CACHED_IDS) cache.clear();
   const numbers = { high: Number.parseInt(id.slice(0, 8), 16), low: Number.parseInt(id.slice(8), 16) };
-  known.set(id, numbers);
+  cache.set(id, numbers);
   return numbers;
 }
 

@@ -2,9 +2,9 @@ import { Backoff } from './backoff';
 import type { TransportEnvironment, TransportLimits } from './environment';
 import type { Frame } from './frame';
 import type { FrameConnection } from './frame-connection';
-import { dialPeer, RefusedError, type Established } from './handshake';
-import type { Identity, Lane } from './hello';
-import { nobodyListens } from './tcp-dial';
+import { dialPeer, RefusedError, type EstablishedConnection } from './handshake';
+import type { Identity, Channel } from './hello';
+import { isConnectionRefused } from './tcp-dial';
 
 export interface LinkOwner {
   onConnected(connection: FrameConnection): void;
@@ -19,7 +19,7 @@ export interface LinkOwner {
 
 export interface LinkOptions {
   readonly peerId: string;
-  readonly lane: Lane;
+  readonly lane: Channel;
   readonly address: string;
   /**
    * Whether to reconnect automatically after a lost connection. Otherwise the link reconnects when there is something
@@ -77,7 +77,7 @@ export class PeerLink {
     this.backoff.reset();
     this.state = { kind: 'idle' };
     const moved = new Error(`the peer moved to ${address}`);
-    leave(state);
+    releaseState(state);
     if (state.kind !== 'waiting') this.owner.onLost(moved);
     if (this.options.keepConnected) this.wake();
   }
@@ -86,7 +86,7 @@ export class PeerLink {
     const { state } = this;
     this.state = { kind: 'closed' };
     this.attempt += 1;
-    leave(state);
+    releaseState(state);
   }
 
   private connect(): void {
@@ -95,7 +95,7 @@ export class PeerLink {
     const abort = new AbortController();
     this.state = { kind: 'connecting', abort, isSlow: false };
     const dialed = dialPeer(this.address, this.options.lane, this.environment, this.limits, abort.signal);
-    const cancel = this.environment.timers.after(this.limits.connectMs, () => this.slow());
+    const cancel = this.environment.timers.after(this.limits.connectMs, () => this.markSlow());
     dialed.then(
       (established) => {
         cancel();
@@ -113,19 +113,19 @@ export class PeerLink {
    * Reports the peer as unreachable, so that callers stop waiting for a peer that may be suspended. The attempt
    * continues, and still succeeds if the peer is merely busy.
    */
-  private slow(): void {
+  private markSlow(): void {
     if (this.state.kind !== 'connecting') return;
     this.state = { ...this.state, isSlow: true };
     this.owner.onLost(new Error(`the peer did not finish the handshake within ${this.limits.connectMs} ms`));
   }
 
-  private connected({ connection, peer }: Established): void {
+  private connected({ connection, peer }: EstablishedConnection): void {
     if (peer.nodeId !== this.options.peerId) {
       connection.close();
-      this.failed(new RefusedError(wrongNode(this.options.peerId, this.address, peer)));
+      this.failed(new RefusedError(wrongNodeMessage(this.options.peerId, this.address, peer)));
       return;
     }
-    this.state = { kind: 'connected', connection, since: this.environment.clock.monotonicMillis() };
+    this.state = { kind: 'connected', connection, since: this.environment.clock.monotonicMs() };
     this.logOnce('connected', `connected to peer ${peer.nodeName}`);
     this.owner.onConnected(connection);
     const { attempt } = this;
@@ -142,14 +142,14 @@ export class PeerLink {
     const { state } = this;
     // Only reset the backoff after a connection that lasted for a while. One that breaks at once must not be retried
     // without a pause.
-    const livedMs = state.kind === 'connected' ? this.environment.clock.monotonicMillis() - state.since : 0;
-    const wasGood = livedMs >= this.limits.backoffMaxMs;
-    if (wasGood) this.backoff.reset();
+    const livedMs = state.kind === 'connected' ? this.environment.clock.monotonicMs() - state.since : 0;
+    const wasStable = livedMs >= this.limits.backoffMaxMs;
+    if (wasStable) this.backoff.reset();
     this.attempt += 1;
     const pause = this.backoff.next();
-    const shortened = nobodyListens(cause) ? Math.min(pause, this.limits.backoffGoneMs) : pause;
+    const shortened = isConnectionRefused(cause) ? Math.min(pause, this.limits.backoffRefusedMs) : pause;
     // After a stable connection broke, retry immediately to find out whether the peer's process has exited.
-    const cancel = this.environment.timers.after(wasGood ? 0 : shortened, () => {
+    const cancel = this.environment.timers.after(wasStable ? 0 : shortened, () => {
       this.state = { kind: 'idle' };
       if (this.options.keepConnected) this.wake();
     });
@@ -170,13 +170,13 @@ export class PeerLink {
 }
 
 /** Releases the resources of a state. */
-function leave(state: State): void {
+function releaseState(state: State): void {
   if (state.kind === 'waiting') state.cancel();
   if (state.kind === 'connecting') state.abort.abort();
   if (state.kind === 'connected') state.connection.close();
 }
 
-function wrongNode(expected: string, address: string, found: Identity): string {
+function wrongNodeMessage(expected: string, address: string, found: Identity): string {
   return (
     `node ${found.nodeId} ("${found.nodeName}") answers at ${address}, where node ${expected} was expected:` +
     ' it has a different data directory, or the address was given to another node'

@@ -2,14 +2,14 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Message } from '../core/messages';
 import type { NodeId } from '../core/types';
-import { callAddress, type AddressAnswer, type AddressCallOptions } from './address-call';
+import { callAddress, type AddressResponse, type AddressCallOptions } from './address-call';
 import { CallError } from './call-error';
-import { CallLane } from './call-lane';
+import { CallChannel } from './call-lane';
 import { CallServer, type CallHandler } from './call-server';
 import { DEFAULT_LIMITS, type TransportEnvironment, type TransportLimits } from './environment';
 import { assertIdentity } from './hello';
 import { InboundPeers, type MessageHandler } from './inbound-peers';
-import { MessageLane } from './message-lane';
+import { RaftChannel } from './message-lane';
 import { splitAddress, tuneSocket } from './tcp-dial';
 
 export interface PeerTransportOptions {
@@ -43,8 +43,8 @@ interface PeerStatistics {
 }
 
 interface Peer {
-  readonly messages: MessageLane;
-  readonly calls: CallLane;
+  readonly messages: RaftChannel;
+  readonly calls: CallChannel;
 }
 
 /**
@@ -59,7 +59,7 @@ export class PeerTransport {
   private readonly inbound: InboundPeers;
   private readonly linked = new Set<NodeId>();
   /** Peers whose processes have exited, as far as this node knows. */
-  private readonly ended = new Set<NodeId>();
+  private readonly exited = new Set<NodeId>();
   private closed = false;
 
   constructor(private readonly options: PeerTransportOptions) {
@@ -68,7 +68,7 @@ export class PeerTransport {
     assertIdentity(this.environment.identity());
     this.server = new CallServer(this.environment, this.limits);
     this.inbound = new InboundPeers(this.environment, this.limits, this.server, options.onMessage, (id) =>
-      this.reviewLink(id),
+      this.updateLinkState(id),
     );
   }
 
@@ -83,11 +83,11 @@ export class PeerTransport {
         onUnreachable: () => this.options.onUnreachable(id),
         // If a proxy refuses connections while the peer is alive, the peer's own connection to this node is still open.
         onGone: () => this.gone(id),
-        onConnection: () => this.reviewLink(id),
+        onConnection: () => this.updateLinkState(id),
       };
       this.peers.set(id, {
-        messages: new MessageLane(id, address, this.environment, this.limits, owner),
-        calls: new CallLane(id, address, this.environment, this.limits),
+        messages: new RaftChannel(id, address, this.environment, this.limits, owner),
+        calls: new CallChannel(id, address, this.environment, this.limits),
       });
       return;
     }
@@ -102,7 +102,7 @@ export class PeerTransport {
     peer?.messages.close();
     peer?.calls.close((sent) => gone(`node ${id} is no longer a peer`, sent));
     this.inbound.closeFrom(id);
-    this.reviewLink(id);
+    this.updateLinkState(id);
   }
 
   /** Whether both this node and the peer have a connection to the other for Raft messages. */
@@ -145,7 +145,7 @@ export class PeerTransport {
     method: number,
     body: Buffer,
     options: AddressCallOptions,
-  ): Promise<AddressAnswer> {
+  ): Promise<AddressResponse> {
     if (this.closed) throw gone('this node is stopping', false);
     return callAddress(address, method, body, options, this.environment, this.limits);
   }
@@ -178,19 +178,19 @@ export class PeerTransport {
   }
 
   /** Whether the peer's process has exited and there has been no connection to or from the peer since. */
-  hasEnded(id: NodeId): boolean {
-    return this.ended.has(id);
+  hasExited(id: NodeId): boolean {
+    return this.exited.has(id);
   }
 
   private gone(id: NodeId): void {
-    if (this.inbound.hears(id)) return;
-    this.ended.add(id);
+    if (this.inbound.hasRaftConnection(id)) return;
+    this.exited.add(id);
     this.options.onGone(id);
   }
 
-  private reviewLink(id: NodeId): void {
-    if (this.peers.get(id)?.messages.isConnected === true || this.inbound.hears(id)) this.ended.delete(id);
-    const isLinked = this.peers.get(id)?.messages.isConnected === true && this.inbound.hears(id);
+  private updateLinkState(id: NodeId): void {
+    if (this.peers.get(id)?.messages.isConnected === true || this.inbound.hasRaftConnection(id)) this.exited.delete(id);
+    const isLinked = this.peers.get(id)?.messages.isConnected === true && this.inbound.hasRaftConnection(id);
     if (this.closed || isLinked === this.linked.has(id)) return;
     if (isLinked) this.linked.add(id);
     else this.linked.delete(id);

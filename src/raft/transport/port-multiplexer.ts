@@ -1,6 +1,6 @@
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Clock, EventLog } from '../../platform/environment';
-import { LogAllowance } from '../../platform/log-allowance';
+import { LogRateLimiter } from '../../platform/log-allowance';
 import type { Timers } from './environment';
 import { PEER_PREFACE } from './frame';
 import { splitAddress } from './tcp-dial';
@@ -10,7 +10,7 @@ export interface PortMultiplexerOptions {
   readonly onPeer: (socket: Socket) => void;
   /** Receives all other connections unchanged, for the gRPC server. */
   readonly onClient: (socket: Socket) => void;
-  readonly clock: Pick<Clock, 'monotonicMillis'>;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly timers: Timers;
   readonly log: EventLog;
   /** Milliseconds within which a connection must send its first byte. */
@@ -31,10 +31,10 @@ export class PortMultiplexer {
   /** Connections without a first byte, oldest first, each with a function that cancels its timeout. */
   private readonly silent = new Map<Socket, () => void>();
   private readonly sockets = new Set<Socket>();
-  private readonly complaints: LogAllowance;
+  private readonly warnings: LogRateLimiter;
 
   constructor(private readonly options: PortMultiplexerOptions) {
-    this.complaints = new LogAllowance(options.clock, options.log);
+    this.warnings = new LogRateLimiter(options.clock, options.log);
     this.server = createServer({ noDelay: true }, (socket) => this.onConnection(socket));
   }
 
@@ -75,7 +75,7 @@ export class PortMultiplexer {
     this.sockets.add(socket);
     socket.on('close', () => {
       this.sockets.delete(socket);
-      this.settle(socket);
+      this.cancelFirstByteTimeout(socket);
     });
     // Without a listener, an error event before the socket has an owner would crash the process.
     socket.on('error', () => undefined);
@@ -86,7 +86,7 @@ export class PortMultiplexer {
   }
 
   private onReadable(socket: Socket): void {
-    this.settle(socket);
+    this.cancelFirstByteTimeout(socket);
     const first = socket.read() as Buffer | null;
     // Readable without a byte means that the other side has closed the connection.
     if (first === null || first.length === 0) {
@@ -100,7 +100,7 @@ export class PortMultiplexer {
     else this.options.onClient(socket);
   }
 
-  private settle(socket: Socket): void {
+  private cancelFirstByteTimeout(socket: Socket): void {
     this.silent.get(socket)?.();
     this.silent.delete(socket);
   }
@@ -108,11 +108,11 @@ export class PortMultiplexer {
   private dropOldest(): void {
     const oldest = this.silent.keys().next();
     if (oldest.done === true) return;
-    this.complaints.warn(
+    this.warnings.warn(
       { remote: oldest.value.remoteAddress },
       `${this.silent.size} connections have not sent a byte: closed the oldest`,
     );
-    this.settle(oldest.value);
+    this.cancelFirstByteTimeout(oldest.value);
     oldest.value.destroy();
   }
 }

@@ -26,10 +26,10 @@ export function tuneSocket(socket: Socket): void {
  * Whether the peer's machine refused the connection on all its addresses, which means that the peer's process has
  * exited. With a slow, suspended or disconnected peer, the attempt times out instead.
  */
-export function nobodyListens(failure: Error): boolean {
+export function isConnectionRefused(failure: Error): boolean {
   // If a name has several addresses, there is one error for each.
   const { code, errors } = failure as NodeJS.ErrnoException & { readonly errors?: readonly Error[] };
-  return errors === undefined ? code === 'ECONNREFUSED' : errors.length > 0 && errors.every(nobodyListens);
+  return errors === undefined ? code === 'ECONNREFUSED' : errors.length > 0 && errors.every(isConnectionRefused);
 }
 
 /** Opens a TCP connection. Rejects with the operating system's error, or when `signal` is aborted. */

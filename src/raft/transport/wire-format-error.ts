@@ -1,5 +1,5 @@
 /** The ways in which bytes from a peer can be invalid. Each of them closes the connection. */
-export type WireFault =
+export type WireErrorKind =
   /** A header or field has an invalid value. */
   | 'malformed'
   /** A length is above its limit. */
@@ -15,7 +15,7 @@ export class WireFormatError extends Error {
   override readonly name = 'WireFormatError';
 
   constructor(
-    readonly fault: WireFault,
+    readonly fault: WireErrorKind,
     message: string,
   ) {
     super(message);

@@ -22,10 +22,10 @@ export class WireWriter {
   /**
    * Writes a UTF-8 string prefixed with its length in bytes (u16). Throws RangeError if it is longer than `maxBytes`.
    */
-  text(value: string, maxBytes: number, what: string): this {
+  text(value: string, maxBytes: number, label: string): this {
     const length = Buffer.byteLength(value);
     if (length > maxBytes) {
-      throw new RangeError(`${what} has ${length} bytes of UTF-8; at most ${maxBytes} fit on the wire.`);
+      throw new RangeError(`${label} has ${length} bytes of UTF-8; at most ${maxBytes} fit on the wire.`);
     }
     this.u16(length);
     const at = this.reserve(length);
@@ -52,7 +52,7 @@ export class WireWriter {
 }
 
 /** Truncates a string so that it fits into `maxBytes` of UTF-8. */
-export function cutText(text: string, maxBytes: number): string {
+export function truncateText(text: string, maxBytes: number): string {
   let cut = text;
   while (Buffer.byteLength(cut) > maxBytes) cut = cut.slice(0, Math.floor(cut.length * 0.9));
   return cut;

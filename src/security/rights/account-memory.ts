@@ -2,36 +2,36 @@
  * Caches authorization decisions by account handle, because one batch of packed rows can name thousands of accounts.
  */
 
-const PAGE = 4096;
+const PAGE_SIZE = 4096;
 /** Each operation has two bits: whether it has been decided, and whether it is allowed. */
 const DECIDED = 1;
 const ALLOWED = 2;
-const BITS = 2;
+const BITS_PER_OPERATION = 2;
 
 /** Maximum number of pages in all caches together: 16 MiB. */
-export const MOST_PAGES = 4096;
+export const MAX_PAGES = 4096;
 
-export class AccountMemory {
+export class AccountDecisionCache {
   private readonly pages = new Map<number, Uint8Array>();
 
   /** @param onPage called before a page is added */
   constructor(private readonly onPage: () => void) {}
 
   /** @param operation index into ACCOUNT_OPERATIONS, 0 to 3 */
-  get(handle: number, deed: number): boolean | undefined {
-    const page = this.pages.get(Math.floor(handle / PAGE));
-    const bits = ((page?.[handle % PAGE] ?? 0) >> (BITS * deed)) & (DECIDED | ALLOWED);
+  get(handle: number, operation: number): boolean | undefined {
+    const page = this.pages.get(Math.floor(handle / PAGE_SIZE));
+    const bits = ((page?.[handle % PAGE_SIZE] ?? 0) >> (BITS_PER_OPERATION * operation)) & (DECIDED | ALLOWED);
     return bits === 0 ? undefined : (bits & ALLOWED) !== 0;
   }
 
-  set(handle: number, deed: number, isAllowed: boolean): void {
-    const number = Math.floor(handle / PAGE);
-    let page = this.pages.get(number);
+  set(handle: number, operation: number, isAllowed: boolean): void {
+    const pageNumber = Math.floor(handle / PAGE_SIZE);
+    let page = this.pages.get(pageNumber);
     if (!page) {
       this.onPage();
-      page = new Uint8Array(PAGE);
-      this.pages.set(number, page);
+      page = new Uint8Array(PAGE_SIZE);
+      this.pages.set(pageNumber, page);
     }
-    page[handle % PAGE]! |= (DECIDED | (isAllowed ? ALLOWED : 0)) << (BITS * deed);
+    page[handle % PAGE_SIZE]! |= (DECIDED | (isAllowed ? ALLOWED : 0)) << (BITS_PER_OPERATION * operation);
   }
 }

@@ -4,7 +4,7 @@
  */
 import { type Action } from './objects';
 
-export type CallRight =
+export type CallPermission =
   /** The call reveals no ledger data, so callers without credentials may make it too. */
   | { readonly needs: 'nothing' }
   /** Any authenticated caller may make the call. */
@@ -17,30 +17,30 @@ export type CallRight =
    */
   | { readonly needs: 'objects'; readonly actions: readonly Action[]; readonly objects: string };
 
-const nothing: CallRight = { needs: 'nothing' };
-const credentials: CallRight = { needs: 'credentials' };
-const everything = (...actions: Action[]): CallRight => ({ needs: 'everything', actions });
-const on = (objects: string, ...actions: Action[]): CallRight => ({ needs: 'objects', actions, objects });
+const nothing: CallPermission = { needs: 'nothing' };
+const credentials: CallPermission = { needs: 'credentials' };
+const everything = (...actions: Action[]): CallPermission => ({ needs: 'everything', actions });
+const on = (objects: string, ...actions: Action[]): CallPermission => ({ needs: 'objects', actions, objects });
 
 const NEW_LEDGERS = on('each ledger', 'open');
 const ACCOUNTS_TO_OPEN = on('each account', 'open');
-const SIDES = on('the debited and the credited account of each transfer', 'transfer');
+const BOTH_ACCOUNTS = on('the debited and the credited account of each transfer', 'transfer');
 const READ_ACCOUNTS = on('each account', 'read');
-const READ_PARTY = on('one of the two accounts', 'read');
+const READ_EITHER_ACCOUNT = on('one of the two accounts', 'read');
 const READ_LIST = on('lists only what the caller may read', 'read');
 const CHANGE_STREAM = on('the stream', 'admin');
-const KNOW_STREAMS = on('lists only the streams that the caller has a permission for', 'consume', 'produce', 'admin');
-const TRIED = on('the same as for the real write, and `read` on each account', 'transfer', 'open');
+const LIST_STREAMS = on('lists only the streams that the caller has a permission for', 'consume', 'produce', 'admin');
+const DRY_RUN = on('the same as for the real write, and `read` on each account', 'transfer', 'open');
 
-export const CALL_RIGHTS: Readonly<Record<string, CallRight>> = {
+export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'log.v1.Log/Produce': on('the stream', 'produce'),
   'log.v1.Log/ProduceStream': on('the stream of each record', 'produce'),
   'log.v1.Log/Consume': on('the stream', 'consume'),
   'log.v1.Log/ConsumeStream': on('the stream', 'consume'),
   'log.v1.Log/GetServers': credentials,
   'log.v1.Log/CreateStream': CHANGE_STREAM,
-  'log.v1.Log/ListStreams': KNOW_STREAMS,
-  'log.v1.Log/DescribeStream': KNOW_STREAMS,
+  'log.v1.Log/ListStreams': LIST_STREAMS,
+  'log.v1.Log/DescribeStream': LIST_STREAMS,
   'log.v1.Log/DeleteStream': CHANGE_STREAM,
   'log.v1.Log/ResetConsumer': CHANGE_STREAM,
   'log.v1.Log/DeleteConsumer': CHANGE_STREAM,
@@ -57,17 +57,17 @@ export const CALL_RIGHTS: Readonly<Record<string, CallRight>> = {
   'ledger.v1.Ledger/CreateLedgers': NEW_LEDGERS,
   'ledger.v1.Ledger/OpenAccounts': ACCOUNTS_TO_OPEN,
   'ledger.v1.Ledger/UpdateAccounts': ACCOUNTS_TO_OPEN,
-  'ledger.v1.Ledger/CreateTransfers': SIDES,
-  'ledger.v1.Ledger/SubmitBatches': SIDES,
-  'ledger.v1.Ledger/DryRun': TRIED,
+  'ledger.v1.Ledger/CreateTransfers': BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/SubmitBatches': BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/DryRun': DRY_RUN,
   // These requests are decoded on another thread, which cannot check permissions per account.
   'ledger.v1.Ledger/DryRunStream': everything('transfer', 'open', 'read'),
   'ledger.v1.Ledger/GetAccount': READ_ACCOUNTS,
   'ledger.v1.Ledger/GetBalance': READ_ACCOUNTS,
   'ledger.v1.Ledger/GetBalances': READ_ACCOUNTS,
   'ledger.v1.Ledger/WatchBalances': READ_ACCOUNTS,
-  'ledger.v1.Ledger/GetTransfer': READ_PARTY,
-  'ledger.v1.Ledger/GetProof': READ_PARTY,
+  'ledger.v1.Ledger/GetTransfer': READ_EITHER_ACCOUNT,
+  'ledger.v1.Ledger/GetProof': READ_EITHER_ACCOUNT,
   'ledger.v1.Ledger/ListTransfers': READ_LIST,
   'ledger.v1.Ledger/ListAccounts': READ_LIST,
   'ledger.v1.Ledger/ListSagas': everything('read'),
@@ -99,11 +99,11 @@ export const CALL_RIGHTS: Readonly<Record<string, CallRight>> = {
   'POST /api/v1/ledgers': NEW_LEDGERS,
   'POST /api/v1/accounts': ACCOUNTS_TO_OPEN,
   'PATCH /api/v1/accounts/{name}': ACCOUNTS_TO_OPEN,
-  'POST /api/v1/transfers': SIDES,
-  'POST /api/v1/transfers/{request_id}/post': SIDES,
-  'POST /api/v1/transfers/{request_id}/void': SIDES,
-  'POST /api/v1/transfers/{request_id}/reverse': SIDES,
-  'POST /api/v1/transactions': SIDES,
+  'POST /api/v1/transfers': BOTH_ACCOUNTS,
+  'POST /api/v1/transfers/{request_id}/post': BOTH_ACCOUNTS,
+  'POST /api/v1/transfers/{request_id}/void': BOTH_ACCOUNTS,
+  'POST /api/v1/transfers/{request_id}/reverse': BOTH_ACCOUNTS,
+  'POST /api/v1/transactions': BOTH_ACCOUNTS,
   'GET /api/v1/accounts': READ_LIST,
   'GET /api/v1/accounts/{name}': READ_ACCOUNTS,
   'GET /api/v1/accounts/{name}/balance': READ_ACCOUNTS,
@@ -112,14 +112,14 @@ export const CALL_RIGHTS: Readonly<Record<string, CallRight>> = {
   'GET /api/v1/balances': READ_ACCOUNTS,
   'GET /api/v1/transfers': READ_LIST,
   'GET /api/v1/sagas': everything('read'),
-  'GET /api/v1/transfers/{request_id}': READ_PARTY,
-  'GET /api/v1/transfers/{request_id}/proof': READ_PARTY,
+  'GET /api/v1/transfers/{request_id}': READ_EITHER_ACCOUNT,
+  'GET /api/v1/transfers/{request_id}/proof': READ_EITHER_ACCOUNT,
   'GET /api/v1/records/events': on('the stream', 'consume'),
   'POST /api/v1/records': on('the stream', 'produce'),
   'POST /api/v1/streams': CHANGE_STREAM,
   'POST /api/v1/streams/{name}/records': on('the stream', 'produce'),
-  'GET /api/v1/streams': KNOW_STREAMS,
-  'GET /api/v1/streams/{name}': KNOW_STREAMS,
+  'GET /api/v1/streams': LIST_STREAMS,
+  'GET /api/v1/streams/{name}': LIST_STREAMS,
   'DELETE /api/v1/streams/{name}': CHANGE_STREAM,
   'DELETE /api/v1/consumers/{consumer}': CHANGE_STREAM,
   'POST /api/v1/consumers/{consumer}/reset': CHANGE_STREAM,

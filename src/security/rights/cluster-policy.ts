@@ -2,11 +2,11 @@
 import { type EventLog } from '../../platform/environment';
 import { RefusedError } from '../refused';
 import { Policy, PolicyError } from './policy';
-import { Rights } from './rights';
+import { Permissions } from './rights';
 
 export class ClusterPolicy {
   private text = '';
-  private current: Rights | undefined;
+  private current: Permissions | undefined;
   private invalid: RefusedError | undefined;
 
   /** @param applied returns the text of the policy, or an empty string if there is none */
@@ -16,7 +16,7 @@ export class ClusterPolicy {
   ) {}
 
   /** Checks the state on every call, so that a new policy takes effect as soon as it is applied. */
-  rights(): Rights | undefined {
+  permissions(): Permissions | undefined {
     const text = this.applied();
     if (text !== this.text) this.load(text);
     // Always store the string. After a snapshot it is an equal but distinct string, and comparing that with the old one
@@ -32,7 +32,7 @@ export class ClusterPolicy {
    */
   private load(text: string): void {
     try {
-      this.current = text === '' ? undefined : new Rights(Policy.parse(text));
+      this.current = text === '' ? undefined : new Permissions(Policy.parse(text));
       this.invalid = undefined;
       this.events.info({}, text === '' ? 'the cluster has no policy any more' : 'loaded the new policy of the cluster');
     } catch (error) {

@@ -18,23 +18,27 @@ export const ledgerObject = (code: string): string => `ledger/${code}`;
 export const streamObject = (name: string): string => (name === '' ? EVERYTHING : `stream/${name}`);
 
 /** The operations on an account: open or change it, read it, debit it, credit it. */
-export const DEEDS = ['open', 'read', 'debit', 'credit'] as const;
-export type Deed = (typeof DEEDS)[number];
+export const ACCOUNT_OPERATIONS = ['open', 'read', 'debit', 'credit'] as const;
+export type AccountOperation = (typeof ACCOUNT_OPERATIONS)[number];
 
-export function actionOf(deed: Deed): Action {
-  return deed === 'debit' || deed === 'credit' ? 'transfer' : deed;
+export function actionOf(operation: AccountOperation): Action {
+  return operation === 'debit' || operation === 'credit' ? 'transfer' : operation;
 }
 
 /**
  * @param ledger code of the account's ledger. Codes contain no slash, so account names may contain slashes without
  * ambiguity.
  */
-export function accountObject(deed: Deed, ledger: string, name: string): string {
-  return `${deed === 'debit' || deed === 'credit' ? deed : 'account'}/${ledger}/${name}`;
+export function accountObject(operation: AccountOperation, ledger: string, name: string): string {
+  return `${operation === 'debit' || operation === 'credit' ? operation : 'account'}/${ledger}/${name}`;
 }
 
 /** Names an account in a refusal without revealing whether it exists, or in which ledger. */
-export function objectInAnyLedger(deed: Deed, ledgers: readonly { readonly code: string }[], name: string): string {
+export function objectInAnyLedger(
+  operation: AccountOperation,
+  ledgers: readonly { readonly code: string }[],
+  name: string,
+): string {
   const [only] = ledgers;
-  return accountObject(deed, only && ledgers.length === 1 ? only.code : EVERYTHING, name);
+  return accountObject(operation, only && ledgers.length === 1 ? only.code : EVERYTHING, name);
 }

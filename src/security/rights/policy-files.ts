@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { type EventLog } from '../../platform/environment';
 import { StartupError } from '../../platform/startup-error';
 import { Policy } from './policy';
-import { Rights } from './rights';
+import { Permissions } from './rights';
 
 export interface PolicyFileNames {
   readonly policy: string;
@@ -14,7 +14,7 @@ export interface PolicyFileNames {
   readonly model?: string | undefined;
 }
 
-interface Texts {
+interface PolicyTexts {
   readonly policy: string;
   readonly model: string | undefined;
 }
@@ -22,54 +22,57 @@ interface Texts {
 const BAD_USAGE = 2;
 
 export class PolicyFiles {
-  private told = '';
+  private loggedError = '';
 
   private constructor(
     private readonly names: PolicyFileNames,
     private readonly events: Pick<EventLog, 'info' | 'warn'>,
-    private texts: Texts,
-    private readonly current: Rights,
+    private texts: PolicyTexts,
+    private readonly current: Permissions,
   ) {}
 
   /** Rejects with a StartupError if the files cannot be used. */
   static async open(names: PolicyFileNames, events: Pick<EventLog, 'info' | 'warn'>): Promise<PolicyFiles> {
     try {
       const texts = await read(names);
-      return new PolicyFiles(names, events, texts, new Rights(await Policy.read(texts.policy, texts.model)));
+      return new PolicyFiles(names, events, texts, new Permissions(await Policy.read(texts.policy, texts.model)));
     } catch (error) {
       throw new StartupError(`--acl-policy-file ${names.policy}: ${(error as Error).message}`, BAD_USAGE);
     }
   }
 
-  rights(): Rights {
+  permissions(): Permissions {
     return this.current;
   }
 
   /** Reads the files again and applies any changes. Never rejects. */
   async refresh(): Promise<void> {
     const { current, events, names } = this;
-    let texts: Texts;
+    let texts: PolicyTexts;
     try {
       texts = await read(names);
       if (texts.policy === this.texts.policy && texts.model === this.texts.model) {
-        this.told = '';
+        this.loggedError = '';
         return;
       }
       current.change(await Policy.read(texts.policy, texts.model));
     } catch (error) {
       const { message } = error as Error;
-      if (message === this.told) return;
-      this.told = message;
-      events.warn({ file: names.policy }, `could not load the changed policy, so the old one stays in force: ${message}`);
+      if (message === this.loggedError) return;
+      this.loggedError = message;
+      events.warn(
+        { file: names.policy },
+        `could not load the changed policy, so the old one stays in force: ${message}`,
+      );
       return;
     }
     this.texts = texts;
-    this.told = '';
+    this.loggedError = '';
     events.info({ file: names.policy }, 'loaded the changed policy');
   }
 }
 
-async function read({ model, policy }: PolicyFileNames): Promise<Texts> {
+async function read({ model, policy }: PolicyFileNames): Promise<PolicyTexts> {
   return {
     policy: await readFile(policy, 'utf8'),
     model: model === undefined ? undefined : await readFile(model, 'utf8'),

@@ -1,4 +1,4 @@
-import { type Rights } from './rights';
+import { type Permissions } from './rights';
 
 /** Supplies the policy that this node enforces. */
 export interface PolicySource {
@@ -6,12 +6,12 @@ export interface PolicySource {
    * Returns undefined if there is no policy, in which case every authenticated caller may do everything. Throws if the
    * policy is unusable.
    */
-  rights(): Rights | undefined;
+  permissions(): Permissions | undefined;
   /**
    * Resolves once this node has caught up with the cluster's policy and access keys after startup, or after a snapshot
    * replaced its state. Returns undefined if it already has. Throws or rejects if it cannot catch up.
    */
-  settle(): Promise<void> | undefined;
+  ensureCaughtUp(): Promise<void> | undefined;
   /**
    * Resolves once this node has applied every change to the policy and the access keys that was acknowledged before the
    * call. Returns undefined if that is already known to be the case.
@@ -19,4 +19,4 @@ export interface PolicySource {
   confirm?(timeoutMs: number): Promise<void> | undefined;
 }
 
-export const NO_POLICY: PolicySource = { rights: () => undefined, settle: () => undefined };
+export const NO_POLICY: PolicySource = { permissions: () => undefined, ensureCaughtUp: () => undefined };

@@ -4,7 +4,7 @@ import { accountObject, type Action, ACTIONS, EVERYTHING } from './objects';
 import { ReservedNames } from './reserved-names';
 
 /** The model that is used if the operator supplies none. It supports roles, and `*` at the end of an object. */
-export const OWN_MODEL = `
+export const BUILT_IN_MODEL = `
 [request_definition]
 r = sub, obj, act
 [policy_definition]
@@ -63,7 +63,8 @@ export class Policy {
     this.lines = this.rules.policy;
     this.onlyAllows = definition(model, 'e').value === ONLY_ALLOWS;
     this.conditions = conditionsOf(definition(model, 'm').value);
-    this.matchesObject = this.understood && this.rules.tokens.length === 3 ? objectMatcher(this.conditions) : undefined;
+    this.matchesObject =
+      this.isSimpleAllowList && this.rules.tokens.length === 3 ? objectMatcher(this.conditions) : undefined;
     this.tokenRoles = new Set([...this.subjects()].filter((name) => name.startsWith(ROLE_PREFIX)));
   }
 
@@ -73,7 +74,7 @@ export class Policy {
    * @throws PolicyError
    */
   static parse(lines: string): Policy {
-    const model = parseModel(OWN_MODEL);
+    const model = parseModel(BUILT_IN_MODEL);
     readLines(lines, model, true);
     const enforcer = new Enforcer();
     enforcer.setModel(model);
@@ -94,9 +95,9 @@ export class Policy {
       const enforcer = await newEnforcer(parsed);
       await enforcer.buildRoleLinks();
       const policy = new Policy(enforcer);
-      policy.tryLines();
+      policy.validateByEvaluating();
       // The permissions of a subject and its roles are combined as a union, which would override a deny rule.
-      if (policy.understood || policy.tokenRoles.size === 0) return policy;
+      if (policy.isSimpleAllowList || policy.tokenRoles.size === 0) return policy;
       throw new Error(`${ROLE_PREFIX} needs a model that only allows, and matches subjects with == or g()`);
     } catch (error) {
       throw new PolicyError(`The model cannot be used: ${messageOf(error)}.`, { cause: error });
@@ -107,7 +108,7 @@ export class Policy {
    * Evaluates every line once, because an unknown function in the matcher or a bad pattern in a line only fails when it
    * is used.
    */
-  private tryLines(): void {
+  private validateByEvaluating(): void {
     this.enforce('', EVERYTHING, 'read', []);
     for (const line of this.lines) this.enforce(line[0] ?? '', line[1] ?? '', line[2] as Action, [line]);
   }
@@ -153,7 +154,7 @@ export class Policy {
    * Whether the model only has allow rules and matches by subject, so that a subject without a matching line has no
    * permission.
    */
-  get understood(): boolean {
+  get isSimpleAllowList(): boolean {
     const { conditions, onlyAllows } = this;
     return onlyAllows && (conditions?.has('r_sub==p_sub') === true || conditions?.has('g(r_sub,p_sub)') === true);
   }
@@ -182,7 +183,7 @@ export class Policy {
 
 /** The part of a policy that applies to one subject and its roles. */
 export class SubjectPolicy {
-  private readonly known = new Map<Action, { readonly lines: readonly string[][]; readonly all: boolean }>();
+  private readonly rulesByAction = new Map<Action, { readonly lines: readonly string[][]; readonly all: boolean }>();
 
   constructor(
     private readonly names: readonly string[],
@@ -190,15 +191,15 @@ export class SubjectPolicy {
   ) {}
 
   allows(action: Action, object: string): boolean {
-    const { lines, all } = this.about(action);
+    const { lines, all } = this.actionRules(action);
     if (all) return true;
-    if (lines.length === 0 && this.policy.understood) return false;
+    if (lines.length === 0 && this.policy.isSimpleAllowList) return false;
     return this.names.some((name) => this.policy.allows(name, object, action, lines));
   }
 
   /** Whether the subject may perform this action on every object. */
   allowsAll(action: Action): boolean {
-    return this.about(action).all;
+    return this.actionRules(action).all;
   }
 
   /**
@@ -206,7 +207,7 @@ export class SubjectPolicy {
    * only specific objects can be checked, so the result is true.
    */
   allowsAny(action: Action): boolean {
-    return !this.policy.understood || this.about(action).lines.length > 0;
+    return !this.policy.isSimpleAllowList || this.actionRules(action).lines.length > 0;
   }
 
   /** Whether a payment by the subject may open this account in a ledger with `auto_open`. */
@@ -215,21 +216,23 @@ export class SubjectPolicy {
     if (!reserved || this.allowsAll('transfer') || this.allows('open', accountObject('open', ledger, name)))
       return true;
     const mayDebit = this.allows('transfer', accountObject('debit', ledger, name));
-    return reserved.mayOpen(ledger, name, this.about('transfer').lines, mayDebit);
+    return reserved.mayOpen(ledger, name, this.actionRules('transfer').lines, mayDebit);
   }
 
-  private about(action: Action): { readonly lines: readonly string[][]; readonly all: boolean } {
-    let about = this.known.get(action);
-    if (!about) {
+  private actionRules(action: Action): { readonly lines: readonly string[][]; readonly all: boolean } {
+    let actionRules = this.rulesByAction.get(action);
+    if (!actionRules) {
       const { policy, names } = this;
       const lines = [...new Set(names.flatMap((name) => policy.linesFor(name, action)))];
-      const isNothing = lines.length === 0 && policy.understood;
+      const hasNoPermission = lines.length === 0 && policy.isSimpleAllowList;
       const all =
-        !isNothing && policy.starIsEverything && names.some((name) => policy.allows(name, EVERYTHING, action, lines));
-      about = { lines, all };
-      this.known.set(action, about);
+        !hasNoPermission &&
+        policy.starIsEverything &&
+        names.some((name) => policy.allows(name, EVERYTHING, action, lines));
+      actionRules = { lines, all };
+      this.rulesByAction.set(action, actionRules);
     }
-    return about;
+    return actionRules;
   }
 }
 
@@ -256,7 +259,7 @@ function parseModel(text: string): Model {
 /**
  * Loads and validates the lines. casbin itself would ignore lines of an unknown kind and accept any number of fields.
  */
-function readLines(text: string, model: Model, isOwnModel: boolean): void {
+function readLines(text: string, model: Model, isBuiltInModel: boolean): void {
   const kinds = ['p', 'g'].flatMap((section) => [...(model.model.get(section)?.entries() ?? [])]);
   const lines = text.split(/\r?\n/);
   if (lines.length > MAX_LINES) throw new PolicyError(`A policy has at most ${MAX_LINES} lines, not ${lines.length}.`);
@@ -278,11 +281,11 @@ function readLines(text: string, model: Model, isOwnModel: boolean): void {
     if (fields.length !== wanted || fields.includes('')) {
       throw new PolicyError(`${where}, must have ${wanted} fields after "${kind}", none of them empty.`);
     }
-    if (isOwnModel && kind === 'p') checkRight(fields, where);
+    if (isBuiltInModel && kind === 'p') checkPermissionLine(fields, where);
   }
 }
 
-function checkRight([, object = '', action = '']: readonly string[], where: string): void {
+function checkPermissionLine([, object = '', action = '']: readonly string[], where: string): void {
   const objects = (OBJECTS as Partial<Record<string, RegExp>>)[action];
   if (!objects) {
     throw new PolicyError(`${where}, has the unknown action "${action}"; there are ${ACTIONS.join(', ')}.`);

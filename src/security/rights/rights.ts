@@ -1,16 +1,16 @@
 /** The permissions of each subject under the current policy. */
 import { type Caller } from '../caller';
-import { AccountMemory, MOST_PAGES } from './account-memory';
-import { accountObject, type Action, actionOf, type Deed, DEEDS } from './objects';
+import { AccountDecisionCache, MAX_PAGES } from './account-memory';
+import { accountObject, type Action, actionOf, type AccountOperation, ACCOUNT_OPERATIONS } from './objects';
 import { type Policy, ROLE_PREFIX, type SubjectPolicy } from './policy';
 
 /**
  * Maximum number of subjects whose decisions are cached. At this limit, or at MAX_PAGES, the whole cache is cleared.
  */
-const MOST_SUBJECTS = 4096;
+const MAX_SUBJECTS = 4096;
 
 /** The fields of an account that authorization needs. */
-export interface JudgedAccount {
+export interface AccountToAuthorize {
   readonly handle: number;
   readonly name: string;
   readonly ledger: { readonly code: string };
@@ -23,11 +23,11 @@ export interface Grants {
   allowsAll(action: Action): boolean;
   /** Returns false only if the subject is known to have this permission on no object. */
   allowsAny(action: Action): boolean;
-  allowsAccount(deed: Deed, account: JudgedAccount): boolean;
+  allowsAccount(operation: AccountOperation, account: AccountToAuthorize): boolean;
   /** Whether a payment may open this account in a ledger with `auto_open`. */
   mayOpenByPaying(ledger: string, name: string): boolean;
   /** Returns the cached result of `allowsAccount`, or undefined if there is none. */
-  remembered(deed: Deed, handle: number): boolean | undefined;
+  cachedDecision(operation: AccountOperation, handle: number): boolean | undefined;
 }
 
 export const ALL_GRANTS: Grants = {
@@ -36,10 +36,10 @@ export const ALL_GRANTS: Grants = {
   allowsAny: () => true,
   allowsAccount: () => true,
   mayOpenByPaying: () => true,
-  remembered: () => true,
+  cachedDecision: () => true,
 };
 
-export class Rights {
+export class Permissions {
   private readonly subjects = new Map<string, Grants>();
   private callersWithRoles = new WeakMap<Caller, Grants>();
   private pages = 0;
@@ -53,13 +53,13 @@ export class Rights {
   /** Replaces the policy. The new one also applies to streams that are already open. */
   change(policy: Policy): void {
     this.current = policy;
-    this.forget();
+    this.clearCache();
   }
 
   of(subject: string): Grants {
     let grants = this.subjects.get(subject);
     if (!grants) {
-      if (this.subjects.size >= MOST_SUBJECTS) this.forget();
+      if (this.subjects.size >= MAX_SUBJECTS) this.clearCache();
       grants = this.grantsOf(subject, []);
       this.subjects.set(subject, grants);
     }
@@ -84,11 +84,11 @@ export class Rights {
 
   private addPage(): void {
     // Calls that are being authorized keep their own reference to their cache until they finish.
-    if (this.pages >= MOST_PAGES) this.forget();
+    if (this.pages >= MAX_PAGES) this.clearCache();
     this.pages++;
   }
 
-  private forget(): void {
+  private clearCache(): void {
     this.subjects.clear();
     this.callersWithRoles = new WeakMap();
     this.pages = 0;
@@ -96,13 +96,13 @@ export class Rights {
 }
 
 class SubjectGrants implements Grants {
-  private readonly accounts: AccountMemory;
+  private readonly accounts: AccountDecisionCache;
 
   constructor(
     private readonly policy: SubjectPolicy,
     onPage: () => void,
   ) {
-    this.accounts = new AccountMemory(onPage);
+    this.accounts = new AccountDecisionCache(onPage);
   }
 
   allows(action: Action, object: string): boolean {
@@ -117,11 +117,14 @@ class SubjectGrants implements Grants {
     return this.policy.allowsAny(action);
   }
 
-  allowsAccount(deed: Deed, account: JudgedAccount): boolean {
-    const known = this.remembered(deed, account.handle);
-    if (known !== undefined) return known;
-    const isAllowed = this.policy.allows(actionOf(deed), accountObject(deed, account.ledger.code, account.name));
-    this.accounts.set(account.handle, DEEDS.indexOf(deed), isAllowed);
+  allowsAccount(operation: AccountOperation, account: AccountToAuthorize): boolean {
+    const cached = this.cachedDecision(operation, account.handle);
+    if (cached !== undefined) return cached;
+    const isAllowed = this.policy.allows(
+      actionOf(operation),
+      accountObject(operation, account.ledger.code, account.name),
+    );
+    this.accounts.set(account.handle, ACCOUNT_OPERATIONS.indexOf(operation), isAllowed);
     return isAllowed;
   }
 
@@ -129,7 +132,7 @@ class SubjectGrants implements Grants {
     return this.policy.mayOpenByPaying(ledger, name);
   }
 
-  remembered(deed: Deed, handle: number): boolean | undefined {
-    return this.accounts.get(handle, DEEDS.indexOf(deed));
+  cachedDecision(operation: AccountOperation, handle: number): boolean | undefined {
+    return this.accounts.get(handle, ACCOUNT_OPERATIONS.indexOf(operation));
   }
 }

@@ -11,11 +11,11 @@ import { joinWords, word, wordsOf } from '../../ledger/commands/words';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../access';
 import { type RefusedError } from '../refused';
-import { accountObject, actionOf, type Deed, EVERYTHING, ledgerObject, objectInAnyLedger } from './objects';
+import { accountObject, actionOf, type AccountOperation, EVERYTHING, ledgerObject, objectInAnyLedger } from './objects';
 import { type Grants } from './rights';
 
 /** The ledger state in which accounts are looked up. */
-export interface KnownState {
+export interface LedgerState {
   readonly reader: LedgerReader;
   /** Resolves once the reader shows everything that is committed. */
   catchUp(): Promise<void>;
@@ -23,7 +23,7 @@ export interface KnownState {
 
 /** An account that a request names, and what the request does with it. */
 export interface AccountUse {
-  readonly deed: Deed;
+  readonly operation: AccountOperation;
   readonly account: AccountRef;
 }
 
@@ -44,33 +44,37 @@ const CREDIT_AT = 6;
  * Rejects with a RefusedError unless the caller is permitted to make all of the writes.
  * @returns the commands to submit in place of the given ones; see `WriteAuthorizer.refer`
  */
-export function demandWrites(access: Access, writes: Writes, state: KnownState): Promise<readonly Command[]> {
-  return demandAll(access, state, (authorizer) => authorizer.writes(writes));
+export function authorizeWrites(access: Access, writes: Writes, state: LedgerState): Promise<readonly Command[]> {
+  return authorizeWithCatchUp(access, state, (authorizer) => authorizer.writes(writes));
 }
 
 /** @param rows packed transfers whose format has already been validated */
-export function demandRows(access: Access, rows: Buffer, state: KnownState): Promise<void> {
-  return demandAll(access, state, (authorizer) => authorizer.rows(rows));
+export function authorizeRows(access: Access, rows: Buffer, state: LedgerState): Promise<void> {
+  return authorizeWithCatchUp(access, state, (authorizer) => authorizer.rows(rows));
 }
 
 /** Like `authorizeWrites`, for a dry run on the reader's state. The caller also needs `read` on every account. */
-export function demandTried(access: Access, writes: Writes, reader: LedgerReader): readonly Command[] {
-  return new WriteAuthorizer(access, reader, { isNewest: true, alsoReads: true }).writes(writes);
+export function authorizeDryRun(access: Access, writes: Writes, reader: LedgerReader): readonly Command[] {
+  return new WriteAuthorizer(access, reader, { isUpToDate: true, requiresRead: true }).writes(writes);
 }
 
-async function demandAll<T>(access: Access, state: KnownState, ask: (authorizer: WriteAuthorizer) => T): Promise<T> {
+async function authorizeWithCatchUp<T>(
+  access: Access,
+  state: LedgerState,
+  run: (authorizer: WriteAuthorizer) => T,
+): Promise<T> {
   try {
-    return ask(new WriteAuthorizer(access, state.reader, { isNewest: false, alsoReads: false }));
+    return run(new WriteAuthorizer(access, state.reader, { isUpToDate: false, requiresRead: false }));
   } catch (error) {
-    if (!(error instanceof NotKnownYet)) throw error;
+    if (!(error instanceof StateMayBeStale)) throw error;
     // The account may exist even though this node has not applied its creation yet.
     await state.catchUp();
-    access.renew();
-    return ask(new WriteAuthorizer(access, state.reader, { isNewest: true, alsoReads: false }));
+    access.revalidate();
+    return run(new WriteAuthorizer(access, state.reader, { isUpToDate: true, requiresRead: false }));
   }
 }
 
-class NotKnownYet extends Error {}
+class StateMayBeStale extends Error {}
 
 interface Parties {
   readonly debit: AccountRef;
@@ -81,8 +85,8 @@ interface Parties {
 
 interface AuthorizerOptions {
   /** Whether the reader is up to date, so that an account that it does not know really does not exist. */
-  readonly isNewest: boolean;
-  readonly alsoReads: boolean;
+  readonly isUpToDate: boolean;
+  readonly requiresRead: boolean;
 }
 
 const UNUSABLE_REFERENCE =
@@ -106,15 +110,15 @@ class WriteAuthorizer {
   }
 
   writes({ commands, lookedUp }: Writes): readonly Command[] {
-    for (const { deed, account } of lookedUp) this.account(deed, account, '');
+    for (const { operation, account } of lookedUp) this.account(operation, account, '');
     const { grants, options } = this;
-    const mayTransferAll = grants.allowsAll('transfer') && (!options.alsoReads || grants.allowsAll('read'));
+    const mayTransferAll = grants.allowsAll('transfer') && (!options.requiresRead || grants.allowsAll('read'));
     const refers = !mayTransferAll && commands.some((command) => command.kind === 'refer');
     return commands.map((command) => {
       if (command.kind !== 'transfer' && command.kind !== 'refer') return this.other(command);
       if (mayTransferAll) return command;
       if (command.kind === 'refer') return this.refer(command);
-      this.transfer(command);
+      this.authorizeTransfer(command);
       if (refers) this.remember(command, command);
       return command;
     });
@@ -126,26 +130,27 @@ class WriteAuthorizer {
     const words = wordsOf(rows, rows.length);
     for (let at = 0; at < words.length; at += PACKED_ROW_WORDS) {
       const debit = joinWords(word(words, at + DEBIT_AT), word(words, at + DEBIT_AT + 1));
-      if (grants.remembered('debit', debit) !== true) this.account('debit', { handle: debit }, '');
+      if (grants.cachedDecision('debit', debit) !== true) this.account('debit', { handle: debit }, '');
       const credit = joinWords(word(words, at + CREDIT_AT), word(words, at + CREDIT_AT + 1));
-      if (grants.remembered('credit', credit) !== true) this.account('credit', { handle: credit }, '');
+      if (grants.cachedDecision('credit', credit) !== true) this.account('credit', { handle: credit }, '');
     }
   }
 
   private other(command: Command): Command {
-    if (command.kind === 'create_ledger') this.demand('open', ledgerObject(command.code));
+    if (command.kind === 'create_ledger') this.authorize('open', ledgerObject(command.code));
     else if (command.kind === 'update_account') this.account('open', command.account, '');
-    else if (command.kind === 'open_account') this.demand('open', accountObject('open', command.ledger, command.name));
+    else if (command.kind === 'open_account')
+      this.authorize('open', accountObject('open', command.ledger, command.name));
     // Only the node itself writes the other commands.
     else throw this.access.refusal('admin', EVERYTHING);
     return command;
   }
 
-  private transfer({ debit, credit, ledger }: TransferCommand): void {
+  private authorizeTransfer({ debit, credit, ledger }: TransferCommand): void {
     const debited = this.account('debit', debit, ledger);
     const credited = this.account('credit', credit, ledger);
-    if (!debited) this.autoOpen(debit, ledger);
-    if (!credited) this.autoOpen(credit, ledger);
+    if (!debited) this.authorizeAutoOpen(debit, ledger);
+    if (!credited) this.authorizeAutoOpen(credit, ledger);
   }
 
   /**
@@ -160,7 +165,7 @@ class WriteAuthorizer {
     if (debit) this.account('debit', debit, ledger);
     if (credit) this.account('credit', credit, ledger);
     const claimed = this.earlier.get(formatId(to));
-    const other = debit && credit ? { debit, credit, ledger } : (claimed ?? this.stored(command));
+    const other = debit && credit ? { debit, credit, ledger } : (claimed ?? this.authorizeStored(command));
     const [from, into] = action === 'reverse' ? [other.credit, other.debit] : [other.debit, other.credit];
     const parties = { debit: debit ?? from, credit: credit ?? into, ledger: ledger === '' ? other.ledger : ledger };
     if (claimed && !debit) this.account('debit', from, parties.ledger);
@@ -175,12 +180,12 @@ class WriteAuthorizer {
    * Authorizes the accounts that the command omits. An unknown transfer and another tenant's transfer get the same
    * refusal.
    */
-  private stored({ action, to, debit, credit }: ReferringCommand): Parties {
+  private authorizeStored({ action, to, debit, credit }: ReferringCommand): Parties {
     const view = this.reader.transferById(to);
     const payer = view && this.reader.accountByHandle(view.debitHandle);
     const payee = view && this.reader.accountByHandle(view.creditHandle);
     if (!payer || !payee) {
-      if (!this.options.isNewest) throw new NotKnownYet();
+      if (!this.options.isUpToDate) throw new StateMayBeStale();
       throw this.access.refusal('transfer', EVERYTHING, UNUSABLE_REFERENCE);
     }
     const [from, into] = action === 'reverse' ? [payee, payer] : [payer, payee];
@@ -197,34 +202,41 @@ class WriteAuthorizer {
   }
 
   /** Authorizes an operation on an account. Returns the account, or undefined if this node does not know it. */
-  private account(deed: Deed, ref: AccountRef, ledger: string): AccountView | undefined {
+  private account(operation: AccountOperation, ref: AccountRef, ledger: string): AccountView | undefined {
     const account = 'name' in ref ? this.reader.account(ref.name) : this.reader.accountByHandle(ref.handle);
-    this.use(deed, ref, ledger, account);
-    if (this.options.alsoReads) this.use('read', ref, ledger, account);
+    this.authorizeUse(operation, ref, ledger, account);
+    if (this.options.requiresRead) this.authorizeUse('read', ref, ledger, account);
     return account;
   }
 
-  private allows(deed: Deed, account: AccountView): boolean {
+  private allows(operation: AccountOperation, account: AccountView): boolean {
     const { grants, options } = this;
-    return grants.allowsAccount(deed, account) && (!options.alsoReads || grants.allowsAccount('read', account));
+    return grants.allowsAccount(operation, account) && (!options.requiresRead || grants.allowsAccount('read', account));
   }
 
-  private use(deed: Deed, ref: AccountRef, ledger: string, account: AccountView | undefined): void {
-    const isAllowed = account ? this.grants.allowsAccount(deed, account) : this.allowsMissing(deed, ref, ledger);
-    if (!isAllowed) throw this.refusal(deed, ref, ledger, account);
+  private authorizeUse(
+    operation: AccountOperation,
+    ref: AccountRef,
+    ledger: string,
+    account: AccountView | undefined,
+  ): void {
+    const isAllowed = account
+      ? this.grants.allowsAccount(operation, account)
+      : this.allowsMissing(operation, ref, ledger);
+    if (!isAllowed) throw this.refusal(operation, ref, ledger, account);
   }
 
   /**
    * Decides for an account that does not exist yet. It may be opened before the write is applied, and the state machine
    * then requires it to be in the ledger that the write names.
    */
-  private allowsMissing(deed: Deed, ref: AccountRef, ledger: string): boolean {
-    const action = actionOf(deed);
+  private allowsMissing(operation: AccountOperation, ref: AccountRef, ledger: string): boolean {
+    const action = actionOf(operation);
     if (this.grants.allowsAll(action)) return true;
     const allowsIn = (code: string): boolean =>
-      'name' in ref && this.grants.allows(action, accountObject(deed, code, ref.name));
+      'name' in ref && this.grants.allows(action, accountObject(operation, code, ref.name));
     if ('name' in ref && ledger !== '') return allowsIn(ledger);
-    if (!this.options.isNewest) throw new NotKnownYet();
+    if (!this.options.isUpToDate) throw new StateMayBeStale();
     return 'name' in ref && this.reader.ledgers().every(({ code }) => allowsIn(code));
   }
 
@@ -232,26 +244,31 @@ class WriteAuthorizer {
    * Unless the caller may read the account, the refusal only repeats what the request said, so that it does not reveal
    * whether the account exists.
    */
-  private refusal(deed: Deed, ref: AccountRef, ledger: string, account: AccountView | undefined): RefusedError {
+  private refusal(
+    operation: AccountOperation,
+    ref: AccountRef,
+    ledger: string,
+    account: AccountView | undefined,
+  ): RefusedError {
     const { access, grants, reader } = this;
-    const action = actionOf(deed);
-    if ('handle' in ref) return access.refusal(action, `${deed}/#${ref.handle}`);
+    const action = actionOf(operation);
+    if ('handle' in ref) return access.refusal(action, `${operation}/#${ref.handle}`);
     if (account && access.mayRead(account)) {
-      return access.refusal(action, accountObject(deed, account.ledger.code, account.name));
+      return access.refusal(action, accountObject(operation, account.ledger.code, account.name));
     }
-    const named = accountObject(deed, ledger, ref.name);
+    const named = accountObject(operation, ledger, ref.name);
     const isNamedRefused = ledger !== '' && !grants.allows(action, named);
-    return access.refusal(action, isNamedRefused ? named : objectInAnyLedger(deed, reader.ledgers(), ref.name));
+    return access.refusal(action, isNamedRefused ? named : objectInAnyLedger(operation, reader.ledgers(), ref.name));
   }
 
   /**
    * Authorizes the implicit opening of an account. A transfer opens an account that it refers to by name if its ledger
    * has `auto_open`.
    */
-  private autoOpen(ref: AccountRef, ledger: string): void {
+  private authorizeAutoOpen(ref: AccountRef, ledger: string): void {
     if (!('name' in ref) || ledger === '' || this.reader.ledger(ledger)?.autoOpen === false) return;
     if (this.grants.mayOpenByPaying(ledger, ref.name)) return;
-    if (!this.options.isNewest) throw new NotKnownYet();
+    if (!this.options.isUpToDate) throw new StateMayBeStale();
     throw this.access.refusal('open', accountObject('open', ledger, ref.name), RESERVED_NAME);
   }
 
@@ -259,7 +276,7 @@ class WriteAuthorizer {
    * Unlike `Access.authorize`, this does not store the check for revalidation, because the next batch of a stream names
    * other objects.
    */
-  private demand(action: 'open', object: string): void {
+  private authorize(action: 'open', object: string): void {
     if (!this.grants.allows(action, object)) throw this.access.refusal(action, object);
   }
 }

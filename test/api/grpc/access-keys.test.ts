@@ -1,9 +1,9 @@
 import { type Client } from '@grpc/grpc-js';
 import { clientDefinition } from '../../../src/proto/load';
 import { accessPolicy, createAccessKey, setAccessPolicy } from '../../../src/api/access-changes';
-import { NOBODY } from '../../../src/security/caller';
+import { ANONYMOUS } from '../../../src/security/caller';
 import { IssuedKeys } from '../../../src/security/issued-keys';
-import { call, failureOf, GrpcDoor, withoutRights } from '../../support/doors';
+import { call, failureOf, GrpcDoor, withoutAccessControl } from '../../support/doors';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { CreateAccessKey, ListAccessKeys, RevokeAccessKey } = clientDefinition('cluster.v1.Cluster');
@@ -54,9 +54,9 @@ test('refusals say why', async () => {
 });
 
 test('the policy is kept as it was given', async () => {
-  const budget = { workMs: 1000, patienceMs: 1000 };
-  const context = { caller: NOBODY, quotaOwner: '', budget };
-  const admission = withoutRights();
+  const budget = { workMs: 1000, timeoutMs: 1000 };
+  const context = { caller: ANONYMOUS, quotaOwner: '', budget };
+  const admission = withoutAccessControl();
   await createAccessKey(port, 'root', context);
   expect(await accessPolicy(port, budget)).toBe('');
   await setAccessPolicy(port, admission, 'p, root, *, admin\n', context);

@@ -1,5 +1,5 @@
 import { status, type Client } from '@grpc/grpc-js';
-import { budgetOf, stepBudget, within } from '../../../src/api/deadline';
+import { budgetOf, stepBudget, withTimeout } from '../../../src/api/deadline';
 import { type SubmitRequest } from '../../../src/group/node-port';
 import { clientDefinition } from '../../../src/proto/load';
 import { call, failureOf, GrpcDoor } from '../../support/doors';
@@ -11,12 +11,12 @@ const VALUE = { record: { value: Buffer.from('x') } };
 
 describe('the time that a call may take', () => {
   test('is 80 % of the caller’s for the node, and 90 % for the door', () => {
-    expect(budgetOf(1000, 5000)).toEqual({ workMs: 800, patienceMs: 900 });
+    expect(budgetOf(1000, 5000)).toEqual({ workMs: 800, timeoutMs: 900 });
     expect(budgetOf(60_000, 5000).workMs).toBe(48_000);
   });
 
   test('is the default where the caller named none', () => {
-    expect(budgetOf(Infinity, 5000)).toEqual({ workMs: 5000, patienceMs: 5625 });
+    expect(budgetOf(Infinity, 5000)).toEqual({ workMs: 5000, timeoutMs: 5625 });
   });
 
   test('is never nothing, and for one step of a stream no more than the default', () => {
@@ -28,8 +28,11 @@ describe('the time that a call may take', () => {
 
   test('ends in what may still have happened', async () => {
     const never = new Promise<void>(() => undefined);
-    await expect(within(never, 1, 'write')).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'OUTCOME_UNKNOWN' });
-    await expect(within(never, 1, 'read')).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'NO_ANSWER' });
+    await expect(withTimeout(never, 1, 'write')).rejects.toMatchObject({
+      code: 'UNAVAILABLE',
+      reason: 'OUTCOME_UNKNOWN',
+    });
+    await expect(withTimeout(never, 1, 'read')).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'NO_ANSWER' });
   });
 });
 

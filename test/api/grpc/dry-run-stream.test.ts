@@ -108,9 +108,12 @@ describe('DryRunStream', () => {
           return { ...rest, result: isOld ? result : { ...result, offset: '-1', timestamp: '0' } };
         }),
         groups: response.groups.map(({ result, ...rest }) => ({
-          ...{ ...rest, result: { ...result, offset: '-1', timestamp: '0' } },
+          ...rest,
+          result: { ...result, offset: '-1', timestamp: '0' },
         })),
-        ...{ balances: [], error: null, position: { token: place.token, offset: String(place.offset) } },
+        balances: [],
+        error: null,
+        position: { token: place.token, offset: String(place.offset) },
       });
     }
     expect(answers[1]!.transfers.at(-1)!.result).toMatchObject({ replayed: true, offset: '3' });
@@ -177,7 +180,9 @@ describe('the copy', () => {
     const second = open();
     second.call.write(one('a'));
     expect(await second.ending()).toMatchObject({
-      ...{ code: status.RESOURCE_EXHAUSTED, reason: 'DRY_RUN_UNDER_WAY', retryAfterMs: 2000 },
+      code: status.RESOURCE_EXHAUSTED,
+      reason: 'DRY_RUN_UNDER_WAY',
+      retryAfterMs: 2000,
     });
     first.call.cancel();
     await eventually('the next one to have its turn', () => !isTaken());
@@ -214,11 +219,9 @@ describe('the copy', () => {
     const stream = open();
     const talk = setInterval(() => stream.call.write(one('a')), 20);
     expect(await stream.ending()).toMatchObject({
-      ...{
-        code: status.DEADLINE_EXCEEDED,
-        reason: 'DRY_RUN_TOO_LONG',
-        message: expect.stringContaining('700 ms') as string,
-      },
+      code: status.DEADLINE_EXCEEDED,
+      reason: 'DRY_RUN_TOO_LONG',
+      message: expect.stringContaining('700 ms') as string,
     });
     clearInterval(talk);
     await eventually('the next one to have its turn', () => !isTaken());

@@ -97,7 +97,11 @@ describe('WatchBalances', () => {
   test('a reader that takes nothing skips changes and then gets the newest state: nothing is queued for it', async () => {
     const names = Array.from({ length: 200 }, (_, i) => `account-${i}-${'x'.repeat(110)}`);
     const transfers = names.map((name, i) => ({
-      ...{ id: `open-${i}`, debit_account: 'bank', credit_account: name, amount: '1', ledger: 'USD' },
+      id: `open-${i}`,
+      debit_account: 'bank',
+      credit_account: name,
+      amount: '1',
+      ledger: 'USD',
     }));
     await call(ledger, LEDGER.CreateTransfers, { transfers });
     const position = jest.spyOn(port, 'position');

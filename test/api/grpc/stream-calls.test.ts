@@ -166,7 +166,7 @@ describe('ProduceStream', () => {
       throw new NodeError('UNAVAILABLE', 'NO_LEADER', 'No leader.');
     };
     // The server calls this method once for each message that it receives.
-    const received = jest.spyOn(Access.prototype, 'demand');
+    const received = jest.spyOn(Access.prototype, 'authorize');
     let release: (() => void) | undefined;
     port.beforeCommit = () => new Promise<void>((resolve) => (release = resolve));
     const stream = openStream(log, LOG.ProduceStream);

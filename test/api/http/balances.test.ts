@@ -77,7 +77,8 @@ describe('GET /api/v1/balances', () => {
             version: 1,
           },
         ],
-        ...{ offset: 2, token },
+        offset: 2,
+        token,
       },
     ]);
     expect(await get(`/api/v1/balances?account=A&consistency=at_least&token=${token}`)).toMatchObject([200, {}]);

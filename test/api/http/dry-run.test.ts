@@ -38,7 +38,11 @@ async function dryRun(transaction: object): Promise<Answer> {
 }
 
 const step = (id: string, from: string, to: string, amount: string): object => ({
-  ...{ request_id: id, from, to, amount, ledger: 'USD' },
+  request_id: id,
+  from,
+  to,
+  amount,
+  ledger: 'USD',
 });
 const SALE = { id: 'sale-1', transfers: [step('a', 'Alice', 'Shop', '9'), step('b', 'Shop', 'Fees', '0.30')] };
 const ZERO = { debits_posted: '0.00', credits_posted: '0.00', debits_pending: '0.00', credits_pending: '0.00' };
@@ -49,26 +53,48 @@ test('says what a transaction would come to, with the balances afterwards, and d
   expect(await dryRun(SALE)).toEqual({
     status: 200,
     body: {
-      ...{ id: 'sale-1', dry_run: true, result: 'ok', message: expect.any(String) as string, replayed: false },
+      id: 'sale-1',
+      dry_run: true,
+      result: 'ok',
+      message: expect.any(String) as string,
+      replayed: false,
       transfers: [
         { request_id: 'a', ...done, amount_moved: '9.00' },
         { request_id: 'b', ...done, amount_moved: '0.30' },
       ],
       balances: [
         {
-          ...{ account: 'Alice', ledger: 'USD', posted: '1.00', available: '1.00' },
-          ...{ ...ZERO, debits_posted: '9.00', credits_posted: '10.00', version: 2 },
+          account: 'Alice',
+          ledger: 'USD',
+          posted: '1.00',
+          available: '1.00',
+          ...ZERO,
+          debits_posted: '9.00',
+          credits_posted: '10.00',
+          version: 2,
         },
         {
-          ...{ account: 'Shop', ledger: 'USD', posted: '8.70', available: '8.70' },
-          ...{ ...ZERO, debits_posted: '0.30', credits_posted: '9.00', version: 2 },
+          account: 'Shop',
+          ledger: 'USD',
+          posted: '8.70',
+          available: '8.70',
+          ...ZERO,
+          debits_posted: '0.30',
+          credits_posted: '9.00',
+          version: 2,
         },
         {
-          ...{ account: 'Fees', ledger: 'USD', posted: '0.30', available: '0.30' },
-          ...{ ...ZERO, credits_posted: '0.30', version: 1 },
+          account: 'Fees',
+          ledger: 'USD',
+          posted: '0.30',
+          available: '0.30',
+          ...ZERO,
+          credits_posted: '0.30',
+          version: 1,
         },
       ],
-      ...{ offset, token },
+      offset,
+      token,
     },
   });
   const [said, real] = [await dryRun(SALE), await post('/transactions', SALE)];
@@ -124,7 +150,8 @@ test('false and null do it; another value, and a body that has a fault, are refu
   expect(await post('/transactions', { ...SALE, dry_run: 'true' })).toMatchObject({ status: 400 });
   const [first] = SALE.transfers;
   expect(await post('/transactions', { ...SALE, transfers: [first, { ...first, amount: 5 }] })).toMatchObject({
-    ...{ status: 400, body: { detail: 'transfers[1]: amount must be text, such as "0.50"' } },
+    status: 400,
+    body: { detail: 'transfers[1]: amount must be text, such as "0.50"' },
   });
   expect(await post('/transactions', { ...SALE, transfers: [], dry_run: true })).toMatchObject({
     status: 400,

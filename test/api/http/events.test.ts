@@ -191,9 +191,12 @@ describe('GET /api/v1/records/events', () => {
     const reader = await EventReader.open('/api/v1/records/events?from=0&account=Carol');
     const [first] = await reader.first(1);
     expect(first).toMatchObject({
-      ...{ id: '3', event: 'record' },
+      id: '3',
+      event: 'record',
       data: {
-        ...{ offset: 3, type: 1, command: 'transfer' },
+        offset: 3,
+        type: 1,
+        command: 'transfer',
         fields: { text_id: 't-b', debit_account: 'Bob', credit_account: 'Carol', amount: '0.25', group_text_id: 'b' },
         outcome: { result: 'ok', amount_moved: '0.25', ledger: 'USD', opened_credit: true },
       },

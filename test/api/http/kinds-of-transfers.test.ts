@@ -48,9 +48,17 @@ describe('a payment that holds', () => {
       status: 201,
       again: false,
       body: {
-        ...{ request_id: A, kind: 'pending', result: 'ok', from: 'Alice', to: 'Bob', ledger: 'USD' },
-        ...{ amount_moved: '0.00', amount_held: '5.00', offset: 2 },
-        ...{ timestamp: expect.any(Number) as number, token: expect.any(String) as string },
+        request_id: A,
+        kind: 'pending',
+        result: 'ok',
+        from: 'Alice',
+        to: 'Bob',
+        ledger: 'USD',
+        amount_moved: '0.00',
+        amount_held: '5.00',
+        offset: 2,
+        timestamp: expect.any(Number) as number,
+        token: expect.any(String) as string,
       },
     });
     const view = await look(A);
@@ -130,7 +138,11 @@ test('a transfer is reversed, in parts, and both ends name each other', async ()
 describe('a transaction', () => {
   const sale = (id: string, ...transfers: object[]): object => ({ id, transfers });
   const step = (id: string, from: string, to: string, amount: string): object => ({
-    ...{ request_id: id, from, to, amount, ledger: 'USD' },
+    request_id: id,
+    from,
+    to,
+    amount,
+    ledger: 'USD',
   });
 
   test('does all of it, once', async () => {
@@ -140,7 +152,8 @@ describe('a transaction', () => {
       status: 201,
       again: false,
       body: {
-        ...{ id: 'sale-1', result: 'ok' },
+        id: 'sale-1',
+        result: 'ok',
         transfers: [
           { request_id: A, amount_moved: '10.00', offset: 2 },
           { request_id: 'fee', to: 'Fees', offset: 3 },
@@ -159,7 +172,8 @@ describe('a transaction', () => {
     expect(refused).toMatchObject({
       status: 422,
       body: {
-        ...{ code: 'insufficient_funds', id: 'sale-1' },
+        code: 'insufficient_funds',
+        id: 'sale-1',
         transfers: [{ result: 'linked_transfer_failed' }, { request_id: B, result: 'insufficient_funds' }],
       },
     });

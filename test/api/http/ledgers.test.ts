@@ -27,9 +27,15 @@ test('makes a ledger that accounts can be opened in, and says what it is', async
   expect(await create({ code: 'JPY', scale: 0 })).toEqual([
     201,
     {
-      ...{ code: 'JPY', scale: 0, auto_open: false, rounding: 'reject' },
-      ...{ default_min_balance: '0', default_max_balance: null, created_at: expect.any(Number) as number },
-      ...{ offset: 0, token: port.position().token },
+      code: 'JPY',
+      scale: 0,
+      auto_open: false,
+      rounding: 'reject',
+      default_min_balance: '0',
+      default_max_balance: null,
+      created_at: expect.any(Number) as number,
+      offset: 0,
+      token: port.position().token,
     },
     null,
   ]);

@@ -1,7 +1,7 @@
 /** Tests over real sockets how much memory slow senders, slow readers and bursts can hold. */
 import { deflateSync, gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
-import { type BufferTimes } from '../../../src/api/limits/buffer-queue';
+import { type BufferTimeouts } from '../../../src/api/limits/buffer-queue';
 import { clientDefinition } from '../../../src/proto/load';
 import { framed, prefix } from '../grpc/raw-call';
 import { eventually } from '../grpc/streams';
@@ -22,7 +22,7 @@ let peak: number;
 /** Buffer sweeps count only if they run on time. By this slowed clock they do, even on a busy machine. */
 const slowClock = (): number => performance.now() / 4;
 
-async function start(times: BufferTimes, now = slowClock): Promise<void> {
+async function start(times: BufferTimeouts, now = slowClock): Promise<void> {
   node = await new LimitedNode({ quotas: { caller: { bufferBytes: LIMIT } }, times, now }).listen();
   let bytes = (peak = 0);
   const set = (value: number): void => void (peak = Math.max(peak, (bytes = value)));

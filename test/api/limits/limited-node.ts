@@ -12,8 +12,8 @@ import { Authentication } from '../../../src/security/authentication';
 import { ACTIONS } from '../../../src/security/rights/objects';
 import { Policy } from '../../../src/security/rights/policy';
 import { NO_POLICY } from '../../../src/security/rights/policy-source';
-import { Rights } from '../../../src/security/rights/rights';
-import { GrpcDoor, HttpDoorUnderTest, withoutRights } from '../../support/doors';
+import { Permissions } from '../../../src/security/rights/rights';
+import { GrpcDoor, HttpDoorUnderTest, withoutAccessControl } from '../../support/doors';
 import { SingleNodePort } from '../../support/single-node-port';
 import { framed, RawCall, type RawStatus } from '../grpc/raw-call';
 import { eventually } from '../grpc/streams';
@@ -39,7 +39,7 @@ export class LimitedNode {
   }
 
   async listen(credentials: 'required' | 'none' = 'required'): Promise<this> {
-    const admission = credentials === 'none' ? withoutRights() : this.admission();
+    const admission = credentials === 'none' ? withoutAccessControl() : this.admission();
     const { port, limiter } = this;
     this.grpc = await new GrpcDoor(port, { admission, limiter, limits: { deadlineMs: 60_000 } }).listen();
     this.http = await new HttpDoorUnderTest(port, { admission, limiter }).listen();
@@ -50,12 +50,12 @@ export class LimitedNode {
     const lines = [...this.callers].flatMap((name) =>
       ACTIONS.filter((action) => action !== 'admin' || name === 'root').map((action) => `p, ${name}, *, ${action}`),
     );
-    const rights = new Rights(Policy.parse(lines.join('\n')));
+    const rights = new Permissions(Policy.parse(lines.join('\n')));
     const find = (subject: string) => (this.callers.has(subject) ? ({ subject, by: 'key' } as const) : undefined);
     return new Admission({
       authentication: new Authentication({ tls: false, isRequired: () => true, keys: { find } }),
-      policy: { ...NO_POLICY, rights: () => rights },
-      knowsCallers: true,
+      policy: { ...NO_POLICY, permissions: () => rights },
+      hasExternalAuth: true,
       clock: systemClock,
       log: { warn: () => undefined },
     });

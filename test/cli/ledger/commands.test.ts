@@ -1,12 +1,12 @@
 import { encodeCommand } from '../../../src/ledger/commands/command-codec';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
-import { ClusterOfDoors, eventually, noLeader } from '../../client/cluster-of-doors';
+import { InMemoryCluster, eventually, noLeader } from '../../client/cluster-of-doors';
 import { anyNumber, anyText, type CommandOptions, type CommandResult, ledger, matching } from './run-command';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(2);
+  cluster = await InMemoryCluster.start(2);
 });
 
 afterEach(async () => {
@@ -50,8 +50,16 @@ describe('transfer and balance', () => {
     expect(sent.json()).toEqual([{ ...expected, timestamp: anyNumber, token: anyText }]);
     const [balance] = (await runJson('balance Bob')).json();
     expect(balance).toEqual({
-      ...{ account: 'Bob', ledger: 'USD', debitsPosted: '0.00', creditsPosted: '0.50', debitsPending: '0.00' },
-      ...{ creditsPending: '0.00', posted: '0.50', available: null, version: 1, offset: 0 },
+      account: 'Bob',
+      ledger: 'USD',
+      debitsPosted: '0.00',
+      creditsPosted: '0.50',
+      debitsPending: '0.00',
+      creditsPending: '0.00',
+      posted: '0.50',
+      available: null,
+      version: 1,
+      offset: 0,
       token: anyText,
     });
   });
@@ -91,7 +99,8 @@ describe('transfer and balance', () => {
       stderr: matching('amount_invalid'),
     });
     expect(await run('balance Nobody')).toMatchObject({
-      ...{ exitCode: 1, stdout: '' },
+      exitCode: 1,
+      stdout: '',
       stderr: matching(/^ledger: account_not_found: /),
     });
   });
@@ -252,7 +261,8 @@ describe('bench', () => {
     expect(result.exitCode).toBe(0);
     const [report] = result.json();
     expect(report).toMatchObject({
-      ...{ seconds: 1, accounts: 10 },
+      seconds: 1,
+      accounts: 10,
       steps: [
         { name: 'transfers-16', unit: 'transfers', inFlight: 16, result: { items: anyNumber } },
         { name: 'packed-1', unit: 'transfers', inFlight: 1 },
@@ -271,11 +281,22 @@ describe('watch, and consume with a filter', () => {
       if (told === 2) void cluster.shared.submit(payment(), 1_000);
     };
     const payment = () => ({
-      ...{ type: 1 as const, kind: 'records' as const, count: 1, subject: '' },
+      type: 1 as const,
+      kind: 'records' as const,
+      count: 1,
+      subject: '',
       chunk: encodeValues(RecordType.Ledger, [
         encodeCommand({
-          ...{ kind: 'transfer', id: { kind: 'text', text: 'x' }, ledger: 'USD', code: 0, userData: 0n, flags: 0 },
-          ...{ debit: { name: 'Bob' }, credit: { name: 'Carol' }, amount: { text: '0.25' }, metadata: Buffer.alloc(0) },
+          kind: 'transfer',
+          id: { kind: 'text', text: 'x' },
+          ledger: 'USD',
+          code: 0,
+          userData: 0n,
+          flags: 0,
+          debit: { name: 'Bob' },
+          credit: { name: 'Carol' },
+          amount: { text: '0.25' },
+          metadata: Buffer.alloc(0),
         }),
       ]),
     });

@@ -1,10 +1,10 @@
-import { ClusterOfDoors } from '../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../client/cluster-of-doors';
 import { type CommandOptions, type CommandResult, ledger, matching } from './run-command';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(2);
+  cluster = await InMemoryCluster.start(2);
   await run('account open funds --min-balance none');
   await run('account open Alice Bob --min-balance 0');
   await run('transfer funds Alice 10 --id seed');
@@ -42,7 +42,8 @@ test('a refusal is a refusal', async () => {
   const said = await run('--output json transfer Alice Bob 11 --id t --dry-run');
   expect(said).toMatchObject({ exitCode: 1, stderr: matching(/^ledger: insufficient_funds/) });
   expect(said.json()[0]).toMatchObject({
-    ...{ dryRun: true, offset: 3 },
+    dryRun: true,
+    offset: 3,
     transfers: [{ id: 't', result: 'insufficient_funds', offset: -1, replayed: false }],
     balances: [{ account: 'Alice', posted: '10.00' }, { account: 'Bob' }],
   });

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ClientReason } from '../../../src/client';
 import { explain, explainedNames } from '../../../src/cli/ledger/errors/explain';
-import { SHAPE_ERRORS } from '../../../src/ledger/commands/result-codes';
+import { VALIDATION_ERRORS } from '../../../src/ledger/commands/result-codes';
 import { ledger } from './run-command';
 
 const SOURCES = resolve(__dirname, '../../../src');
@@ -10,7 +10,7 @@ const SOURCES = resolve(__dirname, '../../../src');
  * Patterns that find error reasons in the source: after the canonical code of an error, or after the field name of an
  * invalid request.
  */
-const GIVEN = [
+const REASON_PATTERNS = [
   /new (?:NodeError|Fault)\(\s*'[A-Z_]+',\s*'([A-Z_]+)'/g,
   /\binvalid\(\s*(?:'[^']*'|[\w.]+),\s*'([A-Z_]+)'/g,
   /\bnotFound\(\s*'([A-Z_]+)'/g,
@@ -21,15 +21,15 @@ const GIVEN = [
   /\b(?:result|code): '([a-z_]+)'/g,
 ];
 /** Matches that are not results or reasons: zod's own error code, a field named `code`, and a metric label. */
-const OTHER: ReadonlySet<string> = new Set(['custom', 'code', 'failed']);
+const FALSE_MATCHES: ReadonlySet<string> = new Set(['custom', 'code', 'failed']);
 
 function reasonsIn(folder: string): Set<string> {
   const found = new Set<string>();
   for (const entry of readdirSync(join(SOURCES, folder), { recursive: true, withFileTypes: true })) {
     if (!entry.isFile() || !entry.name.endsWith('.ts')) continue;
     const source = readFileSync(join(entry.parentPath, entry.name), 'utf8');
-    for (const pattern of GIVEN)
-      for (const [, reason] of source.matchAll(pattern)) if (!OTHER.has(reason!)) found.add(reason!);
+    for (const pattern of REASON_PATTERNS)
+      for (const [, reason] of source.matchAll(pattern)) if (!FALSE_MATCHES.has(reason!)) found.add(reason!);
   }
   return found;
 }
@@ -64,7 +64,7 @@ describe('ledger errors', () => {
   test('explains every reason of the client and every fault of shape', () => {
     const names = [
       ...Object.values(ClientReason).filter((name) => name !== 'INVALID_ARGUMENT'),
-      ...Object.keys(SHAPE_ERRORS),
+      ...Object.keys(VALIDATION_ERRORS),
     ];
     expect(names.filter((name) => explain(name) === undefined)).toEqual([]);
   });

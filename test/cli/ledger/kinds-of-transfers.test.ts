@@ -1,15 +1,15 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ClusterOfDoors } from '../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../client/cluster-of-doors';
 import { anyNumber, anyText, type CommandOptions, type CommandResult, ledger, matching } from './run-command';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let folder: string;
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'ledger-command-'));
-  cluster = await ClusterOfDoors.start(2);
+  cluster = await InMemoryCluster.start(2);
   await run('account open funds --min-balance none');
   await run('account open Alice Bob --min-balance 0');
   await run('transfer funds Alice 10 --id seed');
@@ -36,7 +36,12 @@ describe('hold, post, void, lookup', () => {
     expect(shown.stdout).toMatch(/hold +posted\nheld +6\.00\nexpires at +20\S+Z\nresolved by +p\n/);
     expect((await run('lookup p')).stdout).toMatch(/of the hold +h\n/);
     expect(await runJson('lookup h')).toMatchObject({
-      ...{ id: 'h', kind: 'pending', amount: '6.00', timeoutMs: 604_800_000, metadata: '', offset: anyNumber },
+      id: 'h',
+      kind: 'pending',
+      amount: '6.00',
+      timeoutMs: 604_800_000,
+      metadata: '',
+      offset: anyNumber,
       hold: { amount: '6.00', status: 'posted', expiresAt: anyNumber, resolvedBy: 'p' },
     });
     expect(await runJson('lookup p')).toMatchObject({ hold: null, token: anyText });
@@ -67,8 +72,13 @@ test('transfer takes what there is, and keeps what it is given', async () => {
     '--code 7 --user-data 8 --metadata why --effective-time 2023-05-31 --imported-time 2023-05-31T12:00:00.5+02:00';
   expect(await runJson(`transfer Alice Bob 99 --id t --balancing ${kept}`)).toMatchObject({ amountMoved: '10.00' });
   expect(await runJson('lookup t')).toMatchObject({
-    ...{ amount: '99.00', balancing: true, code: 7, userData: '8', metadata: 'd2h5' },
-    ...{ effectiveTime: Date.UTC(2023, 4, 31) * 1000, importedTime: Date.UTC(2023, 4, 31, 10) * 1000 + 500_000 },
+    amount: '99.00',
+    balancing: true,
+    code: 7,
+    userData: '8',
+    metadata: 'd2h5',
+    effectiveTime: Date.UTC(2023, 4, 31) * 1000,
+    importedTime: Date.UTC(2023, 4, 31, 10) * 1000 + 500_000,
   });
 });
 

@@ -10,8 +10,13 @@ const NAME = 'a\tb\nc\r\nd\u001b[31me\u0085f\u202eg';
 async function printed(format: OutputFormat, print: (output: Output) => void): Promise<string> {
   const stdout = new PassThrough();
   const terminal = {
-    ...{ stdin: new PassThrough(), stdout, stderr: stdout, environment: {}, colors: false },
-    ...{ signal: new AbortController().signal, finishWithoutReader: () => undefined },
+    stdin: new PassThrough(),
+    stdout,
+    stderr: stdout,
+    environment: {},
+    colors: false,
+    signal: new AbortController().signal,
+    continueIfStdoutCloses: () => undefined,
   };
   print(new Output(terminal, format));
   stdout.end();
@@ -23,7 +28,7 @@ test('a name with control characters stays in its cell of a table', async () => 
   const list = (output: Output): void => output.list({}, ['account', 'posted'], [[NAME, '1.00']]);
   expect(await printed('table', list)).toBe(`${'account'.padEnd(shown.length)}  posted\n${shown}  1.00\n`);
   expect(await printed('table', (output) => output.record({}, [['account', NAME]]))).toBe(`account  ${shown}\n`);
-  expect(await printed('table', (output) => output.complain(`no ${NAME}`))).not.toMatch(/[^\P{Cc}\n]|\u202e/u);
+  expect(await printed('table', (output) => output.printError(`no ${NAME}`))).not.toMatch(/[^\P{Cc}\n]|\u202e/u);
 });
 
 test('CSV keeps it as it is', async () => {

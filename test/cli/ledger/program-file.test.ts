@@ -2,14 +2,14 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { ClusterOfDoors, eventually } from '../../client/cluster-of-doors';
+import { InMemoryCluster, eventually } from '../../client/cluster-of-doors';
 
 const PROGRAM = resolve(__dirname, '../../../dist/cli/ledger.js');
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(1);
+  cluster = await InMemoryCluster.start(1);
 });
 
 afterEach(() => cluster.close());

@@ -1,11 +1,11 @@
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { PassThrough, Readable } from 'node:stream';
 import { runLedger } from '../../../src/cli/ledger/program';
-import { ClusterOfDoors } from '../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../client/cluster-of-doors';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 beforeAll(async () => {
-  cluster = await ClusterOfDoors.start(1);
+  cluster = await InMemoryCluster.start(1);
 });
 afterAll(() => cluster.close());
 
@@ -15,8 +15,13 @@ const CLEAR = '\r\u001b[2K';
 async function seen(words: readonly string[], input = '', status = 0): Promise<string> {
   const stderr = Object.assign(new PassThrough(), { isTTY: true });
   const exitCode = await runLedger(['--addr', cluster.addresses.join(','), ...words], {
-    ...{ stdin: Readable.from([Buffer.from(input)]), stdout: new PassThrough().resume(), stderr },
-    ...{ environment: {}, colors: false, signal: new AbortController().signal, finishWithoutReader: () => undefined },
+    stdin: Readable.from([Buffer.from(input)]),
+    stdout: new PassThrough().resume(),
+    stderr,
+    environment: {},
+    colors: false,
+    signal: new AbortController().signal,
+    continueIfStdoutCloses: () => undefined,
   });
   expect(exitCode).toBe(status);
   return String(stderr.read() ?? '');

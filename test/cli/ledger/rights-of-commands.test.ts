@@ -12,8 +12,15 @@ const FILES = {
   'policy.csv': 'p, root, *, admin\n',
   'transaction.json': '{"transfers":[{"from":"Alice","to":"Bob","amount":"1","ledger":"USD"}]}',
   'head.json': JSON.stringify({
-    ...{ cluster: '0'.repeat(31) + '1', group: 0, node: '00000000000000a1', size: 1, root: '0'.repeat(64) },
-    ...{ offset: 0, time: 1, publicKey: PUBLIC_KEY, signature: Buffer.alloc(64).toString('base64') },
+    cluster: '0'.repeat(31) + '1',
+    group: 0,
+    node: '00000000000000a1',
+    size: 1,
+    root: '0'.repeat(64),
+    offset: 0,
+    time: 1,
+    publicKey: PUBLIC_KEY,
+    signature: Buffer.alloc(64).toString('base64'),
   }),
   'checkpoint.txt': `log\n2\n${PUBLIC_KEY}\n\n— log AAAA\n`,
 };
@@ -21,7 +28,7 @@ const FILES = {
 /** Commands that don't call a node. */
 const LOCAL = [...['context add', 'context list', 'context remove', 'completion', 'errors', 'shell', 'verify-proof']];
 /** Commands that any authenticated caller may run. */
-const FOR_ALL_KNOWN: Readonly<Record<string, string>> = {
+const FOR_ANY_AUTHENTICATED: Readonly<Record<string, string>> = {
   keys: '',
   members: '',
   'proof checkpoint': '',
@@ -32,7 +39,7 @@ const FOR_ALL_KNOWN: Readonly<Record<string, string>> = {
   top: '--count 1',
 };
 /** Commands that require permissions, with their arguments. */
-const WITH_RIGHTS: Readonly<Record<string, string>> = {
+const WITH_PERMISSIONS: Readonly<Record<string, string>> = {
   'account close': 'Alice',
   'account get': 'Alice',
   'account limits': 'Alice --max-balance 5',
@@ -85,7 +92,7 @@ const WITH_RIGHTS: Readonly<Record<string, string>> = {
   'webhook resume': 'shop',
   'webhook rotate-secret': 'shop',
 };
-const COMMANDS = Object.entries({ ...FOR_ALL_KNOWN, ...WITH_RIGHTS });
+const COMMANDS = Object.entries({ ...FOR_ANY_AUTHENTICATED, ...WITH_PERMISSIONS });
 const REFUSED =
   /^ledger: (\w+_(?:required|invalid|refused)|not_permitted|unauthenticated|permission_denied|no_cluster):/m;
 
@@ -149,6 +156,6 @@ test.each(COMMANDS)('%s %s', async (command, values) => {
   };
   expect(await reasonFor()).toEqual([1, 'credentials_required']);
   expect(await reasonFor('leaver')).toEqual([1, 'credentials_invalid']);
-  expect(await reasonFor('nobody')).toEqual(command in FOR_ALL_KNOWN ? [] : [1, 'not_permitted']);
+  expect(await reasonFor('nobody')).toEqual(command in FOR_ANY_AUTHENTICATED ? [] : [1, 'not_permitted']);
   expect(await reasonFor('root')).toEqual([]);
 });

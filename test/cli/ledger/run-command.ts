@@ -24,13 +24,20 @@ export async function ledger(args: readonly string[], options: CommandOptions = 
   const err = collector();
   const input = typeof stdin === 'string' ? Readable.from([Buffer.from(stdin)]) : stdin;
   const terminal = {
-    ...{ stdin: input, stdout: out.stream, stderr: err.stream, colors: false, environment, signal },
-    finishWithoutReader: () => undefined,
+    stdin: input,
+    stdout: out.stream,
+    stderr: err.stream,
+    colors: false,
+    environment,
+    signal,
+    continueIfStdoutCloses: () => undefined,
   };
   const exitCode = await runLedger(args, terminal);
   const stdout = out.text();
   return {
-    ...{ exitCode, stdout, stderr: err.text() },
+    exitCode,
+    stdout,
+    stderr: err.text(),
     json: () =>
       stdout
         .split('\n')

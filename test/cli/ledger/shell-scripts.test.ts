@@ -4,16 +4,16 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { StatementReader } from '../../../src/cli/ledger/shell/statement-reader';
 import { type LedgerClient } from '../../../src/client';
-import { ClusterOfDoors } from '../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../client/cluster-of-doors';
 import { type CommandResult, ledger, matching } from './run-command';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let client: LedgerClient;
 let home: string;
 let payees = 0;
 
 beforeAll(async () => {
-  cluster = await ClusterOfDoors.start(1);
+  cluster = await InMemoryCluster.start(1);
   client = await cluster.connect();
   await client.openAccounts(['bank', 'start'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
   home = mkdtempSync(join(tmpdir(), 'ledger-shell-'));

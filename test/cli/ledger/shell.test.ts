@@ -2,14 +2,14 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { SCRIPTS } from '../../../src/cli/ledger/completion';
 import { wordsOf } from '../../../src/cli/ledger/command-line';
-import { ClusterOfDoors } from '../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../client/cluster-of-doors';
 import { ROOT } from '../../docs/documents';
 import { ledger, matching } from './run-command';
 
 describe('with a cluster', () => {
   let cluster;
   beforeEach(async () => {
-    cluster = await ClusterOfDoors.start(1);
+    cluster = await InMemoryCluster.start(1);
   });
   afterEach(async () => {
     await cluster.close();

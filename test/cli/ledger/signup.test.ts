@@ -1,10 +1,10 @@
-import { ClusterOfDoors } from '../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../client/cluster-of-doors';
 import { ledger, matching } from './run-command';
 
 let cluster;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(1);
+  cluster = await InMemoryCluster.start(1);
 });
 
 afterEach(async () => {

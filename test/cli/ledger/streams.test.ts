@@ -1,12 +1,12 @@
 import { LedgerClient } from '../../../src/client';
-import { ClusterOfDoors, eventually } from '../../client/cluster-of-doors';
+import { InMemoryCluster, eventually } from '../../client/cluster-of-doors';
 import { partitionOfKey } from '../../../src/partitions/key-partition';
 import { anyNumber, type CommandOptions, type CommandResult, ledger, matching } from './run-command';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 
 beforeEach(async () => {
-  cluster = await ClusterOfDoors.start(1);
+  cluster = await InMemoryCluster.start(1);
 });
 
 afterEach(async () => {

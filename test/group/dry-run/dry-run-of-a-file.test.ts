@@ -15,7 +15,7 @@ const PATIENCE = 600_000;
 const ACCOUNTS = 60;
 
 /** Private fields of a node, which the test accesses directly. */
-interface Insides {
+interface NodeInternals {
   readonly group: { readonly machine: { readonly ids: IdStore } };
 }
 
@@ -144,7 +144,7 @@ describe.each([
       const path = rows.file('file.csv', count);
       const before = await hash();
 
-      const { machine } = (nodes.node('a') as unknown as Insides).group;
+      const { machine } = (nodes.node('a') as unknown as NodeInternals).group;
       const foundBefore = machine.ids.archive.counts.found;
       const said = await run(`--output json import ${path} --row-by-row --dry-run --refused ${path}.dry`);
       const looked = machine.ids.archive.counts.found - foundBefore;

@@ -23,7 +23,7 @@ async function go(batches: number): Promise<Uint32Array> {
   const named: number[] = [];
   for (let i = 0; i < batches; i++) {
     const batch = batchOf(chain, operations.batch());
-    named.push(...new LedgerState().idsIn(payloadOf(batch)));
+    named.push(...new LedgerState().collectIds(payloadOf(batch)));
     await world.apply(batch);
     await world.ids.idle();
   }

@@ -1,5 +1,5 @@
 import { TRANSFER_WORDS } from '../../../src/ledger/tables/transfer-row';
-import { memoryOf, packFound, unpackFound } from '../../../src/group/dry-run/found-rows';
+import { transferListOf, packFound, unpackFound } from '../../../src/group/dry-run/found-rows';
 
 const words = (first: number): Uint32Array => Uint32Array.from({ length: TRANSFER_WORDS }, (_, i) => first + i);
 
@@ -11,7 +11,7 @@ test('rows come out as they went in, and take along no byte of the blocks that t
     { row: 4_000_000_000, words: words(300), extras: block.subarray(9, 10) },
   ];
   const packed = packFound(found);
-  const memory = memoryOf(packed);
+  const memory = transferListOf(packed);
   expect(memory.map(({ byteLength }) => byteLength)).toEqual([12, 12 * TRANSFER_WORDS, 12, 5]);
   const moved = structuredClone(packed, { transfer: memory });
   expect(unpackFound(moved)).toEqual(

@@ -8,7 +8,7 @@ import { LimitChange } from '../../../src/proto/ledger-v1';
 import { clientDefinition } from '../../../src/proto/load';
 import { ledger } from '../../cli/ledger/run-command';
 import { expectEqual } from '../../ledger/long-history/agreement';
-import { type DoorsHistory } from './history';
+import { type ApiHistory } from './history';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 const PATIENCE = 60_000;
@@ -26,7 +26,7 @@ const OF_THE_MODEL = [
   { code: 'DEV', scale: 2, autoOpen: true, rounding: 1, defaultMinBalance: undefined, defaultMaxBalance: undefined },
 ];
 
-export async function start(history: DoorsHistory): Promise<void> {
+export async function start(history: ApiHistory): Promise<void> {
   const { doors, model } = history;
   const usd = {
     code: 'USD',
@@ -50,13 +50,13 @@ export async function start(history: DoorsHistory): Promise<void> {
 }
 
 /** Opens enough accounts for some of the random transfers to succeed. */
-export async function openSome(history: DoorsHistory): Promise<void> {
+export async function openSome(history: ApiHistory): Promise<void> {
   for (let n = 0; n < SOME; n++)
     await open(history, history.draw.account(n % 3 === 0 ? 'JPY' : 'USD'), n % 3 === 0 ? 'JPY' : 'USD');
 }
 
 /** Opens, closes or reopens one account, or changes its limits. */
-export async function changeAccount(history: DoorsHistory): Promise<void> {
+export async function changeAccount(history: ApiHistory): Promise<void> {
   const { draw } = history;
   const ledgerCode = draw.one(['USD', 'USD', 'JPY', 'WEI'])!;
   const name = draw.account(ledgerCode);
@@ -77,7 +77,7 @@ export async function changeAccount(history: DoorsHistory): Promise<void> {
   expectEqual(found, history.decide([command])[0]?.result, `changing ${name}: ${String(max)}, ${String(closed)}`);
 }
 
-async function open(history: DoorsHistory, name: string, ledgerCode: string): Promise<void> {
+async function open(history: ApiHistory, name: string, ledgerCode: string): Promise<void> {
   const { draw, doors } = history;
   const min = draw.one(['0', '-50'])!;
   const said = draw.named(name);
@@ -102,7 +102,7 @@ async function open(history: DoorsHistory, name: string, ledgerCode: string): Pr
 }
 
 async function update(
-  history: DoorsHistory,
+  history: ApiHistory,
   name: string,
   max: string | undefined,
   closed: boolean | undefined,

@@ -6,9 +6,9 @@ import { type SubmitBatchRequestOut, type SubmitBatchResponse } from '../../../s
 import { clientDefinition } from '../../../src/proto/load';
 import { ledger } from '../../cli/ledger/run-command';
 import { expectEqual } from '../../ledger/long-history/agreement';
-import { NodeDoors } from '../node-doors';
+import { NodeConnections } from '../node-doors';
 import { type Draw } from './draw';
-import { type Said, type Unit } from './said';
+import { type TransferRequest, type Unit } from './said';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 const PATIENCE = 60_000;
@@ -33,8 +33,8 @@ export interface Row {
 type Json = Readonly<Record<string, unknown>>;
 
 /** The APIs of every node. Each method sends units of transfers in the format of one API. */
-export class Doors {
-  readonly grpc: NodeDoors;
+export class Apis {
+  readonly grpc: NodeConnections;
 
   constructor(
     readonly cluster: ClusterProcess,
@@ -42,7 +42,7 @@ export class Doors {
     /** Returns 0 if there is no such account. */
     private readonly handleOf: (name: string) => number,
   ) {
-    this.grpc = new NodeDoors(cluster);
+    this.grpc = new NodeConnections(cluster);
   }
 
   /** Sends one CreateTransfers request. Sometimes it runs a dry run first, which must give the same result. */
@@ -65,7 +65,10 @@ export class Doors {
     const response = await this.submit(node, { sequence: 1, rows: Buffer.concat(rows.map(({ bytes }) => bytes)) });
     const first = Number(response.base_offset);
     const answers = rows.map((_, row): Answer => ({
-      ...{ result: 'ok', replayed: false, offset: first + row, timestamp: Number(response.timestamp) },
+      result: 'ok',
+      replayed: false,
+      offset: first + row,
+      timestamp: Number(response.timestamp),
     }));
     for (const { row, result, replayed, offset } of [...response.refused, ...response.repeats]) {
       answers[row] = { result: resultName(result), replayed, offset: Number(offset) };
@@ -86,7 +89,7 @@ export class Doors {
     return (json['transfers'] as Json[]).map((one) => ({ ...answerOf(one, status), replayed }));
   }
 
-  private async payment(node: number, said: Said): Promise<Answer> {
+  private async payment(node: number, said: TransferRequest): Promise<Answer> {
     const refers = said.refersTo !== '' && said.kind !== 'plain';
     const inPath = refers && this.draw.below(2) === 0;
     const path = inPath ? `/${encodeURIComponent(said.refersTo)}/${said.kind}` : '';
@@ -97,15 +100,22 @@ export class Doors {
   }
 
   /** Omits unset fields, so that most bodies are plain payments in the format of the legacy service. */
-  private body(said: Said, refersTo: string): Record<string, unknown> {
+  private body(said: TransferRequest, refersTo: string): Record<string, unknown> {
     const all = {
       request_id: this.draw.spelled(said.id),
-      ...{ from: this.draw.named(said.from), to: this.draw.named(said.to), amount: this.draw.padded(said.amount) },
-      ...{ ledger: said.ledger, kind: said.kind === 'reverse' ? '' : said.kind, balancing: said.balancing },
+      from: this.draw.named(said.from),
+      to: this.draw.named(said.to),
+      amount: this.draw.padded(said.amount),
+      ledger: said.ledger,
+      kind: said.kind === 'reverse' ? '' : said.kind,
+      balancing: said.balancing,
       [said.kind === 'reverse' ? 'reverses' : 'pending_id']: this.draw.spelled(refersTo),
-      ...{ code: said.code, user_data: said.userData === 0n ? '' : String(said.userData) },
-      ...{ metadata: Buffer.from(said.metadata).toString('base64'), timeout_ms: said.timeoutMs },
-      ...{ effective_time: said.effectiveTime, imported_time: said.importedTime },
+      code: said.code,
+      user_data: said.userData === 0n ? '' : String(said.userData),
+      metadata: Buffer.from(said.metadata).toString('base64'),
+      timeout_ms: said.timeoutMs,
+      effective_time: said.effectiveTime,
+      imported_time: said.importedTime,
     };
     const isSaid = ([name, value]: [string, unknown]): boolean =>
       value !== '' && value !== 0 && value !== false && !(name === 'kind' && value === 'plain');
@@ -120,12 +130,12 @@ export class Doors {
       const { json } = await ledger([...at, 'transaction', '--id', this.draw.spelled(unit.group)], { stdin });
       return (json()[0]!['transfers'] as Json[]).map((one) => answerOf(one, 0));
     }
-    const [said] = unit.transfers as [Said];
+    const [said] = unit.transfers as [TransferRequest];
     const { json } = await ledger([...at, ...this.arguments(said)]);
     return [answerOf(json()[0]!, 0)];
   }
 
-  private arguments(said: Said): string[] {
+  private arguments(said: TransferRequest): string[] {
     const option = (name: string, value: string | number | bigint): string[] =>
       value === '' || value === 0 || value === 0n ? [] : [`--${name}`, String(value)];
     const options = [
@@ -177,7 +187,7 @@ export class Doors {
   }
 
   /** Refers to the accounts by handle, if they exist. */
-  private handles({ from, to }: Said): TransferOut {
+  private handles({ from, to }: TransferRequest): TransferOut {
     const [debit, credit] = [this.handleOf(from), this.handleOf(to)];
     return {
       ...(debit > 0 && { debit_account: '', debit_handle: String(debit) }),
@@ -187,16 +197,24 @@ export class Doors {
 
   private messages({ group, transfers }: Unit): TransferOut[] {
     return transfers.map((said) => ({
-      ...{ id: this.draw.spelled(said.id), group: this.draw.spelled(group), amount: this.draw.padded(said.amount) },
-      ...{ debit_account: this.draw.named(said.from), credit_account: this.draw.named(said.to), ledger: said.ledger },
+      id: this.draw.spelled(said.id),
+      group: this.draw.spelled(group),
+      amount: this.draw.padded(said.amount),
+      debit_account: this.draw.named(said.from),
+      credit_account: this.draw.named(said.to),
+      ledger: said.ledger,
       // Use handles only for valid standalone transfers. With handles, a refused transaction would count as a different
       // one, and only the ledger could detect that both sides are the same account.
       ...(group === '' && said.fault === undefined && this.draw.below(4) === 0 ? this.handles(said) : {}),
       kind: said.kind === 'reverse' ? TransferKind.PLAIN : KINDS[said.kind],
       [said.kind === 'reverse' ? 'reverses' : 'pending_id']: this.draw.spelled(said.refersTo),
-      ...{ balancing: said.balancing, code: said.code, user_data: String(said.userData) },
-      ...{ metadata: Buffer.from(said.metadata), timeout_ms: String(said.timeoutMs) },
-      ...{ effective_time: String(said.effectiveTime), imported_time: String(said.importedTime) },
+      balancing: said.balancing,
+      code: said.code,
+      user_data: String(said.userData),
+      metadata: Buffer.from(said.metadata),
+      timeout_ms: String(said.timeoutMs),
+      effective_time: String(said.effectiveTime),
+      imported_time: String(said.importedTime),
     }));
   }
 }
@@ -215,8 +233,12 @@ const KINDS = {
 
 function answersOf({ results }: Pick<CreateTransfersResponse, 'results'>): Answer[] {
   return results.map(({ result, amount_moved: moved, amount_held: held }) => ({
-    ...{ result: result!.result, replayed: result!.replayed, moved, held },
-    ...{ offset: Number(result!.offset), timestamp: Number(result!.timestamp) },
+    result: result!.result,
+    replayed: result!.replayed,
+    moved,
+    held,
+    offset: Number(result!.offset),
+    timestamp: Number(result!.timestamp),
   }));
 }
 

@@ -2,7 +2,7 @@
  * Generates random units for the APIs: new transfers, retries, retries with changed fields, transactions, and invalid
  * input.
  */
-import { isUuid, type Said, type Unit } from './said';
+import { isUuid, type TransferRequest, type Unit } from './said';
 
 export const LEDGERS = { USD: 2, JPY: 0, WEI: 18, DEV: 2 } as const;
 export type LedgerCode = keyof typeof LEDGERS;
@@ -12,7 +12,7 @@ const ACCOUNTS = 8;
 const HOURS = 3_600_000;
 
 /** Validation errors that need no state, each with the name that every API reports for it. */
-const FAULTS: readonly (readonly [string, Partial<Said>])[] = [
+const FAULTS: readonly (readonly [string, Partial<TransferRequest>])[] = [
   ['amount_must_not_be_zero', { amount: '0.00' }],
   ['amount_invalid', { amount: '1,0' }],
   ['amount_precision', { amount: '1.00000000000000000001' }],
@@ -55,17 +55,27 @@ export class Draw {
       if (dice === 2) return { ...unit, group: this.id() };
       return dice === 3 ? { group: '', transfers: [this.one(unit.transfers)!] } : unit;
     }
-    const changes: Partial<Said>[] = [{ code: 99 }, { userData: 7n }, { metadata: 'other' }, { effectiveTime: 5 }];
+    const changes: Partial<TransferRequest>[] = [
+      { code: 99 },
+      { userData: 7n },
+      { metadata: 'other' },
+      { effectiveTime: 5 },
+    ];
     const isSound = unit.transfers.every(({ fault }) => fault === undefined);
     return dice < 2 && isSound ? { ...unit, transfers: [{ ...unit.transfers[0]!, ...this.one(changes) }] } : unit;
   }
 
-  private transfer(): Said {
+  private transfer(): TransferRequest {
     const dice = this.below(100);
     const ledger = this.one(CODES)!;
     const id = this.below(40) === 0 ? (this.one(this.made) ?? this.id()) : this.id();
-    const plain: Said = {
-      ...{ id, kind: 'plain', refersTo: '', balancing: this.below(8) === 0, timeoutMs: 0, fault: undefined },
+    const plain: TransferRequest = {
+      id,
+      kind: 'plain',
+      refersTo: '',
+      balancing: this.below(8) === 0,
+      timeoutMs: 0,
+      fault: undefined,
       from: this.below(3) === 0 ? `bank ${ledger}` : this.account(ledger),
       to: this.below(30) === 0 ? this.account('USD') : this.account(ledger),
       // If no ledger is named, only the state machine can detect that an amount has too many decimal places.
@@ -86,13 +96,13 @@ export class Draw {
     return { ...plain, kind: 'pending', timeoutMs };
   }
 
-  private misshapen(plain: Said): Said {
+  private misshapen(plain: TransferRequest): TransferRequest {
     const [fault, change] = this.one(FAULTS)!;
     const to = plain.from === plain.to ? `${plain.to}, another` : plain.to;
     return { ...plain, to, amount: '1', ledger: 'USD', importedTime: 0, ...change, fault };
   }
 
-  private referring(plain: Said, dice: number): Said {
+  private referring(plain: TransferRequest, dice: number): TransferRequest {
     const kind = dice < 82 ? 'post' : dice < 88 ? 'void' : 'reverse';
     const refersTo = (kind === 'reverse' ? undefined : this.one(this.held)) ?? this.one(this.made) ?? 'nothing';
     this.made.push(plain.id);

@@ -5,9 +5,9 @@ import { BURNS, type ModelOutcome } from '../../ledger/model/facts';
 import { Model } from '../../ledger/model/model';
 import { expectEqual } from '../../ledger/long-history/agreement';
 import { changeAccount, openSome, start } from './accounts';
-import { type Answer, Doors, type Row } from './doors';
+import { type Answer, Apis, type Row } from './doors';
 import { Draw } from './draw';
-import { commandsOf, isUuid, type Said, type Unit } from './said';
+import { commandsOf, isUuid, type TransferRequest, type Unit } from './said';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 const NODES = 3;
@@ -21,10 +21,10 @@ const OF_PAYMENTS: Readonly<Record<string, string>> = {
  * Sends random transfers through every API of three nodes, one call at a time. Each transfer that reached the log is
  * also applied to the model, which must give the same result as the API. Throws an Error that describes any difference.
  */
-export class DoorsHistory {
+export class ApiHistory {
   readonly model = new Model();
   readonly draw: Draw;
-  readonly doors: Doors;
+  readonly doors: Apis;
   /** Counts how often each API was used and each result occurred. */
   readonly tally = new Map<string, number>();
   /** The offset of the next record. The log must contain only the records that this test requested. */
@@ -39,7 +39,7 @@ export class DoorsHistory {
     private readonly seed: number,
   ) {
     this.draw = new Draw(seed);
-    this.doors = new Doors(cluster, this.draw, (name) => this.account(name));
+    this.doors = new Apis(cluster, this.draw, (name) => this.account(name));
   }
 
   async run(calls: number): Promise<void> {
@@ -117,7 +117,7 @@ export class DoorsHistory {
   private doorFor(units: readonly Unit[]): string {
     const isLone = units.length === 1;
     const [first] = units as [Unit];
-    const [said] = first.transfers as [Said];
+    const [said] = first.transfers as [TransferRequest];
     const possible = ['call', 'batch'];
     if (units.every((unit) => this.fitsRows(unit))) possible.push(...(isLone ? ['rows'] : ['rows', 'rows', 'rows']));
     if (isLone && first.group !== '') possible.push('transaction', 'transaction');
@@ -142,7 +142,7 @@ export class DoorsHistory {
   }
 
   private fitsRows({ group, transfers }: Unit): boolean {
-    const [said] = transfers as [Said];
+    const [said] = transfers as [TransferRequest];
     const isRow = said.kind === 'plain' || (said.kind === 'pending' && said.timeoutMs === 0);
     const rest = said.metadata === '' && said.effectiveTime === 0 && said.importedTime === 0;
     const [from, to] = [this.account(said.from), this.account(said.to)];
@@ -153,7 +153,7 @@ export class DoorsHistory {
 
   private rowsOf(units: readonly Unit[]): Row[] {
     return units.map(({ transfers: [one] }) => {
-      const said = one as Said;
+      const said = one as TransferRequest;
       const bytes = Buffer.alloc(64);
       const { scale } = this.model.facts.accounts[this.account(said.from) - 1]!.ledger;
       const [whole = '', digits = ''] = said.amount.split('.');
@@ -195,10 +195,12 @@ export class DoorsHistory {
     const moved = effect === 'held' || effect === 'released' ? 0n : amount;
     const held = effect === 'held' ? amount : 0n;
     const expected = {
-      ...{ result, replayed: answer.replayed === undefined ? undefined : replayed },
-      ...{ moved: answer.moved ? moved : undefined, held: answer.held ? held : undefined },
-      ...{ offset: answer.offset === undefined ? undefined : offset },
-      ...{ timestamp: answer.timestamp === undefined ? undefined : time },
+      result,
+      replayed: answer.replayed === undefined ? undefined : replayed,
+      moved: answer.moved ? moved : undefined,
+      held: answer.held ? held : undefined,
+      offset: answer.offset === undefined ? undefined : offset,
+      timestamp: answer.timestamp === undefined ? undefined : time,
     };
     const found = { ...answer, moved: minorOf(answer.moved), held: minorOf(answer.held) };
     const { moved: m, held: h, offset: o, timestamp: t } = found;
@@ -219,7 +221,7 @@ export class DoorsHistory {
  * Fills in the default ledger of an HTTP payment: that of its accounts if both have the same one, and otherwise USD.
  */
 function defaulted(unit: Unit, { facts }: Model): Unit {
-  const [said] = unit.transfers as [Said];
+  const [said] = unit.transfers as [TransferRequest];
   const isOfItsOwn = said.kind === 'plain' || said.kind === 'pending';
   const [from, to] = [said.from, said.to].map((name) => facts.accounts.find((one) => one.name === name)?.ledger.code);
   const ledger = from !== undefined && from === to ? from : 'USD';

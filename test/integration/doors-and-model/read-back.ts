@@ -3,9 +3,9 @@
  */
 import { clientDefinition } from '../../../src/proto/load';
 import { expectEqual } from '../../ledger/long-history/agreement';
-import { keyOf, type ModelAccount, type Remembered } from '../../ledger/model/facts';
+import { keyOf, type ModelAccount, type StoredTransfer } from '../../ledger/model/facts';
 import { normaliseId } from '../../../src/ledger/commands/identifiers';
-import { type DoorsHistory } from './history';
+import { type ApiHistory } from './history';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 const PATIENCE = 60_000;
@@ -15,7 +15,7 @@ const WITH_ROWS = 0;
 
 type Json = Readonly<Record<string, unknown>>;
 
-export async function expectEverywhere(history: DoorsHistory): Promise<void> {
+export async function expectEverywhere(history: ApiHistory): Promise<void> {
   const { doors } = history;
   for (const [node] of doors.cluster.nodes.entries()) {
     await expectBalances(history, node);
@@ -35,7 +35,7 @@ function decimal(minor: bigint, { ledger: { scale } }: ModelAccount): string {
   return minor < 0n ? `-${text}` : text;
 }
 
-async function expectBalances({ doors, model }: DoorsHistory, node: number): Promise<void> {
+async function expectBalances({ doors, model }: ApiHistory, node: number): Promise<void> {
   const known = model.facts.accounts;
   const { balances } = await doors.grpc
     .at(node)
@@ -70,7 +70,7 @@ async function expectBalances({ doors, model }: DoorsHistory, node: number): Pro
   });
 }
 
-async function expectTransfer({ doors, draw, model }: DoorsHistory, id: string): Promise<void> {
+async function expectTransfer({ doors, draw, model }: ApiHistory, id: string): Promise<void> {
   const known = normaliseId(id);
   const remembered = known && model.facts.transfers.get(keyOf(known));
   const node = draw.below(doors.cluster.nodes.length);
@@ -85,23 +85,34 @@ async function expectTransfer({ doors, draw, model }: DoorsHistory, id: string):
   const refersTo = json['pending_id'] ?? json['reverses'];
   expectEqual(
     {
-      ...{ result: json['result'], offset: json['offset'], timestamp: json['timestamp'], kind: json['kind'] },
-      ...{ balancing: json['balancing'], code: json['code'], user_data: json['user_data'], metadata: json['metadata'] },
-      ...{
-        timeout: json['timeout_ms'] ?? 0,
-        effective: json['effective_time'] ?? 0,
-        imported: json['imported_time'] ?? 0,
-      },
+      result: json['result'],
+      offset: json['offset'],
+      timestamp: json['timestamp'],
+      kind: json['kind'],
+      balancing: json['balancing'],
+      code: json['code'],
+      user_data: json['user_data'],
+      metadata: json['metadata'],
+      timeout: json['timeout_ms'] ?? 0,
+      effective: json['effective_time'] ?? 0,
+      imported: json['imported_time'] ?? 0,
       refersTo: typeof refersTo === 'string' ? keyOf(normaliseId(refersTo)!) : '',
       hold: (json['hold'] as { status: string } | null)?.status ?? null,
     },
     {
-      ...{ result: outcome.result, offset: outcome.offset, timestamp: outcome.time },
+      result: outcome.result,
+      offset: outcome.offset,
+      timestamp: outcome.time,
       kind: content.kind === 'reverse' ? 'reversal' : content.kind,
-      ...{ balancing: content.balancing, code: content.code, user_data: String(content.userData) },
+      balancing: content.balancing,
+      code: content.code,
+      user_data: String(content.userData),
       metadata: Buffer.from(content.metadata, 'hex').toString('base64'),
-      ...{ timeout: content.timeoutMs, effective: content.effective, imported: content.imported },
-      ...{ refersTo: content.to, hold: hold?.status ?? null },
+      timeout: content.timeoutMs,
+      effective: content.effective,
+      imported: content.imported,
+      refersTo: content.to,
+      hold: hold?.status ?? null,
     },
     `the transfer ${id} at node ${node + 1}`,
   );
@@ -112,7 +123,7 @@ function expectParties(
   json: Json,
   debit: ModelAccount | undefined,
   credit: ModelAccount | undefined,
-  { moved }: Remembered,
+  { moved }: StoredTransfer,
   id: string,
 ): void {
   expectEqual(
@@ -123,7 +134,7 @@ function expectParties(
 }
 
 /** Reads the lists page by page. Any node with a projection could serve a page, but this cluster has only one. */
-async function expectLists({ doors, model }: DoorsHistory): Promise<void> {
+async function expectLists({ doors, model }: ApiHistory): Promise<void> {
   const found: string[] = [];
   let token = '';
   do {
@@ -142,7 +153,7 @@ async function expectLists({ doors, model }: DoorsHistory): Promise<void> {
 }
 
 async function expectPast(
-  { doors, draw }: DoorsHistory,
+  { doors, draw }: ApiHistory,
   offset: number,
   posted: ReadonlyMap<string, bigint>,
 ): Promise<void> {
@@ -158,7 +169,7 @@ async function expectPast(
   );
 }
 
-async function expectStatement({ doors }: DoorsHistory, account: ModelAccount): Promise<void> {
+async function expectStatement({ doors }: ApiHistory, account: ModelAccount): Promise<void> {
   const path = `/api/v1/accounts/${encodeURIComponent(account.name)}/statement?page_size=1000`;
   const { json } = await doors.request(WITH_ROWS, 'GET', path);
   const entries = json['entries'] as { change: string }[];

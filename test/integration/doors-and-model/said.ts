@@ -1,13 +1,13 @@
 /** An API-independent description of transfers, and its conversion to commands for the model. */
 import {
   type AccountRef,
-  type GroupPlace,
+  type TransactionPosition,
   type ReferringCommand,
   type TransferCommand,
 } from '../../../src/ledger/commands/commands';
 import { type TransferId } from '../../../src/ledger/commands/identifiers';
 
-export interface Said {
+export interface TransferRequest {
   readonly id: string;
   readonly kind: 'plain' | 'pending' | 'post' | 'void' | 'reverse';
   /** Id of the transfer that this one posts, voids or reverses; empty if there is none. */
@@ -32,7 +32,7 @@ export interface Said {
 /** The transfers of one transaction, or a single standalone transfer. */
 export interface Unit {
   readonly group: string;
-  readonly transfers: readonly Said[];
+  readonly transfers: readonly TransferRequest[];
 }
 
 export type TransferCommandSaid = TransferCommand | ReferringCommand;
@@ -56,11 +56,17 @@ export function commandsOf(unit: Unit): TransferCommandSaid[] {
   );
 }
 
-export function commandOf(said: Said, group?: GroupPlace): TransferCommandSaid {
+export function commandOf(said: TransferRequest, group?: TransactionPosition): TransferCommandSaid {
   const ref = (name: string): AccountRef | undefined => (name === '' ? undefined : { name });
   const rest = {
-    ...{ id: idOf(said.id), ledger: said.ledger, code: said.code, userData: said.userData, group },
-    ...{ metadata: Buffer.from(said.metadata), effectiveTime: said.effectiveTime, importedTime: said.importedTime },
+    id: idOf(said.id),
+    ledger: said.ledger,
+    code: said.code,
+    userData: said.userData,
+    group,
+    metadata: Buffer.from(said.metadata),
+    effectiveTime: said.effectiveTime,
+    importedTime: said.importedTime,
   };
   const [debit, credit] = [ref(said.from), ref(said.to)];
   const amount = said.amount === '' ? undefined : { text: said.amount };

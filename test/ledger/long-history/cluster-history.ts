@@ -21,8 +21,8 @@ import { expectEqual } from './agreement';
 import { Operations } from './operations';
 
 /** The timeout is long because a projection may have to catch up with the whole history on a busy machine. */
-const PATIENCE = 900_000;
-const SUBMIT_MILLIS = 60_000;
+const TIMEOUT_MS = 900_000;
+const SUBMIT_TIMEOUT_MS = 60_000;
 const ATTEMPTS = 10;
 const IN_FLIGHT = 8;
 const READ_BYTES = 4 << 20;
@@ -62,8 +62,8 @@ export class ClusterHistory {
       await history.startAll();
       await history.submitAll(operations, progress);
       progress(`${history.sent} operations were submitted; the nodes come to agree`);
-      const hash = await history.agreed();
-      return await history.hold(hash, progress);
+      const hash = await history.waitForConvergence();
+      return await history.verifyAgainstModel(hash, progress);
     } finally {
       await history.client?.close();
       await history.cluster?.stopAll();
@@ -83,7 +83,7 @@ export class ClusterHistory {
     this.cluster = await DamagedCluster.at(this.folder, FLAGS);
     for (let n = 0; n < NODES; n++) await this.start(n, n === 0);
     this.client = await this.cluster.client([0, 1]);
-    await until('three voters', PATIENCE, async () => {
+    await until('three voters', TIMEOUT_MS, async () => {
       const members = await this.client.members();
       return members.filter(({ suffrage }) => suffrage === 'voter').length === NODES;
     });
@@ -110,7 +110,7 @@ export class ClusterHistory {
     await this.start(away);
     progress(`${this.sent} operations; it is back`);
     await this.submitUntil((operations * 5) / 6);
-    await until('its leadership', PATIENCE, async () => {
+    await until('its leadership', TIMEOUT_MS, async () => {
       await this.client.transferLeadership(`node-${away + 1}`);
       return true;
     });
@@ -136,7 +136,7 @@ export class ClusterHistory {
     const request = { type: 1, kind: 'records', chunk, count, subject: '' } as const;
     for (let attempt = 1; ; attempt++) {
       try {
-        await writes.submit(request, SUBMIT_MILLIS);
+        await writes.submit(request, SUBMIT_TIMEOUT_MS);
         return;
       } catch (error) {
         if (!(error instanceof NodeError) || error.code !== 'UNAVAILABLE' || attempt === ATTEMPTS) throw error;
@@ -145,9 +145,9 @@ export class ClusterHistory {
   }
 
   /** Waits until all nodes have the same state and no hold is waiting to expire. Returns the state hash. */
-  private async agreed(): Promise<string> {
+  private async waitForConvergence(): Promise<string> {
     let hash = '';
-    await until('one state on all nodes', PATIENCE, async () => {
+    await until('one state on all nodes', TIMEOUT_MS, async () => {
       const answers = await this.client.status({ stateHash: true });
       const groups = answers.flatMap(({ status }) => status?.groups[0] ?? []);
       const states = new Set(groups.map((one) => `${one.appliedIndex} ${one.stateHash}`));
@@ -161,12 +161,12 @@ export class ClusterHistory {
   }
 
   /** Compares the log, the nodes and their databases with the model. */
-  private async hold(hash: string, progress: (text: string) => void): Promise<ClusterTally> {
+  private async verifyAgainstModel(hash: string, progress: (text: string) => void): Promise<ClusterTally> {
     const state = new LedgerState(new Tables(0));
     const model = new ModelOfLog();
     const last = this.group(0).replica.appliedIndex;
     for (let index = 1; index <= last;) {
-      const batches = await this.group(0).projectionFeed.own(index, READ_BYTES);
+      const batches = await this.group(0).projectionFeed.localBatches(index, READ_BYTES);
       for (const { batch, outcomes } of batches) {
         model.take(batch, outcomes);
         applyEntry(state, batch);

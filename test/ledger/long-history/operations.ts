@@ -17,12 +17,12 @@ import {
 const ACCOUNTS = 24;
 const LEDGERS = ['USD', 'JPY', 'WEI', 'DEV'];
 /** Number of recent commands kept for retries, and of recent transfers kept for posts, voids and reversals. */
-const REMEMBERED = 400;
+const RECENT_COUNT = 400;
 
 /** Generates operations of every kind from a seed: new transfers, retries, transactions, posts, voids and reversals. */
 export class Operations {
-  private readonly said: Command[][] = [];
-  private readonly made: string[] = [];
+  private readonly recentCommands: Command[][] = [];
+  private readonly recentTransferIds: string[] = [];
   private readonly held: string[] = [];
   private next = 0;
   private state: number;
@@ -42,25 +42,25 @@ export class Operations {
   }
 
   /** Returns the commands of one batch: at most `maxUnits` single commands or whole transactions. */
-  batch(most = 300): Command[] {
+  batch(maxUnits = 300): Command[] {
     const commands: Command[] = [];
-    for (let left = 1 + this.below(most); left > 0; left--) commands.push(...this.unit());
+    for (let left = 1 + this.below(maxUnits); left > 0; left--) commands.push(...this.unit());
     return commands;
   }
 
   private unit(): Command[] {
     const dice = this.below(1000);
-    if (dice < 12) return this.again();
+    if (dice < 12) return this.retry();
     if (dice < 20) return [this.open()];
     if (dice < 30) return [this.change()];
     if (dice < 34) return [EXPIRE];
     const unit = dice < 60 ? this.group() : [this.transfer()];
-    this.said[this.below(REMEMBERED)] = unit;
+    this.recentCommands[this.below(RECENT_COUNT)] = unit;
     return unit;
   }
 
-  private again(): Command[] {
-    const unit = this.said[this.below(REMEMBERED)];
+  private retry(): Command[] {
+    const unit = this.recentCommands[this.below(RECENT_COUNT)];
     if (unit === undefined) return [EXPIRE];
     const [only] = unit;
     if (only?.kind === 'transfer' && only.group !== undefined && unit.length > 1 && this.below(4) === 0) {
@@ -74,7 +74,7 @@ export class Operations {
 
   private group(): Command[] {
     const members = Array.from({ length: 1 + this.below(4) }, () => this.transfer());
-    const [known] = this.said[this.below(REMEMBERED)] ?? [];
+    const [known] = this.recentCommands[this.below(RECENT_COUNT)] ?? [];
     if (known?.kind === 'transfer' && this.below(6) === 0) members.push(known);
     return linked(this.id(), ...members);
   }
@@ -88,24 +88,24 @@ export class Operations {
     const to = this.account(this.below(50) === 0 ? 'USD' : ledger);
     const metadata = Buffer.alloc(this.next % 3 === 0 ? this.next % 250 : 0, id);
     const options = { id, from, to, amount: this.amount(ledger), ledger, code: this.below(3), metadata };
-    this.made[this.below(REMEMBERED)] = id;
+    this.recentTransferIds[this.below(RECENT_COUNT)] = id;
     if (dice < 35)
       return transfer({ ...options, ...(this.below(9) === 0 ? { effectiveTime: 1 + this.below(999) } : {}) });
     const flags = dice < 40 ? 8 : 0;
     if (dice < 40) return transfer({ ...options, flags, importedTime: this.below(2) * 7 });
-    this.held[this.below(REMEMBERED / 4)] = id;
+    this.held[this.below(RECENT_COUNT / 4)] = id;
     return pending({ ...options, flags: this.below(8) === 0 ? 8 : 0, timeoutMs: this.below(3) * this.below(40) });
   }
 
   private referring(id: string, dice: number): Command {
     const isReversal = dice >= 92;
-    const hold = this.below(5) === 0 ? undefined : this.held[this.below(REMEMBERED / 4)];
+    const hold = this.below(5) === 0 ? undefined : this.held[this.below(RECENT_COUNT / 4)];
     const to = isReversal ? this.earlier() : (hold ?? this.earlier());
     const part = {
       ...(this.below(4) === 0 ? { amount: BigInt(1 + this.below(200)) } : {}),
       ...(this.below(15) === 0 ? { from: this.account('USD') } : {}),
     };
-    this.made[this.below(REMEMBERED)] = id;
+    this.recentTransferIds[this.below(RECENT_COUNT)] = id;
     if (dice < 85) return post({ id, to, ...part });
     return isReversal ? reversal({ id, to, ...part }) : voids({ id, to });
   }
@@ -141,7 +141,7 @@ export class Operations {
   }
 
   private earlier(): string {
-    return this.made[this.below(REMEMBERED)] ?? 'nothing';
+    return this.recentTransferIds[this.below(RECENT_COUNT)] ?? 'nothing';
   }
 
   /**

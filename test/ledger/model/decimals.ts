@@ -1,7 +1,7 @@
 /** Simple, unoptimised conversions between decimal text and minor units. */
 import { type AmountSpec } from '../../../src/ledger/commands/command-codec';
 
-export const LARGEST = 10n ** 38n - 1n;
+export const MAX_AMOUNT = 10n ** 38n - 1n;
 
 interface Decimal {
   coefficient: bigint;
@@ -19,18 +19,18 @@ export function strip(text: string): string {
   return `${whole.replace(/^0+/, '')}.${fraction.replace(/0+$/, '')}`;
 }
 
-export type AmountFault = 'amount_precision' | 'amount_too_large';
+export type AmountError = 'amount_precision' | 'amount_too_large';
 
-export function toMinor({ coefficient, digits }: Decimal, scale: number, halfUp: boolean): bigint | AmountFault {
+export function toMinor({ coefficient, digits }: Decimal, scale: number, halfUp: boolean): bigint | AmountError {
   const divisor = 10n ** BigInt(Math.max(digits - scale, 0));
   const scaled = coefficient * 10n ** BigInt(Math.max(scale - digits, 0));
-  if (scaled / divisor > LARGEST) return 'amount_too_large';
+  if (scaled / divisor > MAX_AMOUNT) return 'amount_too_large';
   if (scaled % divisor !== 0n && !halfUp) return 'amount_precision';
   const minor = scaled / divisor + (2n * (scaled % divisor) >= divisor && divisor > 1n ? 1n : 0n);
-  return minor > LARGEST ? 'amount_too_large' : minor;
+  return minor > MAX_AMOUNT ? 'amount_too_large' : minor;
 }
 
 /** Converts an amount to a ledger's minor units, or returns the reason why it is invalid. */
-export function minorOf(amount: AmountSpec, ledger: { scale: number; halfUp: boolean }): bigint | AmountFault {
+export function minorOf(amount: AmountSpec, ledger: { scale: number; halfUp: boolean }): bigint | AmountError {
   return 'minor' in amount ? amount.minor : toMinor(readDecimal(amount.text), ledger.scale, ledger.halfUp);
 }

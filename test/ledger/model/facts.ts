@@ -68,7 +68,7 @@ export interface Content {
   imported: number;
 }
 
-export interface Remembered {
+export interface StoredTransfer {
   outcome: ModelOutcome;
   content: Content;
   debit: ModelAccount | undefined;
@@ -95,7 +95,7 @@ export interface ModelHold {
   status: 'pending' | 'posted' | 'voided' | 'expired';
 }
 
-export interface ModelGroup {
+export interface ModelTransaction {
   content: string;
   outcomes: ModelOutcome[];
 }
@@ -104,12 +104,12 @@ export interface Facts {
   ledgers: Map<string, ModelLedger>;
   /** In order of opening. The account at index n has handle n + 1. */
   accounts: ModelAccount[];
-  transfers: Map<string, Remembered>;
+  transfers: Map<string, StoredTransfer>;
   /** In order of creation. The hold at index n has number n + 1. */
   holds: ModelHold[];
   /** Holds by the id of the transfer that created them. */
   holdOf: Map<string, ModelHold>;
-  groups: Map<string, ModelGroup>;
+  groups: Map<string, ModelTransaction>;
 }
 
 export const BURNS = new Set([

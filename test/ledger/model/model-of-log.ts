@@ -27,7 +27,7 @@ export class ModelOfLog {
       const own = chunk.type === RecordType.Ledger ? commandsOf(chunk) : undefined;
       const base = isSystem ? -1 : baseOffset + commands.length;
       const nothing = Array.from({ length: chunk.count }, () => undefined);
-      expected.push(...(own && !own.some(isOfCatalog) ? this.model.applyAll(own, base, time) : nothing));
+      expected.push(...(own && !own.some(isCatalogCommand) ? this.model.applyAll(own, base, time) : nothing));
       commands.push(...(own ?? nothing));
     }
     if (outcomes.length === 0) return commands;
@@ -48,7 +48,7 @@ export class ModelOfLog {
 }
 
 /** Catalog commands move no money, and are never in the same batch as commands that do. */
-function isOfCatalog({ kind }: Command): boolean {
+function isCatalogCommand({ kind }: Command): boolean {
   return ['create_stream', 'delete_stream', 'place_group', 'commit_positions'].includes(kind);
 }
 

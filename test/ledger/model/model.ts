@@ -1,6 +1,6 @@
 import {
   type Command,
-  type GroupPlace,
+  type TransactionPosition,
   type LimitSpec,
   type ReferringCommand,
   type TransferCommand,
@@ -17,8 +17,8 @@ import {
   type ModelLedger,
   type ModelOutcome,
 } from './facts';
-import { rememberFacts } from './undo';
-import { decide, difference, find, shapeFault, type Decision } from './transfers';
+import { checkpointFacts } from './undo';
+import { decide, difference, find, validationError, type Decision } from './transfers';
 
 type Of<K extends Command['kind']> = Extract<Command, { kind: K }>;
 type AnyTransfer = TransferCommand | ReferringCommand;
@@ -165,7 +165,7 @@ export class Model {
   }
 
   private transfer(content: Content): ModelOutcome {
-    const misshapen = shapeFault(this.facts, content);
+    const misshapen = validationError(this.facts, content);
     if (misshapen !== undefined) return this.answer(misshapen);
     const first = this.facts.transfers.get(content.id);
     if (first !== undefined) {
@@ -229,7 +229,7 @@ export class Model {
     return outcome;
   }
 
-  private group({ id }: GroupPlace, members: readonly AnyTransfer[]): ModelOutcome[] {
+  private group({ id }: TransactionPosition, members: readonly AnyTransfer[]): ModelOutcome[] {
     const base = this.offset;
     const contents = members.map(contentOf);
     const text = JSON.stringify(contents, (_, value: unknown) => (typeof value === 'bigint' ? `${value}n` : value));
@@ -243,7 +243,7 @@ export class Model {
       if (known.content !== text) return each(() => this.answer('exists_with_different_transfers'));
       return known.outcomes.map((outcome) => ({ ...outcome, replayed: true }));
     }
-    const undo = rememberFacts(this.facts, contents);
+    const undo = checkpointFacts(this.facts, contents);
     const outcomes: ModelOutcome[] = [];
     for (const [i, content] of contents.entries()) {
       this.offset = base + i;

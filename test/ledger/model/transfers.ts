@@ -1,12 +1,12 @@
 import { type AccountRef } from '../../../src/ledger/commands/command-codec';
-import { LARGEST, minorOf, readDecimal, strip } from './decimals';
+import { MAX_AMOUNT, minorOf, readDecimal, strip } from './decimals';
 import {
   type Content,
   type Facts,
   type ModelAccount,
   type ModelHold,
   type ModelLedger,
-  type Remembered,
+  type StoredTransfer,
 } from './facts';
 
 /** The result of evaluating a transfer, and the effects that it would have. */
@@ -19,7 +19,7 @@ export interface Decision {
   /** The amount to move or hold. For a balancing transfer, it can be less than the requested amount. */
   amount: bigint;
   hold: ModelHold | undefined;
-  reversed: Remembered | undefined;
+  reversed: StoredTransfer | undefined;
 }
 
 export function find(facts: Facts, ref: AccountRef | undefined): ModelAccount | undefined {
@@ -28,13 +28,13 @@ export function find(facts: Facts, ref: AccountRef | undefined): ModelAccount | 
 }
 
 /** The parts of rule 1 (validation) that the random histories can violate. */
-export function shapeFault(facts: Facts, content: Content): string | undefined {
+export function validationError(facts: Facts, content: Content): string | undefined {
   const { amount, debit, credit } = content;
   if (amount !== undefined) {
     if ('text' in amount ? readDecimal(amount.text).coefficient === 0n : amount.minor === 0n) {
       return 'amount_must_not_be_zero';
     }
-    if ('minor' in amount && amount.minor > LARGEST) return 'amount_too_large';
+    if ('minor' in amount && amount.minor > MAX_AMOUNT) return 'amount_too_large';
     if ('text' in amount && (amount.text.split('.')[0] as string).length > 38) return 'amount_too_large';
   }
   if (debit === undefined || credit === undefined) return undefined;
@@ -58,11 +58,11 @@ export function decide(facts: Facts, content: Content, time: number): Decision {
     hold: undefined,
     reversed: undefined,
   };
-  decision.result = fault(facts, content, time, decision);
+  decision.result = firstError(facts, content, time, decision);
   return decision;
 }
 
-function fault(facts: Facts, content: Content, time: number, decision: Decision): string {
+function firstError(facts: Facts, content: Content, time: number, decision: Decision): string {
   const { debit, credit } = decision;
   const refers = content.to !== '';
   const opens = (ref: AccountRef | undefined): boolean =>
@@ -75,15 +75,15 @@ function fault(facts: Facts, content: Content, time: number, decision: Decision)
     return 'accounts_must_have_the_same_ledger';
   }
   if (content.imported > time) return 'imported_time_in_future';
-  if (content.kind === 'post' || content.kind === 'void') return holdFault(facts, content, time, decision);
-  const why = content.kind === 'reverse' ? reversalFault(facts, content, decision) : amountFault(content, decision);
+  if (content.kind === 'post' || content.kind === 'void') return holdError(facts, content, time, decision);
+  const why = content.kind === 'reverse' ? reversalError(facts, content, decision) : amountError(content, decision);
   if (why !== 'ok') return why;
   if (decision.debit?.closed === true) return 'debit_account_closed';
   if (decision.credit?.closed === true) return 'credit_account_closed';
-  return limitFault(content, decision);
+  return limitError(content, decision);
 }
 
-function amountFault(content: Content, decision: Decision): string {
+function amountError(content: Content, decision: Decision): string {
   if (content.amount === undefined) return 'ok';
   const minor = minorOf(content.amount, decision.ledger as ModelLedger);
   if (typeof minor === 'string') return minor;
@@ -93,7 +93,7 @@ function amountFault(content: Content, decision: Decision): string {
 }
 
 /** Copies the accounts and the ledger from the referenced transfer, unless the command specifies different accounts. */
-function takeOver(decision: Decision, from: ModelAccount, to: ModelAccount, different: string): string {
+function inheritAccounts(decision: Decision, from: ModelAccount, to: ModelAccount, different: string): string {
   const { debit = from, credit = to, ledger = from.ledger } = decision;
   if (debit !== from || credit !== to) return different;
   if (ledger !== from.ledger) return 'accounts_must_have_the_same_ledger';
@@ -101,15 +101,15 @@ function takeOver(decision: Decision, from: ModelAccount, to: ModelAccount, diff
   return 'ok';
 }
 
-function holdFault(facts: Facts, content: Content, time: number, decision: Decision): string {
+function holdError(facts: Facts, content: Content, time: number, decision: Decision): string {
   const target = facts.transfers.get(content.to);
   if (target === undefined || target.outcome.result !== 'ok') return 'pending_transfer_not_found';
   const hold = facts.holdOf.get(content.to);
   if (hold === undefined) return 'pending_transfer_not_pending';
-  const accounts = takeOver(decision, hold.debit, hold.credit, 'pending_transfer_has_different_accounts');
+  const accounts = inheritAccounts(decision, hold.debit, hold.credit, 'pending_transfer_has_different_accounts');
   if (accounts !== 'ok') return accounts;
   decision.minor = decision.amount = hold.amount;
-  const why = amountFault(content, decision);
+  const why = amountError(content, decision);
   if (why !== 'ok') return why;
   if (decision.amount > hold.amount) return 'pending_transfer_amount_exceeded';
   if (hold.status === 'posted' || hold.status === 'voided') return `pending_transfer_already_${hold.status}`;
@@ -118,22 +118,22 @@ function holdFault(facts: Facts, content: Content, time: number, decision: Decis
   return 'ok';
 }
 
-function reversalFault(facts: Facts, content: Content, decision: Decision): string {
+function reversalError(facts: Facts, content: Content, decision: Decision): string {
   const target = facts.transfers.get(content.to);
   if (target === undefined) return 'reversed_transfer_not_found';
   if (target.moved === 0n) return 'reversed_transfer_not_posted';
   const [from, to] = [target.credit as ModelAccount, target.debit as ModelAccount];
-  const accounts = takeOver(decision, from, to, 'reversed_transfer_has_different_accounts');
+  const accounts = inheritAccounts(decision, from, to, 'reversed_transfer_has_different_accounts');
   if (accounts !== 'ok') return accounts;
   decision.minor = decision.amount = target.moved;
-  const why = amountFault(content, decision);
+  const why = amountError(content, decision);
   if (why !== 'ok') return why;
   if (target.reversed + decision.amount > target.moved) return 'reversed_transfer_amount_exceeded';
   decision.reversed = target;
   return 'ok';
 }
 
-function limitFault(content: Content, decision: Decision): string {
+function limitError(content: Content, decision: Decision): string {
   const ledger = decision.ledger as ModelLedger;
   const empty = { min: ledger.min, max: ledger.max, debits: 0n, credits: 0n, debitsHeld: 0n, creditsHeld: 0n };
   const payer = decision.debit ?? empty;
@@ -147,11 +147,11 @@ function limitFault(content: Content, decision: Decision): string {
   if (payee.max !== undefined && received > payee.max) return 'exceeds_max_balance';
   const debits = payer.debits + payer.debitsHeld + decision.amount;
   const credits = payee.credits + payee.creditsHeld + decision.amount;
-  return debits > LARGEST || credits > LARGEST ? 'overflow' : 'ok';
+  return debits > MAX_AMOUNT || credits > MAX_AMOUNT ? 'overflow' : 'ok';
 }
 
 /** Rule 2: returns the first difference from the original transfer with this id, or undefined if there is none. */
-export function difference(facts: Facts, first: Remembered, content: Content): string | undefined {
+export function difference(facts: Facts, first: StoredTransfer, content: Content): string | undefined {
   const then = first.content;
   const kind = (one: Content): string => (one.kind === 'reverse' ? 'plain' : one.kind);
   if (kind(then) !== kind(content) || then.balancing !== content.balancing) return 'flags';
@@ -184,7 +184,7 @@ function sameAccount(
   return 'name' in thenRef ? thenRef.name === account.name : find(facts, thenRef) === account;
 }
 
-function sameAmount(facts: Facts, first: Remembered, content: Content): boolean {
+function sameAmount(facts: Facts, first: StoredTransfer, content: Content): boolean {
   const then = first.content.amount;
   const asked = content.amount;
   if (first.minor === undefined) {
@@ -195,7 +195,7 @@ function sameAmount(facts: Facts, first: Remembered, content: Content): boolean 
   const now = named ?? (find(facts, content.debit) ?? find(facts, content.credit))?.ledger;
   const ledger = first.ledger ?? now;
   const inMinor = (amount: Content['amount']): bigint | undefined => {
-    if (amount === undefined) return allOf(facts, content);
+    if (amount === undefined) return fullAmountOf(facts, content);
     if ('text' in amount && ledger === undefined) return undefined;
     const minor = minorOf(amount, ledger as ModelLedger);
     return typeof minor === 'bigint' ? minor : undefined;
@@ -205,7 +205,7 @@ function sameAmount(facts: Facts, first: Remembered, content: Content): boolean 
 }
 
 /** Returns the amount of a transfer that specifies none: the full amount of the referenced transfer. */
-function allOf(facts: Facts, content: Content): bigint | undefined {
+function fullAmountOf(facts: Facts, content: Content): bigint | undefined {
   if (content.kind === 'reverse') return facts.transfers.get(content.to)?.moved;
   return facts.holdOf.get(content.to)?.amount;
 }

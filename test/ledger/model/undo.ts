@@ -4,7 +4,7 @@ import { type Content, type Facts } from './facts';
  * Saves everything that the given transfers can change, and returns a function that restores it. Objects are restored
  * in place, because other objects refer to them.
  */
-export function rememberFacts(facts: Facts, contents: readonly Content[]): () => void {
+export function checkpointFacts(facts: Facts, contents: readonly Content[]): () => void {
   const { accounts, holdOf, holds, transfers } = facts;
   const known = contents.flatMap(({ to }) => [transfers.get(to), holdOf.get(to)]);
   const objects = [...accounts, ...known].filter((one) => one !== undefined);

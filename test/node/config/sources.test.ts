@@ -5,7 +5,7 @@ import { OPTIONS, environmentName } from '../../../src/node/config/option-table'
 import { mergeSources } from '../../../src/node/config/sources';
 import { OptionError } from '../../../src/node/config/units';
 
-const notBuilt = OPTIONS.filter((option) => option.notBuilt !== undefined);
+const notBuilt = OPTIONS.filter((option) => option.notImplemented !== undefined);
 
 describe('the sources of configuration', () => {
   let folder: string;
@@ -54,7 +54,7 @@ describe('the sources of configuration', () => {
   });
 
   test('each option has a variable and a key, with the meaning of its flag', () => {
-    for (const option of OPTIONS.filter((one) => one.notBuilt === undefined)) {
+    for (const option of OPTIONS.filter((one) => one.notImplemented === undefined)) {
       const isSwitch = option.kind === 'switch';
       const expected = isSwitch ? true : 'some text';
       const variable = environmentName(option.name);
@@ -94,7 +94,7 @@ describe('the sources of configuration', () => {
   });
 
   test.each(notBuilt.map((option) => option.name))('--%s is not built: refused from every source', (name) => {
-    const why = OPTIONS.find((option) => option.name === name)?.notBuilt as string;
+    const why = OPTIONS.find((option) => option.name === name)?.notImplemented as string;
     expect(() => mergeSources({ [name]: 'x' }, {}, undefined)).toThrow(new OptionError(`--${name}: ${why}`));
     const variable = environmentName(name);
     expect(() => mergeSources({}, { [variable]: 'x' }, undefined)).toThrow(new OptionError(`${variable}: ${why}`));

@@ -1,4 +1,4 @@
-import { GroupRounds } from '../../../src/node/groups/group-rounds';
+import { GroupNotifier } from '../../../src/node/groups/group-rounds';
 
 const GROUPS = Array.from({ length: 1_000 }, (_, group) => group);
 
@@ -26,7 +26,7 @@ class Turns {
 test('a few groups are told at once', () => {
   const turns = new Turns();
   const told: number[] = [];
-  new GroupRounds(() => GROUPS.slice(0, 10), turns).tell('gone', (group) => told.push(group));
+  new GroupNotifier(() => GROUPS.slice(0, 10), turns).notify('gone', (group) => told.push(group));
   expect(told).toEqual(GROUPS.slice(0, 10));
   expect(turns.isWaiting).toBe(false);
 });
@@ -34,7 +34,7 @@ test('a few groups are told at once', () => {
 test('many are told in several turns, each once', () => {
   const turns = new Turns();
   const told: number[] = [];
-  new GroupRounds(() => GROUPS, turns).tell('gone', (group) => told.push(group));
+  new GroupNotifier(() => GROUPS, turns).notify('gone', (group) => told.push(group));
   expect(told.length).toBeLessThan(GROUPS.length / 10);
   turns.runAll();
   expect(told).toEqual(GROUPS);
@@ -43,9 +43,9 @@ test('many are told in several turns, each once', () => {
 
 test('what happens again meanwhile, all are told once more', () => {
   const turns = new Turns();
-  const rounds = new GroupRounds(() => GROUPS, turns);
+  const rounds = new GroupNotifier(() => GROUPS, turns);
   const told: string[] = [];
-  const tell = (event: string): void => rounds.tell(event, (group) => told.push(`${event} ${group}`));
+  const tell = (event: string): void => rounds.notify(event, (group) => told.push(`${event} ${group}`));
   tell('lost');
   tell('gone');
   for (let times = 0; times < 3; times++) tell('lost');
@@ -57,8 +57,8 @@ test('what happens again meanwhile, all are told once more', () => {
 test('nobody is told after the end', () => {
   const turns = new Turns();
   const told: number[] = [];
-  const rounds = new GroupRounds(() => GROUPS, turns);
-  rounds.tell('gone', (group) => told.push(group));
+  const rounds = new GroupNotifier(() => GROUPS, turns);
+  rounds.notify('gone', (group) => told.push(group));
   const { length } = told;
   rounds.stop();
   turns.runAll();

@@ -39,7 +39,7 @@ describe('a backup of a node with streams', () => {
   afterAll(() => nodes.close(), 300_000);
 
   /** Starts a node on a restored directory, and checks that it has all data and accepts new writes. */
-  async function restoredIsWhole(source: BackupSource): Promise<Restored> {
+  async function expectCompleteRestore(source: BackupSource): Promise<Restored> {
     const others = new NodesInProcess();
     try {
       const restored = await restore({ ...quiet, source, dataDir: join(others.folder, 'r'), nodeName: 'r' });
@@ -58,14 +58,14 @@ describe('a backup of a node with streams', () => {
   }
 
   test('of the running node has all groups, and is restored with them', async () => {
-    const { verified } = await restoredIsWhole(await BackupReader.open(oneByOne(online)));
+    const { verified } = await expectCompleteRestore(await BackupReader.open(oneByOne(online)));
     expect(verified.groups?.map(({ records }) => records)).toEqual([RECORDS, RECORDS]);
     expect(verified.elsewhere).toBeUndefined();
   }, 300_000);
 
   test('of the stopped node does as well', async () => {
     const source = await DirectorySource.open(files, join(nodes.folder, 'a'), () => undefined);
-    await restoredIsWhole(await BackupReader.open(writeBackup(source)));
+    await expectCompleteRestore(await BackupReader.open(writeBackup(source)));
   }, 300_000);
 
   test('that is cut off between two groups says which groups are lost', async () => {

@@ -7,7 +7,7 @@ import { changeCatalog, eventually, portOf, produceOnce, valuesIn } from './stre
 
 const PARTITIONS = 6;
 /** Groups move one at a time, each in several one-second steps, which take longer on a busy machine. */
-const PATIENCE = 300_000;
+const TIMEOUT_MS = 300_000;
 
 describe('the groups of a stream, when nodes come and go', () => {
   const nodes = new NodesInProcess();
@@ -43,7 +43,7 @@ describe('the groups of a stream, when nodes come and go', () => {
         const isEven = Math.max(...counts) - Math.min(...counts) < 2;
         return isThere && isEven && counts.reduce((sum, count) => sum + count) === 3 * PARTITIONS && counts;
       },
-      PATIENCE,
+      TIMEOUT_MS,
     );
 
   beforeAll(async () => {
@@ -70,7 +70,7 @@ describe('the groups of a stream, when nodes come and go', () => {
     await changeCatalog(port('a'), { kind: 'create_stream', name: 'gone', partitions: 3 });
     const wanted = partitions('a').map(({ group }) => group);
     expect(wanted.some((group) => !has('a', group))).toBe(true);
-    const backup = await port('a').backup?.(PATIENCE);
+    const backup = await port('a').backup?.(TIMEOUT_MS);
     async function* bytes(): AsyncGenerator<Buffer, void, undefined> {
       let isFirst = true;
       for await (const piece of backup?.bytes ?? []) {
@@ -101,7 +101,7 @@ describe('the groups of a stream, when nodes come and go', () => {
   test('are not stuck when a node is removed while a group moves to it', async () => {
     await nodes.start('e', new Rules());
     const isGiven = () => partitions('a').some(({ members }) => members.includes(idOf('e')));
-    await eventually('the first group to be given to the new node', isGiven, PATIENCE);
+    await eventually('the first group to be given to the new node', isGiven, TIMEOUT_MS);
     await port('a').removeMember?.('e', 60_000);
     await nodes.stop('e');
     expect(await spread(['a', 'b', 'c'])).toEqual([PARTITIONS, PARTITIONS, PARTITIONS]);
@@ -132,7 +132,7 @@ describe('the groups of a stream, when nodes come and go', () => {
       const counts = (await leaders()).map(({ length }) => length);
       return counts.every((count) => count === PARTITIONS / 3) && counts;
     };
-    const led = await eventually('each node to lead two groups', look, PATIENCE);
+    const led = await eventually('each node to lead two groups', look, TIMEOUT_MS);
     expect(led).toEqual([2, 2, 2]);
   }, 600_000);
 });

@@ -64,7 +64,7 @@ describe('a backup of a ledger with several partitions', () => {
       const port = portOf(restored.node('r'));
       await eventually('the partitions', () => port.readiness().ready);
       await eventually('the end of what was under way', () =>
-        PAIRS.every((_, partition) => port.group(partition).ledger.crossingStarts().length === 0),
+        PAIRS.every((_, partition) => port.group(partition).ledger.crossTransferStarts().length === 0),
       );
       const there = await restored.client('r');
       const moved = await total(there, 1);

@@ -6,7 +6,7 @@ import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
 
 /** Generous, because a busy machine can be many times slower than an idle one. */
-const DEADLINE = 100_000;
+const TIMEOUT_MS = 100_000;
 const POLL = 10;
 
 /** Returns the service that the node's API servers call. */
@@ -17,9 +17,9 @@ export function portOf(node: LedgerNode): NodePort {
 /** Commits a catalog command, and waits until this node has applied it. */
 export async function changeCatalog(port: NodePort, command: Command): Promise<void> {
   const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
-  const { index, outcomes } = await port.submit({ type: 1, kind: 'system', chunk, count: 1, subject: '' }, DEADLINE);
+  const { index, outcomes } = await port.submit({ type: 1, kind: 'system', chunk, count: 1, subject: '' }, TIMEOUT_MS);
   expect(decodeOutcomeRow(outcomes, 0).result).toBe(ResultCode.OK);
-  await port.barrier({ level: 'AT_LEAST', token: port.tokenFor(index) }, DEADLINE);
+  await port.barrier({ level: 'AT_LEAST', token: port.tokenFor(index) }, TIMEOUT_MS);
 }
 
 export async function produce(group: GroupPort, ...values: string[]): Promise<number> {
@@ -28,7 +28,7 @@ export async function produce(group: GroupPort, ...values: string[]): Promise<nu
     values.map((value) => Buffer.from(value)),
   );
   const request = { type: 0, kind: 'records', chunk, count: values.length, subject: '' } as const;
-  return (await group.submit(request, DEADLINE)).baseOffset;
+  return (await group.submit(request, TIMEOUT_MS)).baseOffset;
 }
 
 /** Writes a unique value exactly once. If an election leaves the outcome unknown, the log is checked for the value. */
@@ -45,10 +45,10 @@ export async function produceOnce(group: GroupPort, value: string): Promise<numb
 }
 
 export async function valuesIn(group: GroupPort): Promise<string[]> {
-  const end = await group.leaderOffset(DEADLINE);
+  const end = await group.leaderOffset(TIMEOUT_MS);
   const values: string[] = [];
   while (values.length < end) {
-    const { records } = await group.readRecords(values.length, 1 << 20, DEADLINE);
+    const { records } = await group.readRecords(values.length, 1 << 20, TIMEOUT_MS);
     if (records.length === 0) throw new Error(`There is no record at offset ${values.length} of ${end}.`);
     values.push(...records.map(({ value }) => value.toString()));
   }
@@ -59,7 +59,7 @@ export async function valuesIn(group: GroupPort): Promise<string[]> {
 export async function eventually<T>(
   what: string,
   look: () => Promise<T> | T,
-  patience = DEADLINE,
+  patience = TIMEOUT_MS,
 ): Promise<NonNullable<T>> {
   const deadline = performance.now() + patience;
   for (let last: unknown; ;) {

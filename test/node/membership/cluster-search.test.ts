@@ -8,7 +8,7 @@ import { CLUSTER, gossiped, idOf, nameOf, rpcOf } from './members';
 const SELF = { name: 'self', nodeId: idOf(99) };
 
 /** The fake surroundings of a new node: the nodes that it sees through gossip, and their responses. */
-class Around {
+class FakeNeighbours {
   members: GossipMember[] = [];
   readonly answers = new Map<string, Introduction>();
   behind: { address: string; gossipAddr: string; clusterId: string }[] = [];
@@ -46,9 +46,9 @@ class Around {
       },
       neighbours,
       callers: () => this.callers,
-      durationMillis: 100,
+      durationMs: 100,
       signal: new AbortController().signal,
-      atEachTurn: () => (this.turns += 1),
+      onEachRound: () => (this.turns += 1),
       now: () => performance.now(),
       ...more,
     });
@@ -56,9 +56,9 @@ class Around {
 }
 
 describe('before a node begins a cluster', () => {
-  let around: Around;
+  let around: FakeNeighbours;
   beforeEach(() => {
-    around = new Around();
+    around = new FakeNeighbours();
   });
 
   test('it finds nobody', async () => {
@@ -68,7 +68,7 @@ describe('before a node begins a cluster', () => {
   test('it finds the cluster that misses it, though most of its members do not know yet', async () => {
     around.hears(1, CLUSTER, { knowsAsker: false });
     around.hears(2, CLUSTER, { knowsAsker: true });
-    expect(await around.look({ durationMillis: 60_000 })).toEqual({ kind: 'former_cluster', clusterId: CLUSTER });
+    expect(await around.look({ durationMs: 60_000 })).toEqual({ kind: 'former_cluster', clusterId: CLUSTER });
   });
 
   test('a cluster that has its address on a list, and nobody of its name, does not concern it', async () => {
@@ -81,7 +81,7 @@ describe('before a node begins a cluster', () => {
     const answer = { address: 'node:1', gossipAddr: '127.0.0.1:9301', clusterId: CLUSTER };
     around.behind = [answer];
     around.hears(1, CLUSTER, { knowsAsker: false });
-    expect(await around.look({ durationMillis: 60_000 })).toEqual({ kind: 'cluster_at_address', answer });
+    expect(await around.look({ durationMs: 60_000 })).toEqual({ kind: 'cluster_at_address', answer });
   });
 
   test('who calls from a cluster and does not say whether it means this node keeps it from beginning', async () => {
@@ -113,7 +113,7 @@ describe('before a node begins a cluster', () => {
 
   test('a stop ends it', async () => {
     const stop = new AbortController();
-    const looking = around.look({ signal: stop.signal, durationMillis: 60_000 });
+    const looking = around.look({ signal: stop.signal, durationMs: 60_000 });
     stop.abort();
     await expect(looking).rejects.toMatchObject({ name: 'AbortError' });
   });

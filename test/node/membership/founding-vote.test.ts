@@ -1,10 +1,10 @@
 import { setImmediate as turn } from 'node:timers/promises';
-import { firstConfiguration, type Founding } from '../../../src/node/membership/founding';
+import { firstConfiguration, type BootstrapPlan } from '../../../src/node/membership/founding';
 import {
   decodeVoteRecord,
-  FoundingVote,
+  BootstrapVote,
   NO_BALLOT,
-  proposeFounding,
+  proposeBootstrap,
   type Voter,
   type VoteRecord,
 } from '../../../src/node/membership/founding-vote';
@@ -22,11 +22,11 @@ const serverOf = (number: number): Server => ({ id: idOf(number), name: nameOf(n
  * Simulates nodes that vote over a network with arbitrary delays and losses, and that can crash at any time and keep
  * only their disks.
  */
-class Circle {
-  readonly decided = new Map<string, Founding>();
+class SimulatedVoters {
+  readonly decided = new Map<string, BootstrapPlan>();
   private readonly events: (() => void)[] = [];
   private readonly disks: VoteRecord[];
-  private readonly votes: FoundingVote[] = [];
+  private readonly votes: BootstrapVote[] = [];
   private readonly lives: number[];
   private clusters = 0;
   faulty = true;
@@ -45,7 +45,7 @@ class Circle {
   restart(node: number): void {
     const life = (this.lives[node]! += 1);
     const record = decodeVoteRecord(JSON.parse(JSON.stringify(this.disks[node])));
-    this.votes[node] = new FoundingVote(record, (fresh) => {
+    this.votes[node] = new BootstrapVote(record, (fresh) => {
       return new Promise((done) => {
         this.events.push(() => {
           if (this.lives[node] !== life) return;
@@ -58,7 +58,7 @@ class Circle {
 
   propose(node: number, round: number): void {
     const others = Array.from({ length: this.size }, (_, other) => other).filter((other) => other !== node);
-    void proposeFounding({
+    void proposeBootstrap({
       self: serverOf(node),
       vote: this.votes[node]!,
       others: others.map((other) => this.voter(other)),
@@ -104,7 +104,7 @@ async function run(seed: number): Promise<void> {
   const random = new SeededRandom(seed);
   const size = 1 + random.below(5);
   const quorum = Math.min(size, Math.floor(size / 2) + 1 + random.below(2));
-  const circle = new Circle(size, quorum, random);
+  const circle = new SimulatedVoters(size, quorum, random);
   for (let step = 0; step < 60 + random.below(200); step += 1) {
     if (random.chance(0.08)) circle.propose(random.below(size), random.below(3));
     if (random.chance(0.04)) circle.restart(random.below(size));

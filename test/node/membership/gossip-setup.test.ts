@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { tagsFault } from '../../../src/discovery/member';
+import { tagsValidationError } from '../../../src/discovery/member';
 import { nodeConfig, type NodeConfig, type RawOptions } from '../../../src/node/config/node-config';
 import { mergeSources } from '../../../src/node/config/sources';
 import { OptionError } from '../../../src/node/config/units';
@@ -15,11 +15,11 @@ describe('what a node says about itself', () => {
   test('is sound, with a cluster or without one', () => {
     const joining = gossipTags(configOf(), { clusterId: '', nodeId: idOf(1), partitions: 1 }, '127.0.0.1:1', 1);
     expect(joining).toMatchObject({ role: 'joining', name: 'n1', rpcAddr: '127.0.0.1:1', nonVoter: false });
-    expect(tagsFault(joining)).toBeUndefined();
+    expect(tagsValidationError(joining)).toBeUndefined();
     const source = { clusterId: CLUSTER, nodeId: idOf(1), partitions: 1 };
     const member = gossipTags(configOf({ 'non-voter': true }), source, '127.0.0.1:1', 1);
     expect(member).toMatchObject({ role: 'member', clusterId: CLUSTER, nonVoter: true, partitions: 1 });
-    expect(tagsFault(member)).toBeUndefined();
+    expect(tagsValidationError(member)).toBeUndefined();
   });
 });
 

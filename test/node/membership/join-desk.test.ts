@@ -1,4 +1,4 @@
-import { JoinDesk, type Adoption } from '../../../src/node/membership/join-desk';
+import { JoinService, type Adoption } from '../../../src/node/membership/join-desk';
 import { decodeJson, encodeJson } from '../../../src/group/peer-calls';
 import { StartupError } from '../../../src/platform/startup-error';
 import type { IncomingCall } from '../../../src/raft/transport';
@@ -16,11 +16,11 @@ const adopt = (rest: object = {}): IncomingCall =>
   call({ clusterId: CLUSTER, partitions: 1, nodeId: idOf(2), ...rest });
 const refuse = (rest: object = {}): IncomingCall => call({ nodeId: idOf(2), reason: 'the name is taken', ...rest });
 
-describe('JoinDesk', () => {
+describe('JoinService', () => {
   let clusterId: string;
   let saved: Adoption[];
   let save: (adoption: Adoption) => Promise<void>;
-  let desk: JoinDesk;
+  let desk: JoinService;
   const identity = () => ({ clusterId, nodeId: idOf(2), name: nameOf(2), rpcAddr: rpcOf(2), rulesVersion: 3 });
 
   beforeEach(() => {
@@ -30,7 +30,7 @@ describe('JoinDesk', () => {
       saved.push(adoption);
       clusterId = adoption.clusterId;
     };
-    desk = new JoinDesk({ identity, save: (adoption) => save(adoption) });
+    desk = new JoinService({ identity, save: (adoption) => save(adoption) });
   });
 
   test('says who it is to anyone', async () => {
@@ -49,7 +49,7 @@ describe('JoinDesk', () => {
 
   test('a member hears that it was removed; who is none, or is another, does not', async () => {
     let removed = 0;
-    const told = new JoinDesk({ identity, save: (adoption) => save(adoption), onRemoved: () => (removed += 1) });
+    const told = new JoinService({ identity, save: (adoption) => save(adoption), onRemoved: () => (removed += 1) });
     await expect(told.removed(call({ nodeId: idOf(2) }))).rejects.toMatchObject({ reason: 'NOT_JOINING' });
     clusterId = CLUSTER;
     await expect(told.removed(call({ nodeId: idOf(3) }))).rejects.toMatchObject({ reason: 'NOT_ME' });

@@ -12,14 +12,14 @@ test('only callers who have sampled their trace get spans', () => {
     expect(tracer.begin('call', [text])).toBeUndefined();
   }
   const call = tracer.begin('call', [`00-${trace}-${parent}-01`]);
-  call?.wrote(0, 7, { replicated: 3, applied: 1 });
+  call?.onApplied(0, 7, { replicated: 3, applied: 1 });
   call?.end('LATE');
   const [replicate, apply, whole] = spans;
   expect(whole).toMatchObject({ traceId: trace, parentSpanId: parent, name: 'call', error: 'LATE' });
   expect(replicate).toMatchObject({ name: 'replicate', parentSpanId: whole?.spanId, start: 996, end: 999 });
   expect(apply).toMatchObject({ name: 'apply', parentSpanId: whole?.spanId, start: 999, end: 1_000 });
   // Another node continues the trace under the same span.
-  tracer.resume(call?.parents ?? [])?.wrote(2, 9, { replicated: 3, applied: 1 });
+  tracer.resume(call?.parents ?? [])?.onApplied(2, 9, { replicated: 3, applied: 1 });
   const attributes = { 'ledger.group': 2, 'ledger.log.index': 9 };
   expect(spans[3]).toMatchObject({ traceId: trace, name: 'replicate', parentSpanId: whole?.spanId, attributes });
   expect(tracer.resume(['', 'junk'])).toBeUndefined();

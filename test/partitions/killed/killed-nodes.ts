@@ -11,9 +11,9 @@ import { ACCOUNTS, PARTITIONS, Payments } from './payments';
 
 const NODES = 3;
 /** Timeout for reaching a step. Under load, each step is reached many times a second. */
-const REACH_MILLIS = 20_000;
-const END_MILLIS = 30_000;
-const LOOK_MILLIS = 10;
+const REACH_TIMEOUT_MS = 20_000;
+const END_MS = 30_000;
+const LOOK_MS = 10;
 
 /**
  * Three real nodes with several partitions under load. Nodes are repeatedly killed at a step of a transfer, and
@@ -82,14 +82,14 @@ export class KilledNodes {
     writeFileSync(this.order, JSON.stringify({ ...moment, path }));
     for (const { pid } of cluster.nodes) if (pid !== undefined) process.kill(pid, 'SIGUSR2');
     const taken = `${path}.taken`;
-    const until = performance.now() + REACH_MILLIS;
+    const until = performance.now() + REACH_TIMEOUT_MS;
     const victim = (): number => {
       const name = existsSync(taken) ? readFileSync(taken, 'utf8') : '';
       return cluster.nodes.findIndex((node) => node.name === name && !node.isRunning);
     };
     while (victim() < 0) {
       if (performance.now() > until) return [];
-      await pause(LOOK_MILLIS);
+      await pause(LOOK_MS);
     }
     const node = victim();
     this.kills.set(moment, (this.kills.get(moment) ?? 0) + 1);
@@ -110,7 +110,7 @@ export class KilledNodes {
     const client = await LedgerClient.connect({ addresses: cluster.addresses });
     try {
       const partitions = Array.from({ length: PARTITIONS }, (_, partition) => partition);
-      await cluster.node(0).until('the end of all transfers', END_MILLIS, async () => {
+      await cluster.node(0).until('the end of all transfers', END_MS, async () => {
         const sagas = await Promise.all(partitions.map((partition) => client.sagas({ partition })));
         const { balances } = await client.balances(ACCOUNTS.flat());
         const isHeld = balances.some(({ creditsPending, debitsPending }) => !isZero(creditsPending + debitsPending));

@@ -1,16 +1,16 @@
 import { join } from 'node:path';
 import { firstRulesOf, LedgerMachine } from '../../../src/group/ledger-machine';
 import {
-  type CrossingCommand,
+  type CrossTransferCommand,
   decodeCommand,
-  type SettleCrossingCommand,
+  type SettleCrossTransferCommand,
 } from '../../../src/ledger/commands/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../../src/ledger/commands/outcome-row';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { type BalanceView, type LedgerReader } from '../../../src/ledger/reader';
 import { payloadOf } from '../../../src/log/batch';
 import { iterateChunks, RecordType } from '../../../src/log/chunk';
-import { auditLog, knownCommit, logFolder } from '../../../src/offline/log-audit';
+import { auditLog, findCommitIndex, listSegments } from '../../../src/offline/log-audit';
 import { NodeFiles } from '../../../src/platform/node-files';
 
 const WHOLE_CHECK = 2_000;
@@ -35,9 +35,9 @@ export class PartitionLog {
   static async read(dataDir: string, partition: number): Promise<PartitionLog> {
     const log = new PartitionLog(partition);
     const files = new NodeFiles();
-    const { segments } = await logFolder(files, join(dataDir, 'groups', String(partition), 'log'));
+    const { segments } = await listSegments(files, join(dataDir, 'groups', String(partition), 'log'));
     const options = { files, group: partition, segments };
-    const committed = await knownCommit(options);
+    const committed = await findCommitIndex(options);
     for await (const item of auditLog(options)) {
       if (item.kind !== 'batch') continue;
       if (item.header.index > committed) break;
@@ -61,12 +61,12 @@ export class PartitionLog {
         const isCommand = chunk.type === RecordType.Ledger && chunk.width === 0;
         const command = isCommand ? decodeCommand(chunk.record(i)) : undefined;
         if (!command?.kind.includes('_crossing')) continue;
-        this.noteStep(command as CrossingCommand, baseOffset + at, outcomes, at * OUTCOME_ROW_BYTES);
+        this.noteStep(command as CrossTransferCommand, baseOffset + at, outcomes, at * OUTCOME_ROW_BYTES);
       }
     }
   }
 
-  private noteStep(command: CrossingCommand, offset: number, outcomes: Buffer, row: number): void {
+  private noteStep(command: CrossTransferCommand, offset: number, outcomes: Buffer, row: number): void {
     const { result, replayed } = decodeOutcomeRow(outcomes, row);
     const isDone = result === ResultCode.OK;
     if (command.kind === 'settle_crossing' && isDone) this.noteEnd(command, command.posts);
@@ -75,7 +75,8 @@ export class PartitionLog {
     const isLate = replayed || result === ResultCode.PENDING_TRANSFER_NOT_FOUND;
     if (command.kind === 'reserve_crossing' && command.settles && !isLate) this.noteEnd(command, isDone);
     // A proposal moves no money, and neither does the decision about it.
-    const isProposal = command.kind === 'start_crossing' && command.spread !== undefined && !command.spread.proposal;
+    const isProposal =
+      command.kind === 'start_crossing' && command.multiPayer !== undefined && !command.multiPayer.proposal;
     if (replayed || isProposal) return;
     if (command.kind === 'start_crossing' && result === ResultCode.TRANSFER_UNDER_WAY) this.begun.add(offset);
     if (command.kind === 'decide_crossing' && result !== ResultCode.PENDING_TRANSFER_NOT_FOUND) {
@@ -84,7 +85,7 @@ export class PartitionLog {
   }
 
   /** Records how a transfer ended. The log may state this several times, but always with the same result. */
-  private noteEnd({ from, start }: Pick<SettleCrossingCommand, 'from' | 'start'>, posts: boolean): void {
+  private noteEnd({ from, start }: Pick<SettleCrossTransferCommand, 'from' | 'start'>, posts: boolean): void {
     const key = `${from} ${start}`;
     if ((this.settled.get(key) ?? posts) !== posts) this.findings.push(`transfer ${key} was posted and cancelled`);
     this.settled.set(key, posts);

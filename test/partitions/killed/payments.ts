@@ -10,7 +10,7 @@ import { burnsId, resultCodeByName } from '../../../src/ledger/commands/result-c
 import { SeededRandom } from '../../support/seeded-random';
 
 /** A request that a caller retries until it has the final result. Each of its transfers has an outcome. */
-interface Wish {
+interface ClientRequest {
   readonly transfers: readonly TransferInput[];
   readonly ask: (client: LedgerClient) => Promise<readonly TransferOutcome[]>;
 }
@@ -21,8 +21,8 @@ const FUNDS = 10_000n;
 const MAXIMUM = 12_000n;
 const CALLERS = 8;
 /** A call is retried after this timeout. Exceeding the retry limit below indicates a bug. */
-const CALL_MILLIS = 10_000;
-const MOST_REPEATS = 60;
+const CALL_TIMEOUT_MS = 10_000;
+const MAX_RETRIES = 60;
 /** Results that are not final, so the caller has to retry. */
 const OPEN = new Set(['transfer_under_way', 'partition_unavailable']);
 
@@ -54,7 +54,7 @@ export class Payments {
   ) {}
 
   static async begin(seed: number, addresses: readonly string[]): Promise<Payments> {
-    const options = { timeoutMs: CALL_MILLIS };
+    const options = { timeoutMs: CALL_TIMEOUT_MS };
     const all = [[...addresses], ...addresses.map((address) => [address])];
     const clients = await Promise.all(all.map((some) => LedgerClient.connect({ addresses: some, ...options })));
     const payments = new Payments(seed, clients);
@@ -105,13 +105,16 @@ export class Payments {
   }
 
   /** @returns the final outcomes */
-  private async do(wish: Wish, random: SeededRandom): Promise<readonly TransferOutcome[]> {
+  private async do(clientRequest: ClientRequest, random: SeededRandom): Promise<readonly TransferOutcome[]> {
     const isTwice = random.chance(0.1);
-    const asks = Array.from({ length: isTwice ? 2 : 1 }, () => this.insist(wish, this.anyClient(random)));
+    const asks = Array.from({ length: isTwice ? 2 : 1 }, () =>
+      this.retryUntilFinal(clientRequest, this.anyClient(random)),
+    );
     const [outcomes, others] = (await Promise.all(asks)) as [readonly TransferOutcome[], (readonly TransferOutcome[])?];
-    this.count(wish, outcomes);
-    if (others) this.compare(wish, outcomes, others);
-    if (random.chance(0.3)) this.compare(wish, outcomes, await this.insist(wish, this.anyClient(random)));
+    this.count(clientRequest, outcomes);
+    if (others) this.compare(clientRequest, outcomes, others);
+    if (random.chance(0.3))
+      this.compare(clientRequest, outcomes, await this.retryUntilFinal(clientRequest, this.anyClient(random)));
     return outcomes;
   }
 
@@ -144,7 +147,7 @@ export class Payments {
     return { id: `payment-${this.next++}`, debitAccount, creditAccount, amount };
   }
 
-  private drawGroup(random: SeededRandom): Wish {
+  private drawGroup(random: SeededRandom): ClientRequest {
     const from = random.chance(0.5) ? random.below(PARTITIONS) : undefined;
     const transfers = Array.from({ length: 2 + random.below(2) }, () => this.draw(random, from));
     const id = `group-${this.next++}`;
@@ -158,11 +161,14 @@ export class Payments {
   }
 
   /** Retries a request until its outcomes are final. */
-  private async insist(wish: Wish, client: LedgerClient): Promise<readonly TransferOutcome[]> {
+  private async retryUntilFinal(
+    clientRequest: ClientRequest,
+    client: LedgerClient,
+  ): Promise<readonly TransferOutcome[]> {
     let why = '';
-    for (let i = 0; i < MOST_REPEATS; i++) {
+    for (let i = 0; i < MAX_RETRIES; i++) {
       try {
-        const outcomes = await wish.ask(client);
+        const outcomes = await clientRequest.ask(client);
         const open = outcomes.find(({ result }) => OPEN.has(result));
         if (open === undefined) return outcomes;
         why = open.result;
@@ -173,21 +179,27 @@ export class Payments {
       // The node may be down, so pause to avoid retrying in a tight loop.
       await pause(100);
     }
-    throw new Error(`${nameOf(wish)} has no answer after ${MOST_REPEATS} calls; the last one ended with ${why}.`);
+    throw new Error(
+      `${nameOf(clientRequest)} has no answer after ${MAX_RETRIES} calls; the last one ended with ${why}.`,
+    );
   }
 
-  private count(wish: Wish, outcomes: readonly TransferOutcome[]): void {
+  private count(clientRequest: ClientRequest, outcomes: readonly TransferOutcome[]): void {
     outcomes.forEach(({ amountMoved, result }, i) => {
       this.answered += 1;
       if (result !== 'ok') return void (this.refused += 1);
       const amount = BigInt(amountMoved.replace('.', ''));
-      const { debitAccount = '', creditAccount = '' } = wish.transfers[i] as TransferInput;
+      const { debitAccount = '', creditAccount = '' } = clientRequest.transfers[i] as TransferInput;
       this.balances.set(debitAccount, (this.balances.get(debitAccount) as bigint) - amount);
       this.balances.set(creditAccount, (this.balances.get(creditAccount) as bigint) + amount);
     });
   }
 
-  private compare(wish: Wish, first: readonly TransferOutcome[], again: readonly TransferOutcome[]): void {
+  private compare(
+    clientRequest: ClientRequest,
+    first: readonly TransferOutcome[],
+    again: readonly TransferOutcome[],
+  ): void {
     this.askedAgain += 1;
     const isDone = first.every(({ result }) => result === 'ok');
     const isGroup = first.length > 1;
@@ -200,14 +212,16 @@ export class Payments {
       return keys.every((key) => outcome[key] === again[i]?.[key]);
     });
     if (isSame) return;
-    this.findings.push(`${nameOf(wish)} was answered ${JSON.stringify(first)}, and then ${JSON.stringify(again)}`);
+    this.findings.push(
+      `${nameOf(clientRequest)} was answered ${JSON.stringify(first)}, and then ${JSON.stringify(again)}`,
+    );
   }
 }
 
 type Payment = Required<Pick<TransferInput, 'id' | 'debitAccount' | 'creditAccount' | 'amount'>>;
 
 /** @param accounts the accounts of the referenced transfer */
-function alone(transfer: TransferInput, accounts: Partial<Payment> = {}): Wish {
+function alone(transfer: TransferInput, accounts: Partial<Payment> = {}): ClientRequest {
   const { debitAccount, creditAccount } = { ...accounts, ...transfer };
   return {
     transfers: [{ ...transfer, debitAccount, creditAccount }],
@@ -215,7 +229,7 @@ function alone(transfer: TransferInput, accounts: Partial<Payment> = {}): Wish {
   };
 }
 
-function nameOf({ transfers }: Wish): string {
+function nameOf({ transfers }: ClientRequest): string {
   return transfers.map(({ id }) => id).join(' and ');
 }
 

@@ -1,12 +1,12 @@
 import { formatMinor } from '../../../src/ledger/commands/amounts';
 import { type Command } from '../../../src/ledger/commands/command-codec';
 import { type AccountView } from '../../../src/ledger/reader';
-import { AFTER_ALL, balanceByEffect } from '../../../src/projection/history/balance-then';
+import { MAX_OFFSET, balanceByEffectiveOrder } from '../../../src/projection/history/balance-then';
 import { type HistoryDatabase } from '../../../src/projection/history/history-database';
 import { EmbeddedHistory } from '../../../src/projection/history/embedded-history';
 import { ServerHistory } from '../../../src/projection/history/server-history';
 import { readHeader } from '../../../src/log/batch';
-import { KINDS, makePlace, type TestPlace } from '../databases';
+import { KINDS, makeTestDatabase, type TestDatabase } from '../databases';
 import { randomFrom, uuid } from '../random-history';
 import { RunningProjector } from '../running-projector';
 import { DatedHistory } from './dated-history';
@@ -19,11 +19,11 @@ const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/history/bal
 const MINUTES = 600_000;
 const BATCHES = 60;
 /** Number of list positions at which each account's balance is checked. */
-const ASKED = testSize(50, 150);
+const SAMPLED_POSITIONS = testSize(50, 150);
 /** A query for this time or later covers everything. A record with such a time is malformed. */
-const NO_TIME_AFTER = 2 ** 53;
+const INFINITE_TIME = 2 ** 53;
 /** The latest effective time that a transfer can have. */
-const LAST_TIME = NO_TIME_AFTER - 1;
+const LAST_TIME = INFINITE_TIME - 1;
 const HOUR = 3_600_000_000;
 /** Timestamp of the first batch in a history. */
 const START = 1_700_000_000_000_000;
@@ -58,25 +58,31 @@ class CrowdedHistory extends DatedHistory {
     return {
       kind: 'transfer',
       id: { kind: 'uuid', bytes: uuid(this.nextCrowded++) },
-      ...{ debit: { name: 'bank' }, credit: { name: this.oneOf(['alice', 'bob']) } },
-      ...{ amount: { minor: BigInt(1 + Math.floor(this.draw() * 999)) }, ledger: 'USD', code: 0, userData: 0n },
-      ...{ metadata: Buffer.alloc(0), flags: 0, effectiveTime: moment },
+      debit: { name: 'bank' },
+      credit: { name: this.oneOf(['alice', 'bob']) },
+      amount: { minor: BigInt(1 + Math.floor(this.draw() * 999)) },
+      ledger: 'USD',
+      code: 0,
+      userData: 0n,
+      metadata: Buffer.alloc(0),
+      flags: 0,
+      effectiveTime: moment,
     };
   }
 }
 
 describe.each(KINDS)(`a balance by effective time in %s (${REPEAT})`, (kind) => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let projector: RunningProjector;
   let database: HistoryDatabase;
   const history = new CrowdedHistory(SEED);
 
   beforeAll(async () => {
-    place = await makePlace(kind);
+    place = await makeTestDatabase(kind);
     history.grow(BATCHES);
     const embedded = new EmbeddedHistory();
     database = place.target.kind === 'postgres' ? new ServerHistory(place.target.url) : embedded;
-    const opened = async (): ReturnType<TestPlace['open']> => {
+    const opened = async (): ReturnType<TestDatabase['open']> => {
       const own = await place.open();
       embedded.use(own);
       return own;
@@ -101,27 +107,40 @@ describe.each(KINDS)(`a balance by effective time in %s (${REPEAT})`, (kind) => 
       const past = new SlowPast(history);
       const account = history.state.reader.account(name) as AccountView;
       const entries = inOrder(past.of(account.handle, 'effective'), 'effective');
-      expect(entries.some(({ counts }) => counts === LAST_TIME)).toBe(true);
+      expect(entries.some(({ effectiveTime: counts }) => counts === LAST_TIME)).toBe(true);
       const last = ends().at(-1)!;
-      for (let i = 0; i < ASKED; i++) {
+      for (let i = 0; i < SAMPLED_POSITIONS; i++) {
         const entry = history.oneOf(entries);
-        const near = history.oneOf([entry.counts, entry.time, entry.counts - 1, entry.counts + 1, NO_TIME_AFTER, 1]);
-        const time = Math.min(near, NO_TIME_AFTER);
+        const near = history.oneOf([
+          entry.effectiveTime,
+          entry.time,
+          entry.effectiveTime - 1,
+          entry.effectiveTime + 1,
+          INFINITE_TIME,
+          1,
+        ]);
+        const time = Math.min(near, INFINITE_TIME);
         const offset = history.oneOf([-1, -1, entry.offset, entry.offset - 1, history.oneOf(entries).offset]);
-        const at = time === NO_TIME_AFTER && i % 2 === 0 ? { time, offset: AFTER_ALL } : { time, offset };
+        const at = time === INFINITE_TIME && i % 2 === 0 ? { time, offset: MAX_OFFSET } : { time, offset };
         const reflected = history.oneOf([last, history.oneOf(ends())]);
-        const found = await balanceByEffect(database, 0, account.handle, at, reflected);
+        const found = await balanceByEffectiveOrder(database, 0, account.handle, at, reflected);
         const sums = past.balance(
           account,
-          ({ counts, offset: own }) =>
+          ({ effectiveTime: counts, offset: own }) =>
             own <= reflected && (counts < at.time || (counts === at.time && own <= at.offset)),
         );
         const text = (minor: bigint): string => formatMinor(minor, account.ledger.scale);
         expect({ at, reflected, balance: found?.balance, offset: found?.offset }).toEqual({
-          ...{ at, reflected, offset: reflected },
+          at,
+          reflected,
+          offset: reflected,
           balance: {
-            ...{ debitsPosted: text(sums.debits), creditsPosted: text(sums.credits), posted: text(sums.posted) },
-            ...{ debitsPending: null, creditsPending: null, available: null },
+            debitsPosted: text(sums.debits),
+            creditsPosted: text(sums.credits),
+            posted: text(sums.posted),
+            debitsPending: null,
+            creditsPending: null,
+            available: null,
           },
         });
       }

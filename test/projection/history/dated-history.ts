@@ -42,17 +42,28 @@ export class DatedHistory extends RandomHistory {
     return {
       kind: 'transfer',
       id: { kind: 'uuid', bytes: id },
-      ...{ debit: { name: 'bank' }, credit: { name: this.chance() < 0.7 ? 'alice' : 'bob' } },
-      ...{ amount: { minor: BigInt(1 + this.upTo(9_999)) }, ledger: 'USD', code: this.upTo(3), userData: 0n },
-      ...{ metadata: Buffer.alloc(0), flags: 0, effectiveTime },
+      debit: { name: 'bank' },
+      credit: { name: this.chance() < 0.7 ? 'alice' : 'bob' },
+      amount: { minor: BigInt(1 + this.upTo(9_999)) },
+      ledger: 'USD',
+      code: this.upTo(3),
+      userData: 0n,
+      metadata: Buffer.alloc(0),
+      flags: 0,
+      effectiveTime,
     };
   }
 
   private toTheBank(): PackedTransfer {
     const handle = (name: string): number => this.state.reader.account(name)?.handle ?? 0;
     return {
-      ...{ id: uuid(this.nextDated++), debitHandle: handle('alice'), creditHandle: handle('bank') },
-      ...{ amount: BigInt(1 + this.upTo(50)), userData: 0n, code: 1, flags: 0 },
+      id: uuid(this.nextDated++),
+      debitHandle: handle('alice'),
+      creditHandle: handle('bank'),
+      amount: BigInt(1 + this.upTo(50)),
+      userData: 0n,
+      code: 1,
+      flags: 0,
     };
   }
 

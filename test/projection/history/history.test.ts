@@ -1,15 +1,15 @@
 import { formatMinor } from '../../../src/ledger/commands/amounts';
 import {
-  type HistoryQuestion,
+  type HistoryQuery,
   type PastTransfer,
-  type TransfersAnswer,
-  type TransfersQuestion,
+  type PastTransfersResult,
+  type PastTransfersQuery,
 } from '../../../src/ledger/history';
-import { HistoryDesk } from '../../../src/projection/history/history-desk';
+import { HistoryService } from '../../../src/projection/history/history-desk';
 import { EmbeddedHistory } from '../../../src/projection/history/embedded-history';
 import { ServerHistory } from '../../../src/projection/history/server-history';
 import { type AccountView } from '../../../src/ledger/reader';
-import { KINDS, makePlace, type TestPlace } from '../databases';
+import { KINDS, makeTestDatabase, type TestDatabase } from '../databases';
 import { RunningProjector } from '../running-projector';
 import { DatedHistory } from './dated-history';
 import { inOrder, type SlowEntry, SlowPast } from './slow-history';
@@ -22,28 +22,28 @@ const MINUTES = 240_000;
 const PATIENCE = 60_000;
 const BATCHES = testSize(25, 100);
 /** Number of points in time at which every account is checked. */
-const ASKED = testSize(3, 12);
+const SAMPLED_TIMES = testSize(3, 12);
 
 describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
-  let place: TestPlace;
+  let place: TestDatabase;
   let projector: RunningProjector;
-  let desk: HistoryDesk;
+  let desk: HistoryService;
   let close: () => Promise<void>;
   const history = new DatedHistory(SEED);
   let past: SlowPast;
   let accounts: readonly AccountView[];
 
-  function ask<Q extends HistoryQuestion>(question: Q, index = history.lastIndex): ReturnType<typeof desk.ask<Q>> {
-    return desk.ask(question, { index, offset: -1 }, PATIENCE);
+  function ask<Q extends HistoryQuery>(question: Q, index = history.lastIndex): ReturnType<typeof desk.execute<Q>> {
+    return desk.execute(question, { index, offset: -1 }, PATIENCE);
   }
 
   // A page is much slower in the embedded database, so it uses fewer and larger pages, except in the nightly run.
   const pageFactor = kind === 'embedded' ? testSize(3, 1) : 1;
-  const list = ({ limit, ...question }: Partial<TransfersQuestion>): Promise<TransfersAnswer> =>
+  const list = ({ limit, ...question }: Partial<PastTransfersQuery>): Promise<PastTransfersResult> =>
     ask({ kind: 'transfers', by: 'posting', limit: limit === undefined ? 1000 : limit * pageFactor, ...question });
 
   /** Fetches all pages, each starting at the position where the previous one ended. */
-  async function pages(question: Partial<TransfersQuestion>, onPage?: () => void): Promise<PastTransfer[]> {
+  async function pages(question: Partial<PastTransfersQuery>, onPage?: () => void): Promise<PastTransfer[]> {
     const all: PastTransfer[] = [];
     let page = await list(question);
     for (;;) {
@@ -55,20 +55,20 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
   }
 
   beforeAll(async () => {
-    place = await makePlace(kind);
+    place = await makeTestDatabase(kind);
     history.grow(BATCHES);
     history.expireOneHold();
     past = new SlowPast(history);
     accounts = history.state.reader.accountsFrom(1, Number.MAX_SAFE_INTEGER);
     const embedded = new EmbeddedHistory();
     const database = place.target.kind === 'postgres' ? new ServerHistory(place.target.url) : embedded;
-    const opened = async (): ReturnType<TestPlace['open']> => {
+    const opened = async (): ReturnType<TestDatabase['open']> => {
       const own = await place.open();
       embedded.use(own);
       return own;
     };
     projector = new RunningProjector({ ...place, open: opened }, history);
-    desk = new HistoryDesk(database, 0, () => performance.now());
+    desk = new HistoryService(database, 0, () => performance.now());
     close = () => database.close();
     await projector.reaches(history.lastIndex);
   }, MINUTES);
@@ -80,7 +80,9 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
   }, MINUTES);
 
   const points = (): number[] =>
-    Array.from({ length: ASKED }, (_, i) => Math.max(1, Math.floor((history.lastIndex * (i + 1)) / ASKED)));
+    Array.from({ length: SAMPLED_TIMES }, (_, i) =>
+      Math.max(1, Math.floor((history.lastIndex * (i + 1)) / SAMPLED_TIMES)),
+    );
 
   test(
     'knows the balance of every account after any record, as a replay up to there has it',
@@ -118,16 +120,20 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
     async () => {
       for (const name of ['alice', 'bank']) {
         const account = history.state.reader.account(name)!;
-        const times = past.of(account.handle, 'effective').map(({ counts }) => counts);
-        const asked = times.filter((_, i) => i % Math.ceil(times.length / ASKED) === 0);
+        const times = past.of(account.handle, 'effective').map(({ effectiveTime: counts }) => counts);
+        const asked = times.filter((_, i) => i % Math.ceil(times.length / SAMPLED_TIMES) === 0);
         for (const time of [1, ...asked, ...asked.map((each) => each - 1), 2 ** 52]) {
           const answer = await ask({ kind: 'balance', account: account.handle, at: { time, by: 'effective' } });
-          const sums = past.balance(account, (entry) => entry.counts <= time);
+          const sums = past.balance(account, (entry) => entry.effectiveTime <= time);
           expect([time, answer.balance]).toEqual([
             time,
             {
-              ...{ debitsPosted: formatMinor(sums.debits, 2), creditsPosted: formatMinor(sums.credits, 2) },
-              ...{ debitsPending: null, creditsPending: null, posted: formatMinor(sums.posted, 2), available: null },
+              debitsPosted: formatMinor(sums.debits, 2),
+              creditsPosted: formatMinor(sums.credits, 2),
+              debitsPending: null,
+              creditsPending: null,
+              posted: formatMinor(sums.posted, 2),
+              available: null,
             },
           ]);
         }
@@ -138,7 +144,12 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
 
   const shown = (transfers: readonly PastTransfer[]): object[] =>
     transfers.map(({ offset, timestamp, moved, result, debitHandle, creditHandle }) => ({
-      ...{ offset, timestamp, moved, result, debitHandle, creditHandle },
+      offset,
+      timestamp,
+      moved,
+      result,
+      debitHandle,
+      creditHandle,
     }));
 
   const scaleOf = (entry: SlowEntry): number =>
@@ -146,8 +157,11 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
 
   const told = (entries: readonly SlowEntry[]): object[] =>
     entries.map((entry) => ({
-      ...{ offset: entry.offset, timestamp: entry.time, result: entry.result },
-      ...{ debitHandle: entry.debit, creditHandle: entry.credit },
+      offset: entry.offset,
+      timestamp: entry.time,
+      result: entry.result,
+      debitHandle: entry.debit,
+      creditHandle: entry.credit,
       moved: formatMinor(entry.moved, entry.moved === 0n ? (movedScale.get(entry.offset) ?? 0) : scaleOf(entry)),
     }));
 
@@ -182,11 +196,12 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
         const { fromTime, toTime } = middleOf(entries, by);
         const question = { by, account: account.handle, results: ['ok'], fromTime, toTime, limit: 11 };
         const first = await list(question);
-        const within = ({ counts, time }: SlowEntry): boolean => {
+        const within = ({ effectiveTime: counts, time }: SlowEntry): boolean => {
           const when = by === 'posting' ? time : counts;
           return when >= fromTime && when < toTime;
         };
-        const before = (end: number) => (entry: SlowEntry) => (by === 'posting' ? entry.time : entry.counts) < end;
+        const before = (end: number) => (entry: SlowEntry) =>
+          (by === 'posting' ? entry.time : entry.effectiveTime) < end;
         const text = (minor: bigint): string => formatMinor(minor, account.ledger.scale);
         expect(first.opening?.posted).toBe(text(past.balance(account, before(fromTime)).posted));
         expect(first.closing?.posted).toBe(text(past.balance(account, before(toTime)).posted));
@@ -223,7 +238,7 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
       // Expiries have no id.
       const named = all.filter(({ id }) => id !== '');
       const ids = named.filter((_, i) => i % 17 === 0).map(({ id }) => id);
-      const cases: [Partial<TransfersQuestion>, (transfer: PastTransfer) => boolean][] = [
+      const cases: [Partial<PastTransfersQuery>, (transfer: PastTransfer) => boolean][] = [
         [{ account: alice, side: 'debit' }, ({ debitHandle }) => debitHandle === alice],
         [{ account: alice, side: 'credit' }, ({ creditHandle }) => creditHandle === alice],
         [{ kinds: ['post', 'expiry', 'reversal'] }, (t) => ['post', 'expiry', 'reversal'].includes(t.kind)],
@@ -270,7 +285,7 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
         expect(meanwhile).toEqual(before);
         await projector.reaches(history.lastIndex);
       }
-      const ahead = desk.ask(
+      const ahead = desk.execute(
         { kind: 'balance', account: bank, at: { offset: 1 } },
         { index: history.lastIndex + 1, offset: -1 },
         200,
@@ -284,7 +299,7 @@ describe.each(KINDS)(`the past in %s (${REPEAT})`, (kind) => {
 function middleOf(entries: readonly SlowEntry[], by: 'posting' | 'effective'): { fromTime: number; toTime: number } {
   const at = (share: number): number => {
     const entry = entries[Math.floor(entries.length * share)];
-    return entry === undefined ? 1 : by === 'posting' ? entry.time : entry.counts;
+    return entry === undefined ? 1 : by === 'posting' ? entry.time : entry.effectiveTime;
   };
   return { fromTime: at(0.25), toTime: at(0.75) };
 }

@@ -13,7 +13,7 @@ export interface SlowEntry {
   readonly offset: number;
   readonly time: number;
   /** The effective time. */
-  readonly counts: number;
+  readonly effectiveTime: number;
   readonly debit: number;
   readonly credit: number;
   readonly moved: bigint;
@@ -48,9 +48,9 @@ export class SlowPast {
     );
   }
 
-  balance(account: AccountView, counts: (entry: SlowEntry) => boolean): Totals & { readonly posted: bigint } {
+  balance(account: AccountView, effectiveTime: (entry: SlowEntry) => boolean): Totals & { readonly posted: bigint } {
     const sums: Totals = { debits: 0n, credits: 0n, debitsPending: 0n, creditsPending: 0n };
-    for (const entry of this.entries.filter(counts)) {
+    for (const entry of this.entries.filter(effectiveTime)) {
       if (entry.debit === account.handle) {
         sums.debits += entry.moved;
         sums.debitsPending += entry.pending;
@@ -74,8 +74,10 @@ export class SlowPast {
     const sums = this.balance(account, (entry) => entry.offset <= offset);
     const { minBalance } = view;
     return {
-      ...{ debitsPosted: text(sums.debits), creditsPosted: text(sums.credits) },
-      ...{ debitsPending: text(sums.debitsPending), creditsPending: text(sums.creditsPending) },
+      debitsPosted: text(sums.debits),
+      creditsPosted: text(sums.credits),
+      debitsPending: text(sums.debitsPending),
+      creditsPending: text(sums.creditsPending),
       posted: text(sums.posted),
       available: minBalance === undefined ? null : text(sums.posted - sums.debitsPending - minBalance),
     };
@@ -93,14 +95,20 @@ export class SlowPast {
     const ends = effect === 'posted' || effect === 'posted_part' || effect === 'released';
     const released = ends ? (this.reader.hold(hold)?.amount ?? 0n) : 0n;
     return {
-      ...{ offset, time, counts: effective ?? time, debit: debitHandle, credit: creditHandle },
-      ...{ moved: amountMoved, pending: held - released, result: resultName(result) },
+      offset,
+      time,
+      effectiveTime: effective ?? time,
+      debit: debitHandle,
+      credit: creditHandle,
+      moved: amountMoved,
+      pending: held - released,
+      result: resultName(result),
     };
   }
 }
 
 export function inOrder(entries: readonly SlowEntry[], by: 'posting' | 'effective'): SlowEntry[] {
-  return [...entries].sort((a, b) => (by === 'posting' ? 0 : a.counts - b.counts) || a.offset - b.offset);
+  return [...entries].sort((a, b) => (by === 'posting' ? 0 : a.effectiveTime - b.effectiveTime) || a.offset - b.offset);
 }
 
 function datesOf(history: History, offsets: ReadonlySet<number>): Map<number, number> {

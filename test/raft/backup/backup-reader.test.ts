@@ -1,5 +1,5 @@
 import { BatchKind, readHeader } from '../../../src/log/batch';
-import { NOTHING_BEFORE } from '../../../src/log/continuity';
+import { INITIAL_BOUNDARY } from '../../../src/log/continuity';
 import { BackupError, BackupReader, type BackupSource, writeBackup } from '../../../src/raft/backup';
 import { BatchChain } from '../../support/batch-chain';
 
@@ -16,10 +16,20 @@ function source(): BackupSource {
   const parts = [batches.slice(0, 5), batches.slice(5)];
   return {
     header: {
-      ...{ clusterId: 'c'.repeat(32), nodeName: 'node-1', nodeId: 'a'.repeat(16), group: 0, partitions: 1 },
-      ...{ createdAt: 7, before: NOTHING_BEFORE, lastIndex: 10, nextOffset: 13, commitIndex: 9 },
+      clusterId: 'c'.repeat(32),
+      nodeName: 'node-1',
+      nodeId: 'a'.repeat(16),
+      group: 0,
+      partitions: 1,
+      createdAt: 7,
+      before: INITIAL_BOUNDARY,
+      lastIndex: 10,
+      nextOffset: 13,
+      commitIndex: 9,
       configuration: {
-        ...{ voters: ['a'.repeat(16)], votersOutgoing: [], learners: [] },
+        voters: ['a'.repeat(16)],
+        votersOutgoing: [],
+        learners: [],
         servers: [{ id: 'a'.repeat(16), name: 'node-1', rpcAddr: '127.0.0.1:8300' }],
       },
       snapshot: { index: 3, term: 1, bytes: SNAPSHOT.length },

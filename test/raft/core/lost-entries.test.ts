@@ -45,7 +45,7 @@ describe('a node whose log may have been longer', () => {
     expect(solo.core.status().mayHaveLost).toBe(true);
     solo.sync();
     expect(solo.core.status().mayHaveLost).toBe(false);
-    expect(solo.readies.filter((ready) => ready.lossSettled)).toHaveLength(1);
+    expect(solo.readies.filter((ready) => ready.lossRecovered)).toHaveLength(1);
   });
 
   test('and when an entry of a later term shows that what is missing was never committed', () => {
@@ -78,7 +78,7 @@ describe('a node whose log may have been longer', () => {
     const solo = new Solo([1, 2, 3], { mayHaveLost: { index: 5, term: 2 }, snapshotMeta: meta }, log);
     solo.turn();
     expect(solo.core.status().mayHaveLost).toBe(false);
-    expect(solo.readies[0]?.lossSettled).toBe(true);
+    expect(solo.readies[0]?.lossRecovered).toBe(true);
   });
 });
 

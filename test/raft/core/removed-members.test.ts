@@ -1,5 +1,5 @@
 import { decodeConfiguration, encodeConfiguration, type Configuration } from '../../../src/raft/core';
-import { configurationFault, MAX_REMOVED } from '../../../src/raft/core/configuration';
+import { configurationProblem, MAX_REMOVED } from '../../../src/raft/core/configuration';
 import { changedConfiguration } from '../../../src/raft/core/configuration-change';
 import { configuration, id, server } from './memory-log';
 
@@ -54,7 +54,7 @@ describe('who is removed for good', () => {
 
   test('a configuration that contradicts itself is refused', () => {
     const both = { ...three, removed: [{ id: id(2), name: 'x' }] };
-    expect(configurationFault(both)).toContain('both a member and removed');
+    expect(configurationProblem(both)).toContain('both a member and removed');
     expect(() => decodeConfiguration(Buffer.from(JSON.stringify(both)))).toThrow('both a member and removed');
     const strange = { ...three, removed: [{ id: 7, name: 'x' }] };
     expect(() => decodeConfiguration(Buffer.from(JSON.stringify(strange)))).toThrow('no node id and name');

@@ -10,7 +10,7 @@ class World {
 
   constructor(afterTicks = 5) {
     const rest = { afterTicks, isLinked: (peer: string) => !this.gone.has(peer) };
-    this.cluster = new Cluster(3, { options: { rest } });
+    this.cluster = new Cluster(3, { options: { quiescence: rest } });
     this.cluster.makeLeader(1);
     this.cluster.propose(1, 'a');
     this.untilAllRest(1, 2, 3);
@@ -28,7 +28,7 @@ class World {
   }
 
   untilAllRest(...nodes: number[]): void {
-    this.cluster.runUntil(() => nodes.every((n) => this.cluster.node(n).core.isResting), 'all rest');
+    this.cluster.runUntil(() => nodes.every((n) => this.cluster.node(n).core.isQuiescent), 'all rest');
   }
 
   private tell(lost: number): void {
@@ -114,8 +114,8 @@ test('a read wakes it only until it is answered', () => {
   const world = new World(100);
   const { cluster } = world;
   cluster.call(1, (core) => core.readIndex(7));
-  expect(cluster.node(1).core.isResting).toBe(false);
-  cluster.runUntil(() => [1, 2, 3].every((n) => cluster.node(n).core.isResting), 'all rest again', 20);
+  expect(cluster.node(1).core.isQuiescent).toBe(false);
+  cluster.runUntil(() => [1, 2, 3].every((n) => cluster.node(n).core.isQuiescent), 'all rest again', 20);
   expect(cluster.readies.flatMap(({ ready }) => ready.readStates).map(({ context }) => context)).toEqual([7]);
 });
 

@@ -1,4 +1,4 @@
-import { CatchUpPace } from '../../../src/raft/replica/catch-up-pace';
+import { CatchUpThrottle } from '../../../src/raft/replica/catch-up-pace';
 
 /** A manually advanced clock. A timer fires when the clock passes its due time. */
 class HandClock {
@@ -6,7 +6,7 @@ class HandClock {
   readonly waits: number[] = [];
   private timers: { readonly at: number; readonly task: () => void }[] = [];
 
-  monotonicMillis(): number {
+  monotonicMs(): number {
     return this.now;
   }
 
@@ -33,57 +33,57 @@ const MIB = 1 << 20;
 
 describe('the pace at which a peer that is behind is served', () => {
   const clock = new HandClock();
-  let pace = new CatchUpPace(clock, clock, MIB);
+  let pace = new CatchUpThrottle(clock, clock, MIB);
   beforeEach(() => {
     clock.waits.length = 0;
-    pace = new CatchUpPace(clock, clock, MIB);
+    pace = new CatchUpThrottle(clock, clock, MIB);
   });
 
   test('is no wait for a peer that got nothing', () => {
-    expect(pace.turn('a')).toBeUndefined();
+    expect(pace.untilAllowed('a')).toBeUndefined();
   });
 
   test('whoever asks again while it waits is loaded for once, from where it wants it last', async () => {
     const loaded: number[] = [];
     const load = (from: number): void => void loaded.push(from);
-    expect(pace.whenTurn('a', 1, load)).toBeUndefined();
+    expect(pace.whenAllowed('a', 1, load)).toBeUndefined();
     expect(loaded).toEqual([1]);
     pace.sent('a', MIB);
-    const turn = pace.whenTurn('a', 5, load);
-    for (const from of [6, 9, 8]) expect(pace.whenTurn('a', from, load)).toBeUndefined();
+    const turn = pace.whenAllowed('a', 5, load);
+    for (const from of [6, 9, 8]) expect(pace.whenAllowed('a', from, load)).toBeUndefined();
     clock.pass(999);
     await Promise.resolve();
     expect(loaded).toEqual([1]);
     clock.pass(1);
     await turn;
     expect(loaded).toEqual([1, 8]);
-    expect(pace.whenTurn('a', 9, load)).toBeUndefined();
+    expect(pace.whenAllowed('a', 9, load)).toBeUndefined();
     expect(loaded).toEqual([1, 8, 9]);
     expect(clock.timersLeft).toBe(0);
   });
 
   test('is as long as what it got takes', async () => {
     pace.sent('a', MIB / 2);
-    const turn = pace.turn('a');
+    const turn = pace.untilAllowed('a');
     expect(clock.waits).toEqual([500]);
-    expect(pace.turn('b')).toBeUndefined();
+    expect(pace.untilAllowed('b')).toBeUndefined();
     clock.pass(500);
     await turn;
     expect(clock.timersLeft).toBe(0);
-    expect(pace.turn('a')).toBeUndefined();
+    expect(pace.untilAllowed('a')).toBeUndefined();
   });
 
   test('counts the time that has passed by itself', () => {
     pace.sent('a', MIB);
     clock.pass(750);
-    void pace.turn('a');
+    void pace.untilAllowed('a');
     expect(clock.waits).toEqual([250]);
   });
 
   test('adds up what is sent ahead of its time', () => {
     pace.sent('a', MIB);
     pace.sent('a', MIB);
-    void pace.turn('a');
+    void pace.untilAllowed('a');
     expect(clock.waits).toEqual([2_000]);
   });
 
@@ -91,22 +91,22 @@ describe('the pace at which a peer that is behind is served', () => {
     pace.sent('a', MIB);
     clock.pass(3_600_000);
     pace.sent('a', MIB);
-    void pace.turn('a');
+    void pace.untilAllowed('a');
     expect(clock.waits).toEqual([1_000]);
   });
 
   test('is faster than the log grows', () => {
     pace.sent('a', 10 * MIB);
     pace.logGrew(5 * MIB);
-    expect(pace.turn('a')).toBeUndefined();
+    expect(pace.untilAllowed('a')).toBeUndefined();
     pace.sent('a', 10 * MIB);
     pace.logGrew(4 * MIB);
-    void pace.turn('a');
+    void pace.untilAllowed('a');
     expect(clock.waits).toEqual([2_000]);
   });
 
   test('has to be some bytes', () => {
-    expect(() => new CatchUpPace(clock, clock, 0)).toThrow(RangeError);
-    expect(() => new CatchUpPace(clock, clock, Number.NaN)).toThrow(RangeError);
+    expect(() => new CatchUpThrottle(clock, clock, 0)).toThrow(RangeError);
+    expect(() => new CatchUpThrottle(clock, clock, Number.NaN)).toThrow(RangeError);
   });
 });

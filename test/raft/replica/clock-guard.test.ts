@@ -2,7 +2,7 @@ import { ClockGuard } from '../../../src/raft/replica/clock-guard';
 import { ManualClock } from './manual-world';
 
 const LIMIT_MICROS = 2_000_000;
-const LIFE_MILLIS = 5_000;
+const LIFE_MS = 5_000;
 const SELF = 'a';
 
 describe('ClockGuard', () => {
@@ -10,7 +10,7 @@ describe('ClockGuard', () => {
   let guard: ClockGuard;
   beforeEach(() => {
     clock = new ManualClock();
-    guard = new ClockGuard(clock, LIMIT_MICROS, LIFE_MILLIS);
+    guard = new ClockGuard(clock, LIMIT_MICROS, LIFE_MS);
   });
 
   /** Reports a peer whose clock is `micros` behind the local clock. */
@@ -62,8 +62,8 @@ describe('ClockGuard', () => {
     ahead('c', 0);
     expect(trusted('b', 'c')).toBe(true);
     ahead('c', LIMIT_MICROS + 1);
-    clock.monotonic += LIFE_MILLIS;
-    clock.wall += 1_000 * LIFE_MILLIS;
+    clock.monotonic += LIFE_MS;
+    clock.wall += 1_000 * LIFE_MS;
     expect(trusted('b', 'c')).toBe(false);
     clock.monotonic += 1;
     expect(trusted('b', 'c')).toBe(true);

@@ -63,7 +63,7 @@ export class ReplicaCluster {
         saved.push(hardState);
         return new Promise((resolve) => setImmediate(resolve));
       },
-      lossSettled: () => Promise.resolve(),
+      lossRecovered: () => Promise.resolve(),
       send: (to, message) => this.deliver(id, to, message),
       snapshots: {
         send: () => Promise.resolve(undefined),
@@ -73,7 +73,7 @@ export class ReplicaCluster {
       scheduler: systemScheduler,
       random: systemRandom,
       limits,
-      timing: { tickMillis: 5, electionTicks: [20, 40], heartbeatTicks: 4 },
+      timing: { tickMs: 5, electionTicks: [20, 40], heartbeatTicks: 4 },
       events: quiet,
       listener: {
         applied: () => undefined,

@@ -19,14 +19,14 @@ describe('LogTime', () => {
 
   test('is the wall clock, where the log is older', () => {
     expect(now()).toBe(clock.wall);
-    time.endsAt(clock.wall);
+    time.setLastEntryTime(clock.wall);
     pass(5_000);
     expect(now()).toBe(clock.wall);
   });
 
   test('runs on slower from a log that is ahead, until the clock has caught up', () => {
     const ahead = clock.wall + HOUR;
-    time.endsAt(ahead);
+    time.setLastEntryTime(ahead);
     pass(60_000);
     expect(now()).toBe(ahead + 45_000_000);
     pass(3 * 3_600_000);
@@ -36,36 +36,36 @@ describe('LogTime', () => {
   });
 
   test('never goes back while entries come, however often', () => {
-    time.endsAt(clock.wall + HOUR);
+    time.setLastEntryTime(clock.wall + HOUR);
     let last = now();
     for (let entry = 0; entry < 10_000; entry++) {
       pass(entry % 3 === 0 ? 0.5 : 0);
       expect(now()).toBeGreaterThanOrEqual(last);
       last = Math.max(now(), last + 1);
-      time.endsAt(last);
+      time.setLastEntryTime(last);
     }
     expect(last).toBeGreaterThan(clock.wall + HOUR - 2_000_000);
   });
 
   test('an entry that did not take the clock does not hold it up', () => {
     const ahead = clock.wall + HOUR;
-    time.endsAt(ahead);
+    time.setLastEntryTime(ahead);
     pass(60_000);
-    time.endsAt(ahead + 1);
+    time.setLastEntryTime(ahead + 1);
     expect(now()).toBe(ahead + 45_000_000);
   });
 
   test('what was cut off the log leaves nothing behind', () => {
     const start = clock.wall;
-    time.endsAt(start);
-    time.endsAt(start + HOUR);
+    time.setLastEntryTime(start);
+    time.setLastEntryTime(start + HOUR);
     pass(1_000);
-    time.endsAt(start);
+    time.setLastEntryTime(start);
     expect(now()).toBe(clock.wall);
   });
 
   test('a clock that is not to be believed does not count, and time passes all the same', () => {
-    time.endsAt(clock.wall);
+    time.setLastEntryTime(clock.wall);
     const start = clock.wall;
     pass(1_000);
     clock.wall += HOUR;

@@ -88,7 +88,7 @@ export class LoneReplica {
         await this.voteDisk.write();
         this.saved.push(hardState);
       },
-      lossSettled: async () => undefined,
+      lossRecovered: async () => undefined,
       diskFull: () => this.diskFull,
       send: (_to, message) => void this.sent.push(message),
       snapshots: {
@@ -109,7 +109,7 @@ export class LoneReplica {
       },
       random: { next: () => 0 },
       limits: { ...DEFAULT_REPLICA_LIMITS, ...limits },
-      timing: { tickMillis: 10, electionTicks: [10, 20], heartbeatTicks: 2 },
+      timing: { tickMs: 10, electionTicks: [10, 20], heartbeatTicks: 2 },
       events: this.events,
       listener: {
         applied: (header) => {

@@ -9,7 +9,7 @@ export class ManualClock implements Clock {
     return this.wall;
   }
 
-  monotonicMillis(): number {
+  monotonicMs(): number {
     return this.monotonic;
   }
 }

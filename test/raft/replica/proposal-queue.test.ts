@@ -1,5 +1,5 @@
 import { ReplicaError } from '../../../src/raft/replica/errors';
-import { ProposalQueue, settle } from '../../../src/raft/replica/proposal-queue';
+import { ProposalQueue, rejectProposal } from '../../../src/raft/replica/proposal-queue';
 import { proposal, type SeenProposal, type Wanted } from './proposals';
 
 const LIMITS = { batchBytes: 100, batchRecords: 8, queueBytes: 1_000, queueProposals: 50 };
@@ -120,8 +120,8 @@ describe('ProposalQueue', () => {
 
   test('a proposal is settled once', () => {
     const one = proposal();
-    settle(one, new ReplicaError('STOPPING', 'first'));
-    settle(one, new ReplicaError('STOPPING', 'second'));
+    rejectProposal(one, new ReplicaError('STOPPING', 'first'));
+    rejectProposal(one, new ReplicaError('STOPPING', 'second'));
     expect(one.ending).toMatchObject({ message: 'first' });
   });
 });

@@ -2,7 +2,7 @@ import { ReplicaError } from '../../../src/raft/replica/errors';
 import { randomReadContext, ReadRounds } from '../../../src/raft/replica/read-rounds';
 import { SeededRandom } from '../../support/seeded-random';
 
-const RETRY_MILLIS = 100;
+const RETRY_MS = 100;
 const MAX_READERS = 4;
 
 type Ending = number | string | undefined;
@@ -14,7 +14,7 @@ class World {
     0,
     (context) => this.started.push(context),
     () => this.now,
-    RETRY_MILLIS,
+    RETRY_MS,
     MAX_READERS,
   );
 
@@ -64,10 +64,10 @@ describe('ReadRounds', () => {
 
   test('a round that is lost or refused is started again, together with those who came meanwhile', async () => {
     const [first, second] = [world.read(), world.read()];
-    world.now = RETRY_MILLIS - 1;
+    world.now = RETRY_MS - 1;
     world.rounds.tick();
     expect(world.started).toEqual([1]);
-    world.now = RETRY_MILLIS;
+    world.now = RETRY_MS;
     world.rounds.tick();
     expect(world.started).toEqual([1, 2]);
     world.rounds.confirmed(2, 7);
@@ -77,7 +77,7 @@ describe('ReadRounds', () => {
 
   test('the answer to a round that was given up says nothing: whoever joined later asked after it', async () => {
     const first = world.read();
-    world.now = RETRY_MILLIS;
+    world.now = RETRY_MS;
     const second = world.read();
     world.rounds.tick();
     world.rounds.confirmed(1, 42);
@@ -134,7 +134,7 @@ describe('ReadRounds', () => {
         randomReadContext(random),
         (context) => contexts.push(context),
         () => 0,
-        RETRY_MILLIS,
+        RETRY_MS,
         MAX_READERS,
       );
       const read = rounds.request(1);
@@ -152,7 +152,7 @@ describe('ReadRounds', () => {
       0,
       (context) => eager.confirmed(context, context * 10),
       () => 0,
-      RETRY_MILLIS,
+      RETRY_MS,
       MAX_READERS,
     );
     for (let reader = 0; reader < 10; reader += 1) answered.push(await eager.request(1));

@@ -1,6 +1,6 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CatchUpPace } from '../../../src/raft/replica/catch-up-pace';
+import { CatchUpThrottle } from '../../../src/raft/replica/catch-up-pace';
 import { CallError } from '../../../src/raft/transport';
 import { CONFIGURATION, SnapshottedGroup } from './snapshotted-group';
 import { CALLS, TransferEnd as End } from './transfer-end';
@@ -192,7 +192,7 @@ describe('SnapshotTransfer', () => {
       queueMicrotask(task);
       return () => undefined;
     };
-    const pace = new CatchUpPace({ monotonicMillis: () => now }, { every }, MIB);
+    const pace = new CatchUpThrottle({ monotonicMs: () => now }, { every }, MIB);
     const paced = await End.open('00000000000000c3', peers, undefined, pace);
     paced.onTheWay = (_method, body) => {
       now += callMillis;

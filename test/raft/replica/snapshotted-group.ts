@@ -102,7 +102,8 @@ export class SnapshottedGroup {
       log,
       machine: group.machine,
       snapshotBytes: flags.snapshotBytes ?? Number.MAX_SAFE_INTEGER,
-      ...{ retentionBytes: () => flags.retentionBytes, unread: group.unread },
+      retentionBytes: () => flags.retentionBytes,
+      unread: group.unread,
       events: group.events,
     });
     group.snapshotter.attach({

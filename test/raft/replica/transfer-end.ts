@@ -3,7 +3,7 @@ import { NodeFiles } from '../../../src/platform/node-files';
 import { RunReceiver } from '../../../src/ids/run-receiver';
 import { SNAPSHOT_CALLS } from '../../../src/group/snapshot-calls';
 import type { Message } from '../../../src/raft/core';
-import { CatchUpPace } from '../../../src/raft/replica/catch-up-pace';
+import { CatchUpThrottle } from '../../../src/raft/replica/catch-up-pace';
 import { systemClock, systemScheduler } from '../../../src/platform/environment';
 import { SnapshotTransfer } from '../../../src/raft/replica/snapshot-transfer';
 import { SnapshotStore } from '../../../src/raft/snapshot';
@@ -41,7 +41,7 @@ export class TransferEnd {
     readonly folder: string,
     readonly store: SnapshotStore,
     peers: ReadonlyMap<string, TransferEnd>,
-    pace: CatchUpPace,
+    pace: CatchUpThrottle,
   ) {
     this.transfer = new SnapshotTransfer({
       id,
@@ -57,7 +57,7 @@ export class TransferEnd {
         return (peers.get(to) as TransferEnd).serve(method, this.call(group, changed));
       },
       step: (message) => void this.steps.push(message),
-      pace,
+      throttle: pace,
       onDamaged: () => void (this.damaged += 1),
       onReceived: () => void (this.received += 1),
       onSending: (to, index) => void this.sending.push(`${index} to ${to}`),
@@ -69,7 +69,7 @@ export class TransferEnd {
     id: string,
     peers: Map<string, TransferEnd>,
     folder = SnapshottedGroup.folder(),
-    pace = new CatchUpPace(systemClock, systemScheduler, 1 << 30),
+    pace = new CatchUpThrottle(systemClock, systemScheduler, 1 << 30),
   ): Promise<TransferEnd> {
     const files = new NodeFiles();
     await files.makeDirectory(runsIn(folder));

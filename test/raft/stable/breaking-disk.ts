@@ -68,8 +68,8 @@ class BreakingFile implements RandomAccessFile {
     return this.file.size();
   }
 
-  isInPlace(): boolean {
-    return this.file.isInPlace();
+  isStillAtPath(): boolean {
+    return this.file.isStillAtPath();
   }
 
   close(): Promise<void> {

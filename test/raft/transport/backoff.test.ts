@@ -1,5 +1,5 @@
 import { Backoff } from '../../../src/raft/transport/backoff';
-import { LogAllowance } from '../../../src/platform/log-allowance';
+import { LogRateLimiter } from '../../../src/platform/log-allowance';
 
 describe('waits between attempts', () => {
   test('double up to their bound, and lie in the upper half of it', () => {
@@ -26,8 +26,8 @@ describe('waits between attempts', () => {
 test('warnings that a stranger provokes are counted, not written, beyond a few', () => {
   let now = 0;
   const lines: string[] = [];
-  const allowance = new LogAllowance(
-    { monotonicMillis: () => now },
+  const allowance = new LogRateLimiter(
+    { monotonicMs: () => now },
     { warn: (fields, message) => lines.push(`${message} ${JSON.stringify(fields)}`) },
   );
   for (let i = 0; i < 100; i++) allowance.warn({ i }, 'refused');

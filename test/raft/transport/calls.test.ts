@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import { CallError, systemTimers, type Timers } from '../../../src/raft/transport';
-import { nodeId, PATIENCE, RawServer, TestNode, until } from './peer-kit';
+import { nodeId, LONG_TIMEOUT_MS, RawServer, TestNode, until } from './peer-kit';
 
 const ECHO = 1;
 const NEVER = 2;
@@ -40,7 +40,7 @@ describe('calls', () => {
     const [a, b] = await pair();
     const bodies = Array.from({ length: 600 }, (_, i) => Buffer.alloc(i % 50 === 0 ? 300_000 : i, i));
     const answers = await Promise.all(
-      bodies.map((body) => a.transport.call(b.id, 3, ECHO, body, { deadlineMs: PATIENCE })),
+      bodies.map((body) => a.transport.call(b.id, 3, ECHO, body, { deadlineMs: LONG_TIMEOUT_MS })),
     );
     expect(answers.every((answer, i) => answer.equals(bodies[i] ?? Buffer.alloc(0)))).toBe(true);
   });
@@ -50,10 +50,10 @@ describe('calls', () => {
     b.transport.handle(9, async ({ from, peer, group, deadline }) => {
       const leftMs = deadline - performance.now();
       return Buffer.from(
-        JSON.stringify({ from, name: peer.nodeName, group, inTime: leftMs > 0 && leftMs <= PATIENCE + 1 }),
+        JSON.stringify({ from, name: peer.nodeName, group, inTime: leftMs > 0 && leftMs <= LONG_TIMEOUT_MS + 1 }),
       );
     });
-    const answer = await a.transport.call(b.id, 3, 9, Buffer.alloc(0), { deadlineMs: PATIENCE });
+    const answer = await a.transport.call(b.id, 3, 9, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS });
     expect(JSON.parse(answer.toString())).toEqual({ from: a.id, name: 'node-01', group: 3, inTime: true });
   });
 
@@ -62,7 +62,7 @@ describe('calls', () => {
     b.transport.handle(9, async () => {
       throw new CallError('OUT_OF_RANGE', 'BELOW_RETAINED', 'it begins at 7', { sent: true, details: { first: '7' } });
     });
-    const error = await failure(a.transport.call(b.id, 0, 9, Buffer.alloc(0), { deadlineMs: PATIENCE }));
+    const error = await failure(a.transport.call(b.id, 0, 9, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS }));
     const { code, reason, message, sent, remote, details } = error;
     expect({ code, reason, message, sent, remote, details }).toEqual({
       code: 'OUT_OF_RANGE',
@@ -79,14 +79,14 @@ describe('calls', () => {
     b.transport.handle(9, () => {
       throw new TypeError('broken');
     });
-    const error = await failure(a.transport.call(b.id, 0, 9, Buffer.alloc(0), { deadlineMs: PATIENCE }));
+    const error = await failure(a.transport.call(b.id, 0, 9, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS }));
     expect(error).toMatchObject({ code: 'INTERNAL', reason: 'HANDLER_FAILED', message: 'broken', remote: true });
     expect(b.logged('a call from a peer failed')).toHaveLength(1);
   });
 
   test('of a method that nobody handles are refused', async () => {
     const [a, b] = await pair();
-    const error = await failure(a.transport.call(b.id, 0, 77, Buffer.alloc(0), { deadlineMs: PATIENCE }));
+    const error = await failure(a.transport.call(b.id, 0, 77, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS }));
     expect(error).toMatchObject({ code: 'UNIMPLEMENTED', reason: 'METHOD_UNKNOWN', remote: true });
     expect(() => b.transport.handle(ECHO, async () => Buffer.alloc(0))).toThrow(/already has a handler/);
   });
@@ -94,7 +94,7 @@ describe('calls', () => {
   test('of a group go to that group, and are refused if the node does not hold it', async () => {
     const [a, b] = await pair();
     for (const group of [0, 7]) b.transport.handleInGroup(group, 9, async () => Buffer.from(`group ${group}`));
-    const ask = (group: number) => a.transport.call(b.id, group, 9, Buffer.alloc(0), { deadlineMs: PATIENCE });
+    const ask = (group: number) => a.transport.call(b.id, group, 9, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS });
     expect((await Promise.all([ask(0), ask(7)])).map(String)).toEqual(['group 0', 'group 7']);
     expect(await failure(ask(8))).toMatchObject({ code: 'NOT_FOUND', reason: 'GROUP_UNKNOWN', remote: true });
     b.transport.closeGroup(7);
@@ -108,7 +108,7 @@ describe('calls', () => {
     const released = new Promise<void>((resolve) => (release = resolve));
     b.transport.handle(9, async () => released.then(() => Buffer.from('done')));
     const calls = Array.from({ length: 6 }, () =>
-      a.transport.call(b.id, 0, 9, Buffer.alloc(0), { deadlineMs: PATIENCE }),
+      a.transport.call(b.id, 0, 9, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS }),
     );
     const refused = await Promise.all(calls.slice(4).map(failure));
     expect(refused.map((error) => error.reason)).toEqual(['PEER_OVERLOADED', 'PEER_OVERLOADED']);
@@ -120,7 +120,7 @@ describe('calls', () => {
 describe('a call that fails says whether it may have been done', () => {
   test('not: no address, nobody there, too large, stopped', async () => {
     const [a] = await pair({ limits: { maxFrameBytes: 4096 } });
-    const options = { deadlineMs: PATIENCE };
+    const options = { deadlineMs: LONG_TIMEOUT_MS };
     const none = Buffer.alloc(0);
     expect(await failure(a.transport.call(nodeId(9), 0, ECHO, none, options))).toMatchObject({
       reason: 'PEER_UNKNOWN',
@@ -152,7 +152,7 @@ describe('a call that fails says whether it may have been done', () => {
   test('perhaps: the deadline passed after it was sent', async () => {
     const [a, b] = await pair();
     // This call opens the connection, so that the next call is sent immediately.
-    await a.transport.call(b.id, 0, ECHO, Buffer.alloc(0), { deadlineMs: PATIENCE });
+    await a.transport.call(b.id, 0, ECHO, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS });
     const error = await failure(a.transport.call(b.id, 0, NEVER, Buffer.alloc(0), { deadlineMs: 100 }));
     expect(error).toMatchObject({ code: 'DEADLINE_EXCEEDED', reason: 'NO_ANSWER', sent: true, remote: false });
   });
@@ -164,7 +164,7 @@ describe('a call that fails says whether it may have been done', () => {
       reached = true;
       return new Promise(() => undefined);
     });
-    const pending = failure(a.transport.call(b.id, 0, 9, Buffer.alloc(0), { deadlineMs: PATIENCE }));
+    const pending = failure(a.transport.call(b.id, 0, 9, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS }));
     await until('the peer has it', () => reached);
     await b.close();
     expect(await pending).toMatchObject({ code: 'UNAVAILABLE', reason: 'CONNECTION_LOST', sent: true, remote: false });
@@ -184,15 +184,15 @@ describe('a call that fails says whether it may have been done', () => {
     b.transport.handle(ECHO, async ({ body }) => body);
     const a = await node(1, { limits: { maxQueueBytes: 64 << 20 } });
     a.transport.setAddress(b.id, await pipe.listen());
-    await a.transport.call(b.id, 0, ECHO, Buffer.alloc(0), { deadlineMs: PATIENCE });
+    await a.transport.call(b.id, 0, ECHO, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS });
     for (const socket of between) {
       socket.unpipe();
       socket.pause();
     }
     const calls = Array.from({ length: 60 }, () =>
-      failure(a.transport.call(b.id, 0, ECHO, Buffer.alloc(1 << 20), { deadlineMs: PATIENCE })),
+      failure(a.transport.call(b.id, 0, ECHO, Buffer.alloc(1 << 20), { deadlineMs: LONG_TIMEOUT_MS })),
     );
-    const refused = failure(a.transport.call(b.id, 0, ECHO, Buffer.alloc(8_000_000), { deadlineMs: PATIENCE }));
+    const refused = failure(a.transport.call(b.id, 0, ECHO, Buffer.alloc(8_000_000), { deadlineMs: LONG_TIMEOUT_MS }));
     expect(await refused).toMatchObject({ code: 'RESOURCE_EXHAUSTED', reason: 'QUEUE_FULL', sent: false });
     for (const socket of between) socket.destroy();
     const errors = await Promise.all(calls);
@@ -207,30 +207,30 @@ describe('a call that fails says whether it may have been done', () => {
 describe('a call to an address', () => {
   test('says who answered, also when that is this node itself', async () => {
     const [a, b] = await pair();
-    const other = await a.transport.callAddress(b.address, ECHO, Buffer.from('x'), { deadlineMs: PATIENCE });
+    const other = await a.transport.callAddress(b.address, ECHO, Buffer.from('x'), { deadlineMs: LONG_TIMEOUT_MS });
     expect([other.peer.nodeId, other.body.toString()]).toEqual([b.id, 'x']);
     a.transport.handle(ECHO, async ({ body }) => body);
-    const own = await a.transport.callAddress(a.address, ECHO, Buffer.from('y'), { deadlineMs: PATIENCE });
+    const own = await a.transport.callAddress(a.address, ECHO, Buffer.from('y'), { deadlineMs: LONG_TIMEOUT_MS });
     expect([own.peer.nodeId, own.body.toString()]).toEqual([a.id, 'y']);
   });
 
   test('fails with the same errors', async () => {
     const [a, b] = await pair();
     const none = Buffer.alloc(0);
-    const nobody = a.transport.callAddress('127.0.0.1:1', ECHO, none, { deadlineMs: PATIENCE });
+    const nobody = a.transport.callAddress('127.0.0.1:1', ECHO, none, { deadlineMs: LONG_TIMEOUT_MS });
     expect(await failure(nobody)).toMatchObject({ reason: 'PEER_UNREACHABLE', sent: false });
-    const unknown = a.transport.callAddress(b.address, 77, none, { deadlineMs: PATIENCE });
+    const unknown = a.transport.callAddress(b.address, 77, none, { deadlineMs: LONG_TIMEOUT_MS });
     expect(await failure(unknown)).toMatchObject({ reason: 'METHOD_UNKNOWN', remote: true });
-    const bad = a.transport.callAddress('nowhere', ECHO, none, { deadlineMs: PATIENCE });
+    const bad = a.transport.callAddress('nowhere', ECHO, none, { deadlineMs: LONG_TIMEOUT_MS });
     expect(await failure(bad)).toMatchObject({ sent: false });
   });
 
   test('that nobody answers fails at its deadline', async () => {
     const [, b] = await pair();
-    const deadlineMs = 2 * PATIENCE;
+    const deadlineMs = 2 * LONG_TIMEOUT_MS;
     let reachDeadline: () => void = () => undefined;
     const after: Timers['after'] = (millis, task) => {
-      if (millis <= PATIENCE) return systemTimers.after(millis, task);
+      if (millis <= LONG_TIMEOUT_MS) return systemTimers.after(millis, task);
       reachDeadline = task;
       return () => undefined;
     };

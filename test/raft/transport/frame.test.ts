@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { encodeFrame, FRAME_HEADER_BYTES, FrameType, type Frame } from '../../../src/raft/transport/frame';
 import { FrameReader } from '../../../src/raft/transport/frame-reader';
-import { WireFormatError, type WireFault } from '../../../src/raft/transport/wire-format-error';
+import { WireFormatError, type WireErrorKind } from '../../../src/raft/transport/wire-format-error';
 import { testSeed } from '../../support/test-seed';
 
 const MAX = 1 << 20;
@@ -16,7 +16,7 @@ function readAll(bytes: Buffer, chunkBytes: number): Frame[] {
   return frames;
 }
 
-function faultOf(bytes: Buffer): WireFault | undefined {
+function faultOf(bytes: Buffer): WireErrorKind | undefined {
   try {
     readAll(bytes, bytes.length);
     return undefined;
@@ -66,7 +66,7 @@ describe('frames', () => {
     }
   });
 
-  test.each<[string, (header: Buffer) => void, WireFault]>([
+  test.each<[string, (header: Buffer) => void, WireErrorKind]>([
     ['a length below the header', (header) => header.writeUInt32LE(19, 0), 'malformed'],
     ['a length above the limit', (header) => header.writeUInt32LE(MAX + 1, 0), 'too_long'],
     ['the longest length', (header) => header.writeUInt32LE(0xffff_ffff, 0), 'too_long'],

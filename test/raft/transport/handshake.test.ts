@@ -4,7 +4,7 @@ import { encodeFrame, FrameType } from '../../../src/raft/transport/frame';
 import { FrameReader } from '../../../src/raft/transport/frame-reader';
 import { encodeMessage } from '../../../src/raft/transport/message-encoder';
 import { decodeHello, decodeRefusal, encodeHello, type Hello } from '../../../src/raft/transport/hello';
-import { CLUSTER, heartbeat, nodeId, PATIENCE, TestNode, until } from './peer-kit';
+import { CLUSTER, heartbeat, nodeId, LONG_TIMEOUT_MS, TestNode, until } from './peer-kit';
 
 const open: TestNode[] = [];
 const sockets: Socket[] = [];
@@ -88,7 +88,7 @@ describe('the handshake', () => {
       environment: { identity: () => ({ clusterId: '', nodeId: nodeId(2), nodeName: 'joiner' }) },
     });
     open.push(joiner);
-    const answer = await joiner.transport.callAddress(a.address, 1, Buffer.alloc(0), { deadlineMs: PATIENCE });
+    const answer = await joiner.transport.callAddress(a.address, 1, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS });
     expect(answer.body.toString()).toBe('welcome');
     expect(answer.peer).toEqual({ clusterId: CLUSTER, nodeId: a.id, nodeName: 'node-01' });
   });
@@ -103,7 +103,7 @@ describe('the handshake', () => {
     a.transport.setAddress(b.id, b.address);
     await until('a knows', () => a.logged('not you, node-02 (dialer)').length === 1);
     await expect(
-      b.transport.callAddress(a.address, 1, Buffer.alloc(0), { deadlineMs: PATIENCE }),
+      b.transport.callAddress(a.address, 1, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS }),
     ).rejects.toMatchObject({
       reason: 'PEER_REFUSED',
       sent: false,

@@ -3,7 +3,7 @@ import { encodeFrame, FrameType } from '../../../src/raft/transport/frame';
 import { encodeHello } from '../../../src/raft/transport/hello';
 import { encodeMessage } from '../../../src/raft/transport/message-encoder';
 import { everyMessage } from './generated-messages';
-import { CLUSTER, heartbeat, nodeId, PATIENCE, TestNode, until } from './peer-kit';
+import { CLUSTER, heartbeat, nodeId, LONG_TIMEOUT_MS, TestNode, until } from './peer-kit';
 import { testSeed } from '../../support/test-seed';
 
 /** To reproduce a failure, use the seed that it prints: JUNK_SEED=… npx jest test/raft/transport/junk */
@@ -87,7 +87,9 @@ test(`no bytes whatever end the node or leave a connection behind (JUNK_SEED=${S
     b.transport.setAddress(a.id, a.address);
     b.transport.send(a.id, 0, heartbeat(b, a, 1));
     await until('an honest message arrives', () => a.received.length > before);
-    expect(String(await b.transport.call(a.id, 0, 1, Buffer.from('alive'), { deadlineMs: PATIENCE }))).toBe('alive');
+    expect(String(await b.transport.call(a.id, 0, 1, Buffer.from('alive'), { deadlineMs: LONG_TIMEOUT_MS }))).toBe(
+      'alive',
+    );
   } finally {
     await a.close();
     await b.close();

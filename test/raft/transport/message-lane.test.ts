@@ -4,7 +4,7 @@ import { EntryKind } from '../../../src/raft/core/types';
 import type { Message } from '../../../src/raft/core/messages';
 import { systemTimers, type Timers } from '../../../src/raft/transport';
 import { entry } from './generated-messages';
-import { heartbeat, lastingAddress, nodeId, PATIENCE, RawServer, TestNode, until } from './peer-kit';
+import { heartbeat, lastingAddress, nodeId, LONG_TIMEOUT_MS, RawServer, TestNode, until } from './peer-kit';
 
 const open: { close(): Promise<void> }[] = [];
 afterEach(async () => {
@@ -178,7 +178,7 @@ describe('a peer that goes and comes', () => {
     b.transport.handle(1, async ({ body }) => body);
     a.transport.setAddress(b.id, b.address);
     a.transport.send(b.id, 0, heartbeat(a, b, 1));
-    const call = () => a.transport.call(b.id, 0, 1, Buffer.of(1), { deadlineMs: PATIENCE });
+    const call = () => a.transport.call(b.id, 0, 1, Buffer.of(1), { deadlineMs: LONG_TIMEOUT_MS });
     const early = expect(call()).rejects.toMatchObject({ reason: 'PEER_UNREACHABLE', sent: false });
     await until('both lanes are at the handshake', () => waiting.length === 2);
     for (const task of late) task();

@@ -14,7 +14,7 @@ import {
 export const CLUSTER = 'c'.repeat(32);
 
 /** A generous timeout for events that happen immediately unless the machine is very busy. */
-export const PATIENCE = 60_000;
+export const LONG_TIMEOUT_MS = 60_000;
 
 /** The n-th node id of a test. */
 export function nodeId(n: number): string {
@@ -35,7 +35,7 @@ export function recordingLog(lines: LogLine[]): EventLog {
 }
 
 /** Waits for a condition, and throws if it does not become true in time. */
-export async function until(what: string, condition: () => boolean, withinMs = PATIENCE): Promise<void> {
+export async function until(what: string, condition: () => boolean, withinMs = LONG_TIMEOUT_MS): Promise<void> {
   const deadline = performance.now() + withinMs;
   while (!condition()) {
     if (performance.now() > deadline) throw new Error(`After ${withinMs} ms still not so: ${what}.`);
@@ -83,9 +83,9 @@ export class TestNode {
       limits: {
         backoffMinMs: 5,
         backoffMaxMs: 40,
-        connectMs: PATIENCE,
-        handshakeMs: PATIENCE,
-        idleMs: PATIENCE,
+        connectMs: LONG_TIMEOUT_MS,
+        handshakeMs: LONG_TIMEOUT_MS,
+        idleMs: LONG_TIMEOUT_MS,
         ...options.limits,
       },
       onMessage: (group, from, message) => {

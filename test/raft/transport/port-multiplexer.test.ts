@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net';
 import { Client, credentials, Server, ServerCredentials, status, type ServiceError } from '@grpc/grpc-js';
 import { systemClock } from '../../../src/platform/environment';
 import { PortMultiplexer, systemTimers, type PortMultiplexerOptions } from '../../../src/raft/transport';
-import { PATIENCE, recordingLog, until, type LogLine } from './peer-kit';
+import { LONG_TIMEOUT_MS, recordingLog, until, type LogLine } from './peer-kit';
 
 interface Seen {
   readonly port: PortMultiplexer;
@@ -88,7 +88,7 @@ describe('one port for peers and clients', () => {
   });
 
   test('beyond the bound of silent connections the oldest goes, and a live one gets in', async () => {
-    const { address, peers, lines } = await multiplexer({ maxSilent: 3, firstByteMs: PATIENCE });
+    const { address, peers, lines } = await multiplexer({ maxSilent: 3, firstByteMs: LONG_TIMEOUT_MS });
     const silent = Array.from({ length: 5 }, () => dial(address));
     await until('two are closed', () => silent.filter((one) => one.closed()).length === 2);
     dial(address).socket.write(Buffer.of(1));

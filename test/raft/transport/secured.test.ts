@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { connect, TLSSocket } from 'node:tls';
 import type { Role } from '../../../src/raft/transport';
-import { heartbeat, PATIENCE, TestNode, until } from './peer-kit';
+import { heartbeat, LONG_TIMEOUT_MS, TestNode, until } from './peer-kit';
 
 const KEY = Buffer.alloc(32, 0x5a);
 const CIPHERS = 'PSK-AES256-GCM-SHA384';
@@ -46,7 +46,7 @@ describe('a transport with TLS inside', () => {
     for (let i = 0; i < 100; i++) a.transport.send(b.id, 0, heartbeat(a, b, i));
     await until('all have arrived', () => b.received.length === 100);
     const body = Buffer.alloc(2_000_000, 3);
-    const answer = await a.transport.call(b.id, 0, 1, body, { deadlineMs: PATIENCE });
+    const answer = await a.transport.call(b.id, 0, 1, body, { deadlineMs: LONG_TIMEOUT_MS });
     expect(answer.equals(body)).toBe(true);
     await b.close();
     await until('the loss is noticed', () => a.unreachable.length > 0);

@@ -1,6 +1,6 @@
 import { WireFormatError } from '../../../src/raft/transport/wire-format-error';
 import { WireReader } from '../../../src/raft/transport/wire-reader';
-import { cutText, WireWriter } from '../../../src/raft/transport/wire-writer';
+import { truncateText, WireWriter } from '../../../src/raft/transport/wire-writer';
 
 describe('fields on the wire', () => {
   test('come back, also where the writer had to grow at any one of them', () => {
@@ -39,10 +39,12 @@ describe('fields on the wire', () => {
   });
 
   test('text is cut to what fits, and stays text', () => {
-    expect(cutText('short', 10)).toBe('short');
-    const cut = cutText('€'.repeat(5000), 1000);
+    expect(truncateText('short', 10)).toBe('short');
+    const cut = truncateText('€'.repeat(5000), 1000);
     expect(Buffer.byteLength(cut)).toBeLessThanOrEqual(1000);
     expect(Buffer.byteLength(cut)).toBeGreaterThan(800);
-    expect(new WireReader(new WireWriter().text(cutText('a\ud800', 9), 9, 'x').finish()).text(9, 'x')).toBe('a\ufffd');
+    expect(new WireReader(new WireWriter().text(truncateText('a\ud800', 9), 9, 'x').finish()).text(9, 'x')).toBe(
+      'a\ufffd',
+    );
   });
 });

@@ -16,21 +16,22 @@ describe('the policy of the cluster', () => {
   test('counts as soon as it is applied, with its roles, and ends', () => {
     let text = 'p, root, *, read';
     const policy = new ClusterPolicy(() => text, events);
-    const mayRead = (subject: string) => policy.rights()?.of(subject).allowsAll('read');
+    const mayRead = (subject: string) => policy.permissions()?.of(subject).allowsAll('read');
     expect([mayRead('root'), mayRead('shop')]).toEqual([true, false]);
     text = 'p, auditors, *, read\ng, clerks, auditors\ng, shop, clerks';
     expect([mayRead('root'), mayRead('shop')]).toEqual([false, true]);
     text = '';
-    expect(policy.rights()).toBeUndefined();
+    expect(policy.permissions()).toBeUndefined();
   });
 
   test('lets no caller in while it cannot be used, and quotes it only in the log', () => {
     let text = 'p, secret-name';
     const policy = new ClusterPolicy(() => text, events);
-    for (const _ of [1, 2]) expect(() => policy.rights()).toThrow(/^The policy of the cluster cannot be used; the log/);
+    for (const _ of [1, 2])
+      expect(() => policy.permissions()).toThrow(/^The policy of the cluster cannot be used; the log/);
     expect(told).toEqual([expect.stringContaining('secret-name')]);
     text = 'p, root, *, read';
-    expect(policy.rights()?.of('root').allowsAll('read')).toBe(true);
+    expect(policy.permissions()?.of('root').allowsAll('read')).toBe(true);
   });
 });
 
@@ -48,7 +49,7 @@ describe('a policy in a file', () => {
 
   test('is taken when it changes, and kept when the new one is bad', async () => {
     const policy = await PolicyFiles.open({ policy: file }, events);
-    const may = (subject: string) => policy.rights().of(subject).allowsAll('read');
+    const may = (subject: string) => policy.permissions().of(subject).allowsAll('read');
     expect([may('root'), may('shop')]).toEqual([true, false]);
     writeFileSync(file, 'p, shop, *, raed\n');
     await policy.refresh();

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { newEnforcer, newModelFromString, StringAdapter } from 'casbin';
-import { MAX_LINES, OWN_MODEL, Policy, PolicyError } from '../../../src/security/rights/policy';
+import { MAX_LINES, BUILT_IN_MODEL, Policy, PolicyError } from '../../../src/security/rights/policy';
 
 /** The casbin model that the Go ledger uses. */
 const GO_MODEL = `
@@ -70,7 +70,7 @@ test('a right to some streams is none to the log of the ledger', async () => {
 });
 
 test('a line that forbids counts also for whoever has a right to *', async () => {
-  const model = OWN_MODEL.replace('p = sub, obj, act', 'p = sub, obj, act, eft').replace(
+  const model = BUILT_IN_MODEL.replace('p = sub, obj, act', 'p = sub, obj, act, eft').replace(
     'some(where (p.eft == allow))',
     'some(where (p.eft == allow)) && !some(where (p.eft == deny))',
   );
@@ -140,7 +140,7 @@ test('decides as casbin does with all lines', async () => {
       asked,
       async (lines, roles, who, what) => {
         const text = [...lines, ...roles].join('\n');
-        const casbin = await newEnforcer(newModelFromString(OWN_MODEL), new StringAdapter(text));
+        const casbin = await newEnforcer(newModelFromString(BUILT_IN_MODEL), new StringAdapter(text));
         const policy = await Policy.read(text);
         expect(policy.grantsOf(who).allows('read', what)).toBe(casbin.enforceSync(who, what, 'read'));
       },

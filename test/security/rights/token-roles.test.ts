@@ -1,6 +1,6 @@
 import { type Caller } from '../../../src/security/caller';
-import { OWN_MODEL, Policy } from '../../../src/security/rights/policy';
-import { Rights } from '../../../src/security/rights/rights';
+import { BUILT_IN_MODEL, Policy } from '../../../src/security/rights/policy';
+import { Permissions } from '../../../src/security/rights/rights';
 
 const LINES = `
 p, root, *, admin
@@ -12,7 +12,7 @@ g, oidc-role:cashiers, till
 
 const token = (subject: string, ...roles: string[]): Caller => ({ subject, by: 'jwt', roles });
 
-function permissionsOf(rights: Rights, caller: Caller): string[] {
+function permissionsOf(rights: Permissions, caller: Caller): string[] {
   const grants = rights.ofCaller(caller);
   const asked = [
     ['admin', '*'],
@@ -25,7 +25,7 @@ function permissionsOf(rights: Rights, caller: Caller): string[] {
 
 describe.each([
   ['the built-in model', undefined],
-  ['a model that casbin evaluates', OWN_MODEL.replace('keyMatch(', 'keyMatch(r.obj, r.obj) && keyMatch(')],
+  ['a model that casbin evaluates', BUILT_IN_MODEL.replace('keyMatch(', 'keyMatch(r.obj, r.obj) && keyMatch(')],
 ])('with %s', (_, model) => {
   test.each([
     [token('alice', 'auditors', 'cashiers', 'unknown'), ['produce', 'transfer', 'read']],
@@ -34,12 +34,12 @@ describe.each([
     [token('oidc-role:auditors'), []],
     [{ subject: 'oidc-role:auditors', by: 'certificate' } as const, []],
   ])('%j may %j', async (caller, permissions) => {
-    expect(permissionsOf(new Rights(await Policy.read(LINES, model)), caller)).toEqual(permissions);
+    expect(permissionsOf(new Permissions(await Policy.read(LINES, model)), caller)).toEqual(permissions);
   });
 });
 
 test('roles stay with their token, and follow a change of the policy', () => {
-  const rights = new Rights(Policy.parse(LINES));
+  const rights = new Permissions(Policy.parse(LINES));
   const auditor = token('bob', 'auditors');
   const account = { handle: 1, name: 'Bob', ledger: { code: 'USD' } };
   expect(rights.ofCaller(auditor).allowsAccount('read', account)).toBe(true);
@@ -50,7 +50,7 @@ test('roles stay with their token, and follow a change of the policy', () => {
 });
 
 test('a model that can deny is refused together with roles', async () => {
-  const model = OWN_MODEL.replace('p = sub, obj, act', 'p = sub, obj, act, eft').replace(
+  const model = BUILT_IN_MODEL.replace('p = sub, obj, act', 'p = sub, obj, act, eft').replace(
     /^e = .*/m,
     'e = some(where (p.eft == allow)) && !some(where (p.eft == deny))',
   );

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { transformSync } from '@swc/core';
 import { ALL_MUTATIONS, mutationList, mutationNamed } from './all-mutations';
-import { edited, EditError, editorFor, type Mutation } from './mutation';
+import { applyEdit, EditError, editorFor, type Mutation } from './mutation';
 
 const root = resolve(__dirname, '../../..');
 
@@ -52,14 +52,14 @@ describe('an edit', () => {
   const edit = { file: 'src/a.ts', original: 'a + b', replacement: 'a - b' };
 
   test('is made where its fragment is, once', () => {
-    expect(edited('return a + b;', edit)).toBe('return a - b;');
+    expect(applyEdit('return a + b;', edit)).toBe('return a - b;');
     const editor = editorFor({ name: 'x', source: 'x', breaks: 'X.', edits: [edit] }, '/root');
     expect(editor('/root/src/a.ts', 'return a + b;')).toBe('return a - b;');
     expect(editor('/root/src/b.ts', 'return a + b;')).toBe('return a + b;');
   });
 
   test('is refused where the source has moved on', () => {
-    expect(() => edited('return b + a;', edit)).toThrow(EditError);
-    expect(() => edited('a + b; a + b;', edit)).toThrow('holds this fragment 2 times');
+    expect(() => applyEdit('return b + a;', edit)).toThrow(EditError);
+    expect(() => applyEdit('a + b; a + b;', edit)).toThrow('holds this fragment 2 times');
   });
 });

@@ -1,13 +1,13 @@
 import { CLIENT_MUTATIONS } from './clients';
 import { COMMIT_MUTATIONS } from './commitment';
-import { CROSSING_MUTATIONS } from './crossings';
+import { CROSS_TRANSFER_MUTATIONS } from './crossings';
 import { DISK_MUTATIONS } from './disk';
 import { MEMBERSHIP_MUTATIONS } from './membership';
 import type { Mutation } from './mutation';
 import { READ_MUTATIONS } from './reads';
 import { REPLICATION_MUTATIONS } from './replication';
-import { REST_MUTATIONS } from './resting';
-import { ROT_MUTATIONS } from './rot';
+import { QUIESCENCE_MUTATIONS } from './resting';
+import { CORRUPTION_MUTATIONS } from './rot';
 import { SNAPSHOT_MUTATIONS } from './snapshots';
 import { STREAM_MUTATIONS } from './streams';
 import { VOTE_MUTATIONS } from './votes';
@@ -18,14 +18,14 @@ export const ALL_MUTATIONS: readonly Mutation[] = [
   ...COMMIT_MUTATIONS,
   ...REPLICATION_MUTATIONS,
   ...READ_MUTATIONS,
-  ...REST_MUTATIONS,
+  ...QUIESCENCE_MUTATIONS,
   ...DISK_MUTATIONS,
-  ...ROT_MUTATIONS,
+  ...CORRUPTION_MUTATIONS,
   ...SNAPSHOT_MUTATIONS,
   ...MEMBERSHIP_MUTATIONS,
   ...CLIENT_MUTATIONS,
   ...STREAM_MUTATIONS,
-  ...CROSSING_MUTATIONS,
+  ...CROSS_TRANSFER_MUTATIONS,
 ];
 
 /** @throws RangeError if no mutation has this name */

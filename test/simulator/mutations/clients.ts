@@ -12,8 +12,8 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: RULES,
-        original: `this.first = tables.transfers.find(this.hash, fields.source, fields.id);`,
-        replacement: `this.first = -1;`,
+        original: `this.originalRow = tables.transfers.find(this.hash, fields.source, fields.id);`,
+        replacement: `this.originalRow = -1;`,
       },
     ],
   },
@@ -24,8 +24,8 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: RULES,
-        original: `if (burnsId(result)) this.remember`,
-        replacement: `if (result === ResultCode.OK) this.remember`,
+        original: `if (burnsId(result)) this.storeTransfer`,
+        replacement: `if (result === ResultCode.OK) this.storeTransfer`,
       },
     ],
   },
@@ -72,8 +72,8 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: WAITERS,
-        original: `settle(proposal, outcomeUnknown());`,
-        replacement: `settle(proposal, notCommitted());`,
+        original: `rejectProposal(proposal, outcomeUnknown());`,
+        replacement: `rejectProposal(proposal, notCommitted());`,
       },
     ],
   },
@@ -211,8 +211,8 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/client/batch-pipe.ts',
-        original: `one.unknown ||= mayHaveHappened(error);`,
-        replacement: `one.unknown = mayHaveHappened(error);`,
+        original: `entry.unknown ||= mayHaveBeenApplied(error);`,
+        replacement: `entry.unknown = mayHaveBeenApplied(error);`,
       },
     ],
   },
@@ -223,9 +223,9 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/ledger/rules/posting.ts',
-        original: `    copy128(s, RIGHT, cp, c + Hot.CREDITS_POSTED);
+        original: `    copy128(s, RIGHT, creditPage, c + Hot.CREDITS_POSTED);
     add128(s, RIGHT, amount, 0);`,
-        replacement: `    copy128(s, RIGHT, cp, c + Hot.CREDITS_POSTED);`,
+        replacement: `    copy128(s, RIGHT, creditPage, c + Hot.CREDITS_POSTED);`,
       },
     ],
   },

@@ -25,12 +25,12 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: PAYEE,
-        original: `const known = crossings.arrivingAt(from, start);`,
+        original: `const known = crossTransfers.incomingAt(from, start);`,
         replacement: `const places = (this.places ??= new Map());
     const key = formatId(transfer.id);
     const first = places.get(key) ?? { from, start };
     places.set(key, first);
-    const known = crossings.arrivingAt(first.from, first.start);`,
+    const known = crossTransfers.incomingAt(first.from, first.start);`,
       },
     ],
   },
@@ -62,7 +62,7 @@ const BUGS: readonly Mutation[] = [
         file: PAYEE,
         original: `if (settles) context.setHold(this.rules.plan.hold);`,
         replacement: `if (settles) context.setHold(this.rules.plan.hold);
-    if (settles) crossings.finishBefore(parties.from, parties.start + 1);`,
+    if (settles) crossTransfers.finishBefore(parties.from, parties.start + 1);`,
       },
     ],
   },
@@ -102,8 +102,8 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: DRIVER,
-        original: `if (!posts) answer(endOf(crossings, decided));`,
-        replacement: `answer(endOf(crossings, decided));`,
+        original: `if (!posts) reply(finalResultsOf(crossTransfers, decided));`,
+        replacement: `reply(finalResultsOf(crossTransfers, decided));`,
       },
     ],
   },
@@ -114,8 +114,9 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: PAYER,
-        original: `else if (crossing.decision !== undefined) this.answer(`,
-        replacement: `else if (false) this.answer(`,
+        original: `else if (crossTransfer.decision !== undefined)
+      this.writeDecisionOutcome(`,
+        replacement: `else if (false) this.writeDecisionOutcome(`,
       },
     ],
   },
@@ -158,9 +159,9 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: PAYER,
-        original: `context.subject = writer;`,
-        replacement: `context.subject = writer;
-    this.tables.crossings.proposals.finishBefore(proposal.partition, proposal.start + 1);`,
+        original: `context.subject = recordSubject;`,
+        replacement: `context.subject = recordSubject;
+    this.tables.crossTransfers.proposals.finishBefore(proposal.partition, proposal.start + 1);`,
       },
     ],
   },
@@ -183,7 +184,7 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: PAYER,
-        original: `for (const start of starts) if (crossings.openAt(start)?.decision !== undefined) crossings.finish(start);`,
+        original: `for (const start of starts) if (crossTransfers.openAt(start)?.decision !== undefined) crossTransfers.finish(start);`,
         replacement: ``,
       },
     ],
@@ -226,7 +227,7 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: PAYER,
-        original: `const result = isLate ? rules.holds.checkStatus(hold, context.time) : proposed;`,
+        original: `const result = needsHoldCheck ? rules.holds.checkStatus(hold, context.time) : proposed;`,
         replacement: `const result = proposed;`,
       },
     ],
@@ -235,7 +236,7 @@ const BUGS: readonly Mutation[] = [
     name: 'reversals-in-flight-not-counted',
     source: STEPS,
     breaks: 'Reversals that are in flight together take back more than was paid.',
-    edits: [{ file: 'src/ledger/rules/reversal-rules.ts', original: `crossings.reversedSoon(row)`, replacement: `0n` }],
+    edits: [{ file: 'src/ledger/rules/reversal-rules.ts', original: `crossTransfers.undecidedReversalTotal(row)`, replacement: `0n` }],
   },
   {
     name: 'open-transfer-depends-on-the-node',
@@ -258,8 +259,8 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: ROUTES,
-        original: `command: { ...command, debit: within(partition, debit), credit: within(partition, credit) },`,
-        replacement: `command: { ...command, amount: { text: '11' }, debit: within(partition, debit), credit: within(partition, credit) },`,
+        original: `command: { ...command, debit: toLocalRef(partition, debit), credit: toLocalRef(partition, credit) },`,
+        replacement: `command: { ...command, amount: { text: '11' }, debit: toLocalRef(partition, debit), credit: toLocalRef(partition, credit) },`,
       },
     ],
   },
@@ -270,8 +271,8 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: PAYEE,
-        original: `else crossings.putArriving({ ...crossing, status: 'held' });`,
-        replacement: `else crossings.putArriving({ ...crossing, status: 'held' });
+        original: `else crossTransfers.putIncoming({ ...incoming, status: 'held' });`,
+        replacement: `else crossTransfers.putIncoming({ ...incoming, status: 'held' });
     if (!settles) this.tables.accounts.setLimits(credit, this.tables.limits.add(undefined, 0n));`,
       },
     ],
@@ -289,8 +290,8 @@ import { type Tables }`,
       },
       {
         file: PAYEE,
-        original: `if (posts && !stays) posting.post(debit, credit, plan.moved);`,
-        replacement: `if (posts && !stays) posting.post(debit, credit, plan.moved);
+        original: `if (posts && !staysOnHold) posting.post(debit, credit, plan.moved);`,
+        replacement: `if (posts && !staysOnHold) posting.post(debit, credit, plan.moved);
     const { hot } = tables.accounts;
     hot.writablePageOf(debit)[hot.startOf(debit) + Hot.CREDITS_POSTED] += 1;`,
       },
@@ -300,9 +301,9 @@ import { type Tables }`,
     name: 'backup-ends-anywhere',
     source: 'consistent cuts (Chandy and Lamport)',
     breaks: 'A backup ends each partition where its log ends, so a restore makes or loses money.',
-    edits: [{ file: 'src/partitions/consistent-cut.ts', original: `if (!early) continue;`, replacement: `continue;` }],
+    edits: [{ file: 'src/partitions/consistent-cut.ts', original: `if (!unsatisfied) continue;`, replacement: `continue;` }],
   },
 ];
 
 /** Bugs in cross-partition transfers. */
-export const CROSSING_MUTATIONS: readonly Mutation[] = BUGS.map((bug) => ({ runs: RUNS, ...bug }));
+export const CROSS_TRANSFER_MUTATIONS: readonly Mutation[] = BUGS.map((bug) => ({ runs: RUNS, ...bug }));

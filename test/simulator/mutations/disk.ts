@@ -45,10 +45,10 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/log/segment-files.ts',
-        original: `untilRoom(segment.capacity + space.roomToFree));
+        original: `waitForSpace(segment.capacity + space.cleanupHeadroomBytes));
     }
     await this.syncDirectory();`,
-        replacement: `untilRoom(segment.capacity + space.roomToFree));
+        replacement: `waitForSpace(segment.capacity + space.cleanupHeadroomBytes));
     }`,
       },
     ],

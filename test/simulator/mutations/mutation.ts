@@ -29,7 +29,7 @@ export class EditError extends Error {
  * @returns the source text with the edit applied
  * @throws EditError unless the fragment occurs exactly once
  */
-export function edited(text: string, edit: Edit): string {
+export function applyEdit(text: string, edit: Edit): string {
   const pieces = text.split(edit.original);
   if (pieces.length === 2) return pieces.join(edit.replacement);
   throw new EditError(
@@ -44,5 +44,5 @@ export function edited(text: string, edit: Edit): string {
 export function editorFor(mutation: Mutation, root: string): (path: string, text: string) => string {
   const edits = mutation.edits.map((edit) => ({ path: join(root, edit.file), edit }));
   return (path, text) =>
-    edits.filter((one) => one.path === path).reduce((changed, { edit }) => edited(changed, edit), text);
+    edits.filter((one) => one.path === path).reduce((changed, { edit }) => applyEdit(changed, edit), text);
 }

@@ -17,14 +17,14 @@ Puts known bugs into the sources, one after the other, and runs the simulator un
 `;
 
 /** Time limit for one search, in case a bug causes an infinite loop. */
-const MOST_MINUTES = 30;
+const MAX_MINUTES = 30;
 /** How much of the end of a run's output is kept. It is enough for the message that describes the finding. */
 const KEPT_CHARACTERS = 65_536;
 /**
  * A replacement that refers to a name missing from its source file crashes the server immediately, which proves nothing
  * about the simulator.
  */
-const NO_PROGRAM = /^(ReferenceError|SyntaxError): /;
+const BROKEN_MUTATION = /^(ReferenceError|SyntaxError): /;
 
 const USUAL_RUNS = ['--partitions', '1'];
 
@@ -128,7 +128,7 @@ async function controlled(
 /** Runs the search in a separate process, because each process loads the sources only once. */
 function verdictOn(command: readonly string[], seed: number, seeds: number): Promise<Verdict> {
   const args = [...command, '--seed', String(seed), '--seeds', String(seeds)];
-  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'], timeout: MOST_MINUTES * 60_000 });
+  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'], timeout: MAX_MINUTES * 60_000 });
   let text = '';
   const keep = (chunk: Buffer): void => {
     text = (text + chunk.toString('utf8')).slice(-KEPT_CHARACTERS);
@@ -143,12 +143,12 @@ function verdictOn(command: readonly string[], seed: number, seeds: number): Pro
 
 /** Derives the verdict from a run's output. Only a finding of the simulation counts, not a failure to start. */
 export function verdictIn(text: string, status: number | null, signal: string | null): Verdict {
-  if (signal !== null) return { kind: 'missed', why: `it took more than ${MOST_MINUTES} minutes` };
+  if (signal !== null) return { kind: 'missed', why: `it took more than ${MAX_MINUTES} minutes` };
   if (status === 0) return { kind: 'missed', why: 'every seed was clean' };
   const found = /^seed (\d+): (.+)$/m.exec(text);
   if (!found) return { kind: 'missed', why: `the run broke: ${/^.*Error: .*$/m.exec(text)?.[0] ?? text.trim()}` };
   const [, seed, sentence] = found;
-  if (NO_PROGRAM.test(sentence!)) return { kind: 'missed', why: `the mutation does not run: ${sentence}` };
+  if (BROKEN_MUTATION.test(sentence!)) return { kind: 'missed', why: `the mutation does not run: ${sentence}` };
   return { kind: 'found', seed: Number(seed), property: propertyIn(sentence!) };
 }
 

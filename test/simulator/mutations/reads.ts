@@ -120,7 +120,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
       {
         file: 'src/raft/replica/replica.ts',
         original: `this.freshAt = Math.max(this.freshAt, startedAt);`,
-        replacement: `this.freshAt = this.options.clock.monotonicMillis();`,
+        replacement: `this.freshAt = this.options.clock.monotonicMs();`,
       },
     ],
   },
@@ -132,7 +132,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/api/follow/record-feed.ts',
-        original: `if (filter) await untilApplied(port, page.records, signal);`,
+        original: `if (filter) await waitUntilApplied(port, page.records, signal);`,
         replacement: ``,
       },
     ],

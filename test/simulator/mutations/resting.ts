@@ -3,7 +3,7 @@ import type { Mutation } from './mutation';
 const RESTING = 'src/raft/core/resting.ts';
 
 /** Bugs in quiescence: when a group may become quiescent, and what wakes it. */
-export const REST_MUTATIONS: readonly Mutation[] = [
+export const QUIESCENCE_MUTATIONS: readonly Mutation[] = [
   {
     name: 'rest-without-a-leader',
     source: 'TiKV: hibernated regions whose leader was gone',
@@ -23,7 +23,7 @@ export const REST_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/raft/replica/replica.ts',
-        original: `if (!this.core.isResting) this.keepTicking();`,
+        original: `if (!this.core.isQuiescent) this.keepTicking();`,
         replacement: ``,
       },
     ],

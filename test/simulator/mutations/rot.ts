@@ -3,7 +3,7 @@ import type { Mutation } from './mutation';
 const JUDGEMENT = 'src/log/tail-judgement.ts';
 
 /** Bugs in the handling of corrupt data on disk. */
-export const ROT_MUTATIONS: readonly Mutation[] = [
+export const CORRUPTION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'torn-tail-taken-for-rot',
     source: 'NATS 2.12, TigerBeetle’s paper on recovery',

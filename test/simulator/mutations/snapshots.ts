@@ -24,7 +24,7 @@ export const SNAPSHOT_MUTATIONS: readonly Mutation[] = [
         file: SNAPSHOTTER,
         original: `    const chunks = machine.snapshot();
     try {
-      // What the machine derived from the log has to be durable before that log can be trimmed.
+      // Data that the state machine derived from the log must be durable before that log can be trimmed.
       await machine.flush();`,
         replacement: `    await machine.flush();
     const chunks = machine.snapshot();

@@ -11,7 +11,7 @@ export const STREAM_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: CHECK,
-        original: `if (judgement === 'append') this.unapplied.push(next);`,
+        original: `if (decision === 'append') this.unapplied.push(next);`,
         replacement: ``,
       },
     ],

@@ -47,8 +47,9 @@ export const VOTE_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: ELECTION,
-        original: `const granted = free && r.log.isUpToDate(candidate) &&`,
-        replacement: `const granted = free &&`,
+        original: `const granted =
+    canVote && r.log.isUpToDate(candidate) &&`,
+        replacement: `const granted = canVote &&`,
       },
     ],
   },
@@ -130,16 +131,16 @@ function dispatch`,
     source: '4.2.3, 9.6',
     breaks: 'Whoever hears a leader helps to depose it: a node that hears nothing wins the leadership again and again.',
     edits: [
-      { file: 'src/raft/core/step.ts', original: `return !r.hearsLeader;`, replacement: `return true;` },
+      { file: 'src/raft/core/step.ts', original: `return !r.hasActiveLeader;`, replacement: `return true;` },
       {
         file: 'src/raft/core/step.ts',
-        original: `if (r.hearsLeader && !m.transfer) return false;`,
+        original: `if (r.hasActiveLeader && !m.transfer) return false;`,
         replacement: ``,
       },
       {
         file: ELECTION,
-        original: `const free = r.vote`,
-        replacement: `const free = preVote || r.vote`,
+        original: `const canVote = r.vote`,
+        replacement: `const canVote = preVote || r.vote`,
       },
     ],
   },

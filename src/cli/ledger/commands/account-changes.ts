@@ -15,12 +15,12 @@ export function addAccountChanges(account: Command, session: () => Session): voi
     .command('close')
     .description('close accounts to new debits and credits; existing holds can still be posted and voided')
     .argument('<name...>')
-    .action((names: string[]) => change(session(), names, { closed: true }));
+    .action((names: string[]) => updateAccounts(session(), names, { closed: true }));
   account
     .command('reopen')
     .description('reopen closed accounts')
     .argument('<name...>')
-    .action((names: string[]) => change(session(), names, { closed: false }));
+    .action((names: string[]) => updateAccounts(session(), names, { closed: false }));
   account
     .command('limits')
     .description('change the balance limits of accounts')
@@ -32,16 +32,16 @@ export function addAccountChanges(account: Command, session: () => Session): voi
       if (minBalance === undefined && maxBalance === undefined) {
         throw new UsageError('account limits: give --min-balance, --max-balance or both');
       }
-      return change(session(), names, {
+      return updateAccounts(session(), names, {
         ...(minBalance === undefined ? {} : { minBalance: minBalance === 'none' ? null : minBalance }),
         ...(maxBalance === undefined ? {} : { maxBalance: maxBalance === 'none' ? null : maxBalance }),
       });
     });
 }
 
-async function change(session: Session, names: readonly string[], what: AccountChange): Promise<void> {
+async function updateAccounts(session: Session, names: readonly string[], update: AccountChange): Promise<void> {
   if (names.length > 8190) throw new UsageError('account: at most 8190 accounts at once');
-  const changes = names.map((account) => ({ account, ...what }));
+  const changes = names.map((account) => ({ account, ...update }));
   const outcomes = await session.withClient((client) => client.updateAccounts(changes));
   const results = outcomes.map((outcome, i) => ({ name: names[i]!, ...outcome }));
   session.output.list(

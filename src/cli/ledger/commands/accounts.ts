@@ -13,10 +13,10 @@ import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '.
 import { ACCOUNT_EXPORT_COLUMNS, ACCOUNT_LIST_COLUMNS, accountExportRow, accountListRow } from '../export/export-rows';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
-import { Refused, refuseIfInterrupted, UsageError } from '../terminal';
+import { Refused, throwIfInterrupted, UsageError } from '../terminal';
 import { addAccountChanges } from './account-changes';
 
-const MAX_PAGE = 1_000;
+const MAX_PAGE_SIZE = 1_000;
 
 interface LedgerOptions {
   readonly scale: number;
@@ -49,7 +49,12 @@ export function addAccountCommands(program: Command, session: () => Session): vo
     .argument('<code>', 'ledger code, such as EUR')
     .option('--scale <digits>', 'decimal places, 0 to 18', wholeNumber('--scale', 0, 18), 2)
     .option('--auto-open', 'open accounts automatically on first use', false)
-    .option('--rounding <rule>', 'how to treat amounts with too many decimal places: reject or half_up', oneOf('--rounding', ['reject', 'half_up']), 'reject')
+    .option(
+      '--rounding <rule>',
+      'how to treat amounts with too many decimal places: reject or half_up',
+      oneOf('--rounding', ['reject', 'half_up']),
+      'reject',
+    )
     .option('--min-balance <amount|none>', 'default minimum balance of its accounts (default: 0)')
     .option('--max-balance <amount>', 'default maximum balance of its accounts (default: none)')
     .action((code: string, options: LedgerOptions) => createLedger(session(), code, options));
@@ -69,13 +74,17 @@ export function addAccountCommands(program: Command, session: () => Session): vo
       timeMicros('--imported-time'),
     )
     .action((names: string[], options: OpenOptions) => openAccounts(session(), names, options));
-  addConsistencyOptions(account.command('get').description('show an account and its balance').argument('<name>')).action(
-    (name: string, options: ConsistencyOptions) => getAccount(session(), name, options),
-  );
+  addConsistencyOptions(
+    account.command('get').description('show an account and its balance').argument('<name>'),
+  ).action((name: string, options: ConsistencyOptions) => getAccount(session(), name, options));
   addConsistencyOptions(account.command('list').description('list accounts in the order they were opened'))
     .option('--ledger <code>', 'only accounts of this ledger')
     .option('--prefix <text>', 'only accounts whose names start with this text')
-    .option('--limit <count>', 'accounts per page (default: 100, or all for CSV output)', wholeNumber('--limit', 1, MAX_PAGE))
+    .option(
+      '--limit <count>',
+      'accounts per page (default: 100, or all for CSV output)',
+      wholeNumber('--limit', 1, MAX_PAGE_SIZE),
+    )
     .option('--page-token <token>', 'continue after the page that printed this token')
     .action((options: ListOptions) => listAccounts(session(), options));
   addAccountChanges(account, session);
@@ -85,7 +94,10 @@ async function createLedger(session: Session, code: string, options: LedgerOptio
   const { scale, autoOpen, rounding, maxBalance } = options;
   const minBalance = limitOrNone(options.minBalance);
   const ledger: LedgerInput = {
-    ...{ code, scale, autoOpen, rounding: rounding === 'half_up' ? 'half_up' : 'reject' },
+    code,
+    scale,
+    autoOpen,
+    rounding: rounding === 'half_up' ? 'half_up' : 'reject',
     ...(minBalance === undefined ? {} : { defaultMinBalance: minBalance }),
     ...(maxBalance === undefined ? {} : { defaultMaxBalance: maxBalance }),
   };
@@ -103,7 +115,8 @@ async function openAccounts(session: Session, names: readonly string[], options:
   const { ledger, maxBalance, userData, metadata, importedTime } = options;
   const minBalance = limitOrNone(options.minBalance);
   const accounts = names.map((name): AccountInput => ({
-    ...{ name, ledger },
+    name,
+    ledger,
     ...(minBalance === undefined ? {} : { minBalance }),
     ...(maxBalance === undefined ? {} : { maxBalance }),
     ...(userData === undefined ? {} : { userData }),
@@ -162,10 +175,10 @@ async function* exportRows(session: Session, client: LedgerClient, query: Accoun
   let { pageToken = '' } = query;
   let count = 0;
   do {
-    refuseIfInterrupted(session.terminal);
-    const page = await client.listAccounts({ ...query, pageSize: MAX_PAGE, pageToken });
+    throwIfInterrupted(session.terminal);
+    const page = await client.listAccounts({ ...query, pageSize: MAX_PAGE_SIZE, pageToken });
     count += page.accounts.length;
-    session.printed(count, 'accounts');
+    session.reportPrinted(count, 'accounts');
     yield page.accounts.map(accountExportRow);
     pageToken = page.nextPageToken;
   } while (pageToken !== '');

@@ -29,7 +29,13 @@ async function bench(session: Session, options: BenchOptions): Promise<void> {
   if (unknown !== undefined) throw new UsageError(`--only: "${unknown}" is none of ${STEP_NAMES.join(', ')}`);
   const { seconds, accounts } = options;
   const steps: SuiteStep[] = await runSuite({
-    ...{ addresses, credentials, seconds, accounts, only, timeoutMs, signal: terminal.signal },
+    addresses,
+    credentials,
+    seconds,
+    accounts,
+    only,
+    timeoutMs,
+    signal: terminal.signal,
     onStep: (name) => output.note(`${name} …`),
   });
   output.list(

@@ -40,9 +40,9 @@ export function addClusterCommands(program: Command, session: () => Session): vo
     .action((node?: string) => snapshot(session(), node ?? ''));
 }
 
-async function changeMember(session: Session, done: 'added' | 'removed', node: string): Promise<void> {
-  await session.withClient((client) => (done === 'added' ? client.addMember(node) : client.removeMember(node)));
-  session.output.record({ [done]: node }, [[done, node]]);
+async function changeMember(session: Session, action: 'added' | 'removed', node: string): Promise<void> {
+  await session.withClient((client) => (action === 'added' ? client.addMember(node) : client.removeMember(node)));
+  session.output.record({ [action]: node }, [[action, node]]);
 }
 
 async function snapshot(session: Session, node: string): Promise<void> {
@@ -75,7 +75,7 @@ async function status(session: Session, options: StatusOptions): Promise<void> {
       ? { address: server.address, ...server.status }
       : { address: server.address, error: { reason: server.error.reason, message: server.error.message } },
   );
-  const head = [
+  const leadingColumns = [
     'node',
     'address',
     ...(groups ? ['group'] : []),
@@ -89,15 +89,15 @@ async function status(session: Session, options: StatusOptions): Promise<void> {
     'next offset',
     'rules',
   ];
-  const last = ['projection', 'disk free', ...(stateHash ? ['state hash'] : [])];
+  const trailingColumns = ['projection', 'disk free', ...(stateHash ? ['state hash'] : [])];
   session.output.list(
     { servers: json },
-    [...head, ...last],
-    servers.flatMap((server) => rows(server, options)),
+    [...leadingColumns, ...trailingColumns],
+    servers.flatMap((server) => statusRows(server, options)),
   );
 }
 
-function rows(server: ServerStatus, options: StatusOptions): Cell[][] {
+function statusRows(server: ServerStatus, options: StatusOptions): Cell[][] {
   const { stateHash } = options;
   if (!server.status) return [['-', server.address, server.error.reason.toLowerCase()]];
   const { nodeName, groups, projection, projectionLagRecords, diskFull, diskFreeBytes } = server.status;

@@ -1,6 +1,6 @@
 /** The `completion` command: prints shell completion scripts. */
 import { type Command } from 'commander';
-import { COMPLETE, completionsOf, SCRIPTS } from '../completion';
+import { COMPLETE_COMMAND, completionsOf, SCRIPTS } from '../completion';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
 
@@ -17,7 +17,7 @@ export function addCompletionCommands(program: Command, session: () => Session):
       session().output.bytes(Buffer.from(script));
     });
   program
-    .command(COMPLETE, { hidden: true })
+    .command(COMPLETE_COMMAND, { hidden: true })
     .argument('[words...]')
     .action((words: string[]) => {
       for (const word of completionsOf(program, words)) session().output.line(word);

@@ -3,18 +3,22 @@ import { resolve } from 'node:path';
 import { type Command } from 'commander';
 import { type Context, type Environment, readContexts, writeContexts } from '../../../client/contexts';
 import { ClientCredentials } from '../../../client/credentials';
-import { addressesIn } from '../../../client/settings';
-import { type ConnectOptions, givenIn } from '../connect';
+import { parseAddresses } from '../../../client/settings';
+import { type ConnectOptions, contextFromOptions } from '../connect';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 
 export function addContextCommands(program: Command, session: () => Session): void {
-  const context = program.command('context').description('manage named connection settings, for use with --context or LEDGER_CONTEXT');
+  const context = program
+    .command('context')
+    .description('manage named connection settings, for use with --context or LEDGER_CONTEXT');
   context
     .command('add')
-    .description('save --addr, --ca, --cert, --key and the access token under a name, replacing any context of that name')
+    .description(
+      'save --addr, --ca, --cert, --key and the access token under a name, replacing any context of that name',
+    )
     .argument('<name>')
     .action((name: string) => add(session(), name, program.opts<ConnectOptions>()));
   context
@@ -29,11 +33,13 @@ export function addContextCommands(program: Command, session: () => Session): vo
 }
 
 function add(session: Session, name: string, options: ConnectOptions): void {
-  if (!NAME.test(name)) throw new UsageError(`"${name}" is not a valid name: use 1 to 63 letters, digits, ".", "_" or "-"`);
-  const given = givenIn(options);
-  if (given.addr === undefined) throw new UsageError(`--addr is missing: give the server addresses for context "${name}"`);
-  addressesIn('--addr', given.addr);
-  const context = withFullPaths(given);
+  if (!NAME.test(name))
+    throw new UsageError(`"${name}" is not a valid name: use 1 to 63 letters, digits, ".", "_" or "-"`);
+  const given = contextFromOptions(options);
+  if (given.addr === undefined)
+    throw new UsageError(`--addr is missing: give the server addresses for context "${name}"`);
+  parseAddresses('--addr', given.addr);
+  const context = withAbsolutePaths(given);
   // Load the credential files now, so that problems are reported here and not on first use.
   new ClientCredentials(context);
   const { environment } = session.terminal;
@@ -42,10 +48,13 @@ function add(session: Session, name: string, options: ConnectOptions): void {
 }
 
 /** Makes file paths absolute, because the context will also be used from other directories. */
-function withFullPaths(context: Context): Context {
-  const full = (file: string): string => (file === 'system' ? file : resolve(file));
+function withAbsolutePaths(context: Context): Context {
+  const absolute = (file: string): string => (file === 'system' ? file : resolve(file));
   return Object.fromEntries(
-    Object.entries(context).map(([key, value]: [string, string]) => [key, key.endsWith('File') ? full(value) : value]),
+    Object.entries(context).map(([key, value]: [string, string]) => [
+      key,
+      key.endsWith('File') ? absolute(value) : value,
+    ]),
   );
 }
 
@@ -60,14 +69,14 @@ function list(session: Session): void {
       })),
     },
     ['name', 'servers', 'TLS', 'shows'],
-    contexts.map(([name, context]) => [name, context.addr ?? '', context.caFile ?? 'no', shown(context)]),
+    contexts.map(([name, context]) => [name, context.addr ?? '', context.caFile ?? 'no', describeCredentials(context)]),
   );
 }
 
-function shown({ accessToken, accessTokenFile, certFile }: Context): string {
+function describeCredentials({ accessToken, accessTokenFile, certFile }: Context): string {
   return (
     [certFile, accessToken === undefined ? accessTokenFile : 'an access token']
-      .filter((one) => one !== undefined)
+      .filter((credential) => credential !== undefined)
       .join(', ') || 'nothing'
   );
 }

@@ -9,15 +9,16 @@ export function addErrorsCommand(program: Command, session: () => Session): void
     .command('errors')
     .description('explain a result or an error reason, and what to do about it')
     .argument('[name]', 'such as insufficient_funds or OUTCOME_UNKNOWN (default: list all)')
-    .action((name?: string) => (name === undefined ? list(session()) : one(session(), name)));
+    .action((name?: string) => (name === undefined ? list(session()) : explainOne(session(), name)));
 }
 
-function one(session: Session, name: string): void {
-  const found = explain(name);
-  if (!found) throw new UsageError(`errors: there is no result or reason "${name}"; \`ledger errors\` lists them`);
-  const { burnsId, meaning, advice, grpc, http } = found;
-  session.output.record(json(found), [
-    ['name', found.name],
+function explainOne(session: Session, name: string): void {
+  const explanation = explain(name);
+  if (!explanation)
+    throw new UsageError(`errors: there is no result or reason "${name}"; \`ledger errors\` lists them`);
+  const { burnsId, meaning, advice, grpc, http } = explanation;
+  session.output.record(json(explanation), [
+    ['name', explanation.name],
     ['means', meaning],
     ['do', advice],
     ['burns the id', burnsId === undefined ? undefined : burnsId ? 'yes' : 'no'],
@@ -35,6 +36,11 @@ function list(session: Session): void {
   );
 }
 
-function json(found: Explanation): object {
-  return { ...found, grpc: found.grpc ?? null, http: found.http ?? null, burnsId: found.burnsId ?? null };
+function json(explanation: Explanation): object {
+  return {
+    ...explanation,
+    grpc: explanation.grpc ?? null,
+    http: explanation.http ?? null,
+    burnsId: explanation.burnsId ?? null,
+  };
 }

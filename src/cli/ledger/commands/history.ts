@@ -1,9 +1,9 @@
 /** The `statement` and `transfers` commands, which query the transfer history. */
 import { type Command } from 'commander';
 import { type LedgerClient, type ListedTransfer, type ListTransfersOptions, type TransferPage } from '../../../client';
-import { csvBalance, csvEntry, csvHead } from '../../../api/statement-csv';
+import { csvBalance, csvEntry, csvHeader } from '../../../api/statement-csv';
 import { type Point } from '../../../api/time-text';
-import { rangeEnd, refuseTimesAsOffsets, wholeNumber } from '../arguments';
+import { rangeEnd, rejectTimesParsedAsOffsets, wholeNumber } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import {
   kindOf,
@@ -14,10 +14,10 @@ import {
 } from '../export/export-rows';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
-import { refuseIfInterrupted } from '../terminal';
-import { BASES, basisOf } from './transfers';
+import { throwIfInterrupted } from '../terminal';
+import { TIME_BASES, basisOf } from './transfers';
 
-const PAGE = 1_000;
+const MAX_PAGE_SIZE = 1_000;
 const SIDES = ['debit', 'credit'] as const;
 
 interface RangeOptions extends ConsistencyOptions {
@@ -62,7 +62,11 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
     .option('--code <number...>', 'only transfers with these codes')
     .option('--min-amount <decimal>', 'only transfers of at least this amount')
     .option('--max-amount <decimal>', 'only transfers of at most this amount')
-    .option('--limit <n>', 'transfers per page (default: 100, or all for CSV output)', wholeNumber('--limit', 1, PAGE))
+    .option(
+      '--limit <n>',
+      'transfers per page (default: 100, or all for CSV output)',
+      wholeNumber('--limit', 1, MAX_PAGE_SIZE),
+    )
     .option('--page-token <token>', 'continue after the page that printed this token')
     .action((options: ListOptions) => transfers(session(), options));
 }
@@ -73,8 +77,8 @@ function addRangeOptions(command: Command): Command {
     .option('--to <time|offset>', 'end of the range (exclusive)', rangeEnd('to'))
     .option(
       '--by <basis>',
-      `which time to filter and sort by: ${BASES.join(', ')}`,
-      oneOf('--by', BASES),
+      `which time to filter and sort by: ${TIME_BASES.join(', ')}`,
+      oneOf('--by', TIME_BASES),
       'posting',
     )
     .option('--newest-first', 'reverse the order', false);
@@ -99,27 +103,27 @@ async function* pagesOf(
   let pageToken = options.pageToken ?? '';
   let transfers = 0;
   do {
-    const list = () => client.listTransfers({ ...options, pageSize: PAGE, pageToken });
+    const list = () => client.listTransfers({ ...options, pageSize: MAX_PAGE_SIZE, pageToken });
     // Only the first page can take long, so only it gets a waiting indicator.
     const page = await (transfers === 0 ? session.waiting('waiting for the first page', list) : list());
-    refuseTimesAsOffsets(range, page.position.offset);
+    rejectTimesParsedAsOffsets(range, page.position.offset);
     transfers += page.transfers.length;
-    if (session.output.format === 'csv') session.printed(transfers, 'transfers');
-    else session.progress.say(`${transfers} transfers`);
+    if (session.output.format === 'csv') session.reportPrinted(transfers, 'transfers');
+    else session.progress.showText(`${transfers} transfers`);
     yield page;
-    refuseIfInterrupted(session.terminal);
+    throwIfInterrupted(session.terminal);
     pageToken = page.nextPageToken;
   } while (pageToken !== '');
   session.progress.clear();
 }
 
 async function statement(session: Session, name: string, options: RangeOptions): Promise<void> {
-  const question = { account: name, consistency: consistencyOf(options), ...rangeOf(options) };
+  const query = { account: name, consistency: consistencyOf(options), ...rangeOf(options) };
   await session.connected(async (client) => {
     if (session.output.format === 'csv')
-      return printCsv(session, pagesOf(session, client, question, options), options.newestFirst);
+      return printCsv(session, pagesOf(session, client, query, options), options.newestFirst);
     const pages: TransferPage[] = [];
-    for await (const page of pagesOf(session, client, question, options)) pages.push(page);
+    for await (const page of pagesOf(session, client, query, options)) pages.push(page);
     printStatement(session, name, pages, options);
   });
 }
@@ -131,7 +135,7 @@ async function printCsv(session: Session, pages: AsyncIterable<TransferPage>, ne
     if (bottom === undefined) {
       const before = opening ? csvBalance('opening', opening.posted) : '';
       const after = closing ? csvBalance('closing', closing.posted) : '';
-      stdout.write(csvHead() + (newestFirst ? after : before));
+      stdout.write(csvHeader() + (newestFirst ? after : before));
       bottom = newestFirst ? before : after;
     }
     for (const transfer of transfers) stdout.write(csvLineOf(transfer));
@@ -143,8 +147,18 @@ function csvLineOf(transfer: ListedTransfer): string {
   const { code, entry, id, offset, timestamp, userData } = transfer;
   const { side = '', change = '', pendingChange = '', balance } = entry ?? {};
   return csvEntry({
-    ...{ offset, timestamp, effectiveTime: transfer.effectiveTime || timestamp, id, kind: kindOf(transfer), side },
-    ...{ otherAccount: otherOf(transfer), change, pendingChange, balance, code, userData: String(userData) },
+    offset,
+    timestamp,
+    effectiveTime: transfer.effectiveTime || timestamp,
+    id,
+    kind: kindOf(transfer),
+    side,
+    otherAccount: counterpartyOf(transfer),
+    change,
+    pendingChange,
+    balance,
+    code,
+    userData: String(userData),
   });
 }
 
@@ -159,38 +173,50 @@ function printStatement(
   const { opening, closing, position } = first;
   const entries = pages.flatMap(({ transfers: found }) => found);
   // The first time column is the one the rows are ordered by. The second is shown only if the two times can differ.
-  const byEffect = basisOf(by) === 'effective';
-  const hasOwnTimes = byEffect || entries.some(({ effectiveTime }) => effectiveTime !== 0);
+  const byEffectiveTime = basisOf(by) === 'effective';
+  const showsBothTimes = byEffectiveTime || entries.some(({ effectiveTime }) => effectiveTime !== 0);
   const timesOf = ({ effectiveTime, timestamp }: ListedTransfer): string[] => {
     const times = [timeText(timestamp), timeText(effectiveTime || timestamp)];
-    return byEffect ? times.reverse() : times.slice(0, hasOwnTimes ? 2 : 1);
+    return byEffectiveTime ? times.reverse() : times.slice(0, showsBothTimes ? 2 : 1);
   };
-  const times = hasOwnTimes ? ['posted at', 'effective at'] : ['time'];
-  const isSigned = entries.some(({ subject }) => subject !== undefined);
-  const balanceRow = (what: string, posted: string | undefined): (string | undefined)[] => [
-    ...['', ...times.map(() => ''), '', what, '', '', posted, ...(isSigned ? [''] : [])],
+  const times = showsBothTimes ? ['posted at', 'effective at'] : ['time'];
+  const hasSubjects = entries.some(({ subject }) => subject !== undefined);
+  const balanceRow = (label: string, posted: string | undefined): (string | undefined)[] => [
+    ...['', ...times.map(() => ''), '', label, '', '', posted, ...(hasSubjects ? [''] : [])],
   ];
-  const ends = [balanceRow('opening', opening?.posted), balanceRow('closing', closing?.posted)];
-  const [top = [], bottom = []] = newestFirst ? ends.reverse() : ends;
+  const balanceLines = [balanceRow('opening', opening?.posted), balanceRow('closing', closing?.posted)];
+  const [top = [], bottom = []] = newestFirst ? balanceLines.reverse() : balanceLines;
   const rows = entries.map((each) => [
-    ...[each.offset, ...timesOf(each), each.id, kindOf(each), otherOf(each)],
-    ...[each.entry?.change, each.entry?.balance, ...(isSigned ? [each.subject] : [])],
+    ...[each.offset, ...timesOf(each), each.id, kindOf(each), counterpartyOf(each)],
+    ...[each.entry?.change, each.entry?.balance, ...(hasSubjects ? [each.subject] : [])],
   ]);
   output.list(
     {
-      ...{ account: name, ledger: opening?.ledger, opening: opening?.posted, closing: closing?.posted },
-      ...{ entries: entries.map(entryJson), ...position },
+      account: name,
+      ledger: opening?.ledger,
+      opening: opening?.posted,
+      closing: closing?.posted,
+      entries: entries.map(entryJson),
+      ...position,
     },
     [
-      ...['offset', ...(byEffect ? times.toReversed() : times), 'id', 'kind', 'other account', 'change', 'balance'],
-      ...(isSigned ? ['by'] : []),
+      ...[
+        'offset',
+        ...(byEffectiveTime ? times.toReversed() : times),
+        'id',
+        'kind',
+        'other account',
+        'change',
+        'balance',
+      ],
+      ...(hasSubjects ? ['by'] : []),
     ],
     [top, ...rows, bottom],
   );
   if (!output.json) output.note(`as of offset ${position.offset}`);
 }
 
-function questionOf(options: ListOptions): ListTransfersOptions {
+function buildTransferQuery(options: ListOptions): ListTransfersOptions {
   const { account, side, ledger, id, kind, result, code, minAmount, maxAmount, pageToken } = options;
   const codes = code?.map(wholeNumber('--code', 0, 2 ** 32 - 1));
   const kinds = kind?.map(oneOf('--kind', KINDS)) as ListTransfersOptions['kinds'];
@@ -212,18 +238,16 @@ function questionOf(options: ListOptions): ListTransfersOptions {
 
 async function transfers(session: Session, options: ListOptions): Promise<void> {
   const { output } = session;
-  const question = questionOf(options);
+  const query = buildTransferQuery(options);
   const isCsv = output.format === 'csv';
   if (isCsv && options.limit === undefined) {
     return session.connected((client) =>
-      output.longCsv(TRANSFER_EXPORT_COLUMNS, exportRows(pagesOf(session, client, question, options))),
+      output.longCsv(TRANSFER_EXPORT_COLUMNS, exportRows(pagesOf(session, client, query, options))),
     );
   }
-  const page = await session.withClient((client) =>
-    client.listTransfers({ ...question, pageSize: options.limit ?? 100 }),
-  );
+  const page = await session.withClient((client) => client.listTransfers({ ...query, pageSize: options.limit ?? 100 }));
   const { nextPageToken, position } = page;
-  refuseTimesAsOffsets(options, position.offset);
+  rejectTimesParsedAsOffsets(options, position.offset);
   output.list(
     { transfers: page.transfers.map(entryJson), nextPageToken, ...position },
     isCsv ? TRANSFER_EXPORT_COLUMNS : TRANSFER_LIST_COLUMNS,
@@ -243,11 +267,13 @@ const KINDS = ['plain', 'pending', 'post', 'void', 'reversal', 'expiry'];
 function entryJson(transfer: ListedTransfer): object {
   const { entry, metadata, hold = null } = transfer;
   return {
-    ...{ ...transfer, hold, metadata: metadata.toString('base64') },
+    ...transfer,
+    hold,
+    metadata: metadata.toString('base64'),
     entry: entry ? { ...entry, balance: entry.balance ?? null } : null,
   };
 }
 
-function otherOf({ creditAccount, debitAccount, entry }: ListedTransfer): string {
+function counterpartyOf({ creditAccount, debitAccount, entry }: ListedTransfer): string {
   return entry?.side === 'debit' ? creditAccount : debitAccount;
 }

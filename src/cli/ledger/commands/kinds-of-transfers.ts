@@ -21,7 +21,7 @@ import {
  * An `--expires-in` value below this requires a unit, because a hold of less than a second is almost certainly a
  * mistake.
  */
-const LEAST_BARE_MS = 1000;
+const MIN_MS_WITHOUT_UNIT = 1000;
 
 interface HoldOptions extends TransferOptions {
   readonly expiresIn?: string;
@@ -62,7 +62,7 @@ export function addTransferKinds(program: Command, submit: SendTransfer): void {
     .action((from: string, to: string, amount: string, options: HoldOptions) => {
       const { expiresIn } = options;
       const timeout =
-        expiresIn === undefined ? {} : { timeoutMs: durationMs('--expires-in', expiresIn, LEAST_BARE_MS) };
+        expiresIn === undefined ? {} : { timeoutMs: durationMs('--expires-in', expiresIn, MIN_MS_WITHOUT_UNIT) };
       return submit({ ...transferInput(from, to, amount, options), kind: 'pending', ...timeout }, options);
     });
   const post = program
@@ -71,11 +71,14 @@ export function addTransferKinds(program: Command, submit: SendTransfer): void {
     .argument('<hold>', 'id of the hold')
     .argument('[amount]', 'partial amount (default: the whole amount)');
   addCommonOptions(post).action((pendingId: string, amount: string | undefined, options: CommonOptions) =>
-    submit({ ...commonInput(options), kind: 'post', pendingId: referredId(pendingId), ...part(amount) }, options),
+    submit(
+      { ...commonInput(options), kind: 'post', pendingId: requireEarlierId(pendingId), ...optionalAmount(amount) },
+      options,
+    ),
   );
   const release = program.command('void').description('release a hold').argument('<hold>', 'id of the hold');
   addCommonOptions(release).action((pendingId: string, options: CommonOptions) =>
-    submit({ ...commonInput(options), kind: 'void', pendingId: referredId(pendingId) }, options),
+    submit({ ...commonInput(options), kind: 'void', pendingId: requireEarlierId(pendingId) }, options),
   );
   const reverse = program
     .command('reverse')
@@ -83,11 +86,11 @@ export function addTransferKinds(program: Command, submit: SendTransfer): void {
     .argument('<transfer>', 'id of the transfer; for a posted hold, the id of the post')
     .argument('[amount]', 'partial amount (default: the whole amount)');
   addCommonOptions(reverse).action((reverses: string, amount: string | undefined, options: CommonOptions) =>
-    submit({ ...commonInput(options), reverses: referredId(reverses), ...part(amount) }, options),
+    submit({ ...commonInput(options), reverses: requireEarlierId(reverses), ...optionalAmount(amount) }, options),
   );
 }
 
-function referredId(id: string): string {
+function requireEarlierId(id: string): string {
   if (id === '') throw new UsageError('the id of the earlier transfer is empty');
   return id;
 }
@@ -96,7 +99,7 @@ function referredId(id: string): string {
  * Rejects an empty amount. It usually comes from an unset shell variable, and must not be taken to mean the whole
  * amount.
  */
-function part(amount: string | undefined): { readonly amount?: string } {
+function optionalAmount(amount: string | undefined): { readonly amount?: string } {
   if (amount === '') throw new UsageError('the amount is empty; leave it out to mean the whole amount');
   return amount === undefined ? {} : { amount };
 }

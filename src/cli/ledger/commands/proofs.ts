@@ -29,7 +29,7 @@ import { type Session } from '../session';
 import { Refused, UsageError } from '../terminal';
 
 /** Each ledger partition has its own log, kept by the Raft group with the same number. */
-const PARTITION = [
+const PARTITION_OPTION = [
   '--partition <number>',
   'ledger partition to use',
   wholeNumber('--partition', 0, 63),
@@ -53,7 +53,7 @@ export function addProofCommands(program: Command, session: () => Session): void
     .command('head')
     .description('print the signed head (size and root hash) of the log on one node')
     .option('--node <name>', 'node to query (default: the first address in --addr)')
-    .option(...PARTITION)
+    .option(...PARTITION_OPTION)
     .action((options: HeadFlags) => head(session(), options));
   addConsistencyOptions(
     proof
@@ -62,13 +62,13 @@ export function addProofCommands(program: Command, session: () => Session): void
       .argument('<older>', 'file with the output of `ledger proof head`')
       .argument('[newer]', 'file with a newer head (default: a node signs its current head)'),
   ).action((older: string, newer: string | undefined, options: ConsistencyOptions) =>
-    connect(session(), older, newer, options),
+    proveConsistency(session(), older, newer, options),
   );
   proof
     .command('checkpoint')
     .description('print the head as a checkpoint, a signed note that public witnesses can sign')
     .option('--node <name>', 'node to query (default: the first address in --addr)')
-    .option(...PARTITION)
+    .option(...PARTITION_OPTION)
     .action((options: HeadFlags) => checkpoint(session(), options));
   proof
     .command('witness-request')
@@ -80,12 +80,14 @@ export function addProofCommands(program: Command, session: () => Session): void
       wholeNumber('--old', 0, Number.MAX_SAFE_INTEGER),
       0,
     )
-    .option(...PARTITION)
-    .action((file: string, options: { old: number; partition: number }) => askWitness(session(), file, options));
+    .option(...PARTITION_OPTION)
+    .action((file: string, options: { old: number; partition: number }) =>
+      printWitnessRequest(session(), file, options),
+    );
   program
     .command('keys')
     .description('print the public keys of the nodes, which are needed to verify proofs')
-    .option(...PARTITION)
+    .option(...PARTITION_OPTION)
     .action(({ partition }: { partition: number }) => keys(session(), partition));
   program
     .command('verify-proof')
@@ -104,14 +106,14 @@ async function head(session: Session, { node, partition }: HeadFlags): Promise<v
   session.output.document(headJson(await session.withClient((client) => client.head(node, { partition }))));
 }
 
-async function connect(
+async function proveConsistency(
   session: Session,
   olderFile: string,
   newerFile: string | undefined,
   options: ConsistencyOptions,
 ): Promise<void> {
-  const older = checked(() => parseHead(text(olderFile)));
-  const newer = newerFile === undefined ? undefined : checked(() => parseHead(text(newerFile)));
+  const older = refuseOnProofError(() => parseHead(text(olderFile)));
+  const newer = newerFile === undefined ? undefined : refuseOnProofError(() => parseHead(text(newerFile)));
   const consistency = consistencyOf(options);
   const proof = await session.withClient((client) => client.consistencyProof(older, newer, { consistency }));
   session.output.document(consistencyJson(proof));
@@ -121,13 +123,13 @@ async function checkpoint(session: Session, { node, partition }: HeadFlags): Pro
   session.output.bytes(Buffer.from(await session.withClient((client) => client.checkpoint(node, { partition }))));
 }
 
-async function askWitness(
+async function printWitnessRequest(
   session: Session,
   file: string,
   { old, partition }: { readonly old: number; readonly partition: number },
 ): Promise<void> {
   const note = text(file);
-  const size = checked(() => checkpointSize(note));
+  const size = refuseOnProofError(() => checkpointSize(note));
   // No proof is needed in these cases: every log is consistent with the empty log and with itself.
   const isTrivial = old === 0 || old === size;
   const path = isTrivial ? [] : await session.withClient((client) => client.consistencyPath(old, size, { partition }));
@@ -141,7 +143,7 @@ async function askWitness(
 async function keys(session: Session, partition: number): Promise<void> {
   const servers = await session.withClient((client) => client.status());
   const answered = servers.flatMap(({ status }) => (status && status.publicKey !== '' ? [status] : []));
-  const silent = servers.filter(({ status }) => status === undefined);
+  const unreachable = servers.filter(({ status }) => status === undefined);
   if (answered.length === 0) throw new Refused('no_node_key', 'No node returned a public key.');
   session.output.document({
     cluster: answered[0]!.clusterId,
@@ -152,24 +154,24 @@ async function keys(session: Session, partition: number): Promise<void> {
       verifierKey: verifierKey(originOf({ clusterId, group: partition }), Buffer.from(publicKey, 'base64')),
     })),
   });
-  for (const { address } of silent) session.output.note(`${address} did not respond, so its key is missing`);
+  for (const { address } of unreachable) session.output.note(`${address} did not respond, so its key is missing`);
 }
 
 function verify(session: Session, file: string, keysFile: string): void {
   const proof = text(file);
-  const keys = checked(() => parseKeys(text(keysFile)));
-  if (checked(() => isConsistencyProof(proof))) verifyHeads(session, proof, keys);
+  const keys = refuseOnProofError(() => parseKeys(text(keysFile)));
+  if (refuseOnProofError(() => isConsistencyProof(proof))) verifyHeads(session, proof, keys);
   else verifyTransfer(session, proof, keys);
 }
 
 function verifyHeads(session: Session, text: string, keys: PublishedKeys): void {
-  const { older, newer } = checked(() => {
+  const { older, newer } = refuseOnProofError(() => {
     const proof = parseConsistency(text);
     verifyConsistency(proof, keys);
     return proof;
   });
-  const said = ({ size, nodeId, time }: SignedHead) => ({ size, node: nodeId, signedAt: time });
-  session.output.record({ valid: true, older: said(older), newer: said(newer) }, [
+  const headSummary = ({ size, nodeId, time }: SignedHead) => ({ size, node: nodeId, signedAt: time });
+  session.output.record({ valid: true, older: headSummary(older), newer: headSummary(newer) }, [
     ['proven', `${newer.size} entries continue the first ${older.size}`],
     ['older head', `signed by node ${older.nodeId} at ${timeText(older.time)}`],
     ['newer head', `signed by node ${newer.nodeId} at ${timeText(newer.time)}`],
@@ -177,7 +179,7 @@ function verifyHeads(session: Session, text: string, keys: PublishedKeys): void 
 }
 
 function verifyTransfer(session: Session, proof: string, keys: PublishedKeys): void {
-  const proven = checked(() => verifyProof(parseProof(proof), keys));
+  const proven = refuseOnProofError(() => verifyProof(parseProof(proof), keys));
   const { kind, id, offset, result, amount, timestamp, debitHandle, creditHandle, entry, size, nodeId, signedAt } =
     proven;
   session.output.record(
@@ -213,7 +215,7 @@ function verifyTransfer(session: Session, proof: string, keys: PublishedKeys): v
 }
 
 /** Returns the result of `check`. Converts a ProofError into the command's `proof_invalid` refusal. */
-function checked<T>(check: () => T): T {
+function refuseOnProofError<T>(check: () => T): T {
   try {
     return check();
   } catch (error) {

@@ -13,7 +13,7 @@ import {
 } from '../../../client';
 import { wholeNumber } from '../arguments';
 import { LEDGER_RECORD, recordJson } from '../../record-json';
-import { GroupEnd } from '../group-end';
+import { ConsumerEndWatcher } from '../group-end';
 import { linesOf } from '../line-splitter';
 import { type Output } from '../output';
 import { type Session } from '../session';
@@ -26,7 +26,7 @@ interface ProduceFlags {
 }
 
 /** Options that choose the partition of a record and deduplicate it. */
-interface Place {
+interface Placement {
   readonly partition?: number | undefined;
   readonly key?: string | undefined;
   readonly idempotencyKey?: string | undefined;
@@ -47,11 +47,11 @@ interface ConsumeFlags {
 }
 
 /** Accumulates the values of a repeatable option. */
-function collected(value: string, before: readonly string[] = []): readonly string[] {
+function collectRepeated(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, value];
 }
 
-const PARTITION = wholeNumber('--partition', 0, 2 ** 32 - 1);
+const parsePartition = wholeNumber('--partition', 0, 2 ** 32 - 1);
 
 export function addRecordCommands(program: Command, session: () => Session): void {
   program
@@ -64,24 +64,27 @@ export function addRecordCommands(program: Command, session: () => Session): voi
       'idempotency key: for one day, repeating the command appends nothing, and a different value is refused',
     )
     .option('--stream <name>', 'stream to append to (default: the ledger log)')
-    .option('--partition <number>', 'partition to append to (default: chosen by key, or round-robin)', PARTITION)
+    .option('--partition <number>', 'partition to append to (default: chosen by key, or round-robin)', parsePartition)
     .action((value: string | undefined, options: ProduceFlags) => produce(session(), value, options));
   program
     .command('consume')
     .description('print records of the log; ledger records are printed as JSON')
     .option('--stream <name>', 'stream to read (default: the ledger log)')
-    .option('--partition <number>', 'read only this partition', PARTITION)
-    .option('--group <name>', 'join this named consumer: share the partitions with its other members and resume from its saved position')
+    .option('--partition <number>', 'read only this partition', parsePartition)
+    .option(
+      '--group <name>',
+      'join this named consumer: share the partitions with its other members and resume from its saved position',
+    )
     .option(
       '--from <offset>',
       'first offset (default: the oldest retained offset)',
       wholeNumber('--from', 0, 2 ** 53 - 1),
     )
     .option('--follow', 'keep waiting for new records until Ctrl-C', false)
-    .option('--account <name>', 'only records about this account; can be repeated', collected)
-    .option('--ledger <code>', 'only records of this ledger; can be repeated', collected)
-    .option('--result <name>', 'only records with this result, such as ok; can be repeated', collected)
-    .option('--command <name>', 'only records with this command, such as transfer; can be repeated', collected)
+    .option('--account <name>', 'only records about this account; can be repeated', collectRepeated)
+    .option('--ledger <code>', 'only records of this ledger; can be repeated', collectRepeated)
+    .option('--result <name>', 'only records with this result, such as ok; can be repeated', collectRepeated)
+    .option('--command <name>', 'only records with this command, such as transfer; can be repeated', collectRepeated)
     .option(
       '--type <number>',
       'only records of this type: 0 for values, 1 for ledger records',
@@ -89,20 +92,20 @@ export function addRecordCommands(program: Command, session: () => Session): voi
     )
     .action((options: ConsumeFlags) => {
       if (options.group !== undefined) return consumeInGroup(session(), options.group, options);
-      const isWhole = options.stream === undefined && options.partition === undefined;
-      return (isWhole ? consume : consumeNamed)(session(), options);
+      const isDefaultLog = options.stream === undefined && options.partition === undefined;
+      return (isDefaultLog ? consume : consumeNamed)(session(), options);
     });
 }
 
 async function produce(session: Session, value: string | undefined, flags: ProduceFlags): Promise<void> {
   const { output, terminal } = session;
   const { stream: name, partition, id } = flags;
-  if (name === undefined && partition !== undefined) throw needsStream();
+  if (name === undefined && partition !== undefined) throw missingStreamError();
   const key = session.takeRecordKey();
-  const isOne = value !== undefined && value !== '-';
-  if (id !== undefined && !isOne)
+  const isSingleValue = value !== undefined && value !== '-';
+  if (id !== undefined && !isSingleValue)
     throw new UsageError('--id needs a value argument; with stdin, all lines would get the same id');
-  const place = {
+  const placement = {
     ...(partition !== undefined && { partition }),
     ...(key !== undefined && { key }),
     ...(id !== undefined && { idempotencyKey: id }),
@@ -111,27 +114,30 @@ async function produce(session: Session, value: string | undefined, flags: Produ
   const print = (at: { readonly offset: number }): void => {
     if (output.json) output.document(at);
     else output.line(String(at.offset));
-    session.printed(++count, 'records');
+    session.reportPrinted(++count, 'records');
   };
-  terminal.finishWithoutReader();
+  terminal.continueIfStdoutCloses();
   await session.connected(async (client) => {
     const stream = name === undefined ? undefined : client.stream(name);
-    if (isOne) {
-      const append = () => (stream ? stream.produce(value, place) : produceOne(client, value, place));
+    if (isSingleValue) {
+      const append = () => (stream ? stream.produce(value, placement) : produceOne(client, value, placement));
       return print(await session.waiting('waiting for the response', append));
     }
-    const lines = placed(linesOf(terminal.stdin as AsyncIterable<Buffer | string>), place);
+    const lines = withPlacement(linesOf(terminal.stdin as AsyncIterable<Buffer | string>), placement);
     if (stream) for await (const at of stream.produceAll(lines)) print(at);
     else for await (const offset of client.produceStream(lines)) print({ offset });
   });
 }
 
-async function produceOne(client: LedgerClient, value: string, place: object): Promise<{ offset: number }> {
-  return { offset: await client.produce(value, place) };
+async function produceOne(client: LedgerClient, value: string, placement: object): Promise<{ offset: number }> {
+  return { offset: await client.produce(value, placement) };
 }
 
-async function* placed(values: AsyncIterable<Value>, place: Place): AsyncGenerator<StreamValue, void, undefined> {
-  for await (const value of values) yield { ...place, value };
+async function* withPlacement(
+  values: AsyncIterable<Value>,
+  placement: Placement,
+): AsyncGenerator<StreamValue, void, undefined> {
+  for await (const value of values) yield { ...placement, value };
 }
 
 async function consume(session: Session, options: ConsumeFlags): Promise<void> {
@@ -139,10 +145,15 @@ async function consume(session: Session, options: ConsumeFlags): Promise<void> {
   await session.connected(async (client) => {
     const { from, end: until } = await rangeOf(client, options);
     const filter = filterOf(options);
-    const shown = shownWhile(session, from, options);
-    const stream = client.consumeStream(from, { signal: terminal.signal, until, ...shown, ...(filter && { filter }) });
+    const progress = progressOptions(session, from, options);
+    const stream = client.consumeStream(from, {
+      signal: terminal.signal,
+      until,
+      ...progress,
+      ...(filter && { filter }),
+    });
     for await (const record of stream) {
-      session.makeWay();
+      session.clearProgressForOutput();
       print(output, record);
     }
   });
@@ -160,9 +171,9 @@ async function consumeNamed(session: Session, options: ConsumeFlags): Promise<vo
         `--from: name a --partition too, because each of the ${partitions.length} has its own offsets`,
       );
     }
-    const consumed = partitions.map((partition) => () => consumePartition(session, stream, partition, options, filter));
-    if (follow) await Promise.all(consumed.map((start) => start()));
-    else for (const start of consumed) await start();
+    const readers = partitions.map((partition) => () => consumePartition(session, stream, partition, options, filter));
+    if (follow) await Promise.all(readers.map((start) => start()));
+    else for (const start of readers) await start();
   });
 }
 
@@ -171,7 +182,7 @@ async function partitionsOf(
   { stream = '', partition }: ConsumeFlags,
 ): Promise<readonly number[]> {
   if (partition !== undefined) return [partition];
-  return (await client.describeStream(stream)).partitions.map((one) => one.partition);
+  return (await client.describeStream(stream)).partitions.map((description) => description.partition);
 }
 
 async function consumePartition(
@@ -186,9 +197,16 @@ async function consumePartition(
     terminal: { signal },
   } = session;
   const { from, end: until } = await rangeOf({ logRange: () => stream.range(partition) }, options);
-  const shown = shownWhile(session, from, options);
-  for await (const record of stream.consume({ partition, from, until, signal, ...shown, ...(filter && { filter }) })) {
-    session.makeWay();
+  const progress = progressOptions(session, from, options);
+  for await (const record of stream.consume({
+    partition,
+    from,
+    until,
+    signal,
+    ...progress,
+    ...(filter && { filter }),
+  })) {
+    session.clearProgressForOutput();
     print(output, record, partition);
   }
 }
@@ -200,20 +218,21 @@ async function consumePartition(
 async function consumeInGroup(session: Session, group: string, options: ConsumeFlags): Promise<void> {
   const { output, terminal } = session;
   const { stream: name, follow } = options;
-  const other = (['partition', 'from', 'account', 'ledger', 'result', 'command', 'type'] as const).find(
+  const conflictingFlag = (['partition', 'from', 'account', 'ledger', 'result', 'command', 'type'] as const).find(
     (flag) => options[flag] !== undefined,
   );
-  if (other) throw new UsageError(`--group: the cluster decides what this member reads; leave out --${other}`);
+  if (conflictingFlag)
+    throw new UsageError(`--group: the cluster decides what this member reads; leave out --${conflictingFlag}`);
   await session.connected(async (client) => {
-    const end = follow ? undefined : await GroupEnd.find(group, () => client.describeStream(name));
+    const end = follow ? undefined : await ConsumerEndWatcher.find(group, () => client.describeStream(name));
     const signal = end ? AbortSignal.any([terminal.signal, end.signal]) : terminal.signal;
-    const onAssigned = (partitions: readonly AssignedPartition[]): void => end?.assigned(partitions);
+    const onAssigned = (partitions: readonly AssignedPartition[]): void => end?.onAssigned(partitions);
     const read = async (): Promise<void> => {
       let count = 0;
       for await (const record of client.stream(name).join(group, { signal, onAssigned })) {
         print(output, record, record.partition);
-        session.printed(++count, 'records');
-        end?.printed(record);
+        session.reportPrinted(++count, 'records');
+        end?.onPrinted(record);
       }
     };
     await Promise.all([read().finally(() => end?.stop()), end?.watch(signal)]);
@@ -221,18 +240,18 @@ async function consumeInGroup(session: Session, group: string, options: ConsumeF
 }
 
 /** Returns options that report read progress, even while the filter matches no records. */
-function shownWhile(session: Session, from: number, options: ConsumeFlags): Pick<ConsumeOptions, 'onProgress'> {
+function progressOptions(session: Session, from: number, options: ConsumeFlags): Pick<ConsumeOptions, 'onProgress'> {
   if (options.follow) return {};
-  const isSparse = filterOf(options) !== undefined;
+  const isFiltered = filterOf(options) !== undefined;
   return {
     onProgress: (next) => {
-      if (isSparse) session.progress.say(`${next - from} records read`);
-      else session.printed(next - from, 'records');
+      if (isFiltered) session.progress.showText(`${next - from} records read`);
+      else session.reportPrinted(next - from, 'records');
     },
   };
 }
 
-function needsStream(): UsageError {
+function missingStreamError(): UsageError {
   return new UsageError('--partition: name a --stream too; records go only to partition 0 of the default stream');
 }
 
@@ -262,9 +281,12 @@ async function rangeOf(
 function print(output: Output, record: RecordView, partition?: number): void {
   const { offset, term, timestamp, type, value, subject, key } = record;
   if (output.json) {
-    const place = { ...(partition !== undefined && { partition }), offset };
+    const placement = { ...(partition !== undefined && { partition }), offset };
     output.document({
-      ...{ ...place, term, timestamp, type },
+      ...placement,
+      term,
+      timestamp,
+      type,
       ...(subject && { subject }),
       ...recordJson(type, value, key),
     });

@@ -7,7 +7,7 @@ import { relay } from '../relay/relay';
 import { oneOf, type Session } from '../session';
 import { UsageError } from '../terminal';
 
-const SASL: readonly BrokerSettings['sasl'][] = ['plain', 'scram-sha-256', 'scram-sha-512'];
+const SASL_MECHANISMS: readonly BrokerSettings['sasl'][] = ['plain', 'scram-sha-256', 'scram-sha-512'];
 const TO_VARIABLE = 'LEDGER_RELAY_TO';
 
 interface RelayFlags {
@@ -27,19 +27,25 @@ export function addRelayCommand(program: Command, session: () => Session): void 
   program
     .command('relay')
     .description('forward records to Kafka or NATS continuously, until Ctrl-C')
-    .option('--to <url>', `kafka://host:port,... or nats://host:port,... (use ${TO_VARIABLE} instead if the URL has a password)`)
+    .option(
+      '--to <url>',
+      `kafka://host:port,... or nats://host:port,... (use ${TO_VARIABLE} instead if the URL has a password)`,
+    )
     .option('--topic <name>', 'Kafka topic')
     .option('--subject <name>', 'NATS subject, which must be bound to a JetStream stream')
-    .requiredOption('--group <name>', 'named consumer that stores the position of the relay; use a different one for each destination')
+    .requiredOption(
+      '--group <name>',
+      'named consumer that stores the position of the relay; use a different one for each destination',
+    )
     .option('--stream <name>', 'stream to forward (default: the ledger log)')
     .option('--to-ca <file|system>', 'CA certificate of the brokers; enables TLS')
     .option('--to-cert <file>', 'client certificate to present to the brokers')
     .option('--to-key <file>', 'private key for --to-cert')
     .option(
       '--to-sasl <mechanism>',
-      `SASL mechanism for Kafka: ${SASL.join(', ')}`,
-      oneOf('--to-sasl', SASL),
-      SASL[0],
+      `SASL mechanism for Kafka: ${SASL_MECHANISMS.join(', ')}`,
+      oneOf('--to-sasl', SASL_MECHANISMS),
+      SASL_MECHANISMS[0],
     )
     .option('--to-credentials <file>', 'NATS credentials file')
     .action((flags: RelayFlags) => run(session(), flags));
@@ -64,11 +70,11 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
         signal,
         onSent: (records) => {
           sent += records;
-          progress.say(`${sent} records sent`);
+          progress.showText(`${sent} records sent`);
         },
-        onTrouble: (what) => {
+        onRetry: (message) => {
           progress.clear();
-          output.complain(what);
+          output.printError(message);
         },
       });
     } finally {
@@ -89,28 +95,29 @@ function destinationOf(flags: RelayFlags, to: string | undefined): () => Promise
   const target = address.kind === 'kafka' ? topic : subject;
   if (target === undefined || other !== undefined)
     throw new UsageError(`--to: ${address.kind}:// needs ${name}, and only that`);
-  if ((toCert === undefined) !== (toKey === undefined)) throw new UsageError('--to-cert and --to-key must be given together');
+  if ((toCert === undefined) !== (toKey === undefined))
+    throw new UsageError('--to-cert and --to-key must be given together');
   if (toCert !== undefined && toCa === undefined) throw new UsageError('--to-cert: needs --to-ca, which turns TLS on');
   if (address.kind === 'kafka' && toCredentials !== undefined)
     throw new UsageError('--to-credentials: only for nats://');
   const settings: BrokerSettings = {
     ...address,
     sasl: flags.toSasl,
-    ...(toCa !== undefined && { ca: toCa === 'system' ? toCa : authoritiesIn(toCa) }),
-    ...(toCert !== undefined && { cert: contentOf('--to-cert', toCert) }),
-    ...(toKey !== undefined && { key: contentOf('--to-key', toKey) }),
-    ...(toCredentials !== undefined && { credentials: contentOf('--to-credentials', toCredentials) }),
+    ...(toCa !== undefined && { ca: toCa === 'system' ? toCa : readCaCertificates(toCa) }),
+    ...(toCert !== undefined && { cert: readOptionFile('--to-cert', toCert) }),
+    ...(toKey !== undefined && { key: readOptionFile('--to-key', toKey) }),
+    ...(toCredentials !== undefined && { credentials: readOptionFile('--to-credentials', toCredentials) }),
   };
   // The broker clients are loaded on demand, so that they don't slow down the startup of other commands.
   if (address.kind === 'kafka') return async () => (await import('../relay/kafka.js')).openKafka(settings, target);
   return async () => (await import('../relay/nats.js')).openNats(settings, { subject: target, group: flags.group });
 }
 
-function authoritiesIn(file: string): string {
-  return withTrustAnchors(Buffer.from(contentOf('--to-ca', file))).toString();
+function readCaCertificates(file: string): string {
+  return withTrustAnchors(Buffer.from(readOptionFile('--to-ca', file))).toString();
 }
 
-function contentOf(option: string, file: string): string {
+function readOptionFile(option: string, file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (error) {

@@ -6,7 +6,7 @@ import { timeText } from '../output';
 import { type Session } from '../session';
 import { Refused } from '../terminal';
 
-const MOST_PARTITIONS = 65_535;
+const MAX_PARTITION = 65_535;
 
 interface SagaCommandOptions {
   readonly partition: number;
@@ -14,9 +14,9 @@ interface SagaCommandOptions {
 
 export function addSagaCommands(program: Command, session: () => Session): void {
   const saga = program.command('saga').description('inspect cross-partition transfers');
-  withPartition(saga.command('list').description('list the cross-partition transfers in progress on one partition, oldest first')).action(
-    ({ partition }: SagaCommandOptions) => list(session(), partition),
-  );
+  withPartition(
+    saga.command('list').description('list the cross-partition transfers in progress on one partition, oldest first'),
+  ).action(({ partition }: SagaCommandOptions) => list(session(), partition));
   saga
     .command('show')
     .description('show both sides of a cross-partition transfer, even after it has finished')
@@ -25,7 +25,7 @@ export function addSagaCommands(program: Command, session: () => Session): void 
 }
 
 function withPartition(command: Command): Command {
-  const range = wholeNumber('--partition', 0, MOST_PARTITIONS);
+  const range = wholeNumber('--partition', 0, MAX_PARTITION);
   return command.option('--partition <number>', 'partition to query', range, 0);
 }
 

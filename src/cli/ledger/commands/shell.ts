@@ -55,7 +55,7 @@ class Shell {
     this.lines.close();
     const { isInTransaction } = this.interpreter;
     if (this.isInteractive) {
-      if (isInTransaction) this.complain(NOT_COMMITTED);
+      if (isInTransaction) this.printError(NOT_COMMITTED);
     } else if (result === 'failed') {
       const stopped = `the script stopped at line ${this.reader.line}`;
       throw new Refused('script_failed', isInTransaction ? `${stopped}; ${NOT_COMMITTED}` : stopped);
@@ -71,7 +71,7 @@ class Shell {
       this.interpreter.abort();
       const isAborted = this.isInteractive && this.interpreter.isInTransaction;
       const line = redactUsage(failureOf(error).line);
-      this.complain(isAborted ? `${line}; the transaction is aborted, end it with rollback` : line);
+      this.printError(isAborted ? `${line}; the transaction is aborted, end it with rollback` : line);
       return 'failed';
     }
   }
@@ -119,7 +119,10 @@ class Shell {
   private async execute(words: readonly string[], input = ''): Promise<boolean> {
     this.command = new AbortController();
     const isOtherCluster = words.some((word) => /^--(?:addr|context)(?:=|$)/.test(word));
-    const seen = { token: this.token, see: (token: string) => (this.token = mergedToken(this.token, token) ?? token) };
+    const seen = {
+      token: this.token,
+      observe: (token: string) => (this.token = mergedToken(this.token, token) ?? token),
+    };
     const status = await this.runCommand([...givenOptions(this.program), ...words], {
       ...this.terminal,
       stdin: Readable.from([Buffer.from(input)]),
@@ -130,7 +133,7 @@ class Shell {
     return status === 0;
   }
 
-  private complain(line: string): void {
+  private printError(line: string): void {
     this.terminal.stderr.write(`ledger: ${printable(line)}\n`);
   }
 }

@@ -26,11 +26,11 @@ async function signUp(session: Session, names: readonly string[], options: Signu
     throw new UsageError('--request-id is for exactly one name.');
   }
   const taken = await session.connected(async (client) => {
-    let [count, asked] = [0, 0];
+    let [count, processed] = [0, 0];
     for await (const name of names.length > 0 ? names : linesFrom(session)) {
       if (name.trim() === '') continue;
       if (!(await signUpOne(session, client, name, options))) count += 1;
-      session.printed(++asked, 'names');
+      session.reportPrinted(++processed, 'names');
     }
     return count;
   });

@@ -5,8 +5,8 @@ import { csvLines } from '../output';
 import { type Session } from '../session';
 import { Refused, UsageError } from '../terminal';
 
-const MOST_ROWS = 10_000;
-const MOST_BYTES = 1024 * 1024;
+const MAX_ROWS = 10_000;
+const MAX_STATEMENT_BYTES = 1024 * 1024;
 
 interface SqlArguments {
   readonly csv: boolean;
@@ -25,7 +25,7 @@ export function addSqlCommand(program: Command, session: () => Session): void {
     .option(
       '--max-rows <n>',
       'maximum number of rows (default: 1000; for CSV 10000)',
-      wholeNumber('--max-rows', 1, MOST_ROWS),
+      wholeNumber('--max-rows', 1, MAX_ROWS),
     )
     .option('--param <value>', 'the value of $1; repeat it for $2, …', (value: string, before: string[] = []) => [
       ...before,
@@ -36,13 +36,13 @@ export function addSqlCommand(program: Command, session: () => Session): void {
     .action((statement: string | undefined, options: SqlArguments) => sql(session(), statement ?? '-', options));
 }
 
-async function sql(session: Session, given: string, options: SqlArguments): Promise<void> {
-  const statement = given === '-' ? await readAll(session) : given;
+async function sql(session: Session, argument: string, options: SqlArguments): Promise<void> {
+  const statement = argument === '-' ? await readAll(session) : argument;
   const { maxRows, node, param: parameters = [], token = session.terminal.seen?.token ?? '' } = options;
   const { output, terminal } = session;
   const isCsv = options.csv || output.format === 'csv';
-  const asked = {
-    maxRows: maxRows ?? (isCsv ? MOST_ROWS : 0),
+  const queryOptions = {
+    maxRows: maxRows ?? (isCsv ? MAX_ROWS : 0),
     parameters,
     token,
     server: node ?? '',
@@ -51,7 +51,7 @@ async function sql(session: Session, given: string, options: SqlArguments): Prom
   // Users end statements with a semicolon, as database shells require, but the node expects a single statement without
   // one.
   const found = await session.whileWaiting('reading', (client) =>
-    client.sql(statement.trim().replace(/;$/, ''), asked),
+    client.sql(statement.trim().replace(/;$/, ''), queryOptions),
   );
   const rows = found.rows.map((row) => row.map((value) => value ?? undefined));
   if (isCsv) for (const line of csvLines(found.columns, rows)) output.line(line);
@@ -70,7 +70,7 @@ async function readAll({ terminal }: Session): Promise<string> {
   for await (const piece of terminal.stdin) {
     pieces.push(Buffer.from(piece as Uint8Array));
     bytes += (piece as Uint8Array).length;
-    if (bytes > MOST_BYTES) throw new UsageError(`sql: a statement has at most ${MOST_BYTES} bytes`);
+    if (bytes > MAX_STATEMENT_BYTES) throw new UsageError(`sql: a statement has at most ${MAX_STATEMENT_BYTES} bytes`);
   }
   return Buffer.concat(pieces).toString('utf8');
 }

@@ -16,7 +16,9 @@ interface ResetFlags extends ConsumerFlags {
 }
 
 export function addStreamCommands(program: Command, session: () => Session): void {
-  const stream = program.command('stream').description('manage streams: separate logs, each with one or more partitions');
+  const stream = program
+    .command('stream')
+    .description('manage streams: separate logs, each with one or more partitions');
   stream
     .command('create')
     .description('create a stream; repeating the command has no effect')
@@ -42,17 +44,20 @@ export function addStreamCommands(program: Command, session: () => Session): voi
     .description('delete a stream with all its records')
     .argument('<name>', 'stream name')
     .action((name: string) => remove(session(), name));
-  const ofConsumer = (name: string, description: string): Command =>
+  const consumerCommand = (name: string, description: string): Command =>
     stream
       .command(name)
       .description(description)
       .argument('<consumer>', 'consumer name, as given to consume --group')
       .option('--stream <name>', 'stream that the consumer reads (default: the ledger log)');
-  ofConsumer('reset-consumer', 'reset a consumer that has no members, so that it reads records again or skips them')
+  consumerCommand(
+    'reset-consumer',
+    'reset a consumer that has no members, so that it reads records again or skips them',
+  )
     .requiredOption('--to <position>', 'earliest, latest, or the offset of the next record to read', resetTarget)
     .option('--partition <number>', 'only in this partition', wholeNumber('--partition', 0, 2 ** 32 - 1))
     .action((consumer: string, flags: ResetFlags) => resetConsumer(session(), consumer, flags));
-  ofConsumer('delete-consumer', 'delete a consumer that has no members').action(
+  consumerCommand('delete-consumer', 'delete a consumer that has no members').action(
     (consumer: string, flags: ConsumerFlags) => deleteConsumer(session(), consumer, flags),
   );
 }

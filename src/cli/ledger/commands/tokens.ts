@@ -4,7 +4,9 @@ import { timeText } from '../output';
 import { type Session } from '../session';
 
 export function addTokenCommands(program: Command, session: () => Session): void {
-  const token = program.command('token').description('manage access keys, for people and services without certificates');
+  const token = program
+    .command('token')
+    .description('manage access keys, for people and services without certificates');
   token
     .command('create')
     .description('create an access key; it is shown only once')

@@ -8,7 +8,7 @@ import { type Session } from '../session';
 
 /** ANSI sequence that moves the cursor to the top left and clears the screen. */
 const CLEAR = '\u001b[H\u001b[J';
-const LEAST_INTERVAL_MS = 100;
+const MIN_MS_WITHOUT_UNIT = 100;
 const GIBIBYTE = 2 ** 30;
 
 interface TopOptions {
@@ -16,7 +16,7 @@ interface TopOptions {
   readonly count?: number;
 }
 
-interface Sight {
+interface Sample {
   readonly at: number;
   readonly servers: readonly ServerStatus[];
 }
@@ -32,34 +32,35 @@ export function addTopCommand(program: Command, session: () => Session): void {
 
 async function top(session: Session, { interval, count = Infinity }: TopOptions): Promise<void> {
   const { signal, stdout } = session.terminal;
-  const intervalMs = durationMs('--interval', interval, LEAST_INTERVAL_MS);
+  const intervalMs = durationMs('--interval', interval, MIN_MS_WITHOUT_UNIT);
   const isScreen = 'isTTY' in stdout && stdout.isTTY === true;
   await session.connected(async (client) => {
-    let before: Sight | undefined;
-    for (let looks = 0; looks < count && !signal.aborted; looks++) {
-      if (looks > 0) await pause(intervalMs, undefined, { signal }).catch(() => undefined);
+    let previous: Sample | undefined;
+    for (let refreshes = 0; refreshes < count && !signal.aborted; refreshes++) {
+      if (refreshes > 0) await pause(intervalMs, undefined, { signal }).catch(() => undefined);
       if (signal.aborted) return;
-      const now = { at: performance.now(), servers: await look(client) };
+      const now = { at: performance.now(), servers: await fetchStatus(client) };
       if (isScreen && session.output.format === 'table') stdout.write(CLEAR);
-      print(session, now, before);
-      before = now;
+      print(session, now, previous);
+      previous = now;
     }
   });
 }
 
 /** Returns an empty list if no node responds, so that the display reports this and keeps refreshing. */
-async function look(client: LedgerClient): Promise<readonly ServerStatus[]> {
+async function fetchStatus(client: LedgerClient): Promise<readonly ServerStatus[]> {
   return client.status({ timeoutMs: 2_000 }).catch(() => []);
 }
 
-function print({ output }: Session, now: Sight, before: Sight | undefined): void {
+function print({ output }: Session, now: Sample, previous: Sample | undefined): void {
   const { servers } = now;
   const leader = servers.find(({ status }) => status?.groups[0]?.role === 'leader')?.status;
-  const silent = servers.filter(({ status }) => !status).length;
-  const json = { leader: leader?.nodeName ?? null, recordsPerSecond: rateOf(now, before) ?? null, servers };
+  const unreachable = servers.filter(({ status }) => !status).length;
+  const json = { leader: leader?.nodeName ?? null, recordsPerSecond: rateOf(now, previous) ?? null, servers };
   if (output.json) return output.document(json);
   output.line(leader ? `${leader.nodeName} leads, ${json.recordsPerSecond ?? '-'} records/s` : 'no leader: no writes');
-  if (silent > 0) output.line(`${silent} of ${servers.length} nodes don't answer${warningOf(servers.length, silent)}`);
+  if (unreachable > 0)
+    output.line(`${unreachable} of ${servers.length} nodes don't answer${quorumWarning(servers.length, unreachable)}`);
   const committed = leader?.groups[0]?.commitIndex ?? 0;
   output.list(
     json,
@@ -68,11 +69,11 @@ function print({ output }: Session, now: Sight, before: Sight | undefined): void
   );
 }
 
-function warningOf(nodes: number, silent: number): string {
-  const left = nodes - silent;
+function quorumWarning(nodes: number, unreachable: number): string {
+  const reachable = nodes - unreachable;
   const majority = Math.floor(nodes / 2) + 1;
-  if (left < majority) return '';
-  return left === majority ? '; writes stop if one more fails' : '';
+  if (reachable < majority) return '';
+  return reachable === majority ? '; writes stop if one more fails' : '';
 }
 
 function rowOf({ address, status, error }: ServerStatus, committed: number): Cell[] {
@@ -87,9 +88,9 @@ function rowOf({ address, status, error }: ServerStatus, committed: number): Cel
 }
 
 /** Returns the records per second appended to the ledger log since the previous sample. */
-function rateOf(now: Sight, before: Sight | undefined): number | undefined {
-  const newest = ({ servers }: Sight): number =>
+function rateOf(now: Sample, previous: Sample | undefined): number | undefined {
+  const newest = ({ servers }: Sample): number =>
     Math.max(-1, ...servers.map(({ status }) => status?.groups[0]?.nextOffset ?? -1));
-  if (!before || newest(before) < 0 || newest(now) < newest(before)) return undefined;
-  return Math.round(((newest(now) - newest(before)) * 1_000) / (now.at - before.at));
+  if (!previous || newest(previous) < 0 || newest(now) < newest(previous)) return undefined;
+  return Math.round(((newest(now) - newest(previous)) * 1_000) / (now.at - previous.at));
 }

@@ -4,7 +4,7 @@ import { type Command } from 'commander';
 import { decodeJson } from '../../../api/json-text';
 import { uuidV7 } from '../../../client';
 import { reasonOf } from '../../../platform/error-text';
-import { tryOut } from '../dry-run';
+import { runDryRun } from '../dry-run';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
 import { readTransaction } from '../transaction-text';
@@ -22,7 +22,10 @@ export function addTransactionCommand(program: Command, session: () => Session):
   program
     .command('transaction')
     .description('apply several transfers atomically: all of them succeed, or none does')
-    .argument('[file]', 'JSON file with {"id", "transfers": […]} or just the array of transfers (default, or "-": stdin)')
+    .argument(
+      '[file]',
+      'JSON file with {"id", "transfers": […]} or just the array of transfers (default, or "-": stdin)',
+    )
     .option('--id <id>', 'transaction id; each id is applied only once (default: the one in the file, or a new UUID)')
     .option('--dry-run', 'show the result and the resulting balances without changing anything', false)
     .action((file: string | undefined, options: TransactionOptions) => transaction(session(), file, options));
@@ -30,17 +33,17 @@ export function addTransactionCommand(program: Command, session: () => Session):
 
 async function transaction(session: Session, file: string | undefined, options: TransactionOptions): Promise<void> {
   if (options.id === '') throw new UsageError('transaction: --id is empty; an id has 1 to 64 bytes');
-  const { dryRun, id = uuidV7(), transfers: input } = readTransaction(await textOf(session, file), options.id);
+  const { dryRun, id = uuidV7(), transfers: input } = readTransaction(await readInput(session, file), options.id);
   if (options.dryRun || dryRun) {
-    return tryOut(session, { transfers: input.map((one) => ({ ...one, transaction: id })) });
+    return runDryRun(session, { transfers: input.map((one) => ({ ...one, transaction: id })) });
   }
   const outcome = await session.write(id, (client) => client.transaction({ id, transfers: input }));
   const { transfers, result, replayed, failed } = outcome;
   session.output.list(
     { ...outcome, failed: failed ?? null },
     ['id', 'result', 'moved', 'held', 'offset'],
-    transfers.map(({ id: own, result: one, amountMoved, amountHeld, offset }) => [
-      ...[own, one, amountMoved === '' ? undefined : amountMoved, amountHeld === '' ? undefined : amountHeld],
+    transfers.map(({ id: transferId, result: one, amountMoved, amountHeld, offset }) => [
+      ...[transferId, one, amountMoved === '' ? undefined : amountMoved, amountHeld === '' ? undefined : amountHeld],
       offset < 0 ? undefined : offset,
     ]),
   );
@@ -48,12 +51,12 @@ async function transaction(session: Session, file: string | undefined, options: 
   if (!session.output.json) session.output.note(`transaction ${outcome.id}${replayed ? ', a repeat' : ''}: all done`);
 }
 
-async function textOf(session: Session, file: string | undefined): Promise<string> {
+async function readInput(session: Session, file: string | undefined): Promise<string> {
   if (file !== undefined && file !== '-') {
     const bytes = await readFile(file).catch((error: unknown) => {
       throw new UsageError(`transaction: ${file}: ${reasonOf(error)}`);
     });
-    return decoded(bytes);
+    return decodeInput(bytes);
   }
   const parts: Buffer[] = [];
   let bytes = 0;
@@ -63,10 +66,10 @@ async function textOf(session: Session, file: string | undefined): Promise<strin
     if (bytes > MAX_BYTES) throw new UsageError(`transaction: stdin has more than ${MAX_BYTES} bytes`);
     parts.push(piece);
   }
-  return decoded(Buffer.concat(parts));
+  return decodeInput(Buffer.concat(parts));
 }
 
-function decoded(bytes: Buffer): string {
+function decodeInput(bytes: Buffer): string {
   try {
     return decodeJson(bytes);
   } catch (error) {

@@ -10,13 +10,13 @@ import {
 import { type Point } from '../../../api/time-text';
 import { point, timeMicros, uint64, wholeNumber } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
-import { tryOut } from '../dry-run';
+import { runDryRun } from '../dry-run';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
 import { Refused, UsageError } from '../terminal';
 import { balanceJson, balanceRows } from './accounts';
 
-export const BASES = ['posting', 'effective'] as const;
+export const TIME_BASES = ['posting', 'effective'] as const;
 
 /** Options shared by all kinds of transfers. */
 export interface CommonOptions {
@@ -44,17 +44,21 @@ export function addBalanceCommand(program: Command, session: () => Session): voi
   addConsistencyOptions(
     program.command('balance').description('show the balance of an account, now or in the past').argument('<name>'),
   )
-    .option('--at <time|offset>', 'show the balance at this time, or just after the record at this offset', point('--at'))
+    .option(
+      '--at <time|offset>',
+      'show the balance at this time, or just after the record at this offset',
+      point('--at'),
+    )
     .option(
       '--by <basis>',
-      `which transfer time --at <time> refers to: ${BASES.join(', ')}`,
-      oneOf('--by', BASES),
+      `which transfer time --at <time> refers to: ${TIME_BASES.join(', ')}`,
+      oneOf('--by', TIME_BASES),
       'posting',
     )
     .action((name: string, options: BalanceOptions) => balance(session(), name, options));
 }
 
-export function basisOf(by: string): (typeof BASES)[number] {
+export function basisOf(by: string): (typeof TIME_BASES)[number] {
   return by === 'effective' ? 'effective' : 'posting';
 }
 
@@ -98,7 +102,10 @@ export function transferInput(from: string, to: string, amount: string, options:
   const { ledger, balancing } = options;
   return {
     ...commonInput(options),
-    ...{ debitAccount: from, creditAccount: to, amount, balancing },
+    debitAccount: from,
+    creditAccount: to,
+    amount,
+    balancing,
     ...(ledger === undefined ? {} : { ledger }),
   };
 }
@@ -106,7 +113,7 @@ export function transferInput(from: string, to: string, amount: string, options:
 /** Sends one transfer and prints the outcome. */
 export async function send(session: Session, transfer: TransferInput, { dryRun }: CommonOptions): Promise<void> {
   const input = { ...transfer, id: transfer.id ?? uuidV7() };
-  if (dryRun === true) return tryOut(session, { transfers: [input] });
+  if (dryRun === true) return runDryRun(session, { transfers: [input] });
   const outcome = await session.write(input.id, (client) => client.transfer(input));
   const { result, offset, timestamp, replayed, amountMoved, amountHeld } = outcome;
   session.output.record(outcome, [
@@ -143,11 +150,13 @@ function expiryRow({ kind, timeoutMs = 0 }: TransferInput, { result, timestamp }
 }
 
 async function balance(session: Session, name: string, options: BalanceOptions): Promise<void> {
-  refuseBasisOfNoTime(options);
+  requireTimeForEffectiveBasis(options);
   const consistency = consistencyOf(options);
   const { at } = options;
-  const then = at === undefined ? {} : { at: 'offset' in at ? at : { ...at, by: basisOf(options.by) } };
-  const { position, ...view } = await session.withClient((client) => client.balance(name, { consistency, ...then }));
+  const pointInTime = at === undefined ? {} : { at: 'offset' in at ? at : { ...at, by: basisOf(options.by) } };
+  const { position, ...view } = await session.withClient((client) =>
+    client.balance(name, { consistency, ...pointInTime }),
+  );
   session.output.record({ ...balanceJson(view), ...position }, [
     ['account', view.account],
     ['ledger', view.ledger],
@@ -161,8 +170,8 @@ async function balance(session: Session, name: string, options: BalanceOptions):
  * Rejects `--by effective` without `--at <time>`. The current balance includes all transfers, even those with an
  * effective time in the future, so the option would have no effect.
  */
-function refuseBasisOfNoTime({ at, by }: BalanceOptions): void {
+function requireTimeForEffectiveBasis({ at, by }: BalanceOptions): void {
   if (basisOf(by) === 'posting' || (at !== undefined && 'time' in at)) return;
-  const why = at === undefined ? '' : '; an offset has no effective time';
-  throw new UsageError(`balance: --by effective needs the --at <time> option, such as 2024-05-31${why}`);
+  const hint = at === undefined ? '' : '; an offset has no effective time';
+  throw new UsageError(`balance: --by effective needs the --at <time> option, such as 2024-05-31${hint}`);
 }

@@ -32,10 +32,10 @@ async function watch(session: Session, names: readonly string[], flags: WatchFla
   const consistency = consistencyOf(flags);
   await session.connected(async (client) => {
     const { count = Infinity } = flags;
-    let answers = 0;
+    let updates = 0;
     for await (const changes of client.watchBalances(names, { signal: terminal.signal, consistency })) {
       print(output, changes);
-      if (++answers >= count) return;
+      if (++updates >= count) return;
     }
   });
 }
@@ -46,7 +46,7 @@ function print(output: Output, { balances, position }: BalanceChanges): void {
     return;
   }
   for (const { account, posted, available = 'no limit', ledger } of balances) {
-    const what = ledger === '' ? 'no such account yet' : `${posted} ${ledger}  available ${available}`;
-    output.line(`${position.offset}  ${printable(account)}  ${what}`);
+    const balanceText = ledger === '' ? 'no such account yet' : `${posted} ${ledger}  available ${available}`;
+    output.line(`${position.offset}  ${printable(account)}  ${balanceText}`);
   }
 }

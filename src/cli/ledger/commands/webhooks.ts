@@ -21,10 +21,10 @@ interface ShowFlags {
   readonly fullUrls: boolean;
 }
 
-const FULL_URLS = 'also show the parts of URLs that may be credentials';
+const FULL_URLS_HELP = 'also show the parts of URLs that may be credentials';
 
 /** Accumulates the values of a repeatable option. */
-function collected(value: string, before: readonly string[] = []): readonly string[] {
+function collectRepeated(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, value];
 }
 
@@ -35,29 +35,37 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
     .description('create a webhook and print its signing secret, which is shown only once')
     .argument('<name>', '1 to 100 letters, digits, ".", "_" and "-"')
     .argument('<url>', 'URL to post records to; the nodes must allow it with --webhook-allow')
-    .option('--account <name>', 'only records about this account; can be repeated', collected)
-    .option('--ledger <code>', 'only records of this ledger; can be repeated', collected)
-    .option('--result <name>', 'only records with this result, such as ok; can be repeated', collected)
-    .option('--command <name>', 'only records with this command, such as transfer; can be repeated', collected)
-    .option('--from <offset>', 'offset of the first record to send (default: only new records)', wholeNumber('--from', 0, 2 ** 53 - 1))
+    .option('--account <name>', 'only records about this account; can be repeated', collectRepeated)
+    .option('--ledger <code>', 'only records of this ledger; can be repeated', collectRepeated)
+    .option('--result <name>', 'only records with this result, such as ok; can be repeated', collectRepeated)
+    .option('--command <name>', 'only records with this command, such as transfer; can be repeated', collectRepeated)
+    .option(
+      '--from <offset>',
+      'offset of the first record to send (default: only new records)',
+      wholeNumber('--from', 0, 2 ** 53 - 1),
+    )
     .action((name: string, url: string, flags: CreateFlags) => create(session(), name, url, flags));
   webhook
     .command('list')
     .description('list the webhooks with their state and lag')
-    .option('--full-urls', FULL_URLS, false)
+    .option('--full-urls', FULL_URLS_HELP, false)
     .action((flags: ShowFlags) => list(session(), flags));
   const one = (name: string, description: string): Command =>
     webhook.command(name).description(description).argument('<name>', 'webhook name');
   one('describe', 'show a webhook, including its last error')
-    .option('--full-urls', FULL_URLS, false)
+    .option('--full-urls', FULL_URLS_HELP, false)
     .action((name: string, flags: ShowFlags) => describe(session(), name, flags));
-  one('pause', 'stop deliveries until the webhook is resumed').action((name: string) => change(session(), 'paused', name));
-  one('resume', 'resume deliveries from where they were paused').action((name: string) => change(session(), 'resumed', name));
+  one('pause', 'stop deliveries until the webhook is resumed').action((name: string) =>
+    change(session(), 'paused', name),
+  );
+  one('resume', 'resume deliveries from where they were paused').action((name: string) =>
+    change(session(), 'resumed', name),
+  );
   one('rotate-secret', 'replace the signing secret and print the new one, which is shown only once')
     .option(
       '--overlap <duration>',
       'how long to keep signing with the old secret too; 0 stops immediately (default: 1d)',
-      overlapOf,
+      parseOverlap,
     )
     .action((name: string, { overlap }: { overlap?: number }) => rotate(session(), name, overlap));
   one('delete', 'delete a webhook').action((name: string) => change(session(), 'deleted', name));
@@ -71,7 +79,7 @@ async function create(session: Session, name: string, url: string, flags: Create
   printSecret(session, name, secret);
 }
 
-function overlapOf(value: string): number {
+function parseOverlap(value: string): number {
   return /^0(ms|s|m|h|d)?$/.test(value) ? 0 : durationMs('--overlap', value, Infinity);
 }
 
@@ -137,10 +145,10 @@ function filterText({ filter }: WebhookView): string {
   return given.length === 0 ? 'all' : given.map(([name, list]) => `${name}: ${String(list)}`).join('; ');
 }
 
-async function change(session: Session, what: 'paused' | 'resumed' | 'deleted', name: string): Promise<void> {
+async function change(session: Session, action: 'paused' | 'resumed' | 'deleted', name: string): Promise<void> {
   await session.withClient((client) => {
-    if (what === 'deleted') return client.deleteWebhook(name);
-    return what === 'paused' ? client.pauseWebhook(name) : client.resumeWebhook(name);
+    if (action === 'deleted') return client.deleteWebhook(name);
+    return action === 'paused' ? client.pauseWebhook(name) : client.resumeWebhook(name);
   });
-  session.output.record({ [what]: name }, [[what, name]]);
+  session.output.record({ [action]: name }, [[action, name]]);
 }

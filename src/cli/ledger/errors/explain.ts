@@ -3,7 +3,7 @@ import {
   resultInfo,
   resultInfoByName,
   type ResultInfo,
-  SHAPE_ERRORS,
+  VALIDATION_ERRORS,
 } from '../../../ledger/commands/result-codes';
 import { reasonByName, reasonNames } from './reasons';
 
@@ -27,7 +27,7 @@ export interface Explanation {
 export function explain(name: string): Explanation | undefined {
   const lower = name.toLowerCase();
   const result = resultInfoByName(lower);
-  if (result) return ofResult(result);
+  if (result) return explainResult(result);
   const reason = reasonByName(name.toUpperCase());
   return reason && { name: lower, http: undefined, burnsId: undefined, ...reason };
 }
@@ -37,17 +37,18 @@ export function explainedNames(): string[] {
   const codes = Object.values(ResultCode).filter((code) => typeof code === 'number');
   const results = codes.map((code) => resultInfo(code).name);
   const reasons = reasonNames().map((name) => name.toLowerCase());
-  return [...new Set([...results, ...Object.keys(SHAPE_ERRORS), ...reasons])];
+  return [...new Set([...results, ...Object.keys(VALIDATION_ERRORS), ...reasons])];
 }
 
-function ofResult(info: ResultInfo): Explanation {
+function explainResult(info: ResultInfo): Explanation {
   const { name, grpc, http, burns, message } = info;
   const meaning = name === 'ok' ? 'The request was applied and is durable on a majority of the nodes.' : message;
-  return { name, grpc, http, burnsId: burns, meaning, advice: adviceOn(info) };
+  return { name, grpc, http, burnsId: burns, meaning, advice: adviceFor(info) };
 }
 
-function adviceOn({ name, grpc, burns }: ResultInfo): string {
-  if (name === 'ok') return 'No action is needed. If `replayed` is set, an earlier request with this id had already been applied.';
+function adviceFor({ name, grpc, burns }: ResultInfo): string {
+  if (name === 'ok')
+    return 'No action is needed. If `replayed` is set, an earlier request with this id had already been applied.';
   if (burns) return 'This id is spent: every retry with it gets the same refusal. Correct the cause and use a new id.';
   if (name === 'id_expired') return 'Look up the transfer. If it was never applied, send it with a new id.';
   if (grpc === 'ALREADY_EXISTS') return 'Use a new id or name. Look up the existing one to see what it was used for.';

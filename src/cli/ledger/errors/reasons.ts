@@ -13,8 +13,8 @@ interface Reason {
 type Reasons = Readonly<Record<string, readonly [grpc: string | undefined, meaning: string, advice: string]>>;
 
 const RETRY = 'Retry shortly. The client retries automatically until its deadline.';
-const ASK_ANOTHER = 'Use another node. The client does this automatically.';
-const CORRECT = 'Correct the request.';
+const TRY_ANOTHER_NODE = 'Use another node. The client does this automatically.';
+const CORRECT_REQUEST = 'Correct the request.';
 
 const NODE: Reasons = {
   NO_LEADER: ['UNAVAILABLE', 'No leader is known, or the leader has just changed. Nothing was done.', RETRY],
@@ -29,8 +29,8 @@ const NODE: Reasons = {
     'See docs/partitions.md for the supported features.',
   ],
   NOT_READY: ['UNAVAILABLE', 'The node has not joined its cluster yet, or is still catching up.', RETRY],
-  SHUTTING_DOWN: ['UNAVAILABLE', 'The node is shutting down and accepts no new requests.', ASK_ANOTHER],
-  STOPPING: ['UNAVAILABLE', 'The node is stopping. Nothing was done.', ASK_ANOTHER],
+  SHUTTING_DOWN: ['UNAVAILABLE', 'The node is shutting down and accepts no new requests.', TRY_ANOTHER_NODE],
+  STOPPING: ['UNAVAILABLE', 'The node is stopping. Nothing was done.', TRY_ANOTHER_NODE],
   NO_ANSWER: ['UNAVAILABLE', 'The node could not produce a response in time.', 'Retry, or use another node.'],
   OUTCOME_UNKNOWN: [
     'UNAVAILABLE',
@@ -98,7 +98,11 @@ const NODE: Reasons = {
     'Report this as a bug, and keep the data directory.',
   ],
   INTERNAL: ['INTERNAL', 'The server failed unexpectedly.', 'Check the server log, and report this as a bug.'],
-  UNIMPLEMENTED: ['UNIMPLEMENTED', 'This version does not support the request.', 'See CHANGELOG.md for the features of each version.'],
+  UNIMPLEMENTED: [
+    'UNIMPLEMENTED',
+    'This version does not support the request.',
+    'See CHANGELOG.md for the features of each version.',
+  ],
 };
 
 const OPERATORS: Reasons = {
@@ -129,18 +133,22 @@ const OPERATORS: Reasons = {
     'The node is already making a backup.',
     'Wait for that backup to finish, or use another node.',
   ],
-  NODE_NAME_REQUIRED: ['INVALID_ARGUMENT', 'The call needs the name of a node.', CORRECT],
-  NODE_NAME_INVALID: ['INVALID_ARGUMENT', 'This is not a valid node name.', CORRECT],
+  NODE_NAME_REQUIRED: ['INVALID_ARGUMENT', 'The call needs the name of a node.', CORRECT_REQUEST],
+  NODE_NAME_INVALID: ['INVALID_ARGUMENT', 'This is not a valid node name.', CORRECT_REQUEST],
 };
 
 const REQUESTS: Reasons = {
-  MALFORMED_REQUEST: ['INVALID_ARGUMENT', 'The request cannot be decoded.', CORRECT],
+  MALFORMED_REQUEST: ['INVALID_ARGUMENT', 'The request cannot be decoded.', CORRECT_REQUEST],
   FIELD_TOO_LARGE: ['INVALID_ARGUMENT', 'A field or parameter exceeds its size limit.', 'See docs/limits.md.'],
   HEADERS_TOO_LARGE: ['INVALID_ARGUMENT', 'The metadata of a gRPC call exceeds 16 KiB.', 'Send less metadata.'],
-  BATCH_EMPTY: ['INVALID_ARGUMENT', 'A batch needs at least one item.', CORRECT],
+  BATCH_EMPTY: ['INVALID_ARGUMENT', 'A batch needs at least one item.', CORRECT_REQUEST],
   BATCH_TOO_LARGE: ['INVALID_ARGUMENT', 'The batch exceeds 8,190 items or 1 MiB.', 'Split it into smaller batches.'],
-  BATCH_AMBIGUOUS: ['INVALID_ARGUMENT', 'A batch must contain either packed rows or messages, not both.', CORRECT],
-  ACCOUNTS_REQUIRED: ['INVALID_ARGUMENT', 'The call needs at least one account name.', CORRECT],
+  BATCH_AMBIGUOUS: [
+    'INVALID_ARGUMENT',
+    'A batch must contain either packed rows or messages, not both.',
+    CORRECT_REQUEST,
+  ],
+  ACCOUNTS_REQUIRED: ['INVALID_ARGUMENT', 'The call needs at least one account name.', CORRECT_REQUEST],
   ACCOUNT_NOT_FOUND: [
     'NOT_FOUND',
     'No account has this name.',
@@ -158,7 +166,11 @@ const REQUESTS: Reasons = {
     'There is no such consistency level.',
     'Use linearizable, at-least with a token, or stale.',
   ],
-  TOKEN_REQUIRED: ['INVALID_ARGUMENT', 'An at-least read needs a consistency token.', 'Pass the consistency token of an earlier response.'],
+  TOKEN_REQUIRED: [
+    'INVALID_ARGUMENT',
+    'An at-least read needs a consistency token.',
+    'Pass the consistency token of an earlier response.',
+  ],
   TOKEN_INVALID: [
     'INVALID_ARGUMENT',
     'The consistency token was not issued by this cluster.',
@@ -173,7 +185,7 @@ const REQUESTS: Reasons = {
 };
 
 const LOG: Reasons = {
-  RECORD_REQUIRED: ['INVALID_ARGUMENT', 'A produce request needs a record.', CORRECT],
+  RECORD_REQUIRED: ['INVALID_ARGUMENT', 'A produce request needs a record.', CORRECT_REQUEST],
   RECORD_TOO_LARGE: ['INVALID_ARGUMENT', 'The record exceeds 1 MiB.', 'Split it into smaller records.'],
   RECORD_KEY_TOO_LONG: ['INVALID_ARGUMENT', 'The record key exceeds 1,024 bytes.', 'Use a shorter key.'],
   IDEMPOTENCY_KEY_TOO_LONG: ['INVALID_ARGUMENT', 'The idempotency key exceeds 64 bytes.', 'Use a shorter key.'],
@@ -185,14 +197,14 @@ const LOG: Reasons = {
   IDEMPOTENCY_KEY_INVALID: [
     'INVALID_ARGUMENT',
     'The `Idempotency-Key` header is malformed, differs from the id in the body, or was sent with more than one record.',
-    CORRECT,
+    CORRECT_REQUEST,
   ],
   IDEMPOTENCY_KEY_NOT_SUPPORTED: [
     'INVALID_ARGUMENT',
     'Only transfers, transactions and records accept the `Idempotency-Key` header.',
     'Send the request without the header.',
   ],
-  RECORD_TYPE_RESERVED: ['INVALID_ARGUMENT', 'Producers can only write records of type 0.', CORRECT],
+  RECORD_TYPE_RESERVED: ['INVALID_ARGUMENT', 'Producers can only write records of type 0.', CORRECT_REQUEST],
   STREAM_NOT_FOUND: ['NOT_FOUND', 'There is no stream with this name.', 'See `ledger stream list`.'],
   STREAM_EXISTS: [
     'ALREADY_EXISTS',
@@ -202,9 +214,9 @@ const LOG: Reasons = {
   STREAM_NAME_INVALID: [
     'INVALID_ARGUMENT',
     'A stream name must consist of 1 to 128 letters, digits, `.`, `_` and `-`.',
-    CORRECT,
+    CORRECT_REQUEST,
   ],
-  PARTITIONS_INVALID: ['INVALID_ARGUMENT', 'A stream must have 1 to 1,024 partitions.', CORRECT],
+  PARTITIONS_INVALID: ['INVALID_ARGUMENT', 'A stream must have 1 to 1,024 partitions.', CORRECT_REQUEST],
   PARTITION_NOT_FOUND: [
     'NOT_FOUND',
     'The stream has no partition with this number. Partitions are numbered from 0.',
@@ -230,7 +242,7 @@ const LOG: Reasons = {
     'The caller or the node has reached its limit of open streaming calls.',
     'Close some, or use another node. Operators can change --max-streams and --max-streams-per-caller.',
   ],
-  FILTER_INVALID: ['INVALID_ARGUMENT', 'The filter contains a value that no record can have.', CORRECT],
+  FILTER_INVALID: ['INVALID_ARGUMENT', 'The filter contains a value that no record can have.', CORRECT_REQUEST],
   FILTER_TOO_LARGE: ['INVALID_ARGUMENT', 'The filter has more than 1,000 items.', 'Use fewer items.'],
   FILTER_NOT_TAKEN: [
     'INVALID_ARGUMENT',
@@ -248,7 +260,7 @@ const PRODUCERS: Reasons = {
   PRODUCER_INVALID: [
     'INVALID_ARGUMENT',
     'A record may have either an idempotency key or a producer id with an epoch and a sequence number, but not both.',
-    CORRECT,
+    CORRECT_REQUEST,
   ],
   PRODUCER_UNKNOWN: [
     'FAILED_PRECONDITION',
@@ -301,7 +313,7 @@ const CONSUMERS: Reasons = {
   CONSUMER_NAME_INVALID: [
     'INVALID_ARGUMENT',
     'A consumer name must consist of 1 to 128 letters, digits, `.`, `_` and `-`.',
-    CORRECT,
+    CORRECT_REQUEST,
   ],
   CONSUMER_NOT_FOUND: ['NOT_FOUND', 'The stream has no consumer with this name.', 'See `ledger stream describe`.'],
   CONSUMER_ACTIVE: [
@@ -312,7 +324,7 @@ const CONSUMERS: Reasons = {
   RESET_INVALID: [
     'INVALID_ARGUMENT',
     'A consumer can only be reset to `earliest`, to `latest`, or to an offset in one partition.',
-    CORRECT,
+    CORRECT_REQUEST,
   ],
   TOO_MANY_CONSUMERS: [
     'RESOURCE_EXHAUSTED',
@@ -377,7 +389,11 @@ const DRY_RUNS: Reasons = {
     "The node's state exceeds 1 GiB, or the dry run needs more than 3 GiB of memory.",
     'Use a smaller dry run. A single call with up to 8,190 items always works.',
   ],
-  DRY_RUN_IDLE: ['DEADLINE_EXCEEDED', 'The caller sent nothing, or read no responses, for a minute.', 'Restart the dry run.'],
+  DRY_RUN_IDLE: [
+    'DEADLINE_EXCEEDED',
+    'The caller sent nothing, or read no responses, for a minute.',
+    'Restart the dry run.',
+  ],
   DRY_RUN_TOO_LONG: ['DEADLINE_EXCEEDED', 'The dry run reached its limit of ten minutes.', 'Use a smaller dry run.'],
   DRY_RUN_ENDED: [
     'UNAVAILABLE',
@@ -400,7 +416,7 @@ const PROOFS: Reasons = {
   HEAD_SIZE_INVALID: [
     'INVALID_ARGUMENT',
     'The size of the older head is missing, or is greater than the size of the newer head.',
-    CORRECT,
+    CORRECT_REQUEST,
   ],
   HEAD_BEYOND_LOG: [
     'OUT_OF_RANGE',
@@ -426,31 +442,35 @@ const ACCESS_KEYS: Reasons = {
     'There is no access key with this name.',
     'List the keys with `ledger token list`.',
   ],
-  ACCESS_KEY_NAME_INVALID: ['INVALID_ARGUMENT', 'The name of an access key must be 1 to 128 bytes long.', CORRECT],
+  ACCESS_KEY_NAME_INVALID: [
+    'INVALID_ARGUMENT',
+    'The name of an access key must be 1 to 128 bytes long.',
+    CORRECT_REQUEST,
+  ],
   WEBHOOK_NAME_INVALID: [
     'INVALID_ARGUMENT',
     'A webhook name must consist of 1 to 100 letters, digits, `.`, `_` and `-`.',
-    CORRECT,
+    CORRECT_REQUEST,
   ],
   WEBHOOK_URL_INVALID: [
     'INVALID_ARGUMENT',
     'A webhook needs a URL that begins with `https://` or `http://`, without a user name.',
-    CORRECT,
+    CORRECT_REQUEST,
   ],
   WEBHOOK_NOT_ALLOWED: [
     'FAILED_PRECONDITION',
     'The nodes are not allowed to send webhooks to this host.',
     'Start every node with a `--webhook-allow` option that includes the host.',
   ],
-  WEBHOOK_EXISTS: ['ALREADY_EXISTS', 'A webhook with this name already exists.', 'Delete it first, or choose another name.'],
-  WEBHOOK_NOT_FOUND: ['NOT_FOUND', 'There is no webhook with this name.', 'See `ledger webhook list`.'],
-  WEBHOOK_OVERLAP_INVALID: ['INVALID_ARGUMENT', 'An old secret can stay in use for at most 30 days.', CORRECT],
-  TOO_MANY_WEBHOOKS: ['FAILED_PRECONDITION', 'A cluster can have at most 100 webhooks.', 'Delete unused webhooks.'],
-  TOO_MANY_ACCESS_KEYS: [
-    'FAILED_PRECONDITION',
-    'A cluster can have at most 1,000 access keys.',
-    'Revoke unused keys.',
+  WEBHOOK_EXISTS: [
+    'ALREADY_EXISTS',
+    'A webhook with this name already exists.',
+    'Delete it first, or choose another name.',
   ],
+  WEBHOOK_NOT_FOUND: ['NOT_FOUND', 'There is no webhook with this name.', 'See `ledger webhook list`.'],
+  WEBHOOK_OVERLAP_INVALID: ['INVALID_ARGUMENT', 'An old secret can stay in use for at most 30 days.', CORRECT_REQUEST],
+  TOO_MANY_WEBHOOKS: ['FAILED_PRECONDITION', 'A cluster can have at most 100 webhooks.', 'Delete unused webhooks.'],
+  TOO_MANY_ACCESS_KEYS: ['FAILED_PRECONDITION', 'A cluster can have at most 1,000 access keys.', 'Revoke unused keys.'],
   LAST_ADMIN_KEY: [
     'FAILED_PRECONDITION',
     'This is the last access key with the admin permission. It was not revoked.',
@@ -480,10 +500,10 @@ const ACCESS_KEYS: Reasons = {
 };
 
 const HTTP: Reasons = {
-  QUERY_INVALID: ['INVALID_ARGUMENT', 'A query parameter is invalid or unknown.', CORRECT],
-  PATH_INVALID: ['INVALID_ARGUMENT', 'The path is not valid text.', CORRECT],
-  JSON_INVALID: ['INVALID_ARGUMENT', 'The body is not the expected JSON.', CORRECT],
-  FIELD_UNKNOWN: ['INVALID_ARGUMENT', 'The body has a field that this endpoint does not accept.', CORRECT],
+  QUERY_INVALID: ['INVALID_ARGUMENT', 'A query parameter is invalid or unknown.', CORRECT_REQUEST],
+  PATH_INVALID: ['INVALID_ARGUMENT', 'The path is not valid text.', CORRECT_REQUEST],
+  JSON_INVALID: ['INVALID_ARGUMENT', 'The body is not the expected JSON.', CORRECT_REQUEST],
+  FIELD_UNKNOWN: ['INVALID_ARGUMENT', 'The body has a field that this endpoint does not accept.', CORRECT_REQUEST],
   BODY_TOO_LARGE: ['INVALID_ARGUMENT', 'The body exceeds 1 MiB.', 'Split it into smaller requests.'],
   BODY_INCOMPLETE: ['INVALID_ARGUMENT', 'The body ended early.', 'Send the request again.'],
   METHOD_NOT_ALLOWED: ['INVALID_ARGUMENT', 'The path does not support this method.', 'See docs/api-http.md.'],
@@ -535,7 +555,11 @@ const ACCESS: Reasons = {
 };
 
 const CLIENT: Reasons = {
-  NO_CLUSTER: ['UNAVAILABLE', 'None of the addresses responded.', 'Check `--addr` and whether a node is running there.'],
+  NO_CLUSTER: [
+    'UNAVAILABLE',
+    'None of the addresses responded.',
+    'Check `--addr` and whether a node is running there.',
+  ],
   OTHER_CLUSTER: [
     'UNAVAILABLE',
     'The server at this address belongs to a different cluster than the one the client is connected to. Nothing was sent to it.',
@@ -544,14 +568,22 @@ const CLIENT: Reasons = {
   NOT_CONNECTED: ['UNAVAILABLE', 'No connection could be made. Nothing was sent.', RETRY],
   CONNECTION_LOST: ['UNAVAILABLE', 'The connection was lost during the call.', RETRY],
   DEADLINE: ['DEADLINE_EXCEEDED', 'The call took too long.', 'Use a longer timeout, or check `ledger status`.'],
-  ABORTED: ['CANCELLED', "The caller cancelled the call through its abort signal. Nothing was done.", 'Repeat the call if it is still needed.'],
+  ABORTED: [
+    'CANCELLED',
+    'The caller cancelled the call through its abort signal. Nothing was done.',
+    'Repeat the call if it is still needed.',
+  ],
   INVALID_ARGUMENT: [
     'INVALID_ARGUMENT',
     'The client rejected an argument before sending anything. `details.field` names the argument.',
-    CORRECT,
+    CORRECT_REQUEST,
   ],
   CLIENT_CLOSED: ['CANCELLED', 'The client was closed.', 'Connect a new client.'],
-  BACKLOG_FULL: ['RESOURCE_EXHAUSTED', 'Too many calls are queued in the client.', 'Wait for responses before making more calls.'],
+  BACKLOG_FULL: [
+    'RESOURCE_EXHAUSTED',
+    'Too many calls are queued in the client.',
+    'Wait for responses before making more calls.',
+  ],
   MALFORMED_ANSWER: ['INTERNAL', "The server's response violates the protocol.", 'Report this as a bug.'],
   RESOURCE_EXHAUSTED: ['RESOURCE_EXHAUSTED', 'A message exceeds 4 MiB.', 'Send or request less data per call.'],
   UNAUTHENTICATED: [

@@ -76,8 +76,8 @@ class ExportConverter {
   private rowOf({ bytes, line }: InputRecord): Row {
     const cells = csvFields(bytes.toString('utf8'));
     if (typeof cells === 'string' || cells.length !== this.columns.length) {
-      const what = typeof cells === 'string' ? cells : `${cells.length} fields, the header ${this.columns.length}`;
-      throw new UsageError(`import: line ${line} of the export has ${what}; nothing was done`);
+      const problem = typeof cells === 'string' ? cells : `${cells.length} fields, the header ${this.columns.length}`;
+      throw new UsageError(`import: line ${line} of the export has ${problem}; nothing was done`);
     }
     return Object.fromEntries(this.columns.map((name, i) => [name, unescapeFormula(cells[i] ?? '')]));
   }
@@ -94,7 +94,7 @@ class ExportConverter {
     this.time = time || this.time;
     const transaction = this.transactionOf(row['transaction'] ?? '');
     if (kind === 'expiry') return { id: expiryId(hold), kind: 'void', pending_id: hold };
-    return picked({ ...row, transaction, kind: kind === 'reversal' ? 'plain' : (kind ?? '') }, TRANSFER_FIELDS);
+    return pickNonEmpty({ ...row, transaction, kind: kind === 'reversal' ? 'plain' : (kind ?? '') }, TRANSFER_FIELDS);
   }
 
   /**
@@ -118,10 +118,10 @@ class ExportConverter {
  */
 function accountOf(row: Row): Row | undefined {
   const { account: name = '' } = row;
-  return IN_TRANSIT.test(name) ? undefined : { name, ...picked(row, ACCOUNT_FIELDS) };
+  return IN_TRANSIT.test(name) ? undefined : { name, ...pickNonEmpty(row, ACCOUNT_FIELDS) };
 }
 
-function picked(row: Row, names: readonly string[]): Row {
+function pickNonEmpty(row: Row, names: readonly string[]): Row {
   return Object.fromEntries(Object.entries(row).filter(([name, text]) => text !== '' && names.includes(name)));
 }
 

@@ -3,28 +3,32 @@ import { UsageError } from '../terminal';
 
 export type DecimalMark = 'point' | 'comma';
 
-interface Seen {
+interface Example {
   readonly line: number;
   readonly text: string;
 }
 
-const GROUP = `[ \\u00a0\\u202f'’]`;
+const THOUSANDS_SEPARATOR = `[ \\u00a0\\u202f'’]`;
 /** Matches plain numbers such as `1234`, `1234.5`, `.5` and `5.`. */
 const PLAIN = /^(?:\d+|\d*\.\d+|\d+\.)$/;
 /** Matches numbers such as 1.500 or 1,500, whose separator could be a decimal mark or a thousands separator. */
-const EITHER = /^[1-9]\d{0,2}([.,])\d{3}$/;
-const POINT = new RegExp(`^(?:\\d{1,3}(?:(?:,\\d{2})*,\\d{3}|(?:${GROUP}\\d{3})+)|\\d*)(?:\\.\\d*)?$`);
+const AMBIGUOUS = /^[1-9]\d{0,2}([.,])\d{3}$/;
+const WITH_DECIMAL_POINT = new RegExp(
+  `^(?:\\d{1,3}(?:(?:,\\d{2})*,\\d{3}|(?:${THOUSANDS_SEPARATOR}\\d{3})+)|\\d*)(?:\\.\\d*)?$`,
+);
 /**
  * Matches numbers with a decimal comma. A thousands group never starts with zero, so 0.500 does not match: it has a
  * decimal point.
  */
-const COMMA = new RegExp(`^(?:[1-9]\\d{0,2}(?:(?:\\.\\d{3})+|(?:${GROUP}\\d{3})+)|\\d*)(?:,\\d*)?$`);
+const WITH_DECIMAL_COMMA = new RegExp(
+  `^(?:[1-9]\\d{0,2}(?:(?:\\.\\d{3})+|(?:${THOUSANDS_SEPARATOR}\\d{3})+)|\\d*)(?:,\\d*)?$`,
+);
 const CURRENCY = /^(?:([A-Z]{3}|[$€£¥])\s*)?([\d.,\s'’]*\d[\d.,\s'’]*?)(?:\s*([A-Z]{3}|[$€£¥]))?$/;
 const SYMBOLS: Readonly<Record<string, string>> = { $: 'USD', '€': 'EUR', '£': 'GBP', '¥': 'JPY' };
 
 /** Matches a leading or trailing minus sign, including the Unicode variants that spreadsheets and documents use. */
 const MINUS = /^[-\u2212\u2012\u2013]|[-\u2212\u2012\u2013]$/;
-const SIGN_BEHIND_CURRENCY = /^([A-Z]{3}|[$€£¥]) *([-\u2212])/;
+const SIGN_AFTER_CURRENCY = /^([A-Z]{3}|[$€£¥]) *([-\u2212])/;
 
 interface Signed {
   readonly isNegative: boolean;
@@ -38,16 +42,16 @@ const EXPONENT = /(\d)([.,])(\d+)E\+?(\d{1,2})$/i;
  * Expands scientific notation: `1.23450E+03` becomes 1234.50. `1.23457E+09` is left unchanged, because a spreadsheet
  * has dropped digits from it.
  */
-function withoutExponent(given: string): string {
-  return given.replace(EXPONENT, (whole, first: string, point: string, digits: string, exponent: string) => {
-    const moved = Number(exponent);
-    return digits.length < moved ? whole : `${first}${digits.slice(0, moved)}${point}${digits.slice(moved)}`;
+function withoutExponent(input: string): string {
+  return input.replace(EXPONENT, (whole, first: string, point: string, digits: string, exponent: string) => {
+    const shift = Number(exponent);
+    return digits.length < shift ? whole : `${first}${digits.slice(0, shift)}${point}${digits.slice(shift)}`;
   });
 }
 
 /** Separates the sign from an amount. Supports `-5`, `5-`, `(5)`, `$-5` and `+5`. */
-export function splitSign(given: string): Signed {
-  const text = withoutExponent(given.trim()).replace(SIGN_BEHIND_CURRENCY, '$2$1');
+export function splitSign(input: string): Signed {
+  const text = withoutExponent(input.trim()).replace(SIGN_AFTER_CURRENCY, '$2$1');
   const inner = /^\((.+)\)$/.exec(text)?.[1];
   if (inner !== undefined) return { isNegative: true, text: inner.trim() };
   if (MINUS.test(text)) return { isNegative: true, text: text.replace(MINUS, '').trim() };
@@ -77,30 +81,30 @@ export interface Amount {
  * a single `12.50` elsewhere in the file resolves the ambiguity.
  */
 export class AmountFormat {
-  private point: Seen | undefined;
-  private comma: Seen | undefined;
-  private unclear: Seen | undefined;
-  private lastUnclearLine = 0;
-  private hasUnclearComma = false;
+  private point: Example | undefined;
+  private comma: Example | undefined;
+  private ambiguous: Example | undefined;
+  private lastAmbiguousLine = 0;
+  private hasAmbiguousComma = false;
   private readonly owners = new Map<string, AmountOwner>();
 
   /** @param mark the value of `--decimal` */
   constructor(private mark: DecimalMark | undefined) {}
 
-  learn(given: string, line: number): void {
-    const text = PLAIN.test(given) ? given : (CURRENCY.exec(splitSign(given).text)?.[2] ?? '').trim();
+  learn(input: string, line: number): void {
+    const text = PLAIN.test(input) ? input : (CURRENCY.exec(splitSign(input).text)?.[2] ?? '').trim();
     if (!/[.,]/.test(text)) return;
-    if (EITHER.test(text)) {
-      this.unclear ??= { line, text };
-      this.lastUnclearLine = line;
-      this.hasUnclearComma ||= text.includes(',');
-    } else if (COMMA.test(text)) this.comma ??= { line, text };
-    else if (POINT.test(text)) this.point ??= { line, text };
+    if (AMBIGUOUS.test(text)) {
+      this.ambiguous ??= { line, text };
+      this.lastAmbiguousLine = line;
+      this.hasAmbiguousComma ||= text.includes(',');
+    } else if (WITH_DECIMAL_COMMA.test(text)) this.comma ??= { line, text };
+    else if (WITH_DECIMAL_POINT.test(text)) this.point ??= { line, text };
   }
 
   /** Records the owner of a row that has an ambiguous amount. Call this after `learn` has seen the row's amounts. */
   noteOwner(line: number, owner: AmountOwner): void {
-    if (line !== this.lastUnclearLine || this.owners.size >= MAX_OWNERS) return;
+    if (line !== this.lastAmbiguousLine || this.owners.size >= MAX_OWNERS) return;
     this.owners.set(JSON.stringify(owner), owner);
   }
 
@@ -108,8 +112,8 @@ export class AmountFormat {
    * The owners of rows with ambiguous amounts such as `1.500`. Empty if something else in the file determines the
    * decimal mark.
    */
-  get ownersInDoubt(): readonly AmountOwner[] {
-    return this.mark || this.point || this.comma || this.hasUnclearComma ? [] : [...this.owners.values()];
+  get ambiguousOwners(): readonly AmountOwner[] {
+    return this.mark || this.point || this.comma || this.hasAmbiguousComma ? [] : [...this.owners.values()];
   }
 
   /**
@@ -118,43 +122,45 @@ export class AmountFormat {
    */
   decide(implied?: DecimalMark): void {
     this.mark ??= implied;
-    const { point, comma, unclear } = this;
+    const { point, comma, ambiguous } = this;
     if (this.mark !== undefined) return;
-    const ask = 'add --decimal point or --decimal comma';
+    const advice = 'add --decimal point or --decimal comma';
     if (point && comma) {
       const both = `line ${point.line} has ${point.text}, line ${comma.line} has ${comma.text}`;
-      throw new UsageError(`import: amounts are written in two ways: ${both}; ${ask}`);
+      throw new UsageError(`import: amounts are written in two ways: ${both}; ${advice}`);
     }
-    if (unclear && !point && !comma) {
-      const digits = unclear.text.replace(/[.,]/, '');
-      const plain = unclear.text.replace(',', '.');
-      throw new UsageError(`import: line ${unclear.line}: ${unclear.text} could be ${digits} or ${plain}; ${ask}`);
+    if (ambiguous && !point && !comma) {
+      const digits = ambiguous.text.replace(/[.,]/, '');
+      const plain = ambiguous.text.replace(',', '.');
+      throw new UsageError(
+        `import: line ${ambiguous.line}: ${ambiguous.text} could be ${digits} or ${plain}; ${advice}`,
+      );
     }
     this.mark = comma ? 'comma' : 'point';
   }
 
   /** The `--decimal` option that was inferred from other rows. Undefined if the file has no ambiguous amounts. */
-  get settled(): string | undefined {
-    return this.unclear && `--decimal ${this.mark ?? 'point'}`;
+  get inferredOption(): string | undefined {
+    return this.ambiguous && `--decimal ${this.mark ?? 'point'}`;
   }
 
-  read(given: string): Amount {
-    if (PLAIN.test(given) && this.mark !== 'comma') return { text: tidy(given) };
-    const { isNegative, text: unsigned } = splitSign(given);
-    const [, before, number, behind] = isNegative ? [] : (CURRENCY.exec(unsigned) ?? []);
-    const form = this.mark === 'comma' ? COMMA : POINT;
-    if (number === undefined || !form.test(number) || (before !== undefined && behind !== undefined)) {
-      return { text: given.trim() };
+  read(input: string): Amount {
+    if (PLAIN.test(input) && this.mark !== 'comma') return { text: normalizeDecimal(input) };
+    const { isNegative, text: unsigned } = splitSign(input);
+    const [, before, number, after] = isNegative ? [] : (CURRENCY.exec(unsigned) ?? []);
+    const form = this.mark === 'comma' ? WITH_DECIMAL_COMMA : WITH_DECIMAL_POINT;
+    if (number === undefined || !form.test(number) || (before !== undefined && after !== undefined)) {
+      return { text: input.trim() };
     }
     const [whole = '', fraction = ''] = number.split(this.mark === 'comma' ? ',' : '.');
-    const text = tidy(`${whole.replace(/\D/g, '')}.${fraction}`);
-    const currency = before ?? behind;
+    const text = normalizeDecimal(`${whole.replace(/\D/g, '')}.${fraction}`);
+    const currency = before ?? after;
     return currency === undefined ? { text } : { text, currency };
   }
 
   /** Like `read`, but accepts negative amounts and returns them with a leading minus sign. */
-  readSigned(given: string): Amount {
-    const { isNegative, text } = splitSign(given);
+  readSigned(input: string): Amount {
+    const { isNegative, text } = splitSign(input);
     const amount = this.read(text);
     return isNegative ? { ...amount, text: `-${amount.text}` } : amount;
   }
@@ -162,14 +168,14 @@ export class AmountFormat {
 
 /** Converts a currency such as `usd`, `EUR` or `$` to a ledger code. */
 export function currencyCode(text: string): string {
-  const given = text.trim();
-  return SYMBOLS[given] ?? (/^[a-z]{3}$/i.test(given) ? given.toUpperCase() : given);
+  const input = text.trim();
+  return SYMBOLS[input] ?? (/^[a-z]{3}$/i.test(input) ? input.toUpperCase() : input);
 }
 
 /**
  * Normalizes `.5` and `5.`, which databases and spreadsheets produce, to `0.5` and `5`. Other numbers are unchanged.
  */
-function tidy(text: string): string {
+function normalizeDecimal(text: string): string {
   const full = text.startsWith('.') ? `0${text}` : text;
   return full.endsWith('.') ? full.slice(0, -1) : full;
 }

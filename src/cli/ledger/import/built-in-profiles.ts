@@ -8,7 +8,7 @@ import { type ImportProfile } from './import-profile';
  * Columns with these names mean something different in other systems, so they must not be mapped to the ledger fields
  * of the same name.
  */
-const NOT_OURS = { transaction: '', code: '', kind: '', metadata: '' };
+const UNMAPPED_FIELDS = { transaction: '', code: '', kind: '', metadata: '' };
 
 /** Splits a comma-separated list of column names. A trailing comma makes the column optional. */
 function names(list: string): string[] {
@@ -33,7 +33,7 @@ const STRIPE: ImportProfile = {
     counter_account: 'stripe:{currency}:{reporting_category|type}',
     fee_account: 'stripe:{currency}:fees',
     direction: '',
-    ...NOT_OURS,
+    ...UNMAPPED_FIELDS,
   },
   // In Stripe, "pending" means that the money has been received but cannot be paid out yet, so these rows are imported.
   status: { pending: 'take' },
@@ -64,7 +64,7 @@ const PAYPAL: ImportProfile = {
     fee_account: `paypal:{${CURRENCY}}:fees`,
     effective_time: `${DATE} ${ZONE}`,
     direction: '',
-    ...NOT_OURS,
+    ...UNMAPPED_FIELDS,
   },
 };
 
@@ -95,7 +95,7 @@ const BANK: ImportProfile = {
       Transaction Description, Narrative, Narration, Particulars, Payee, Name, Buchungstext, Beschreibung, Omschrijving,
       Naam / Omschrijving, Descripción, Descrizione, Descrição, Histórico, Text, Reference,`),
   },
-  set: NOT_OURS,
+  set: UNMAPPED_FIELDS,
 };
 
 export const BUILT_IN_PROFILES: ReadonlyMap<string, ImportProfile> = new Map([

@@ -1,6 +1,6 @@
 import { type LedgerClient } from '../../../client';
 import { type FilePasses } from './file-passes';
-import { type RowTaker } from './row-sender';
+import { type RowSink } from './row-sender';
 import { type ImportReport } from './statement/statement-report';
 
 /** A file that has passed the first scan and whose rows are ready to be read. */
@@ -15,7 +15,7 @@ export interface CheckedFile {
    * Wraps the sink that sends or dry-runs the rows, in order to detect rows that were already imported under another
    * id.
    */
-  taker(client: LedgerClient, last: RowTaker): RowTaker;
+  wrapSink(client: LedgerClient, sink: RowSink): RowSink;
   /** @param isDone whether all rows have been sent */
   report(client: LedgerClient, isDone: boolean): Promise<ImportReport>;
 }

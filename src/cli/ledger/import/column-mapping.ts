@@ -1,7 +1,7 @@
 /** Maps the columns of a file to fields, and decides which rows are imported. */
 import { unescapeFormula } from '../../../api/spreadsheet-text';
 import { UsageError } from '../terminal';
-import { type Columns, RowFault } from './row-values';
+import { type Columns, RowError } from './row-values';
 
 /** Normalizes a column name. For example, `From Account` and `from-account` both become `from_account`. */
 export function columnName(text: string): string {
@@ -35,12 +35,12 @@ export interface MappingRules {
 /** Fields whose column is never guessed among several candidates, because a wrong choice would move wrong amounts. */
 const NEVER_GUESSED = new Set(['amount', 'debit', 'credit', 'fee', 'net', 'currency']);
 /** Fields that hold money. Their header may include a currency, as in `Amount (EUR)` or `Betrag in €`. */
-const MONEY = new Set(['amount', 'debit', 'credit', 'balance', 'owed']);
+const MONEY_FIELDS = new Set(['amount', 'debit', 'credit', 'balance', 'owed']);
 const WITH_CURRENCY = /^(.+?)(?:_(?:in_|en_)?|_?[([])([a-z]{3}|[$€£¥]|euros?)[)\]]?$/;
 const CURRENCIES: ReadonlySet<string> = new Set(Intl.supportedValuesOf('currency'));
 const OCCURRENCE = / \(occurrence (\d+)\)$/;
 /** Columns prepended to a row in the file of refused rows, once for each time the row was refused. */
-export const REFUSED = ['line', 'result', 'message'];
+export const REFUSED_ROW_COLUMNS = ['line', 'result', 'message'];
 
 /**
  * Appends the occurrence number to a message. The id of a statement row depends on how many identical rows precede it,
@@ -54,7 +54,7 @@ interface Condition {
   readonly column: number;
   readonly texts: readonly RegExp[];
   /** True if matching rows are included, false if they are excluded. */
-  readonly isTaken: boolean;
+  readonly isIncluded: boolean;
 }
 
 /** A sequence of literal strings and indexes of the columns whose values are inserted between them. */
@@ -67,7 +67,7 @@ type Template = readonly (string | number)[];
 export class HeaderMapping {
   private readonly names: readonly string[];
   /** Index of the file's first original column, after any columns prepended to refused rows. */
-  private readonly begin: number;
+  private readonly firstColumn: number;
   private readonly sources: { readonly field: string; readonly column: number }[] = [];
   private readonly templates: { readonly field: string; readonly column: number; readonly parts: Template }[] = [];
   private readonly conditions: readonly Condition[];
@@ -82,9 +82,10 @@ export class HeaderMapping {
     private readonly rules: MappingRules,
   ) {
     this.names = given.map(columnName);
-    let begin = 0;
-    while (REFUSED.every((name, i) => this.names[begin + i] === name)) begin += REFUSED.length;
-    this.begin = begin;
+    let firstColumn = 0;
+    while (REFUSED_ROW_COLUMNS.every((name, i) => this.names[firstColumn + i] === name))
+      firstColumn += REFUSED_ROW_COLUMNS.length;
+    this.firstColumn = firstColumn;
     for (const [field, columns] of rules.map) this.addSource(field, columns);
     for (const [field, text] of rules.set) this.addTemplate(field, text);
     this.conditions = [
@@ -99,8 +100,8 @@ export class HeaderMapping {
     return this.given.length;
   }
 
-  get isOfRefusedRows(): boolean {
-    return this.begin > 0;
+  get isRefusedRowsFile(): boolean {
+    return this.firstColumn > 0;
   }
 
   /** Returns whether a column or a `--set` value provides this field. */
@@ -123,7 +124,7 @@ export class HeaderMapping {
   }
 
   /** Returns whether a filter on the column of this field excludes the row. */
-  filtersBy(field: string, cells: readonly string[]): boolean {
+  isExcludedBy(field: string, cells: readonly string[]): boolean {
     return this.conditions.some((condition) => condition.column === this.columnOf(field) && !passes(condition, cells));
   }
 
@@ -132,25 +133,27 @@ export class HeaderMapping {
     // The column that names the counter account, such as a type column, counts as unused because it may also indicate
     // the direction.
     const used = this.sources.filter(({ field }) => field !== 'counter_account');
-    const taken = new Set([...used, ...this.conditions.filter(({ isTaken }) => !isTaken)].map(({ column }) => column));
+    const usedColumns = new Set(
+      [...used, ...this.conditions.filter(({ isIncluded }) => !isIncluded)].map(({ column }) => column),
+    );
     return [...this.names.keys()]
-      .filter((index) => index >= this.begin && !taken.has(index))
+      .filter((index) => index >= this.firstColumn && !usedColumns.has(index))
       .map((index) => ({ index, title: this.given[index]?.trim() || String(this.numberOf(index)) }));
   }
 
   /** Returns the 1-based number by which users refer to a column. */
   numberOf(index: number): number {
-    return index - this.begin + 1;
+    return index - this.firstColumn + 1;
   }
 
   /** For a refused row, returns its occurrence number among the identical rows of the original statement. */
   occurrenceIn(cells: readonly string[]): number | undefined {
-    return this.begin === 0 ? undefined : Number(OCCURRENCE.exec(cells[this.begin - 1] ?? '')?.[1] ?? 1);
+    return this.firstColumn === 0 ? undefined : Number(OCCURRENCE.exec(cells[this.firstColumn - 1] ?? '')?.[1] ?? 1);
   }
 
   /** For a refused row, returns its line number in the original file. */
   lineIn(cells: readonly string[]): number | undefined {
-    const text = this.begin === 0 ? '' : (cells[this.begin - REFUSED.length] ?? '');
+    const text = this.firstColumn === 0 ? '' : (cells[this.firstColumn - REFUSED_ROW_COLUMNS.length] ?? '');
     return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
   }
 
@@ -158,7 +161,7 @@ export class HeaderMapping {
    * Returns whether the row passes `--only` and `--skip`. A row that is too short to have the column passes, so that
    * its error is reported.
    */
-  takes(cells: readonly string[]): boolean {
+  accepts(cells: readonly string[]): boolean {
     return this.conditions.every((condition) => passes(condition, cells));
   }
 
@@ -182,10 +185,10 @@ export class HeaderMapping {
   /** Throws a row error if the columns of the row don't match the header. */
   checkShape(cells: readonly string[]): void {
     if (cells.length < this.width || !isBlank(cells.slice(this.width))) {
-      throw new RowFault(`the row has ${cells.length} fields, the header ${this.width}`);
+      throw new RowError(`the row has ${cells.length} fields, the header ${this.width}`);
     }
-    const strange = this.unnamed.find((column) => (cells[column] ?? '').trim() !== '');
-    if (strange !== undefined) throw new RowFault(`column ${strange + 1} has no name`);
+    const unnamedColumn = this.unnamed.find((column) => (cells[column] ?? '').trim() !== '');
+    if (unnamedColumn !== undefined) throw new RowError(`column ${unnamedColumn + 1} has no name`);
   }
 
   private columnOf(field: string): number | undefined {
@@ -194,13 +197,15 @@ export class HeaderMapping {
 
   private addSource(field: string, columns: readonly string[]): void {
     let found = [...new Set(columns)].filter((name) => this.indexOf(name) >= 0);
-    if (found.length === 0 && MONEY.has(field)) {
+    if (found.length === 0 && MONEY_FIELDS.has(field)) {
       found = this.names.filter((name) => columns.includes(splitCurrency(name)?.name ?? ''));
     }
     const [first] = found;
     if (first === undefined) {
       if (this.rules.optional.has(field)) return;
-      throw new UsageError(`import: the file has no column ${columns.join(' or ')} for ${field}; ${this.listed()}`);
+      throw new UsageError(
+        `import: the file has no column ${columns.join(' or ')} for ${field}; ${this.describeColumns()}`,
+      );
     }
     if (found.length > 1 && NEVER_GUESSED.has(field)) {
       const names = found.map((name) => this.given[this.indexOf(name)]?.trim()).join(' or ');
@@ -209,9 +214,9 @@ export class HeaderMapping {
     if (['amount', 'debit', 'credit'].includes(field)) this.currency ??= splitCurrency(first)?.currency;
     // Some banks have two currency columns with the same name, one after the balance and one after the amount. Use the
     // latter.
-    const behindAmount = (this.columnOf('amount') ?? -2) + 1;
-    const isBehindAmount = field === 'currency' && this.names[behindAmount] === first;
-    this.sources.push({ field, column: isBehindAmount ? behindAmount : this.onlyIndexOf(first) });
+    const afterAmount = (this.columnOf('amount') ?? -2) + 1;
+    const isAfterAmount = field === 'currency' && this.names[afterAmount] === first;
+    this.sources.push({ field, column: isAfterAmount ? afterAmount : this.uniqueIndexOf(first) });
   }
 
   private addTemplate(field: string, text: string): void {
@@ -227,18 +232,18 @@ export class HeaderMapping {
       .split('|')
       .map(columnName)
       .find((each) => this.indexOf(each) >= 0);
-    if (name !== undefined) return this.onlyIndexOf(name);
-    throw new UsageError(`import: the file has no column ${text} for ${field}; ${this.listed()}`);
+    if (name !== undefined) return this.uniqueIndexOf(name);
+    throw new UsageError(`import: the file has no column ${text} for ${field}; ${this.describeColumns()}`);
   }
 
-  private conditionsOf(option: string, rules: MappingRules['only'], isTaken: boolean): Condition[] {
+  private conditionsOf(option: string, rules: MappingRules['only'], isIncluded: boolean): Condition[] {
     return [...rules].map(([name, texts]) => {
-      const ofField = this.columnOf(name);
-      if (this.indexOf(name) < 0 && ofField === undefined) {
-        throw new UsageError(`import: the file has no column ${name} for ${option}; ${this.listed()}`);
+      const fieldColumn = this.columnOf(name);
+      if (this.indexOf(name) < 0 && fieldColumn === undefined) {
+        throw new UsageError(`import: the file has no column ${name} for ${option}; ${this.describeColumns()}`);
       }
-      const column = this.indexOf(name) < 0 ? (ofField ?? 0) : this.onlyIndexOf(name);
-      return { column, texts: texts.map(patternOf), isTaken };
+      const column = this.indexOf(name) < 0 ? (fieldColumn ?? 0) : this.uniqueIndexOf(name);
+      return { column, texts: texts.map(patternOf), isIncluded };
     });
   }
 
@@ -247,19 +252,19 @@ export class HeaderMapping {
     const used = new Set([...this.sources, ...this.conditions].map(({ column }) => column));
     for (const { parts } of this.templates) for (const part of parts) if (typeof part === 'number') used.add(part);
     for (const [column, name] of this.names.entries()) {
-      if (column < this.begin || name === '') continue;
+      if (column < this.firstColumn || name === '') continue;
       // Columns mapped to debit or credit take precedence over a column that just happens to be called Amount.
       if (name === 'amount' && (this.has('debit') || this.has('credit'))) continue;
       if (this.implicit.has(name) && !map.has(name) && !set.has(name)) {
-        if (this.names.indexOf(name, this.begin) !== column) {
+        if (this.names.indexOf(name, this.firstColumn) !== column) {
           throw new UsageError('import: a column name appears in the header twice');
         }
         this.sources.push({ field: name, column });
       } else if (!used.has(column) && !ignoresColumns) {
         const known = [...this.implicit.keys()].join(', ');
-        const what = `import: ${JSON.stringify(this.given[column])} in the header is not a known column`;
+        const problem = `import: ${JSON.stringify(this.given[column])} in the header is not a known column`;
         throw new UsageError(
-          `${what}; the known columns are ${known}. Use --map from=COLUMN to map a column to a field, or --ignore-columns to skip unknown columns`,
+          `${problem}; the known columns are ${known}. Use --map from=COLUMN to map a column to a field, or --ignore-columns to skip unknown columns`,
         );
       }
     }
@@ -270,20 +275,20 @@ export class HeaderMapping {
    * position.
    */
   private indexOf(name: string): number {
-    const named = this.names.indexOf(name, this.begin);
+    const named = this.names.indexOf(name, this.firstColumn);
     if (named >= 0 || !/^#?[1-9]\d*$/.test(name)) return named;
-    const index = this.begin + Number(name.replace('#', '')) - 1;
+    const index = this.firstColumn + Number(name.replace('#', '')) - 1;
     return index < this.width ? index : -1;
   }
 
-  private onlyIndexOf(name: string): number {
+  private uniqueIndexOf(name: string): number {
     const at = this.indexOf(name);
     if (this.names.lastIndexOf(name) <= at) return at;
     throw new UsageError(`import: the header has the column ${this.given[at]?.trim()} twice; name it by its number`);
   }
 
-  private listed(): string {
-    const names = this.given.slice(this.begin).map((name) => name.trim());
+  private describeColumns(): string {
+    const names = this.given.slice(this.firstColumn).map((name) => name.trim());
     return `it has ${names.filter((name) => name !== '').join(', ')}`;
   }
 }
@@ -304,10 +309,10 @@ export function splitCurrency(name: string): { readonly name: string; readonly c
     : undefined;
 }
 
-function passes({ column, texts, isTaken }: Condition, cells: readonly string[]): boolean {
+function passes({ column, texts, isIncluded }: Condition, cells: readonly string[]): boolean {
   if (column >= cells.length) return true;
   const text = textOf(cells, column).trim();
-  return texts.some((pattern) => pattern.test(text)) === isTaken;
+  return texts.some((pattern) => pattern.test(text)) === isIncluded;
 }
 
 function textOf(cells: readonly string[], column: number): string {

@@ -6,7 +6,9 @@ export function csvFields(text: string, separator = ','): string[] | string {
   if (!text.includes('"')) return text.split(separator);
   const fields: string[] = [];
   for (let at = 0; ;) {
-    const field = /^ *"/.test(text.slice(at, at + 8)) ? quoted(text, at, separator) : bare(text, at, separator);
+    const field = /^ *"/.test(text.slice(at, at + 8))
+      ? readQuotedField(text, at, separator)
+      : readUnquotedField(text, at, separator);
     if (typeof field === 'string') return field;
     fields.push(field.value);
     if (field.end === text.length) return fields;
@@ -20,13 +22,13 @@ interface Field {
   readonly end: number;
 }
 
-function bare(text: string, at: number, separator: string): Field {
+function readUnquotedField(text: string, at: number, separator: string): Field {
   const next = text.indexOf(separator, at);
   const end = next < 0 ? text.length : next;
   return { value: text.slice(at, end), end };
 }
 
-function quoted(text: string, at: number, separator: string): Field | string {
+function readQuotedField(text: string, at: number, separator: string): Field | string {
   const start = text.indexOf('"', at) + 1;
   let from = start;
   for (;;) {

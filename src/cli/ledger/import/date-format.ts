@@ -7,9 +7,9 @@ import { splitZone, type TimeZone } from './time-zone';
 export const DATE_ORDERS = ['ymd', 'dmy', 'mdy'] as const;
 export type DateOrder = (typeof DATE_ORDERS)[number];
 
-const NUMBERS = /^(\d{1,2})([/.-])(\d{1,2})\2(\d{4}|\d\d)(?:[ ,T]+(.+))?$/;
+const NUMERIC_DATE = /^(\d{1,2})([/.-])(\d{1,2})\2(\d{4}|\d\d)(?:[ ,T]+(.+))?$/;
 /** Matches dates with a month name, such as `23-Jan-25`, `23. März 2025`, `23JAN2025` and `January 23rd, 2025`. */
-const NAMED =
+const DATE_WITH_MONTH_NAME =
   /^(?:(\d{1,2})\.?(?:st|nd|rd|th)?[ /-]?(?:de )?(\p{L}{3,})\.?,?[ /-]?(?:de )?|(\p{L}{3,})\.?[ /-](\d{1,2})(?:st|nd|rd|th)?,?[ /-])(\d{4}|\d\d)(?:[ ,]+(.+))?$/iu;
 const YEAR_FIRST = /^((?:19|20)\d\d)(?:(\d\d)(\d\d)|\.(\d\d?)\.(\d\d?)\.?)(?: +(.+))?$/;
 const WEEKDAY = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\.?,? +/i;
@@ -18,19 +18,19 @@ const CLOCK = /^(\d{1,2})(:\d\d(?::\d\d(?:[.,]\d+)?)?) *([AP])\.?M\.?( *[+-]\d\d
 /** Returns whether a cell looks like a date, in any field order, rather than free text. */
 export function looksLikeDate(text: string): boolean {
   const bare = text.replace(WEEKDAY, '');
-  return /^\d+(?:[-/.]\d|T\d|[-/.]?$| \d)/.test(bare) || NAMED.test(bare);
+  return /^\d+(?:[-/.]\d|T\d|[-/.]?$| \d)/.test(bare) || DATE_WITH_MONTH_NAME.test(bare);
 }
 
-interface Seen {
+interface Example {
   readonly line: number;
   readonly text: string;
 }
 
 /** Detects from all dates in a file whether the day or the month comes first, then parses them. */
 export class DateFormat {
-  private dayFirst: Seen | undefined;
-  private monthFirst: Seen | undefined;
-  private unclear: Seen | undefined;
+  private dayFirst: Example | undefined;
+  private monthFirst: Example | undefined;
+  private ambiguous: Example | undefined;
   /** Whether any row has a date. */
   hasAny = false;
   /** Caches the last result, because consecutive rows often have the same date. */
@@ -46,43 +46,43 @@ export class DateFormat {
   constructor(
     private order: DateOrder | undefined,
     private readonly zone: TimeZone | undefined,
-    private readonly takesDigits: boolean,
+    private readonly acceptsCompactDates: boolean,
   ) {}
 
   learn(given: string, line: number): void {
     const text = given.trim().replace(WEEKDAY, '');
     this.hasAny ||= text !== '';
-    const [, first = '', separator, second = '', year = ''] = NUMBERS.exec(text) ?? [];
+    const [, first = '', separator, second = '', year = ''] = NUMERIC_DATE.exec(text) ?? [];
     if (separator === undefined) return;
     const mayBeginWithYear = year.length === 2 && Number(year) <= 31 && separator !== '.' && Number(second) <= 12;
     if (mayBeginWithYear) {
-      this.unclear ??= { line, text };
+      this.ambiguous ??= { line, text };
       return;
     }
     // No country uses dots as separators with the month first.
     if (separator === '.' || Number(first) > 12) this.dayFirst ??= { line, text };
     else if (Number(second) > 12) this.monthFirst ??= { line, text };
-    else if (first !== second) this.unclear ??= { line, text };
+    else if (first !== second) this.ambiguous ??= { line, text };
   }
 
   /** Chooses the date order. Throws a UsageError if the file is ambiguous. */
   decide(): void {
-    const { dayFirst, monthFirst, unclear } = this;
+    const { dayFirst, monthFirst, ambiguous } = this;
     if (this.order !== undefined) return;
-    const ask = 'add --dates dmy (day first) or --dates mdy (month first)';
+    const advice = 'add --dates dmy (day first) or --dates mdy (month first)';
     if (dayFirst && monthFirst) {
       const both = `line ${dayFirst.line} has ${dayFirst.text}, line ${monthFirst.line} has ${monthFirst.text}`;
-      throw new UsageError(`import: dates are written in two ways: ${both}; ${ask}`);
+      throw new UsageError(`import: dates are written in two ways: ${both}; ${advice}`);
     }
-    if (unclear && !dayFirst && !monthFirst) {
-      throw new UsageError(`import: line ${unclear.line}: ${unclear.text} is an ambiguous date; ${ask}`);
+    if (ambiguous && !dayFirst && !monthFirst) {
+      throw new UsageError(`import: line ${ambiguous.line}: ${ambiguous.text} is an ambiguous date; ${advice}`);
     }
     this.order = monthFirst ? 'mdy' : 'dmy';
   }
 
   /** The `--dates` option that was inferred from other rows. Undefined if the file has no ambiguous dates. */
-  get settled(): string | undefined {
-    return this.unclear && `--dates ${this.order ?? 'dmy'}`;
+  get inferredOption(): string | undefined {
+    return this.ambiguous && `--dates ${this.order ?? 'dmy'}`;
   }
 
   /** Returns microseconds since the Unix epoch, or the error message. */
@@ -97,7 +97,7 @@ export class DateFormat {
       return `${JSON.stringify(given)} has the zone ${name}, which is unknown or ambiguous: add --time-zone, such as Europe/London`;
     }
     const iso = this.iso(text) ?? text;
-    return readTime(zone?.complete(iso) ?? iso);
+    return readTime(zone?.withOffset(iso) ?? iso);
   }
 
   /** Returns the wall-clock time in the text, ignoring `--time-zone`, or 0 if the text is not a valid time. */
@@ -111,22 +111,22 @@ export class DateFormat {
 
   private iso(text: string): string | undefined {
     const digits = YEAR_FIRST.exec(text);
-    if (digits && (this.order === 'ymd' || this.takesDigits || text.includes('.'))) {
-      return join(digits[1], digits[2] ?? digits[4], digits[3] ?? digits[5], digits[6]);
+    if (digits && (this.order === 'ymd' || this.acceptsCompactDates || text.includes('.'))) {
+      return toIsoText(digits[1], digits[2] ?? digits[4], digits[3] ?? digits[5], digits[6]);
     }
-    const numbers = NUMBERS.exec(text);
+    const numbers = NUMERIC_DATE.exec(text);
     if (numbers) {
       const [, first = '', , second, last = '', clock] = numbers;
-      if (this.order === 'ymd') return last.length === 2 ? join(fullYear(first), second, last, clock) : undefined;
+      if (this.order === 'ymd') return last.length === 2 ? toIsoText(fullYear(first), second, last, clock) : undefined;
       const year = fullYear(last);
-      return this.order === 'mdy' ? join(year, first, second, clock) : join(year, second, first, clock);
+      return this.order === 'mdy' ? toIsoText(year, first, second, clock) : toIsoText(year, second, first, clock);
     }
-    const [, day, month, otherMonth, otherDay, year = '', clock] = NAMED.exec(text) ?? [];
+    const [, day, month, otherMonth, otherDay, year = '', clock] = DATE_WITH_MONTH_NAME.exec(text) ?? [];
     const number = year === '' ? undefined : monthNamed(month ?? otherMonth ?? '');
     if (number === undefined) return undefined;
     if (this.order === 'ymd' && day !== undefined && year.length === 2)
-      return join(fullYear(day), String(number), year, clock);
-    return join(fullYear(year), String(number), day ?? otherDay, clock);
+      return toIsoText(fullYear(day), String(number), year, clock);
+    return toIsoText(fullYear(year), String(number), day ?? otherDay, clock);
   }
 }
 
@@ -136,11 +136,11 @@ function fullYear(digits: string): string {
   return Number(digits) < 70 ? `20${digits.padStart(2, '0')}` : `19${digits}`;
 }
 
-function join(year = '', month = '', day = '', clock?: string): string | undefined {
+function toIsoText(year = '', month = '', day = '', clock?: string): string | undefined {
   const date = `${year}-${month}-${day}`;
   if (calendarMicros(date) === undefined) return undefined;
   if (clock === undefined) return date;
-  const [, hour, rest = '', half, zone = ''] = CLOCK.exec(clock) ?? [];
+  const [, hour, rest = '', meridiem, zone = ''] = CLOCK.exec(clock) ?? [];
   if (hour === undefined) return `${date} ${clock}`;
-  return `${date} ${(Number(hour) % 12) + (half?.toLowerCase() === 'p' ? 12 : 0)}${rest}${zone}`;
+  return `${date} ${(Number(hour) % 12) + (meridiem?.toLowerCase() === 'p' ? 12 : 0)}${rest}${zone}`;
 }

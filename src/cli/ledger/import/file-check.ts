@@ -5,7 +5,7 @@ import { UsageError } from '../terminal';
 import { csvFields } from './csv-fields';
 import { type ImportRow, type NamedTransfer } from './import-row';
 import { type InputRecord } from './input-records';
-import { type Mistakes } from './mistakes';
+import { type ValidationErrors } from './mistakes';
 import { type ReaderOptions, RowReader } from './row-reader';
 import { SeenTexts } from './seen-texts';
 import { type StatementObserver } from './statement/statement-reader';
@@ -14,17 +14,17 @@ const LINE_FEED = 0x0a;
 /**
  * Maximum number of accounts checked in advance. Any further accounts are checked by the ledger as the rows are sent.
  */
-const MOST_ACCOUNTS = 200_000;
+const MAX_ACCOUNTS = 200_000;
 const NAMES_PER_CALL = 1000;
-const MOST_LEDGERS = 1000;
+const MAX_LEDGERS = 1000;
 const LEDGER_CODE = /^[\w.-]{1,32}$/;
 /** Transfers per dry run, well within its limits of 8,190 items and 1 MiB. */
-const MOST_TRIED = 1000;
+const MAX_DRY_RUN_TRANSFERS = 1000;
 /** Maximum number of row checksums. It matches the number of ids that are checked for duplicates. */
 const MAX_CHECKSUMS = 16_000_000;
 /** Matches scientific notation, which Excel uses to shorten long numbers. */
-const SHORTENED = /^\d(?:[.,]\d+)?E\+\d+$/;
-const NOT_PREPARED: ReadonlySet<string> = new Set([
+const SCIENTIFIC_NOTATION = /^\d(?:[.,]\d+)?E\+\d+$/;
+const NOT_FOUND_RESULTS: ReadonlySet<string> = new Set([
   ...['debit_account_not_found', 'credit_account_not_found', 'ledger_not_found'],
 ]);
 
@@ -40,11 +40,11 @@ export class FileCheck {
   private readonly accounts = new Map<string, NamedRow>();
   /** Row checksums by line number, used to distinguish a duplicated row from a reused id. */
   private checksums = new Uint32Array(1024);
-  private open = '';
+  private currentTransaction = '';
   /** Number of rows that the mapping excludes or that move no money. */
   skipped = 0;
   hasTotals = false;
-  isOfRefusedRows = false;
+  isRefusedRowsFile = false;
   /** The highest line number that has a transfer. */
   lastLine = 0;
   /** An example of a transfer whose id is derived from its content. */
@@ -52,7 +52,7 @@ export class FileCheck {
 
   constructor(
     private readonly options: ReaderOptions,
-    private readonly mistakes: Mistakes,
+    private readonly errors: ValidationErrors,
   ) {}
 
   /**
@@ -72,51 +72,52 @@ export class FileCheck {
         // Check skipped rows too, because a stray quote in one may have swallowed other rows.
         const isRow = format === 'csv' && record.line >= (table?.layout.headerLine ?? 1) && reader.width > 0;
         const row = reader.read(record);
-        if (isRow && checksQuotes) this.refuseJoinedRows(record, row?.fault, reader.width);
-        if (statement && row?.fault !== undefined) this.note(record.line, row.fault);
+        if (isRow && checksQuotes) this.rejectJoinedRows(record, row?.parseError, reader.width);
+        if (statement && row?.parseError !== undefined) this.addError(record.line, row.parseError);
         if (row) this.check(row);
       }
     }
     this.skipped = reader.skipped;
-    this.isOfRefusedRows = reader.isOfRefusedRows;
+    this.isRefusedRowsFile = reader.isRefusedRowsFile;
   }
 
   /** Checks the accounts in the file against the ledger. Throws Refused if any check of the file has failed. */
-  async conclude(client: LedgerClient): Promise<void> {
+  async finish(client: LedgerClient): Promise<void> {
     await this.checkAccounts(client);
-    this.mistakes.throwIfAny();
+    this.errors.throwIfAny();
   }
 
   firstTransferOf(account: string): NamedTransfer | undefined {
     return this.accounts.get(account)?.transfer;
   }
 
-  private note(line: number, message: string): void {
-    this.mistakes.note(line, message);
+  private addError(line: number, message: string): void {
+    this.errors.add(line, message);
   }
 
   /** @param columns number of columns in the header */
-  private refuseJoinedRows({ bytes, line }: InputRecord, fault: string | undefined, columns: number): void {
+  private rejectJoinedRows({ bytes, line }: InputRecord, rowError: string | undefined, columns: number): void {
     if (!bytes.includes(LINE_FEED)) return;
     const { separator = ',' } = this.options.table?.layout ?? {};
     const [first = '', ...others] = bytes.toString('utf8').split('\n');
     const width = (text: string): number => text.split(separator).length;
-    const isOneRow = fault === undefined && width(first) + width(others.at(-1) ?? '') - 1 === columns;
+    const isOneRow = rowError === undefined && width(first) + width(others.at(-1) ?? '') - 1 === columns;
     if (isOneRow) return;
     const looksJoined = others.every((text) => width(text) > 1 && width(text) === width(first));
-    const isBroken = fault !== undefined && typeof csvFields(bytes.toString('utf8'), separator) === 'string';
+    const isBroken = rowError !== undefined && typeof csvFields(bytes.toString('utf8'), separator) === 'string';
     if (!looksJoined && !isBroken) return;
-    const what = `a quote in line ${line} spans ${others.length} more lines`;
-    const advice = 'close or remove it, or add --quotes none (quotes are ordinary text) or --quotes csv (it is one multi-line field)';
-    throw new UsageError(`import: ${what}: ${advice}`);
+    const problem = `a quote in line ${line} spans ${others.length} more lines`;
+    const advice =
+      'close or remove it, or add --quotes none (quotes are ordinary text) or --quotes csv (it is one multi-line field)';
+    throw new UsageError(`import: ${problem}: ${advice}`);
   }
 
   private check(row: ImportRow): void {
     const { record, line, transfer, fee, transaction, origin } = row;
-    if (record.bytes.includes(0)) this.note(record.line, 'the row contains a NUL character');
+    if (record.bytes.includes(0)) this.addError(record.line, 'the row contains a NUL character');
     // An exact duplicate is not an error: it is sent again, and the ledger replays the original result.
     if (transfer && this.checkId(row, transfer.id) === 'repeated') {
-      if (transaction !== this.open) this.open = '';
+      if (transaction !== this.currentTransaction) this.currentTransaction = '';
       return;
     }
     this.checkTransaction(record.line, transaction);
@@ -129,8 +130,8 @@ export class FileCheck {
 
   private checkId({ record, line, origin }: ImportRow, id: string): 'repeated' | undefined {
     if (origin?.hasContentId || (line !== record.line && this.options.namespace !== undefined)) return;
-    if (SHORTENED.test(id)) {
-      this.note(record.line, `a spreadsheet has shortened the id ${id}: format the column as text`);
+    if (SCIENTIFIC_NOTATION.test(id)) {
+      this.addError(record.line, `a spreadsheet has shortened the id ${id}: format the column as text`);
       return;
     }
     const first = this.ids.add(id, record.line, id.length >= 32);
@@ -139,7 +140,7 @@ export class FileCheck {
     if (first === undefined) return this.keepChecksum(record.line, checksum);
     if (checksum !== undefined && this.checksums[first] === checksum) return 'repeated';
     const advice = origin ? "; if both are payments, make the ids unique, as with --set 'id={COLUMN}-{OTHER}'" : '';
-    this.note(record.line, `the id ${id} is also in line ${first}${advice}`);
+    this.addError(record.line, `the id ${id} is also in line ${first}${advice}`);
     return undefined;
   }
 
@@ -156,7 +157,7 @@ export class FileCheck {
   private noteAccounts(line: number, transfer: NamedTransfer): void {
     const { debitAccount = '', creditAccount = '' } = transfer;
     const { accounts } = this;
-    if (accounts.size >= MOST_ACCOUNTS || (accounts.has(debitAccount) && accounts.has(creditAccount))) return;
+    if (accounts.size >= MAX_ACCOUNTS || (accounts.has(debitAccount) && accounts.has(creditAccount))) return;
     const isNew = (name: string): boolean => name !== '' && !name.includes('\0') && !this.accounts.has(name);
     if (!isNew(debitAccount) && !isNew(creditAccount)) return;
     const first = { line, transfer };
@@ -164,11 +165,11 @@ export class FileCheck {
   }
 
   private checkTransaction(line: number, transaction: string | undefined): void {
-    if (transaction === undefined || transaction === this.open) return;
-    this.open = transaction;
+    if (transaction === undefined || transaction === this.currentTransaction) return;
+    this.currentTransaction = transaction;
     const first = transaction === '' ? undefined : this.transactions.add(transaction, line);
     if (first === undefined) return;
-    this.note(line, `transaction ${transaction} began in line ${first}: its rows must follow one another`);
+    this.addError(line, `transaction ${transaction} began in line ${first}: its rows must follow one another`);
   }
 
   private async checkAccounts(client: LedgerClient): Promise<void> {
@@ -180,22 +181,25 @@ export class FileCheck {
     const unknown = [...new Set([...this.accounts].filter(([name]) => !found.has(name)).map(([, row]) => row))];
     const absent = await this.absentLedgers(client, unknown);
     const rows = unknown.filter(({ transfer: { ledger } }) => ledger === undefined || !absent.has(ledger));
-    for (let i = 0; i < rows.length; i += MOST_TRIED) {
-      const part = rows.slice(i, i + MOST_TRIED);
+    for (let i = 0; i < rows.length; i += MAX_DRY_RUN_TRANSFERS) {
+      const part = rows.slice(i, i + MAX_DRY_RUN_TRANSFERS);
       // The dry run accepts unknown accounts if their ledger opens accounts automatically. The amount is irrelevant
       // here, and has not been parsed yet.
       const transfers = part.map(({ transfer: { debitAccount, creditAccount, ledger } }) => ({
-        ...{ id: uuidV7(), amount: '1', ...(ledger === undefined ? {} : { ledger }) },
-        ...{ debitAccount: debitAccount ?? '', creditAccount: creditAccount ?? '' },
+        id: uuidV7(),
+        amount: '1',
+        ...(ledger === undefined ? {} : { ledger }),
+        debitAccount: debitAccount ?? '',
+        creditAccount: creditAccount ?? '',
       }));
       const outcome = await client.dryRun({ transfers });
       for (const [n, { result, message }] of outcome.transfers.entries()) {
         const { line = 0, transfer } = part[n] ?? {};
-        if (!NOT_PREPARED.has(result)) continue;
+        if (!NOT_FOUND_RESULTS.has(result)) continue;
         const name = result === 'credit_account_not_found' ? transfer?.creditAccount : transfer?.debitAccount;
         const ledger = transfer?.ledger;
         const advice = ledger === undefined ? `: open it, or add --ledger CODE if the ledger opens accounts` : '';
-        this.note(line, `${result}: ${message} (${name}${ledger === undefined ? '' : `, ${ledger}`})${advice}`);
+        this.addError(line, `${result}: ${message} (${name}${ledger === undefined ? '' : `, ${ledger}`})${advice}`);
       }
     }
   }
@@ -204,19 +208,19 @@ export class FileCheck {
     const first = new Map<string, number>();
     for (const { line, transfer } of rows) {
       const { ledger } = transfer;
-      if (ledger !== undefined && !first.has(ledger) && first.size < MOST_LEDGERS) first.set(ledger, line);
+      if (ledger !== undefined && !first.has(ledger) && first.size < MAX_LEDGERS) first.set(ledger, line);
     }
     const codes = [...first.keys()].filter((code) => LEDGER_CODE.test(code));
     if (codes.length === 0) return new Set();
-    const asked = [...new Set([...codes, ...codes.map((code) => code.toUpperCase())])];
+    const candidates = [...new Set([...codes, ...codes.map((code) => code.toUpperCase())])];
     // Probe each ledger with a dry run that opens an account in it, which fails if the ledger does not exist.
-    const accounts = asked.map((ledger) => ({ name: uuidV7(), ledger }));
+    const accounts = candidates.map((ledger) => ({ name: uuidV7(), ledger }));
     const outcome = await client.dryRun({ accounts });
-    const absent = new Set(asked.filter((_, i) => outcome.accounts[i]?.result === 'ledger_not_found'));
+    const absent = new Set(candidates.filter((_, i) => outcome.accounts[i]?.result === 'ledger_not_found'));
     for (const code of codes.filter((each) => absent.has(each))) {
       const upper = code.toUpperCase();
       const advice = absent.has(upper) ? '' : `; did you mean ${upper}? Add --set ledger=${upper}`;
-      this.note(first.get(code) ?? 0, `ledger_not_found: There is no ledger ${code}${advice}`);
+      this.addError(first.get(code) ?? 0, `ledger_not_found: There is no ledger ${code}${advice}`);
     }
     return absent;
   }

@@ -3,13 +3,13 @@ import { UsageError } from '../terminal';
 import { columnName, HeaderMapping, type MappingRules } from './column-mapping';
 import { ACCOUNT_COLUMNS, type ImportKind, TRANSFER_COLUMNS } from './row-columns';
 import { type Columns } from './row-values';
-import { STATEMENT_COLUMNS, withUsualColumns } from './statement/statement-fields';
+import { STATEMENT_COLUMNS, withDefaultColumns } from './statement/statement-fields';
 import { type TableOptions } from './table-options';
 
 /** All fields of a transfer, including those that can only be set through a mapping. */
 export const MAPPED_COLUMNS: Columns = new Map([...TRANSFER_COLUMNS, ...STATEMENT_COLUMNS]);
 /** Fields that a statement derives from its own account and the counter account, and never reads from a column. */
-const PARTIES = new Set(['from', 'to']);
+const PARTY_FIELDS = new Set(['from', 'to']);
 
 const NO_MAPPING: MappingRules = {
   map: new Map(),
@@ -36,14 +36,14 @@ export function headerOf(
   const { mapping = NO_MAPPING, statement } = options.table ?? {};
   const kind = options.kind ?? kindOf(given, mapping);
   const fields = kind === 'accounts' ? ACCOUNT_COLUMNS : MAPPED_COLUMNS;
-  const strange = [...mapping.map.keys(), ...mapping.set.keys()].find((field) => !fields.has(field));
-  if (strange !== undefined) {
-    throw new UsageError(`import: ${kind} have no field ${strange}; they have ${[...fields.keys()].join(', ')}`);
+  const unknownField = [...mapping.map.keys(), ...mapping.set.keys()].find((field) => !fields.has(field));
+  if (unknownField !== undefined) {
+    throw new UsageError(`import: ${kind} have no field ${unknownField}; they have ${[...fields.keys()].join(', ')}`);
   }
   const implicit = kind === 'accounts' ? ACCOUNT_COLUMNS : TRANSFER_COLUMNS;
-  const isOfStatement = statement && kind === 'transfers';
-  const byName = isOfStatement ? new Map([...implicit].filter(([name]) => !PARTIES.has(name))) : implicit;
-  const header = new HeaderMapping(given, byName, isOfStatement ? withUsualColumns(mapping) : mapping);
+  const isStatement = statement && kind === 'transfers';
+  const byName = isStatement ? new Map([...implicit].filter(([name]) => !PARTY_FIELDS.has(name))) : implicit;
+  const header = new HeaderMapping(given, byName, isStatement ? withDefaultColumns(mapping) : mapping);
   if (kind === 'transfers') checkTransfers(header, options);
   return { kind, header };
 }
@@ -59,7 +59,7 @@ function checkTransfers(header: HeaderMapping, { namespace, table }: HeaderOptio
     const advice = 'add --map id=COLUMN if a column has them, or --derive-ids NAMESPACE to make them';
     throw new UsageError(`import: the transfers have no ids; ${advice}`);
   }
-  if (!table?.statement) return refuseStatement(header);
+  if (!table?.statement) return rejectStatementFields(header);
   if (!['amount', 'debit', 'credit'].some((field) => header.has(field))) {
     const advice = 'add --map amount=COLUMN, or --map debit=COLUMN and --map credit=COLUMN';
     throw new UsageError(`import: no column has the amount; ${advice}`);
@@ -73,8 +73,10 @@ function checkTransfers(header: HeaderMapping, { namespace, table }: HeaderOptio
   }
 }
 
-function refuseStatement(header: HeaderMapping): void {
+function rejectStatementFields(header: HeaderMapping): void {
   const field = [...STATEMENT_COLUMNS.keys()].find((name) => name !== 'currency' && header.has(name));
   if (field === undefined) return;
-  throw new UsageError(`import: ${field} is for statements; add --own-account NAME, the account that the statement belongs to`);
+  throw new UsageError(
+    `import: ${field} is for statements; add --own-account NAME, the account that the statement belongs to`,
+  );
 }

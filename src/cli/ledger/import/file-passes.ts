@@ -32,7 +32,7 @@ export class FilePasses {
     let done = 0;
     try {
       for await (const records of recordsOf(stream, this.reader)) {
-        if (terminal.signal.aborted) throw interrupted();
+        if (terminal.signal.aborted) throw interruptedError();
         yield records;
         for (const { raw } of records) done += raw.length;
         progress.show(done, bytes, 'checked');
@@ -48,6 +48,6 @@ export class FilePasses {
   }
 }
 
-export function interrupted(): Refused {
+export function interruptedError(): Refused {
   return new Refused('interrupted', 'stopped while the file was checked; nothing was done');
 }

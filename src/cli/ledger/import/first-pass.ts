@@ -7,9 +7,9 @@ import { type FilePasses } from './file-passes';
 import { type ImportOptions } from './import-options';
 import { type ImportProfile } from './import-profile';
 import { haveThreeDecimals } from './ledger-scales';
-import { Mistakes } from './mistakes';
+import { ValidationErrors } from './mistakes';
 import { RowReader } from './row-reader';
-import { type RowTaker } from './row-sender';
+import { type RowSink } from './row-sender';
 import { checkStatement } from './statement/statement-import';
 import { type CheckedFile } from './checked-file';
 import { type TableOptions } from './table-options';
@@ -28,29 +28,30 @@ export interface CheckContext {
 export async function checkFile(first: FilePasses, context: CheckContext): Promise<CheckedFile> {
   const { session, options, profile } = context;
   const { table } = first.reader;
-  if (!table?.statement) refuseStatementOptions(context);
-  const mistakes = new Mistakes();
+  if (!table?.statement) rejectStatementOptions(context);
+  const errors = new ValidationErrors();
   const check = new FileCheck(
     table ? { ...first.reader, table: { ...table, isLearning: true } } : first.reader,
-    mistakes,
+    errors,
   );
   await check.read(first.records(), profile.quotes === undefined && !options.resume);
   if (table) await decideFormats(session, table);
-  if (table?.statement) return checkStatement(first, { ...context, isOfRefusedRows: check.isOfRefusedRows });
-  const isWhole = profile['ignore-balances'] !== true && profile.only === undefined && profile.skip === undefined;
-  const totals = table && check.hasTotals ? await addUp(first, table, isWhole ? mistakes : undefined) : undefined;
+  if (table?.statement) return checkStatement(first, { ...context, isRefusedRowsFile: check.isRefusedRowsFile });
+  const checksTotals = profile['ignore-balances'] !== true && profile.only === undefined && profile.skip === undefined;
+  const totals =
+    table && check.hasTotals ? await computeTotals(first, table, checksTotals ? errors : undefined) : undefined;
   return {
     passes: table && totals ? first.with({ ...first.file, table: { ...table, dataLines: totals.dataLines } }) : first,
     skipped: check.skipped - (totals?.dataLines.size ?? 0),
     prepare: async (client: LedgerClient, isResumed: boolean) => {
-      if (!isResumed && !options.rowByRow) await check.conclude(client);
+      if (!isResumed && !options.rowByRow) await check.finish(client);
     },
-    taker: (client: LedgerClient, last: RowTaker) => new VerbatimRows(client, last),
+    wrapSink: (client: LedgerClient, sink: RowSink) => new VerbatimRows(client, sink),
     report: () => Promise.resolve({ notes: totals?.notes ?? [] }),
   };
 }
 
-function refuseStatementOptions({ options, profile }: CheckContext): void {
+function rejectStatementOptions({ options, profile }: CheckContext): void {
   const { credits, direction, status, order } = profile;
   const given = {
     credits,
@@ -62,20 +63,26 @@ function refuseStatementOptions({ options, profile }: CheckContext): void {
   };
   const [flag] = Object.entries(given).find(([, value]) => value !== undefined) ?? [];
   if (flag === undefined) return;
-  throw new UsageError(`import: --${flag} is for statements; add --own-account NAME, the account that the statement belongs to`);
+  throw new UsageError(
+    `import: --${flag} is for statements; add --own-account NAME, the account that the statement belongs to`,
+  );
 }
 
 async function decideFormats(session: Session, { amounts, dates, layout }: TableOptions): Promise<void> {
   // Only infer the decimal mark for comma-separated files. A file with semicolons or tabs may come from a country where
   // the point separates thousands.
-  const owners = layout.separator === ',' ? amounts.ownersInDoubt : [];
+  const owners = layout.separator === ',' ? amounts.ambiguousOwners : [];
   const isPoint = owners.length > 0 && (await session.connected((client) => haveThreeDecimals(client, owners)));
   amounts.decide(isPoint ? 'point' : undefined);
   dates.decide();
 }
 
-async function addUp(passes: FilePasses, table: TableOptions, mistakes: Mistakes | undefined): Promise<TableTotals> {
-  const totals = new TableTotals(table.amounts, mistakes);
+async function computeTotals(
+  passes: FilePasses,
+  table: TableOptions,
+  errors: ValidationErrors | undefined,
+): Promise<TableTotals> {
+  const totals = new TableTotals(table.amounts, errors);
   const reader = new RowReader(passes.reader, { total: (row) => totals.total(row) });
   for await (const records of passes.records()) {
     for (const record of records) {

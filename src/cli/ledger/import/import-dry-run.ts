@@ -11,13 +11,13 @@ import { ImportProgressLine } from './import-progress';
 import { ImportRun, type ImportTally } from './import-run';
 import { type RefusedRows } from './refused-rows';
 import { type RowResult } from './row-sender';
-import { RowTrial } from './row-trial';
+import { RowDryRunner } from './row-trial';
 import { printReport } from './statement/statement-report';
 
 /** Maximum number of refused rows listed in the output. The file given with `--refused` gets all of them. */
-const MOST_LINES = 8190;
+const MAX_LISTED_ROWS = 8190;
 /** Maximum number of rows shown in table output, to keep it readable. */
-const MOST_SHOWN = 100;
+const MAX_TABLE_ROWS = 100;
 
 export interface ImportDryRunOptions {
   /** File that receives all refused rows, or undefined for none. */
@@ -34,7 +34,7 @@ export async function dryRunImport(
 ): Promise<void> {
   const { terminal } = session;
   const input = checked.passes.file.open();
-  const trial = new RowTrial(client);
+  const dryRunner = new RowDryRunner(client);
   const lines = new RefusedLines(refused);
   const line = new ImportProgressLine(
     terminal.stderr,
@@ -43,7 +43,7 @@ export async function dryRunImport(
     input.bytes,
   );
   const run = new ImportRun({
-    taker: checked.taker(client, trial),
+    sink: checked.wrapSink(client, dryRunner),
     reader: checked.passes.reader,
     skipped: checked.skipped,
     refused: lines,
@@ -59,15 +59,15 @@ export async function dryRunImport(
     const { tally } = run;
     if (!isDone) throw new Refused('interrupted', `stopped after ${tally.rows} rows; nothing was done`);
     const report = await checked.report(client, false);
-    if (isJson) await printJson(session, { ...tally, ...report }, lines, trial);
+    if (isJson) await printJson(session, { ...tally, ...report }, lines, dryRunner);
     else {
-      await printTables(session, tally, lines, trial);
+      await printTables(session, tally, lines, dryRunner);
       printReport(session.output, report);
     }
     if (tally.refused > 0) throw new Refused('rows_refused', `${tally.refused} of ${tally.rows} rows would be refused`);
   } finally {
     line.end();
-    trial.close();
+    dryRunner.close();
     refused?.close();
   }
 }
@@ -89,38 +89,48 @@ class RefusedLines {
   }
 
   add(refused: readonly RowResult[], header: Buffer | undefined): void {
-    for (const { row, result, message } of refused.slice(0, MOST_LINES - this.first.length)) {
+    for (const { row, result, message } of refused.slice(0, MAX_LISTED_ROWS - this.first.length)) {
       this.first.push({ line: row.record.line, result, message });
     }
     this.file?.add(refused, header);
   }
 }
 
-async function printJson(session: Session, tally: ImportTally, lines: RefusedLines, trial: RowTrial): Promise<void> {
+async function printJson(
+  session: Session,
+  tally: ImportTally,
+  lines: RefusedLines,
+  dryRunner: RowDryRunner,
+): Promise<void> {
   const head = { dryRun: true, ...tally, lines: lines.first };
-  await session.output.longDocument(head, 'balances', documentsOf(trial), () => ({ ...trial.position }));
+  await session.output.longDocument(head, 'balances', documentsOf(dryRunner), () => ({ ...dryRunner.position }));
 }
 
-async function* documentsOf(trial: RowTrial): AsyncGenerator<readonly object[]> {
-  for await (const page of trial.balances()) yield page.map(balanceJson);
+async function* documentsOf(dryRunner: RowDryRunner): AsyncGenerator<readonly object[]> {
+  for await (const page of dryRunner.balances()) yield page.map(balanceJson);
 }
 
-async function printTables(session: Session, tally: ImportTally, lines: RefusedLines, trial: RowTrial): Promise<void> {
+async function printTables(
+  session: Session,
+  tally: ImportTally,
+  lines: RefusedLines,
+  dryRunner: RowDryRunner,
+): Promise<void> {
   const { output } = session;
   printTally(session, tally);
-  for (const { line, result, message } of lines.first.slice(0, MOST_SHOWN)) {
+  for (const { line, result, message } of lines.first.slice(0, MAX_TABLE_ROWS)) {
     output.line(`line ${line}: ${result}: ${message}`);
   }
-  if (tally.refused > MOST_SHOWN) {
-    output.line(`and ${tally.refused - MOST_SHOWN} more; --refused FILE writes all of them`);
+  if (tally.refused > MAX_TABLE_ROWS) {
+    output.line(`and ${tally.refused - MAX_TABLE_ROWS} more; --refused FILE writes all of them`);
   }
   const balances: BalanceView[] = [];
   let accounts = 0;
-  for await (const page of trial.balances()) {
+  for await (const page of dryRunner.balances()) {
     accounts += page.length;
-    balances.push(...page.slice(0, MOST_SHOWN - balances.length));
+    balances.push(...page.slice(0, MAX_TABLE_ROWS - balances.length));
   }
-  const { position } = trial;
+  const { position } = dryRunner;
   if (position) printBalances(output, { balances, position }, accounts - balances.length);
 }
 

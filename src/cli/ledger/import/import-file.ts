@@ -6,9 +6,9 @@ import { BUILT_IN_PROFILES } from './built-in-profiles';
 import { type CheckedFile } from './checked-file';
 import { FilePasses } from './file-passes';
 import { checkFile } from './first-pass';
-import { profileIn } from './given-profile';
+import { profileFromOptions } from './given-profile';
 import { dryRunImport, printTally } from './import-dry-run';
-import { examine, type GivenProfile } from './import-input';
+import { detectFileFormat, type GivenProfile } from './import-input';
 import { type ImportOptions } from './import-options';
 import { type ImportProfile, withFlags } from './import-profile';
 import { ImportProgressLine } from './import-progress';
@@ -22,11 +22,11 @@ import { withInput } from './sources/opened-input';
 import { type WrittenSheet } from './sources/workbook/sheet-as-csv';
 import { type ImportReport, printReport } from './statement/statement-report';
 
-const BULK = { isBulk: true };
+const BULK_OPTIONS = { isBulk: true };
 
 export async function runImport(session: Session, file: string | undefined, options: ImportOptions): Promise<void> {
   if (options.listProfiles) return listProfiles(session);
-  const given = profileIn(options);
+  const given = profileFromOptions(options);
   if (options.saveProfile !== undefined) saveProfile(options.saveProfile, withFlags(given.named, given.flags));
   if (file !== undefined) return importFile(session, file, options, given);
   if (options.saveProfile === undefined) throw new UsageError('import: name the file to import, or - for stdin');
@@ -38,14 +38,14 @@ function listProfiles({ output }: Session): void {
 }
 
 async function importFile(session: Session, file: string, options: ImportOptions, given: GivenProfile): Promise<void> {
-  if (options.dryRun) refuseResumingDryRun(options);
+  if (options.dryRun) rejectResumeOptions(options);
   const profile = withFlags(given.named, given.flags);
   const { terminal } = session;
-  const refusedPath = options.refused ?? (options.dryRun ? undefined : besides(file, 'refused', '--refused'));
+  const refusedPath = options.refused ?? (options.dryRun ? undefined : siblingPath(file, 'refused', '--refused'));
   await withInput(terminal, file, options.sheet, async (path, sheet, folder) => {
     if (sheet) describeSheet(session, sheet, options.sheet !== undefined);
     const form = { isSheet: sheet !== undefined, format: options.format, folder, signal: terminal.signal };
-    const input = await examine(path, given, form);
+    const input = await detectFileFormat(path, given, form);
     const defaults = { kind: profile.kind, ledger: profile.ledger, namespace: options.deriveIds };
     const checked = await checkFile(new FilePasses(session, input, defaults), { session, options, profile, folder });
     const refused =
@@ -53,14 +53,18 @@ async function importFile(session: Session, file: string, options: ImportOptions
         ? undefined
         : new RefusedRows(refusedPath, input.format, input.table, profile.encoding !== undefined);
     if (refused && !options.dryRun) {
-      return send(session, file, options, { checked, refused, reading: readingOf(checked.passes.reader, profile) });
+      return send(session, file, options, {
+        checked,
+        refused,
+        reading: serializeReadOptions(checked.passes.reader, profile),
+      });
     }
     refused?.begin();
     const isJson = options.json || session.output.json;
     await session.connected(async (client) => {
       await session.waiting('checking the accounts', () => checked.prepare(client, false));
       await dryRunImport(client, session, checked, { refused, isJson });
-    }, BULK);
+    }, BULK_OPTIONS);
   });
 }
 
@@ -88,25 +92,25 @@ async function send(session: Session, file: string, options: ImportOptions, prep
   const { checked, refused, reading } = prepared;
   const isJson = options.json || session.output.json;
   const state = stateOf(file, options);
-  const found = options.resume ? stateToResume(state, reading) : beginAnew(state);
+  const savedProgress = options.resume ? stateToResume(state, reading) : requireNoSavedState(state);
   const { terminal } = session;
   await session.connected(async (client) => {
     const clusterId = await clusterIdOf(client);
-    if (found && found.clusterId !== clusterId)
+    if (savedProgress && savedProgress.clusterId !== clusterId)
       throw new UsageError('import: the earlier import went to another cluster');
-    if (found) refused.resume(found.refusedBytes);
+    if (savedProgress) refused.resume(savedProgress.refusedBytes);
     else refused.begin();
-    await session.waiting('checking the accounts', () => checked.prepare(client, found !== undefined));
+    await session.waiting('checking the accounts', () => checked.prepare(client, savedProgress !== undefined));
     const { stream, bytes } = checked.passes.file.open();
     const lines = isJson ? terminal.stdout : terminal.stderr;
     const line = new ImportProgressLine(terminal.stderr, lines, { isJson, isQuiet: session.isQuiet }, bytes);
     const run = new ImportRun({
-      taker: checked.taker(client, new RowSender(client)),
+      sink: checked.wrapSink(client, new RowSender(client)),
       reader: checked.passes.reader,
       skipped: checked.skipped,
       refused,
       state,
-      from: found,
+      from: savedProgress,
       signal: terminal.signal,
       progress: { clusterId, reading },
       onProgress: (done, tally) => line.show(done, tally),
@@ -114,34 +118,34 @@ async function send(session: Session, file: string, options: ImportOptions, prep
     try {
       const isDone = await run.run(stream);
       line.end();
-      const ending = { isDone, isJson, refusedFile: refused.path, canResume: state?.exists === true };
-      conclude(session, run.tally, await checked.report(client, isDone), ending);
+      const end = { isDone, isJson, refusedFile: refused.path, canResume: state?.exists === true };
+      reportResult(session, run.tally, await checked.report(client, isDone), end);
     } finally {
       line.end();
       refused.close();
     }
-  }, BULK);
+  }, BULK_OPTIONS);
 }
 
 /**
  * Serializes the options that determine how rows are parsed. Keep the first four elements unchanged, so that state
  * files written by older versions can still be resumed.
  */
-function readingOf({ format, kind, ledger, namespace }: ReaderOptions, profile: ImportProfile): string {
-  const { kind: _kind, ledger: _ledger, description: _description, ...further } = profile;
-  const said = Object.keys(further).length === 0 ? [] : [further];
-  return JSON.stringify([format, kind ?? '', ledger ?? '', namespace ?? '', ...said]);
+function serializeReadOptions({ format, kind, ledger, namespace }: ReaderOptions, profile: ImportProfile): string {
+  const { kind: _kind, ledger: _ledger, description: _description, ...otherOptions } = profile;
+  const extra = Object.keys(otherOptions).length === 0 ? [] : [otherOptions];
+  return JSON.stringify([format, kind ?? '', ledger ?? '', namespace ?? '', ...extra]);
 }
 
-interface Ending {
+interface ImportEnd {
   readonly isDone: boolean;
   readonly isJson: boolean;
   readonly refusedFile: string;
   readonly canResume: boolean;
 }
 
-function conclude(session: Session, tally: ImportTally, report: ImportReport, ending: Ending): void {
-  const { isDone, isJson, refusedFile, canResume } = ending;
+function reportResult(session: Session, tally: ImportTally, report: ImportReport, end: ImportEnd): void {
+  const { isDone, isJson, refusedFile, canResume } = end;
   const file = tally.refused === 0 ? undefined : refusedFile;
   if (isJson) session.output.document({ ...tally, done: isDone, refusedFile: file ?? null, ...report });
   else {
@@ -155,24 +159,24 @@ function conclude(session: Session, tally: ImportTally, report: ImportReport, en
   if (file !== undefined) throw new Refused('rows_refused', `${tally.refused} of ${tally.rows} rows, in ${file}`);
 }
 
-function refuseResumingDryRun({ resume, state }: ImportOptions): void {
+function rejectResumeOptions({ resume, state }: ImportOptions): void {
   if (!resume && state === undefined) return;
   throw new UsageError('import --dry-run: a dry run changes nothing, so --resume and --state cannot be used with it');
 }
 
-function besides(file: string, what: string, option: string): string {
+function siblingPath(file: string, suffix: string, option: string): string {
   if (file === '-') throw new UsageError(`import: name a file with ${option} when importing from stdin`);
-  return `${file}.${what}`;
+  return `${file}.${suffix}`;
 }
 
 /** Returns the state file of the import. Progress on stdin is saved only if `--state` is given. */
 function stateOf(file: string, { state, resume }: ImportOptions): ImportState | undefined {
   if (state !== undefined) return new ImportState(state);
   if (file === '-' && !resume) return undefined;
-  return new ImportState(besides(file, 'import-state', '--state'));
+  return new ImportState(siblingPath(file, 'import-state', '--state'));
 }
 
-function beginAnew(state: ImportState | undefined): undefined {
+function requireNoSavedState(state: ImportState | undefined): undefined {
   if (!state?.exists) return;
   throw new UsageError(
     `import: ${state.path} says that an import stopped: go on with --resume, or remove the file to start over`,
@@ -181,9 +185,9 @@ function beginAnew(state: ImportState | undefined): undefined {
 
 function stateToResume(state: ImportState | undefined, reading: string): ImportProgress {
   if (!state?.exists) throw new UsageError(`import --resume: there is no ${state?.path ?? 'state'} to resume from`);
-  const found = state.read();
-  if (found.reading === reading) return found;
-  throw new UsageError(`import --resume: use the same parsing options as before (${found.reading})`);
+  const savedProgress = state.read();
+  if (savedProgress.reading === reading) return savedProgress;
+  throw new UsageError(`import --resume: use the same parsing options as before (${savedProgress.reading})`);
 }
 
 /** Returns the cluster id, which is saved so that an import cannot be resumed against a different cluster. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Readable } from 'node:stream';
 import { exportColumnsOf, writeExportAsJson } from '../export/export-reader';
 import { UsageError } from '../terminal';
-import { type ImportProfile, profileForBankFile, refuseForJson, withFlags } from './import-profile';
+import { type ImportProfile, profileForBankFile, rejectTableOptions, withFlags } from './import-profile';
 import { type RecordForm } from './input-records';
 import { type ImportFormat } from './row-reader';
 import {
@@ -39,7 +39,7 @@ export interface GivenProfile {
   readonly flags: ImportProfile;
 }
 
-export interface FileForm {
+export interface DetectOptions {
   /** Whether the file was converted from a workbook sheet. */
   readonly isSheet: boolean;
   /** The value of `--format`. */
@@ -49,7 +49,7 @@ export interface FileForm {
   readonly signal: AbortSignal;
 }
 
-export async function examine(path: string, given: GivenProfile, form: FileForm): Promise<ImportFile> {
+export async function detectFileFormat(path: string, given: GivenProfile, form: DetectOptions): Promise<ImportFile> {
   const { isSheet } = form;
   const profile = withFlags(given.named, given.flags);
   const bytes = sizeOf(path);
@@ -62,24 +62,29 @@ export async function examine(path: string, given: GivenProfile, form: FileForm)
   if (bankFormat !== undefined) return bankFile(bankFormat, open, given, form);
   const exported = exportColumnsOf(text);
   // If any parsing options are given, an export is treated like any other table.
-  if (exported && Object.keys(profile).every((word) => FOR_EXPORTS.includes(word)))
+  if (exported && Object.keys(profile).every((key) => EXPORT_COMPATIBLE_OPTIONS.includes(key)))
     return exportFile(exported, open, form);
   const format = formatOf(head, form.format);
-  if (format === 'ndjson') refuseForJson(profile);
+  if (format === 'ndjson') rejectTableOptions(profile);
   if (format === 'ndjson') return { format, records: jsonFormOf(head), table: undefined, open };
-  if (form.format === undefined) refuseOtherFormats(text);
+  if (form.format === undefined) rejectUnsupportedFormats(text);
   // The refused rows of a bank file must be importable with the same options as the original file.
-  const isOfBank = /^\ufeff?line,result,message,/.test(text) && text.split('\n', 1)[0]?.includes(BANK_TABLE_HEADER);
-  const table = isOfBank
+  const isRefusedBankRows =
+    /^\ufeff?line,result,message,/.test(text) && text.split('\n', 1)[0]?.includes(BANK_TABLE_HEADER);
+  const table = isRefusedBankRows
     ? tableOptions(text, profileForBankFile(BANK_TABLE_PROFILE, given.named, given.flags), true)
     : tableOptions(text, profile, false);
   return { format, records: isSheet ? 'sheet' : 'lines', table, open };
 }
 
 /** Options that don't affect how the CSV output of `ledger transfers` or `ledger account list` is parsed. */
-const FOR_EXPORTS = ['kind', 'ledger', 'encoding', 'ignore-columns'];
+const EXPORT_COMPATIBLE_OPTIONS = ['kind', 'ledger', 'encoding', 'ignore-columns'];
 
-async function exportFile(columns: readonly string[], open: () => ImportInput, form: FileForm): Promise<ImportFile> {
+async function exportFile(
+  columns: readonly string[],
+  open: () => ImportInput,
+  form: DetectOptions,
+): Promise<ImportFile> {
   const path = join(form.folder, 'export');
   await writeExportAsJson(columns, open().stream, path, form.signal);
   const bytes = sizeOf(path);
@@ -91,7 +96,7 @@ async function bankFile(
   format: BankFormat,
   open: () => ImportInput,
   { named, flags }: GivenProfile,
-  { folder, signal }: FileForm,
+  { folder, signal }: DetectOptions,
 ): Promise<ImportFile> {
   const profile = profileForBankFile(BANK_TABLE_PROFILE, named, flags);
   const table = tableOptions(BANK_TABLE_HEADER, profile, true);
@@ -107,7 +112,7 @@ async function bankFile(
   return { format: 'csv', records: 'numbered', table, open: () => ({ stream: createReadStream(path), bytes }) };
 }
 
-function refuseOtherFormats(head: string): void {
+function rejectUnsupportedFormats(head: string): void {
   const advice = 'export CSV, .xlsx, CAMT.053, MT940 or OFX instead';
   if (/^\ufeff?\s*!(?:Type|Account|Option)\b/i.test(head)) throw new UsageError(`import: the file is QIF; ${advice}`);
   if (/^\ufeff?\s*<(?:\?xml|!doctype|html|table|Document)/i.test(head)) {
@@ -134,8 +139,8 @@ function sizeOf(file: string): number {
  * Detects the format from the start of the file, unless `--format` is given. No CSV header starts with a brace or a
  * bracket.
  */
-function formatOf(head: string, asked: string | undefined): ImportFormat {
-  return asked === 'csv' || (asked === undefined && !/^\ufeff?\s*[{[]/.test(head)) ? 'csv' : 'ndjson';
+function formatOf(head: string, requested: string | undefined): ImportFormat {
+  return requested === 'csv' || (requested === undefined && !/^\ufeff?\s*[{[]/.test(head)) ? 'csv' : 'ndjson';
 }
 
 /**

@@ -3,7 +3,7 @@ import { type Command } from 'commander';
 import { oneOf } from '../session';
 import { BUILT_IN_PROFILES } from './built-in-profiles';
 import { DATE_ORDERS } from './date-format';
-import { lastPairs, meanings, pairs } from './repeated-pairs';
+import { collectLastPairs, collectWordMeanings, collectPairs } from './repeated-pairs';
 import { SIGNS } from './statement/column-sign';
 import { ROW_ORDERS } from './statement/row-order';
 import { DIRECTIONS, STATUS_CHOICES } from './statement/words';
@@ -28,13 +28,20 @@ export interface ImportOptions {
 export function addImportOptions(command: Command): Command {
   const builtIn = [...BUILT_IN_PROFILES.keys()].join(', ');
   return addStatementFlags(addProfileFlags(command))
-    .option('--format <csv|ndjson>', 'input format (default: detected from the start of the file)', oneOf('--format', ['csv', 'ndjson']))
+    .option(
+      '--format <csv|ndjson>',
+      'input format (default: detected from the start of the file)',
+      oneOf('--format', ['csv', 'ndjson']),
+    )
     .option('--sheet <name>', 'workbook sheet to import (default: the first)')
     .option(
       '--derive-ids <namespace>',
       'derive ids for rows without one: from the row content in a statement, otherwise from the line number',
     )
-    .option('--profile <name|file>', `parsing options for a known export format: ${builtIn}, or a profile file; other options override it`)
+    .option(
+      '--profile <name|file>',
+      `parsing options for a known export format: ${builtIn}, or a profile file; other options override it`,
+    )
     .option('--save-profile <file>', 'save the parsing options to a profile file')
     .option('--list-profiles', 'list the built-in profiles', false)
     .option('--row-by-row', 'do not validate the whole file first; import the valid rows and refuse the others', false)
@@ -47,47 +54,62 @@ export function addImportOptions(command: Command): Command {
 
 function addProfileFlags(command: Command): Command {
   return command
-    .option('--kind <accounts|transfers>', 'what the rows are (default: detected from the columns)', oneOf('--kind', ['accounts', 'transfers']))
+    .option(
+      '--kind <accounts|transfers>',
+      'what the rows are (default: detected from the columns)',
+      oneOf('--kind', ['accounts', 'transfers']),
+    )
     .option('--ledger <code>', 'ledger for rows that do not specify one (default for accounts: USD)')
     .option(
       '--map <field=column>',
       'map a field to a column name or number, such as from=Sender or amount=3; repeatable',
-      pairs('--map', 'from=Sender'),
+      collectPairs('--map', 'from=Sender'),
     )
     .option(
       '--set <field=text>',
       'set a field to a fixed value, such as ledger=EUR; {Column} inserts the value of a column',
-      lastPairs('--set', 'ledger=EUR'),
+      collectLastPairs('--set', 'ledger=EUR'),
     )
     .option(
       '--only <column=text>',
       'import only rows with this value in a column, such as Status=Completed',
-      pairs('--only', 'Status=Completed'),
+      collectPairs('--only', 'Status=Completed'),
     )
-    .option('--skip <column=text>', 'skip rows with this value in a column; * is a wildcard', pairs('--skip', 'Status=Pending'))
+    .option(
+      '--skip <column=text>',
+      'skip rows with this value in a column; * is a wildcard',
+      collectPairs('--skip', 'Status=Pending'),
+    )
     .option('--ignore-columns', 'ignore unknown columns')
     .option('--columns <names>', 'column names to use if the file has no header, such as Date,Text,Amount')
     .option('--encoding <name>', 'text encoding of the file (default: UTF-8 or UTF-16, detected automatically)')
     .option('--decimal <point|comma>', 'decimal mark used in amounts', oneOf('--decimal', ['point', 'comma']))
     .option('--dates <ymd|dmy|mdy>', 'order of day, month and year in dates', oneOf('--dates', DATE_ORDERS))
     .option('--time-zone <name>', 'time zone for times that have none, such as Europe/Paris (default: UTC)')
-    .option('--quotes <csv|none>', 'csv: quoted fields may span lines; none: quotes are ordinary text', oneOf('--quotes', ['csv', 'none']));
+    .option(
+      '--quotes <csv|none>',
+      'csv: quoted fields may span lines; none: quotes are ordinary text',
+      oneOf('--quotes', ['csv', 'none']),
+    );
 }
 
 function addStatementFlags(command: Command): Command {
   return command
-    .option('--own-account <name>', 'treat the file as a statement of this account, with signed amounts or debit and credit columns')
+    .option(
+      '--own-account <name>',
+      'treat the file as a statement of this account, with signed amounts or debit and credit columns',
+    )
     .option('--charges <plus|minus>', 'sign that the file uses for debits and fees', oneOf('--charges', SIGNS))
     .option('--credits <plus|minus>', 'sign that the file uses for credits', oneOf('--credits', SIGNS))
     .option(
       '--direction <word=in|out>',
       'whether a value in the direction column means money in or out; repeatable',
-      meanings('--direction', DIRECTIONS),
+      collectWordMeanings('--direction', DIRECTIONS),
     )
     .option(
       '--status <word=take|skip>',
       'whether to import or skip rows with this status; repeatable',
-      meanings('--status', STATUS_CHOICES),
+      collectWordMeanings('--status', STATUS_CHOICES),
     )
     .option(
       '--order <oldest-first|newest-first>',

@@ -15,7 +15,7 @@ const flag = z.stringbool({ truthy: ['true'], falsy: ['false'] });
  * Schema of a profile. Its keys are the flag names. `derive-ids` is excluded, because a namespace applies to only one
  * file.
  */
-export const PROFILE = z.strictObject({
+export const PROFILE_SCHEMA = z.strictObject({
   description: z.string().optional(),
   kind: z.enum(['accounts', 'transfers']).optional(),
   ledger: z.string().optional(),
@@ -39,7 +39,7 @@ export const PROFILE = z.strictObject({
   status: z.record(z.string(), z.enum(STATUS_CHOICES)).optional(),
 });
 
-export type ImportProfile = Readonly<z.infer<typeof PROFILE>>;
+export type ImportProfile = Readonly<z.infer<typeof PROFILE_SCHEMA>>;
 type Texts = NonNullable<ImportProfile['map']>;
 
 /**
@@ -101,10 +101,13 @@ export function withFlags(profile: ImportProfile, flags: ImportProfile): ImportP
  * @param table the profile for the intermediate table that such files are converted to
  */
 export function profileForBankFile(table: ImportProfile, named: ImportProfile, flags: ImportProfile): ImportProfile {
-  const said = (['decimal', 'dates', 'quotes', 'columns', 'charges', 'credits'] as const).find((word) => flags[word]);
-  if (said !== undefined) throw new UsageError(`import: --${said} is for CSV; the format of this file decides that`);
-  const kept = Object.entries(named).filter(([word]) =>
-    ['ledger', 'time-zone', 'own-account', 'ignore-balances'].includes(word),
+  const unsupportedFlag = (['decimal', 'dates', 'quotes', 'columns', 'charges', 'credits'] as const).find(
+    (key) => flags[key],
+  );
+  if (unsupportedFlag !== undefined)
+    throw new UsageError(`import: --${unsupportedFlag} is for CSV; the format of this file decides that`);
+  const kept = Object.entries(named).filter(([key]) =>
+    ['ledger', 'time-zone', 'own-account', 'ignore-balances'].includes(key),
   );
   const counter = named.set?.['counter_account'];
   const set = { ...table.set, ...(counter === undefined ? {} : { counter_account: counter }) };
@@ -132,7 +135,7 @@ export function mappingOf(profile: ImportProfile): MappingRules {
   };
 }
 
-const OF_TABLES = [
+const TABLE_ONLY_OPTIONS = [
   'decimal',
   'dates',
   'time-zone',
@@ -148,9 +151,10 @@ const OF_TABLES = [
   'skip',
 ] satisfies (keyof ImportProfile)[];
 
-export function refuseForJson(profile: ImportProfile): void {
-  const said = OF_TABLES.find((word) => profile[word] !== undefined && profile[word] !== false);
-  if (said !== undefined) throw new UsageError(`import: --${said} is for tables, and the file is JSON`);
+export function rejectTableOptions(profile: ImportProfile): void {
+  const unsupportedFlag = TABLE_ONLY_OPTIONS.find((key) => profile[key] !== undefined && profile[key] !== false);
+  if (unsupportedFlag !== undefined)
+    throw new UsageError(`import: --${unsupportedFlag} is for tables, and the file is JSON`);
 }
 
 /** Returns every column that the rules refer to, including those in `{Column}` placeholders. */

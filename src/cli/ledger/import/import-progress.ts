@@ -3,12 +3,12 @@ import { ProgressBar } from '../../offline/progress-bar';
 import { type ImportTally } from './import-run';
 
 /** Interval between machine-readable progress lines. */
-const LINE_EVERY = 1000;
+const LINE_INTERVAL_MS = 1000;
 
 /** Reports the progress of an import: a progress bar on a terminal, otherwise one JSON line per second. */
 export class ImportProgressLine {
   private readonly bar: ProgressBar | undefined;
-  private saidAt = performance.now();
+  private lastLineAt = performance.now();
 
   /**
    * @param stderr stream for the progress bar
@@ -29,8 +29,8 @@ export class ImportProgressLine {
       this.bar.show(bytes, this.totalBytes, `${rows} rows, ${refused} refused`);
       return;
     }
-    if (performance.now() - this.saidAt < LINE_EVERY) return;
-    this.saidAt = performance.now();
+    if (performance.now() - this.lastLineAt < LINE_INTERVAL_MS) return;
+    this.lastLineAt = performance.now();
     const { totalBytes } = this;
     this.lines.write(`${JSON.stringify({ progress: { bytes, totalBytes, rows, refused } })}\n`);
   }

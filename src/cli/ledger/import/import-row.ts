@@ -24,7 +24,7 @@ export interface ImportRow {
   /** Fee transfer, applied atomically with `transfer`. */
   readonly fee?: NamedTransfer;
   readonly account?: AccountInput;
-  readonly fault?: string;
+  readonly parseError?: string;
   /** The original line number for a row from a file of refused rows, otherwise the line of the record. */
   readonly line: number;
   /**

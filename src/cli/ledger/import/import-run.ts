@@ -1,11 +1,11 @@
 import { type Readable } from 'node:stream';
 import { LedgerError } from '../../../client';
 import { UsageError } from '../terminal';
-import { type Chunk, chunksOf, type InputPlace } from './input-chunks';
+import { type Chunk, chunksOf, type InputPosition } from './input-chunks';
 import { type ImportProgress, type ImportState } from './import-state';
 import { type RefusedRows } from './refused-rows';
 import { RowReader, type ReaderOptions } from './row-reader';
-import { type RowTaker } from './row-sender';
+import { type RowSink } from './row-sender';
 
 /** Row counts of an import, by result. */
 export interface ImportTally {
@@ -18,8 +18,8 @@ export interface ImportTally {
   readonly skipped: number;
 }
 
-export interface ImportOptions {
-  readonly taker: RowTaker;
+export interface ImportRunOptions {
+  readonly sink: RowSink;
   readonly reader: ReaderOptions;
   /** Number of rows in the whole file that produce no transfer. */
   readonly skipped: number;
@@ -35,7 +35,7 @@ export interface ImportOptions {
   readonly signal: AbortSignal;
 }
 
-const START: InputPlace = { bytes: 0, line: 1, sha256: '' };
+const START: InputPosition = { bytes: 0, line: 1, sha256: '' };
 
 /** One run of an import: reads, sends and records progress, one chunk at a time. */
 export class ImportRun {
@@ -43,7 +43,7 @@ export class ImportRun {
   private readonly results = new Map<string, number>();
   private repeats = 0;
 
-  constructor(private readonly options: ImportOptions) {
+  constructor(private readonly options: ImportRunOptions) {
     this.reader = new RowReader(options.reader);
     for (const [result, count] of Object.entries(options.from?.results ?? {})) this.results.set(result, count);
     this.repeats = options.from?.repeats ?? 0;
@@ -55,7 +55,7 @@ export class ImportRun {
     const stop = (): void => void input.destroy();
     signal.addEventListener('abort', stop, { once: true });
     try {
-      await this.takeAll(input);
+      await this.processAll(input);
     } catch (error) {
       // An interrupt destroys the input stream, so the resulting stream error is expected.
       if (!signal.aborted || error instanceof LedgerError) throw error;
@@ -68,19 +68,19 @@ export class ImportRun {
     return true;
   }
 
-  private async takeAll(input: Readable): Promise<void> {
+  private async processAll(input: Readable): Promise<void> {
     const { from, signal } = this.options;
     let isChecked = from === undefined || from.place.bytes === 0;
-    for await (const chunk of ahead(chunksOf(input, this.options.reader, this.reader))) {
+    for await (const chunk of withReadAhead(chunksOf(input, this.options.reader, this.reader))) {
       if (!isChecked && from && chunk.place.bytes <= from.place.bytes) {
-        isChecked = chunk.place.bytes === from.place.bytes && this.isSame(chunk.place, from);
+        isChecked = chunk.place.bytes === from.place.bytes && this.verifySameInput(chunk.place, from);
         continue;
       }
-      if (!isChecked) throw notTheSame();
+      if (!isChecked) throw inputChangedError();
       if (signal.aborted) return;
-      await this.take(chunk);
+      await this.processChunk(chunk);
     }
-    if (!isChecked) throw notTheSame();
+    if (!isChecked) throw inputChangedError();
   }
 
   get tally(): ImportTally {
@@ -90,11 +90,11 @@ export class ImportRun {
     return { results, repeats: this.repeats, rows, refused, skipped: this.options.skipped };
   }
 
-  private async take(chunk: Chunk): Promise<void> {
-    const { taker, from, refused, onProgress } = this.options;
+  private async processChunk(chunk: Chunk): Promise<void> {
+    const { sink, from, refused, onProgress } = this.options;
     // Create the state file before any row can be applied, but only after the first chunk was read successfully.
     if (this.tally.rows === 0 && from === undefined) this.save(START);
-    const outcomes = await taker.take(chunk.units, chunk.isAll);
+    const outcomes = await sink.submit(chunk.units, chunk.isWholeInput);
     for (const { result, replayed } of outcomes) {
       this.results.set(result, (this.results.get(result) ?? 0) + 1);
       if (replayed) this.repeats++;
@@ -111,26 +111,26 @@ export class ImportRun {
    * Checks that the input matches the earlier run. Chunk boundaries depend only on the content, so the same input gives
    * the same chunks.
    */
-  private isSame(place: InputPlace, from: ImportProgress): boolean {
+  private verifySameInput(place: InputPosition, from: ImportProgress): boolean {
     if (place.sha256 === from.place.sha256) return true;
-    throw notTheSame();
+    throw inputChangedError();
   }
 
-  private save(place: InputPlace): void {
+  private save(place: InputPosition): void {
     const { progress, refused, state } = this.options;
     const { results, repeats } = this.tally;
     state?.write({ ...progress, place, results, repeats, refusedBytes: refused.bytes });
   }
 }
 
-function notTheSame(): UsageError {
+function inputChangedError(): UsageError {
   return new UsageError(
     'import: the input is not the one that the earlier import read; run without --resume to start over',
   );
 }
 
 /** Reads the next chunk while the current one is being sent. At most two chunks are in memory. */
-async function* ahead(chunks: AsyncGenerator<Chunk>): AsyncGenerator<Chunk> {
+async function* withReadAhead(chunks: AsyncGenerator<Chunk>): AsyncGenerator<Chunk> {
   let next = chunks.next();
   for (;;) {
     const result = await next;

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { type InputPlace } from './input-chunks';
+import { type InputPosition } from './input-chunks';
 import { UsageError } from '../terminal';
 
 const FORMAT = 1;
@@ -10,7 +10,7 @@ export interface ImportProgress {
   /** The serialized parsing options. Different options could produce different transfers under the same ids. */
   readonly reading: string;
   /** Position in the input. All rows before it have a result. */
-  readonly place: InputPlace;
+  readonly place: InputPosition;
   /** Number of rows for each result. */
   readonly results: Readonly<Record<string, number>>;
   /** Number of rows whose result was replayed from an earlier request. */
@@ -32,16 +32,18 @@ export class ImportState {
 
   /** Throws a UsageError if the file is not a valid state file. */
   read(): ImportProgress {
-    const fault = new UsageError(`import: ${this.path} is not a valid import state file; remove it to start over`);
+    const invalidStateError = new UsageError(
+      `import: ${this.path} is not a valid import state file; remove it to start over`,
+    );
     let value: unknown;
     try {
       value = JSON.parse(readFileSync(this.path, 'utf8'));
     } catch {
-      throw fault;
+      throw invalidStateError;
     }
     const { format, ...progress } = value as ImportProgress & { readonly format: number };
-    const isWhole = format === FORMAT && typeof progress.place.sha256 === 'string' && progress.refusedBytes >= 0;
-    if (!isWhole) throw fault;
+    const isValid = format === FORMAT && typeof progress.place.sha256 === 'string' && progress.refusedBytes >= 0;
+    if (!isValid) throw invalidStateError;
     return progress;
   }
 

@@ -20,12 +20,12 @@ export interface Unit {
 export interface Chunk {
   readonly units: readonly Unit[];
   /** Position in the input just after this chunk. */
-  readonly place: InputPlace;
+  readonly place: InputPosition;
   /** Whether this chunk is the entire input. */
-  readonly isAll: boolean;
+  readonly isWholeInput: boolean;
 }
 
-export interface InputPlace {
+export interface InputPosition {
   readonly bytes: number;
   /** Number of the next line. */
   readonly line: number;
@@ -40,13 +40,13 @@ export class ChunkBuilder {
   private rows = 0;
   private rowBytes = 0;
   /** The unit that the next row may join. Its transaction is undefined while it has only unreadable rows. */
-  private open: { transaction: string | undefined; rows: ImportRow[] } | undefined;
+  private openUnit: { transaction: string | undefined; rows: ImportRow[] } | undefined;
   /** Input that follows the last complete unit and has not been hashed yet. */
   private unhashed: Buffer[] = [];
   private bytes = 0;
   private line = 1;
   /** Whether a chunk has already been returned. */
-  private isCut = false;
+  private hasEmittedChunk = false;
 
   /**
    * Adds a record. `row` is undefined if the record produces no row.
@@ -54,9 +54,9 @@ export class ChunkBuilder {
    */
   add(record: InputRecord, row: ImportRow | undefined): Chunk | undefined {
     let full: Chunk | undefined;
-    if (row && !this.joins(row)) {
+    if (row && !this.joinsOpenUnit(row)) {
       this.closeUnit(record.line);
-      if (this.rows >= MAX_ROWS || this.rowBytes >= MAX_BYTES) full = this.take(false);
+      if (this.rows >= MAX_ROWS || this.rowBytes >= MAX_BYTES) full = this.emitChunk(false);
     }
     this.unhashed.push(record.raw);
     if (row) this.append(row);
@@ -66,28 +66,28 @@ export class ChunkBuilder {
   /** Returns the last chunk, whose position is the end of the input. */
   finish(): Chunk {
     this.closeUnit(this.line);
-    return this.take(!this.isCut);
+    return this.emitChunk(!this.hasEmittedChunk);
   }
 
   /**
    * Returns whether the row belongs to the open unit. An unreadable row might be part of the adjacent transaction, so
    * it joins it; this prevents the transaction from being applied without that row.
    */
-  private joins({ transaction }: ImportRow): boolean {
-    const { open } = this;
-    if (!open || open.transaction === '' || transaction === '') return false;
+  private joinsOpenUnit({ transaction }: ImportRow): boolean {
+    const { openUnit } = this;
+    if (!openUnit || openUnit.transaction === '' || transaction === '') return false;
     // No transaction has this many rows, so stop collecting unreadable ones. The whole input may be unreadable.
-    if (open.transaction === undefined && open.rows.length >= MAX_ROWS) return false;
-    return open.transaction === undefined || transaction === undefined || open.transaction === transaction;
+    if (openUnit.transaction === undefined && openUnit.rows.length >= MAX_ROWS) return false;
+    return openUnit.transaction === undefined || transaction === undefined || openUnit.transaction === transaction;
   }
 
   private append(row: ImportRow): void {
-    this.open ??= { transaction: row.transaction, rows: [] };
-    this.open.transaction ??= row.transaction;
-    this.open.rows.push(row);
-    if (this.open.rows.length > MAX_ROWS) {
+    this.openUnit ??= { transaction: row.transaction, rows: [] };
+    this.openUnit.transaction ??= row.transaction;
+    this.openUnit.rows.push(row);
+    if (this.openUnit.rows.length > MAX_ROWS) {
       throw new UsageError(
-        `import: the transaction at line ${this.open.rows[0]?.record.line} has more than ${MAX_ROWS} rows`,
+        `import: the transaction at line ${this.openUnit.rows[0]?.record.line} has more than ${MAX_ROWS} rows`,
       );
     }
   }
@@ -99,22 +99,22 @@ export class ChunkBuilder {
     }
     this.unhashed = [];
     this.line = nextLine;
-    if (!this.open) return;
-    const { transaction = '', rows } = this.open;
+    if (!this.openUnit) return;
+    const { transaction = '', rows } = this.openUnit;
     // Unreadable rows with no adjacent transaction each become a separate unit.
     if (transaction === '') for (const row of rows) this.units.push({ transaction, rows: [row] });
     else this.units.push({ transaction, rows });
     this.rows += rows.length;
     for (const row of rows) this.rowBytes += row.record.raw.length;
-    this.open = undefined;
+    this.openUnit = undefined;
   }
 
-  private take(isAll: boolean): Chunk {
-    this.isCut = true;
+  private emitChunk(isWholeInput: boolean): Chunk {
+    this.hasEmittedChunk = true;
     const { units, bytes, line } = this;
     this.units = [];
     this.rows = this.rowBytes = 0;
-    return { units, place: { bytes, line, sha256: this.hash.copy().digest('hex') }, isAll };
+    return { units, place: { bytes, line, sha256: this.hash.copy().digest('hex') }, isWholeInput };
   }
 }
 

@@ -3,7 +3,7 @@ import { UsageError } from '../terminal';
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
 const QUOTE = 0x22;
-const BLANK = 0x20;
+const SPACE = 0x20;
 /** Far larger than any valid row. Without this limit, an unclosed quote would swallow the rest of the input. */
 export const MAX_RECORD_BYTES = 64 * 1024;
 
@@ -35,7 +35,7 @@ export interface RecordSource {
  * State of the CSV scanner: at the start of a field, in an unquoted field, in a quoted field, or just after a quote in
  * a quoted field.
  */
-type Place = 'start' | 'bare' | 'quoted' | 'behind';
+type ScanState = 'start' | 'bare' | 'quoted' | 'behind';
 
 /** Splits a byte stream into records: CSV (RFC 4180), or one JSON document per line. */
 export class RecordSplitter implements RecordSource {
@@ -63,17 +63,17 @@ export class RecordSplitter implements RecordSource {
     let start = 0;
     let lines = 0;
     let lineStart = 0;
-    let place: Place = 'start';
+    let state: ScanState = 'start';
     let quote = this.hasQuotes ? rest.indexOf(QUOTE) : -1;
     for (let end = rest.indexOf(LINE_FEED); end >= 0; end = rest.indexOf(LINE_FEED, end + 1)) {
       lines++;
       if (quote >= 0 && quote < end) {
-        place = this.scan(lineStart, end, place);
+        state = this.scan(lineStart, end, state);
         quote = rest.indexOf(QUOTE, end);
       }
       lineStart = end + 1;
-      if (place === 'quoted') continue;
-      place = 'start';
+      if (state === 'quoted') continue;
+      state = 'start';
       records.push(recordOf(this.line, rest.subarray(start, end + 1)));
       this.line += this.countsRows ? 1 : lines;
       lines = 0;
@@ -81,24 +81,24 @@ export class RecordSplitter implements RecordSource {
     }
     this.rest = rest.subarray(start);
     if (this.rest.length > MAX_RECORD_BYTES) {
-      const why = this.hasQuotes ? ': maybe a quote is not closed' : '';
-      throw new UsageError(`import: the row at line ${this.line} has more than ${MAX_RECORD_BYTES} bytes${why}`);
+      const hint = this.hasQuotes ? ': maybe a quote is not closed' : '';
+      throw new UsageError(`import: the row at line ${this.line} has more than ${MAX_RECORD_BYTES} bytes${hint}`);
     }
     return records;
   }
 
-  private scan(from: number, to: number, before: Place): Place {
+  private scan(from: number, to: number, initialState: ScanState): ScanState {
     const { rest, separator } = this;
-    let place = before;
+    let state = initialState;
     for (let i = from; i < to; i++) {
       const byte = rest[i];
-      if (place === 'quoted') {
-        if (byte === QUOTE) place = 'behind';
-      } else if (byte === separator) place = 'start';
-      else if (byte === QUOTE && place !== 'bare') place = 'quoted';
-      else if (byte !== BLANK) place = 'bare';
+      if (state === 'quoted') {
+        if (byte === QUOTE) state = 'behind';
+      } else if (byte === separator) state = 'start';
+      else if (byte === QUOTE && state !== 'bare') state = 'quoted';
+      else if (byte !== SPACE) state = 'bare';
     }
-    return place;
+    return state;
   }
 
   end(): InputRecord[] {

@@ -57,7 +57,7 @@ function* requestsOf(transfers: readonly NamedTransfer[]): Generator<NamedTransf
  * the caller may not read its accounts.
  */
 export async function lookUp(client: LedgerClient, ids: readonly string[]): Promise<(TransferView | undefined)[]> {
-  const one = async (id: string): Promise<TransferView | undefined> => {
+  const lookUpOne = async (id: string): Promise<TransferView | undefined> => {
     try {
       return normaliseId(id) === undefined ? undefined : await client.getTransfer(id);
     } catch (error) {
@@ -67,7 +67,7 @@ export async function lookUp(client: LedgerClient, ids: readonly string[]): Prom
   };
   const views: (TransferView | undefined)[] = [];
   for (let i = 0; i < ids.length; i += CONCURRENT_LOOKUPS) {
-    views.push(...(await Promise.all(ids.slice(i, i + CONCURRENT_LOOKUPS).map(one))));
+    views.push(...(await Promise.all(ids.slice(i, i + CONCURRENT_LOOKUPS).map(lookUpOne))));
   }
   return views;
 }

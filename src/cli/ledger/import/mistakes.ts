@@ -4,19 +4,19 @@ const MAX_KEPT = 1000;
 const MAX_SHOWN = 20;
 
 /** Collects the errors found in a file before anything is sent. */
-export class Mistakes {
+export class ValidationErrors {
   private readonly kept: { readonly line: number; readonly message: string }[] = [];
   private count = 0;
   /** Describes the first balance or total in the file that does not add up. */
   firstMismatch: string | undefined;
 
-  note(line: number, message: string): void {
+  add(line: number, message: string): void {
     if (this.count++ < MAX_KEPT) this.kept.push({ line, message });
   }
 
-  noteMismatch(line: number, message: string): void {
+  addMismatch(line: number, message: string): void {
     this.firstMismatch ??= `line ${line}: ${message}`;
-    this.note(line, message);
+    this.add(line, message);
   }
 
   throwIfAny(): void {

@@ -1,4 +1,4 @@
-import { folded } from './statement/words';
+import { foldText } from './statement/words';
 
 const LANGUAGES = ['en', 'de', 'de-AT', 'fr', 'es', 'it', 'nl', 'pt', 'sv', 'da', 'pl'];
 
@@ -6,7 +6,7 @@ let months: ReadonlyMap<string, number> | undefined;
 
 /** Returns the number of a month, given its full or abbreviated name in a common European language. */
 export function monthNamed(name: string): number | undefined {
-  return (months ??= allNames()).get(folded(name));
+  return (months ??= allNames()).get(foldText(name));
 }
 
 /**
@@ -22,11 +22,11 @@ function allNames(): ReadonlyMap<string, number> {
   for (const language of LANGUAGES) {
     const format = new Intl.DateTimeFormat(language, { month: 'long', timeZone: 'UTC' });
     for (let month = 1; month <= 12; month++) {
-      const name = folded(format.format(Date.UTC(2000, month - 1)));
+      const name = foldText(format.format(Date.UTC(2000, month - 1)));
       for (let length = 3; length <= name.length; length++) {
-        const beginning = name.slice(0, length);
-        if ((found.get(beginning) ?? month) !== month) ambiguous.add(beginning);
-        found.set(beginning, month);
+        const prefix = name.slice(0, length);
+        if ((found.get(prefix) ?? month) !== month) ambiguous.add(prefix);
+        found.set(prefix, month);
       }
     }
   }

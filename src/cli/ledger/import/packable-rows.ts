@@ -20,8 +20,8 @@ export class PackableRows {
    * messages, which preserves their order.
    */
   async pack(transfers: readonly (TransferInput & { readonly id: string })[]): Promise<PackableTransfer[] | undefined> {
-    if (!transfers.every(isOfRow)) return undefined;
-    await this.learn(transfers);
+    if (!transfers.every(fitsPackedRow)) return undefined;
+    await this.fetchHandles(transfers);
     const rows: PackableTransfer[] = [];
     for (const transfer of transfers) {
       const row = this.rowOf(transfer);
@@ -31,7 +31,7 @@ export class PackableRows {
     return rows;
   }
 
-  private async learn(transfers: readonly TransferInput[]): Promise<void> {
+  private async fetchHandles(transfers: readonly TransferInput[]): Promise<void> {
     const wanted = new Set<string>();
     for (const { debitAccount = '', creditAccount = '' } of transfers) {
       if (!this.handles.has(debitAccount)) wanted.add(debitAccount);
@@ -55,10 +55,13 @@ export class PackableRows {
     if (!debit || !credit || debit.handle === credit.handle) return undefined;
     const { ledger = debit.ledger, code, userData, kind, balancing } = transfer;
     if (ledger !== debit.ledger || ledger !== credit.ledger) return undefined;
-    const amountMinor = minorOf(transfer.amount ?? '', debit.scale);
+    const amountMinor = toMinorUnits(transfer.amount ?? '', debit.scale);
     if (amountMinor === undefined || normaliseId(transfer.id)?.kind !== 'uuid') return undefined;
     return {
-      ...{ id: transfer.id, debitHandle: debit.handle, creditHandle: credit.handle, amountMinor },
+      id: transfer.id,
+      debitHandle: debit.handle,
+      creditHandle: credit.handle,
+      amountMinor,
       ...(code === undefined ? {} : { code }),
       ...(userData === undefined ? {} : { userData: BigInt(userData) }),
       ...(kind === 'pending' ? { pending: true } : {}),
@@ -68,7 +71,7 @@ export class PackableRows {
 }
 
 /** Returns whether the transfer uses only fields that a packed row can hold. */
-function isOfRow(transfer: TransferInput): boolean {
+function fitsPackedRow(transfer: TransferInput): boolean {
   const { kind = 'plain', pendingId, timeoutMs, reverses, metadata, effectiveTime, importedTime } = transfer;
   const rest = pendingId ?? timeoutMs ?? reverses ?? metadata ?? effectiveTime ?? importedTime;
   return rest === undefined && (kind === 'plain' || kind === 'pending');
@@ -78,7 +81,7 @@ function isOfRow(transfer: TransferInput): boolean {
  * Converts an amount that needs no rounding to minor units. Returns undefined for anything that the ledger must decide
  * itself: zero, too many digits before or after the decimal point, or text that is not an amount.
  */
-export function minorOf(amount: string, scale: number): bigint | undefined {
+export function toMinorUnits(amount: string, scale: number): bigint | undefined {
   const [, whole, fraction = ''] = PLAIN.exec(amount) ?? [];
   if (whole === undefined || fraction.length > scale) return undefined;
   const minor = BigInt(whole + fraction.padEnd(scale, '0'));

@@ -6,7 +6,7 @@
 import { type Decimal } from 'decimal.js';
 import { type LedgerClient, LedgerError } from '../../../client';
 import { type ImportRow } from './import-row';
-import { exactOf, ZERO } from './statement/exact';
+import { parseExact, ZERO } from './statement/exact';
 
 const NAMES_PER_CALL = 1000;
 
@@ -28,7 +28,7 @@ export class PartitionOrder {
     for (const [i, { transfer }] of rows.entries()) {
       if (!transfer) continue;
       const { id, debitAccount = '', creditAccount = '', pendingId, reverses, balancing, kind } = transfer;
-      const amount = exactOf(transfer.amount ?? '') ?? ZERO;
+      const amount = parseExact(transfer.amount ?? '') ?? ZERO;
       const needsFunds = received.has(debitAccount) && (balancing === true || funds.get(debitAccount)?.lt(amount));
       // The accounts of a post, void or reversal are unknown here, so the row after one must wait for it.
       const previous = rows[i - 1]?.transfer;
@@ -71,7 +71,7 @@ export class PartitionOrder {
       const part = names.slice(i, i + NAMES_PER_CALL);
       const { balances = [] } = (await unlessDenied(this.client.balances(part))) ?? {};
       for (const [n, { ledger, available }] of balances.entries()) {
-        if (available !== undefined) funds.set(part[n] ?? '', exactOf(available) ?? ZERO);
+        if (available !== undefined) funds.set(part[n] ?? '', parseExact(available) ?? ZERO);
         else if (ledger !== '') funds.delete(part[n] ?? '');
       }
     }
@@ -83,9 +83,9 @@ export class PartitionOrder {
  * Returns undefined if the lookup is denied or invalid. The import then assumes the worst case and makes more calls. An
  * invalid account name is reported later, when its row is refused.
  */
-async function unlessDenied<T>(answer: Promise<T>): Promise<T | undefined> {
+async function unlessDenied<T>(response: Promise<T>): Promise<T | undefined> {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
     if (error instanceof LedgerError && ['PERMISSION_DENIED', 'INVALID_ARGUMENT'].includes(error.code))
       return undefined;

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
 import { UsageError } from '../terminal';
 import { BUILT_IN_PROFILES } from './built-in-profiles';
-import { type ImportProfile, PROFILE } from './import-profile';
+import { type ImportProfile, PROFILE_SCHEMA } from './import-profile';
 
 /** @param name the name of a built-in profile, or the path of a profile file */
 export function loadProfile(name: string): ImportProfile {
@@ -18,13 +18,17 @@ export function loadProfile(name: string): ImportProfile {
     // The failsafe schema keeps every scalar as a string, so that 0012 is not converted to a number.
     value = parse(readFileSync(name, 'utf8'), { schema: 'failsafe' }) ?? {};
   } catch (error) {
-    throw new UsageError(`--profile: ${name} is not valid YAML: ${error instanceof Error ? error.message : String(error)}`);
+    throw new UsageError(
+      `--profile: ${name} is not valid YAML: ${error instanceof Error ? error.message : String(error)}`,
+    );
   }
-  const read = PROFILE.safeParse(value);
+  const read = PROFILE_SCHEMA.safeParse(value);
   if (read.success) return read.data;
   const [issue] = read.error.issues;
   const at = issue?.path.join('.') ?? '';
-  throw new UsageError(`--profile: ${name}: ${at === '' ? '' : `${at}: `}${issue?.message ?? 'is not a valid profile'}`);
+  throw new UsageError(
+    `--profile: ${name}: ${at === '' ? '' : `${at}: `}${issue?.message ?? 'is not a valid profile'}`,
+  );
 }
 
 export function saveProfile(file: string, profile: ImportProfile): void {

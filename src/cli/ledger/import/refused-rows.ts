@@ -2,11 +2,11 @@ import { closeSync, existsSync, ftruncateSync, fstatSync, openSync, writeSync } 
 import { csvCell } from '../../../api/csv-cell';
 import { escapeUnlessNumber, unescapeFormula } from '../../../api/spreadsheet-text';
 import { UsageError } from '../terminal';
-import { REFUSED, withOccurrence } from './column-mapping';
+import { REFUSED_ROW_COLUMNS, withOccurrence } from './column-mapping';
 import { csvFields } from './csv-fields';
 import { type RowResult } from './row-sender';
 import { type ImportFormat } from './row-reader';
-import { readingLine } from './table-layout';
+import { formatLine } from './table-layout';
 import { type TableOptions } from './table-options';
 
 /**
@@ -29,7 +29,7 @@ export class RefusedRows {
     readonly path: string,
     private readonly format: ImportFormat,
     private readonly table: TableOptions | undefined,
-    private readonly hasMark: boolean,
+    private readonly hasByteOrderMark: boolean,
   ) {
     this.separator = table?.layout.separator ?? ',';
     this.hasQuotes = table?.hasQuotes !== false;
@@ -52,7 +52,8 @@ export class RefusedRows {
     if (bytes === 0 && !existsSync(this.path)) return;
     this.fd = openSync(this.path, existsSync(this.path) ? 'r+' : 'w');
     const { size } = fstatSync(this.fd);
-    if (size < bytes) throw new UsageError(`import: ${this.path} is shorter than it was; the complete file is needed to resume`);
+    if (size < bytes)
+      throw new UsageError(`import: ${this.path} is shorter than it was; the complete file is needed to resume`);
     ftruncateSync(this.fd, bytes);
     this.length = bytes;
   }
@@ -61,15 +62,15 @@ export class RefusedRows {
   add(refused: readonly RowResult[], header: Buffer | undefined): void {
     if (refused.length === 0) return;
     this.fd ??= openSync(this.path, 'w');
-    const begin = this.length === 0 ? this.beginning(header) : '';
-    this.append(Buffer.from(begin + refused.map((one) => this.lineOf(one)).join(''), 'utf8'));
+    const begin = this.length === 0 ? this.preamble(header) : '';
+    this.append(Buffer.from(begin + refused.map((refusedRow) => this.lineOf(refusedRow)).join(''), 'utf8'));
   }
 
-  private beginning(header: Buffer | undefined): string {
-    const mark = this.hasMark ? '\ufeff' : '';
+  private preamble(header: Buffer | undefined): string {
+    const mark = this.hasByteOrderMark ? '\ufeff' : '';
     if (!header || !this.table) return mark;
-    const own = [...REFUSED, ''].join(this.separator);
-    return `${mark}${readingLine(this.table)}${own}${this.withoutFormulas(header.toString('utf8'))}\n`;
+    const own = [...REFUSED_ROW_COLUMNS, ''].join(this.separator);
+    return `${mark}${formatLine(this.table)}${own}${this.escapeFormulas(header.toString('utf8'))}\n`;
   }
 
   close(): void {
@@ -81,7 +82,7 @@ export class RefusedRows {
    * Escapes cells that look like formulas, because users open this file in a spreadsheet to correct it. The import
    * unescapes these cells again.
    */
-  private withoutFormulas(row: string): string {
+  private escapeFormulas(row: string): string {
     const { separator, hasQuotes } = this;
     // Most rows contain nothing that could start a formula, and are kept byte for byte.
     if (!/[=+\-@\t\r]/.test(row)) return row;
@@ -110,8 +111,8 @@ export class RefusedRows {
     const { bytes } = row.record;
     const text = bytes.toString('utf8');
     if (this.format === 'csv') {
-      const said = this.hasQuotes ? `"${message.replaceAll('"', '""')}"` : this.cell(message);
-      return `${[line, result, said, this.withoutFormulas(text)].join(this.separator)}\n`;
+      const messageCell = this.hasQuotes ? `"${message.replaceAll('"', '""')}"` : this.cell(message);
+      return `${[line, result, messageCell, this.escapeFormulas(text)].join(this.separator)}\n`;
     }
     return `${JSON.stringify({ line, result, message, row: text })}\n`;
   }

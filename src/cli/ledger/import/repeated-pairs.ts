@@ -10,7 +10,7 @@ function split(option: string, example: string, pair: string): readonly [name: s
 }
 
 /** Returns a parser that collects all values of a repeated name. */
-export function pairs(
+export function collectPairs(
   option: string,
   example: string,
 ): (pair: string, before?: Texts<string | string[]>) => Texts<string | string[]> {
@@ -25,7 +25,10 @@ export function pairs(
  * Returns a parser that keeps only the last value of a repeated name, so that a later flag can override a script's
  * default.
  */
-export function lastPairs(option: string, example: string): (pair: string, before?: Texts<string>) => Texts<string> {
+export function collectLastPairs(
+  option: string,
+  example: string,
+): (pair: string, before?: Texts<string>) => Texts<string> {
   return (pair, before = {}) => {
     const [name, text] = split(option, example, pair);
     return { ...before, [name]: text };
@@ -33,7 +36,7 @@ export function lastPairs(option: string, example: string): (pair: string, befor
 }
 
 /** Returns a parser for `WORD=MEANING`, where the meaning is one of `choices` and the word may be empty. */
-export function meanings(
+export function collectWordMeanings(
   option: string,
   choices: readonly string[],
 ): (pair: string, before?: Texts<string>) => Texts<string> {

@@ -1,5 +1,5 @@
 import { currencyCode, isCurrencyOf } from './amount-format';
-import { RowFault } from './row-values';
+import { RowError } from './row-values';
 
 /**
  * Returns the ledger of a row. Removes the currency, which comes from a column or from the amount, from `values`.
@@ -16,7 +16,7 @@ export function ledgerOf(values: Record<string, unknown>, fallback: string | und
     if (currency === undefined) continue;
     ledger ??= currencyCode(currency);
     if (!isCurrencyOf(ledger, currency)) {
-      throw new RowFault(`amount is in ${currencyCode(currency)}, the row in another ledger, ${ledger}`);
+      throw new RowError(`amount is in ${currencyCode(currency)}, the row in another ledger, ${ledger}`);
     }
   }
   return ledger;

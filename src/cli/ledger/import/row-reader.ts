@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { type AccountInput } from '../../../client';
 import { UsageError } from '../terminal';
 import { type AmountOwner } from './amount-format';
-import { type HeaderMapping, isBlank, REFUSED } from './column-mapping';
+import { type HeaderMapping, isBlank, REFUSED_ROW_COLUMNS } from './column-mapping';
 import { csvFields } from './csv-fields';
 import { lineId } from './derived-ids';
 import { headerOf, MAPPED_COLUMNS } from './file-header';
@@ -10,7 +10,7 @@ import { type ImportRow, type NamedTransfer, type VerbatimIds } from './import-r
 import { type InputRecord, type RecordForm } from './input-records';
 import { ACCOUNT_COLUMNS, type ImportKind, readValues, TRANSFER_COLUMNS } from './row-columns';
 import { ledgerOf } from './row-ledger';
-import { type Columns, RowFault } from './row-values';
+import { type Columns, RowError } from './row-values';
 import { type EarlierImport } from './statement/earlier-import';
 import { type StatementObserver, StatementReader } from './statement/statement-reader';
 import { type TableOptions } from './table-options';
@@ -47,7 +47,7 @@ const BYTE_ORDER_MARK = '\ufeff';
 /** Parses records into rows. The header record of a CSV file produces no row. */
 export class RowReader {
   private header: HeaderMapping | undefined;
-  private known: ImportKind | undefined;
+  private detectedKind: ImportKind | undefined;
 
   private statement: StatementReader | undefined;
   /** The lines above the header of a statement. */
@@ -58,12 +58,12 @@ export class RowReader {
     private readonly options: ReaderOptions,
     private readonly observers: ReaderObservers = {},
   ) {
-    this.known = options.kind;
+    this.detectedKind = options.kind;
   }
 
   /** The kind of rows being imported. Defaults to transfers until it has been detected. */
   get kind(): ImportKind {
-    return this.known ?? 'transfers';
+    return this.detectedKind ?? 'transfers';
   }
 
   /** Number of columns in the table, or 0 before the header has been read. */
@@ -71,8 +71,8 @@ export class RowReader {
     return this.header?.width ?? 0;
   }
 
-  get isOfRefusedRows(): boolean {
-    return this.header?.isOfRefusedRows === true;
+  get isRefusedRowsFile(): boolean {
+    return this.header?.isRefusedRowsFile === true;
   }
 
   has(field: string): boolean {
@@ -92,14 +92,14 @@ export class RowReader {
   read(record: InputRecord): ImportRow | undefined {
     const { bytes, line } = record;
     if (bytes.length === 0) return undefined;
-    if (!isUtf8(bytes)) return { record, line, fault: 'the row is not UTF-8', transaction: undefined };
+    if (!isUtf8(bytes)) return { record, line, parseError: 'the row is not UTF-8', transaction: undefined };
     const decoded = bytes.toString('utf8');
     const text = line === 1 && decoded.startsWith(BYTE_ORDER_MARK) ? decoded.slice(1) : decoded;
     try {
       if (this.options.format === 'csv') return this.readCsv(record, text);
-      return this.readJson(record, parsed(text));
+      return this.readJson(record, parseJson(text));
     } catch (error) {
-      if (error instanceof RowFault) return { record, line, fault: error.message, transaction: undefined };
+      if (error instanceof RowError) return { record, line, parseError: error.message, transaction: undefined };
       throw error;
     }
   }
@@ -107,11 +107,12 @@ export class RowReader {
   /** @param line the row's original line number, if it comes from a file of refused rows */
   private readJson(record: InputRecord, value: unknown, line = record.line): ImportRow | undefined {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-      throw new RowFault('the row is not a JSON object');
+      throw new RowError('the row is not a JSON object');
     }
-    const { line: said, row } = value as Readonly<Record<string, unknown>>;
-    const isRefused = typeof said === 'number' && row !== undefined && REFUSED.every((name) => name in value);
-    if (isRefused) return this.readJson(record, typeof row === 'string' ? parsed(row) : row, said);
+    const { line: rawValue, row } = value as Readonly<Record<string, unknown>>;
+    const isRefused =
+      typeof rawValue === 'number' && row !== undefined && REFUSED_ROW_COLUMNS.every((name) => name in value);
+    if (isRefused) return this.readJson(record, typeof row === 'string' ? parseJson(row) : row, rawValue);
     const entries = Object.entries(value);
     return this.rowOf(record, line, entries, verbatimIdsIn(entries));
   }
@@ -126,11 +127,11 @@ export class RowReader {
     }
     if (!this.header && names === undefined) {
       if (typeof fields === 'string') throw new UsageError(`import: the header has ${fields}`);
-      this.takeHeader(fields, text);
+      this.readHeader(fields, text);
       return undefined;
     }
-    const header = this.header ?? this.takeHeader(names ?? [], (names ?? []).join(separator));
-    if (typeof fields === 'string') throw new RowFault(`the row has ${fields}`);
+    const header = this.header ?? this.readHeader(names ?? [], (names ?? []).join(separator));
+    if (typeof fields === 'string') throw new RowError(`the row has ${fields}`);
     if (isBlank(fields)) return undefined;
     const row = this.statement ? this.statement.read(record, fields) : this.tableRow(header, record, fields);
     // The balance rows of a bank file don't count as skipped, because the user does not think of them as rows.
@@ -138,10 +139,10 @@ export class RowReader {
     return row;
   }
 
-  private takeHeader(names: readonly string[], text: string): HeaderMapping {
+  private readHeader(names: readonly string[], text: string): HeaderMapping {
     const { table, ledger, namespace, earlier } = this.options;
     const { kind, header } = headerOf(names, this.options);
-    this.known = kind;
+    this.detectedKind = kind;
     this.headerBytes = Buffer.from(text, 'utf8');
     if (table?.statement && kind === 'transfers') {
       const observer = this.observers.statement;
@@ -153,7 +154,7 @@ export class RowReader {
   }
 
   private tableRow(header: HeaderMapping, record: InputRecord, cells: readonly string[]): ImportRow | undefined {
-    if (!header.takes(cells)) return undefined;
+    if (!header.accepts(cells)) return undefined;
     if (this.hasRows && hasTotalLabel(cells) && this.options.table?.dataLines?.has(record.line) !== true) {
       const entries = header.entriesOf(cells);
       if (!['from', 'to'].every((field) => header.cellOf(field, cells)?.trim())) {
@@ -177,10 +178,10 @@ export class RowReader {
     entries: readonly (readonly [string, unknown])[],
     verbatim: VerbatimIds | undefined,
   ): ImportRow {
-    this.known ??= entries.some(([name]) => name === 'name') ? 'accounts' : 'transfers';
+    this.detectedKind ??= entries.some(([name]) => name === 'name') ? 'accounts' : 'transfers';
     const { table } = this.options;
-    const said = entries.find(([name]) => name === 'transaction')?.[1] ?? '';
-    const transaction = typeof said === 'string' ? said.trim() : undefined;
+    const rawValue = entries.find(([name]) => name === 'transaction')?.[1] ?? '';
+    const transaction = typeof rawValue === 'string' ? rawValue.trim() : undefined;
     try {
       const columns = table && this.kind === 'transfers' ? MAPPED_COLUMNS : this.columns;
       const values = readValues(columns, entries, record.line, table);
@@ -192,13 +193,13 @@ export class RowReader {
       const { transaction: exactTransaction = transaction, ...ids } = verbatim;
       return { ...row, transfer: { ...row.transfer, ...ids }, transaction: exactTransaction };
     } catch (error) {
-      if (error instanceof RowFault) return { record, line, fault: error.message, transaction };
+      if (error instanceof RowError) return { record, line, parseError: error.message, transaction };
       throw error;
     }
   }
 
   private accountOf(values: Record<string, unknown>): AccountInput {
-    if (values['name'] === undefined) throw new RowFault('name is missing');
+    if (values['name'] === undefined) throw new RowError('name is missing');
     return { ledger: this.options.ledger ?? 'USD', ...values } as unknown as AccountInput;
   }
 
@@ -207,7 +208,7 @@ export class RowReader {
     delete values['transaction'];
     const ledger = ledgerOf(values, this.options.ledger);
     if (values['id'] === undefined) {
-      if (namespace === undefined) throw new RowFault('id is missing; --derive-ids makes ids from the line numbers');
+      if (namespace === undefined) throw new RowError('id is missing; --derive-ids makes ids from the line numbers');
       values['id'] = lineId(namespace, line);
     }
     if (ledger !== undefined) values['ledger'] = ledger;
@@ -224,10 +225,10 @@ function ownerOf(values: Readonly<Record<string, unknown>>, ledger: string | und
   };
 }
 
-function parsed(text: string): unknown {
+function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new RowFault('the row is not JSON');
+    throw new RowError('the row is not JSON');
   }
 }

@@ -24,16 +24,16 @@ export interface RowResult {
 /** Maximum estimated size of a call. The server accepts 1 MiB, and the client sends at most 768 KiB at once. */
 const MAX_BYTES = 640 * 1024;
 /** Estimated size of a row in addition to its text: field names and a derived id. */
-const BYTES_BESIDES = 80;
+const ROW_OVERHEAD_BYTES = 80;
 
 /** Receives the rows of an import, and either applies them or dry-runs them. */
-export interface RowTaker {
+export interface RowSink {
   /** Returns the results in row order. `isWholeInput` is true if these are all the rows of the import. */
-  take(units: readonly Unit[], isAll: boolean): Promise<RowResult[]>;
+  submit(units: readonly Unit[], isWholeInput: boolean): Promise<RowResult[]>;
 }
 
 /** Sends rows in order: a call is not sent until the previous one has a response. */
-export class RowSender implements RowTaker {
+export class RowSender implements RowSink {
   private readonly packable: PackableRows;
   private readonly order: PartitionOrder;
 
@@ -43,7 +43,7 @@ export class RowSender implements RowTaker {
   }
 
   /** Returns the results in row order. Rejects with a LedgerError if the outcome of the rows is unknown. */
-  async take(units: readonly Unit[]): Promise<RowResult[]> {
+  async submit(units: readonly Unit[]): Promise<RowResult[]> {
     const results: RowResult[] = [];
     let single: ImportRow[] = [];
     const flush = async (): Promise<void> => {
@@ -64,13 +64,13 @@ export class RowSender implements RowTaker {
   }
 
   private async sendSingle(rows: readonly ImportRow[]): Promise<RowResult[]> {
-    const good = rows.filter(({ fault }) => fault === undefined);
-    const answers = await this.answersTo(good);
+    const validRows = rows.filter(({ parseError }) => parseError === undefined);
+    const outcomes = await this.sendValidRows(validRows);
     let next = 0;
-    return rows.map((row) => (row.fault === undefined ? (answers[next++] as RowResult) : malformed(row)));
+    return rows.map((row) => (row.parseError === undefined ? (outcomes[next++] as RowResult) : malformed(row)));
   }
 
-  private async answersTo(rows: readonly ImportRow[]): Promise<RowResult[]> {
+  private async sendValidRows(rows: readonly ImportRow[]): Promise<RowResult[]> {
     if (rows.length === 0) return [];
     const accounts = rows.flatMap(({ account }) => (account ? [account] : []));
     if (accounts.length > 0) return this.openAccounts(rows, accounts);
@@ -91,20 +91,20 @@ export class RowSender implements RowTaker {
   }
 
   private async sendMessages(rows: readonly ImportRow[], transfers: readonly NamedTransfer[]): Promise<RowResult[]> {
-    const answers = await Promise.allSettled(transfers.map((transfer) => this.client.transfer(transfer)));
-    return answers.map((answer, i) => {
+    const outcomes = await Promise.allSettled(transfers.map((transfer) => this.client.transfer(transfer)));
+    return outcomes.map((settled, i) => {
       const row = rows[i] as ImportRow;
-      if (answer.status === 'fulfilled') {
-        const { result, message, replayed } = answer.value;
+      if (settled.status === 'fulfilled') {
+        const { result, message, replayed } = settled.value;
         return { row, result, message, replayed };
       }
-      return refusedByClient(row, answer.reason);
+      return refusedByClient(row, settled.reason);
     });
   }
 
   private async sendTransaction({ transaction, rows }: Unit): Promise<RowResult[]> {
-    if (rows.some(({ fault }) => fault !== undefined)) {
-      return rows.map((row) => (row.fault === undefined ? linkedFailed(row) : malformed(row)));
+    if (rows.some(({ parseError }) => parseError !== undefined)) {
+      return rows.map((row) => (row.parseError === undefined ? linkedFailed(row) : malformed(row)));
     }
     try {
       const outcome = await this.client.transaction({ id: transaction, transfers: rows.flatMap(transfersOf) });
@@ -126,12 +126,12 @@ export function transfersOf({ transfer, fee }: ImportRow): NamedTransfer[] {
 /**
  * Combines transfer results into one result per row. If either the payment or its fee fails, the row gets that failure.
  */
-export function resultsByRow(rows: readonly ImportRow[], answers: readonly Omit<RowResult, 'row'>[]): RowResult[] {
+export function resultsByRow(rows: readonly ImportRow[], outcomes: readonly Omit<RowResult, 'row'>[]): RowResult[] {
   let next = 0;
   return rows.map((row) => {
-    const own = answers.slice(next, (next += row.fee ? 2 : 1));
-    const cause = own.find(({ result }) => result !== 'ok' && result !== 'linked_transfer_failed');
-    const { result, message, replayed } = cause ?? own[0]!;
+    const rowOutcomes = outcomes.slice(next, (next += row.fee ? 2 : 1));
+    const cause = rowOutcomes.find(({ result }) => result !== 'ok' && result !== 'linked_transfer_failed');
+    const { result, message, replayed } = cause ?? rowOutcomes[0]!;
     return { row, result, message, replayed };
   });
 }
@@ -140,7 +140,7 @@ export function resultsByRow(rows: readonly ImportRow[], answers: readonly Omit<
 export function rowBytes(row: ImportRow): number {
   // The accounts of a statement come from options, so the text of its rows understates the size of their transfers.
   if (row.origin) return transfersOf(row).reduce((sum, transfer) => sum + transferBytes(transfer), 0);
-  return row.record.raw.length + BYTES_BESIDES;
+  return row.record.raw.length + ROW_OVERHEAD_BYTES;
 }
 
 /** Splits rows into parts that each fit in one call. */
@@ -170,7 +170,7 @@ function packedResults(rows: readonly ImportRow[], outcome: RowsOutcome): RowRes
 }
 
 export function malformed(row: ImportRow): RowResult {
-  return { row, result: 'malformed_row', message: row.fault ?? '', replayed: false };
+  return { row, result: 'malformed_row', message: row.parseError ?? '', replayed: false };
 }
 
 export function linkedFailed(row: ImportRow): RowResult {
@@ -180,7 +180,7 @@ export function linkedFailed(row: ImportRow): RowResult {
 
 /** If the client rejected the transfer before sending it, the row is malformed. Any other error aborts the import. */
 function refusedByClient(row: ImportRow, error: unknown): RowResult {
-  const isOfRow = error instanceof LedgerError && error.reason === ClientReason.INVALID_ARGUMENT;
-  if (!isOfRow) throw error;
+  const isRowError = error instanceof LedgerError && error.reason === ClientReason.INVALID_ARGUMENT;
+  if (!isRowError) throw error;
   return { row, result: 'malformed_row', message: error.message, replayed: false };
 }

@@ -17,7 +17,7 @@ import {
   resultsByRow,
   rowBytes,
   type RowResult,
-  type RowTaker,
+  type RowSink,
   transfersOf,
 } from './row-sender';
 
@@ -41,29 +41,29 @@ interface Part {
  * The dry-run counterpart of RowSender, with the same results. Input that fits in one request runs against a node's
  * live state. Larger input runs against a copy of the state, where each part sees the effects of the earlier parts.
  */
-export class RowTrial implements RowTaker {
+export class RowDryRunner implements RowSink {
   private stream: DryRunStream | undefined;
-  private whole: DryRunOutcome | undefined;
+  private singleOutcome: DryRunOutcome | undefined;
 
   constructor(private readonly client: LedgerClient) {}
 
-  async take(units: readonly Unit[], isAll: boolean): Promise<RowResult[]> {
-    const checked = units.map((unit) => ({ unit, refused: refusedHere(unit) }));
+  async submit(units: readonly Unit[], isWholeInput: boolean): Promise<RowResult[]> {
+    const checked = units.map((unit) => ({ unit, refused: localRefusals(unit) }));
     const parts = partsOf(checked.filter(({ refused }) => refused === undefined).map(({ unit }) => unit));
-    const tried: RowResult[] = [];
-    for (const part of parts) tried.push(...(await this.tryPart(part, isAll && parts.length === 1)));
+    const results: RowResult[] = [];
+    for (const part of parts) results.push(...(await this.runPart(part, isWholeInput && parts.length === 1)));
     let next = 0;
-    return checked.flatMap(({ unit, refused }) => refused ?? tried.slice(next, (next += unit.rows.length)));
+    return checked.flatMap(({ unit, refused }) => refused ?? results.slice(next, (next += unit.rows.length)));
   }
 
   /** Position of the state that the dry run was based on. Undefined if nothing was sent. */
   get position(): ReadPosition | undefined {
-    return this.whole?.position ?? this.stream?.position;
+    return this.singleOutcome?.position ?? this.stream?.position;
   }
 
   /** Yields the resulting balances of all accounts involved. No more rows can be submitted afterwards. */
   async *balances(): AsyncGenerator<readonly BalanceView[], void, undefined> {
-    if (this.whole) yield this.whole.balances;
+    if (this.singleOutcome) yield this.singleOutcome.balances;
     if (this.stream) yield* this.stream.balances();
   }
 
@@ -71,27 +71,30 @@ export class RowTrial implements RowTaker {
     this.stream?.cancel();
   }
 
-  private async tryPart(part: Part, isAll: boolean): Promise<RowResult[]> {
+  private async runPart(part: Part, isWholeInput: boolean): Promise<RowResult[]> {
     const rows = part.units.flatMap((unit) => unit.rows);
     try {
-      const { accounts, transfers } = await this.ask(itemsOf(part), isAll);
-      const answers = [...accounts, ...transfers];
+      const { accounts, transfers } = await this.sendDryRun(itemsOf(part), isWholeInput);
+      const outcomes = [...accounts, ...transfers];
       const expected = sizeOf(rows);
-      if (answers.length !== expected) {
-        const message = `The server answered ${answers.length} results to ${expected} items.`;
+      if (outcomes.length !== expected) {
+        const message = `The server answered ${outcomes.length} results to ${expected} items.`;
         throw new LedgerError('INTERNAL', 'MALFORMED_ANSWER', message);
       }
-      return resultsByRow(rows, answers);
+      return resultsByRow(rows, outcomes);
     } catch (error) {
-      const isOfTransaction = part.units.length === 1 && part.transactions.size === 1;
-      if (!isOfTransaction || !(error instanceof LedgerError) || error.code !== 'INVALID_ARGUMENT') throw error;
+      const isSingleTransaction = part.units.length === 1 && part.transactions.size === 1;
+      if (!isSingleTransaction || !(error instanceof LedgerError) || error.code !== 'INVALID_ARGUMENT') throw error;
       const { message } = error;
       return rows.map((row) => ({ row, result: 'malformed_row', message, replayed: false }));
     }
   }
 
-  private async ask(items: DryRunInput, isAll: boolean): Promise<Pick<DryRunOutcome, 'accounts' | 'transfers'>> {
-    if (isAll && !this.stream) return (this.whole = await this.client.dryRun(items));
+  private async sendDryRun(
+    items: DryRunInput,
+    isWholeInput: boolean,
+  ): Promise<Pick<DryRunOutcome, 'accounts' | 'transfers'>> {
+    if (isWholeInput && !this.stream) return (this.singleOutcome = await this.client.dryRun(items));
     this.stream ??= this.client.dryRunStream();
     return this.stream.send(items);
   }
@@ -101,14 +104,14 @@ export class RowTrial implements RowTaker {
  * Returns the results for a unit that an import would not send: invalid rows, and the other rows of their transaction.
  * Returns undefined if the unit can be sent.
  */
-function refusedHere({ transaction, rows }: Unit): RowResult[] | undefined {
-  if (rows.some(({ fault }) => fault !== undefined)) {
-    return rows.map((row) => (row.fault === undefined ? linkedFailed(row) : malformed(row)));
+function localRefusals({ transaction, rows }: Unit): RowResult[] | undefined {
+  if (rows.some(({ parseError }) => parseError !== undefined)) {
+    return rows.map((row) => (row.parseError === undefined ? linkedFailed(row) : malformed(row)));
   }
   if (transaction !== '') return undefined;
-  const whys = rows.map(({ transfer }) => (transfer ? whyUnsendable(transfer) : undefined));
-  if (whys.every((why) => why === undefined)) return undefined;
-  return rows.map((row, i) => ({ row, result: 'malformed_row', message: whys[i] ?? '', replayed: false }));
+  const reasons = rows.map(({ transfer }) => (transfer ? whyUnsendable(transfer) : undefined));
+  if (reasons.every((reason) => reason === undefined)) return undefined;
+  return rows.map((row, i) => ({ row, result: 'malformed_row', message: reasons[i] ?? '', replayed: false }));
 }
 
 function partsOf(units: readonly Unit[]): Part[] {
@@ -118,12 +121,12 @@ function partsOf(units: readonly Unit[]): Part[] {
     const bytes = unit.rows.reduce((sum, row) => sum + rowBytes(row), 0);
     const items = sizeOf(unit.rows);
     const transaction = canonical(unit.transaction);
-    const hasRoom =
+    const fits =
       part !== undefined &&
       part.items + items <= MAX_ITEMS &&
       part.bytes + bytes <= MAX_BYTES &&
       !part.transactions.has(transaction);
-    if (!part || !hasRoom) parts.push((part = { units: [], items: 0, bytes: 0, transactions: new Set() }));
+    if (!part || !fits) parts.push((part = { units: [], items: 0, bytes: 0, transactions: new Set() }));
     part.units.push(unit);
     part.items += items;
     part.bytes += bytes;

@@ -1,7 +1,7 @@
 /** Parsers for the individual values of a row. */
 
 /** Thrown when a row cannot be parsed. The message says why. */
-export class RowFault extends Error {
+export class RowError extends Error {
   override readonly name = 'RowError';
 }
 
@@ -19,10 +19,10 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 export function text(value: unknown): string {
   // JSON can contain lone surrogates, which UTF-8 cannot encode, so the text would change when it is sent.
   if (typeof value === 'string' && !LONE_SURROGATE.test(value)) return value;
-  throw new RowFault('must be a string');
+  throw new RowError('must be a string');
 }
 
 /** Parses a name or an id. Surrounding whitespace is removed, as the ledger does for names. */
-export function word(value: unknown): string {
+export function trimmedText(value: unknown): string {
   return text(value).trim();
 }

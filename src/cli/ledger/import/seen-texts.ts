@@ -1,11 +1,11 @@
 import { UsageError } from '../terminal';
 
 const HYPHEN = 0x2d;
-const OPENING = 0x7b;
-const CLOSING = 0x7d;
+const OPENING_BRACE = 0x7b;
+const CLOSING_BRACE = 0x7d;
 const CAPITAL_A = 0x41;
 const CAPITAL_Z = 0x5a;
-const FIRST_SLOTS = 1 << 10;
+const INITIAL_SLOTS = 1 << 10;
 /** At this size, the table uses 384 MiB of memory. */
 const MAX_TEXTS = 16_000_000;
 
@@ -14,9 +14,9 @@ const MAX_TEXTS = 16_000_000;
  * million.
  */
 export class SeenTexts {
-  private high = new Uint32Array(FIRST_SLOTS);
-  private low = new Uint32Array(FIRST_SLOTS);
-  private lines = new Uint32Array(FIRST_SLOTS);
+  private high = new Uint32Array(INITIAL_SLOTS);
+  private low = new Uint32Array(INITIAL_SLOTS);
+  private lines = new Uint32Array(INITIAL_SLOTS);
   private size = 0;
   /** Hash of the most recently looked-up string. */
   private lastHigh = 0;
@@ -58,7 +58,7 @@ export class SeenTexts {
     for (let i = 0; i < text.length; i++) {
       let unit = text.charCodeAt(i);
       if (isUuid) {
-        if (unit === HYPHEN || unit === OPENING || unit === CLOSING) continue;
+        if (unit === HYPHEN || unit === OPENING_BRACE || unit === CLOSING_BRACE) continue;
         if (unit >= CAPITAL_A && unit <= CAPITAL_Z) unit |= 0x20;
       }
       high = Math.imul(high ^ unit, 0x01000193);
@@ -89,8 +89,8 @@ export class SeenTexts {
     this.low = new Uint32Array(lines.length * 2);
     this.lines = new Uint32Array(lines.length * 2);
     for (let i = 0; i < lines.length; i++) {
-      const [one, two, line] = [high[i] ?? 0, low[i] ?? 0, lines[i] ?? 0];
-      if (line !== 0) this.put(this.slotOf(one, two), one, two, line);
+      const [hashHigh, hashLow, line] = [high[i] ?? 0, low[i] ?? 0, lines[i] ?? 0];
+      if (line !== 0) this.put(this.slotOf(hashHigh, hashLow), hashHigh, hashLow, line);
     }
   }
 }

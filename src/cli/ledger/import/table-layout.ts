@@ -14,24 +14,24 @@ import { TimeZone } from './time-zone';
 
 const SEPARATORS = [',', ';', '\t', '|'];
 /** Number of lines searched for the header. */
-const MOST_TITLE_ROWS = 50;
-const KNOWN = new Set([...TRANSFER_COLUMNS.keys(), ...ACCOUNT_COLUMNS.keys()]);
+const MAX_TITLE_ROWS = 50;
+const KNOWN_COLUMNS = new Set([...TRANSFER_COLUMNS.keys(), ...ACCOUNT_COLUMNS.keys()]);
 
 /**
  * Matches the first line of a file of refused rows, which records the formats if those rows alone would be ambiguous.
  */
-const READING = /^"?read with(?: --decimal (point|comma))?(?: --dates (ymd|dmy|mdy))?/;
+const FORMAT_LINE = /^"?read with(?: --decimal (point|comma))?(?: --dates (ymd|dmy|mdy))?/;
 
 /** Returns the line that `FORMAT_LINE` matches, or an empty string if none is needed. */
-export function readingLine({ amounts, dates }: TableOptions): string {
-  const options = [amounts.settled, dates.settled].filter((option) => option !== undefined);
+export function formatLine({ amounts, dates }: TableOptions): string {
+  const options = [amounts.inferredOption, dates.inferredOption].filter((option) => option !== undefined);
   return options.length === 0 ? '' : `read with ${options.join(' ')}\n`;
 }
 
 /** @param head the start of the file */
 export function tableOptions(head: string, profile: ImportProfile, isBankFile: boolean): TableOptions {
   const given = mappingOf(profile);
-  const [, decimal, dates] = READING.exec(head.replace(/^\ufeff/, '')) ?? [];
+  const [, decimal, dates] = FORMAT_LINE.exec(head.replace(/^\ufeff/, '')) ?? [];
   const zone = profile['time-zone'];
   const layout = layoutOf(head, namedColumns(given), profile.columns);
   // Columns that have only a number and no name cannot be recognized, so unmapped ones are ignored.
@@ -68,7 +68,7 @@ function statementRules(format: AmountFormat, profile: ImportProfile, isBankFile
  * @param columns the value of `--columns`
  */
 function layoutOf(head: string, named: ReadonlySet<string>, columns: string | undefined): TableLayout {
-  const lines = head.replace(/^\ufeff/, '').split(/\r?\n/, MOST_TITLE_ROWS);
+  const lines = head.replace(/^\ufeff/, '').split(/\r?\n/, MAX_TITLE_ROWS);
   const first = lines.findIndex((line) => line.trim() !== '');
   if (first < 0) throw new UsageError('import: the file is empty');
   const refused = lines.slice(0, 2).findIndex((line) => /^line([,;\t|])result\1message\1/.test(line));
@@ -77,14 +77,14 @@ function layoutOf(head: string, named: ReadonlySet<string>, columns: string | un
   const separators = hint === undefined ? SEPARATORS : [hint];
   const header = headerIn(lines, separators, named);
   const hasNumbers = [...named].some((name) => /^\d+$/.test(name));
-  if (columns !== undefined || (hasNumbers && (!header || header.isLikeRow))) {
-    return headerless(lines, hint === undefined ? first : 1, separators, columns?.split(','));
+  if (columns !== undefined || (hasNumbers && (!header || header.looksLikeData))) {
+    return headerlessLayout(lines, hint === undefined ? first : 1, separators, columns?.split(','));
   }
-  if (header && !(header.isLikeRow && header.known === 1)) return header;
-  const shown = JSON.stringify((lines[first] ?? '').slice(0, 100));
+  if (header && !(header.looksLikeData && header.known === 1)) return header;
+  const firstLinePreview = JSON.stringify((lines[first] ?? '').slice(0, 100));
   const advice = 'If the file has none, name its columns, as with --columns Date,Description,Amount';
   const other = `Columns of transfers: ${[...TRANSFER_COLUMNS.keys()].join(', ')}. --map from=Sender renames one`;
-  throw new UsageError(`import: no header found; line ${first + 1} is ${shown}. ${advice}. ${other}`);
+  throw new UsageError(`import: no header found; line ${first + 1} is ${firstLinePreview}. ${advice}. ${other}`);
 }
 
 interface Header extends TableLayout {
@@ -94,7 +94,7 @@ interface Header extends TableLayout {
    * Whether the line contains a date or an amount. If so, a word such as "Credit" in it may be a value and not a column
    * name.
    */
-  readonly isLikeRow: boolean;
+  readonly looksLikeData: boolean;
 }
 
 function headerIn(
@@ -103,14 +103,15 @@ function headerIn(
   named: ReadonlySet<string>,
 ): Header | undefined {
   const isKnown = (name: string): boolean =>
-    KNOWN.has(name) || named.has(name) || named.has(splitCurrency(name)?.name ?? '');
+    KNOWN_COLUMNS.has(name) || named.has(name) || named.has(splitCurrency(name)?.name ?? '');
   let best: Header | undefined;
   for (const [i, line] of lines.entries()) {
     for (const separator of separators) {
       const fields = csvFields(line, separator);
       if (typeof fields === 'string') continue;
       const known = fields.map(columnName).filter(isKnown).length;
-      if (known > (best?.known ?? 0)) best = { separator, headerLine: i + 1, known, isLikeRow: fields.some(isFigure) };
+      if (known > (best?.known ?? 0))
+        best = { separator, headerLine: i + 1, known, looksLikeData: fields.some(isFigure) };
     }
   }
   return best;
@@ -124,14 +125,14 @@ function isFigure(cell: string): boolean {
  * Detects the layout of a file without a recognized header. Picks the separator that splits the most lines into the
  * same number of columns.
  */
-function headerless(
+function headerlessLayout(
   lines: readonly string[],
   first: number,
   separators: readonly string[],
   names: string[] | undefined,
 ): TableLayout {
   // A comma may also be a decimal mark, so the other separators win a tie.
-  const cuts = [...separators].reverse().flatMap((separator) => {
+  const candidates = [...separators].reverse().flatMap((separator) => {
     const rows = lines
       .map((line) => csvFields(line, separator))
       .map((cells) => (typeof cells === 'string' ? [] : cells));
@@ -143,7 +144,7 @@ function headerless(
       count: rows.filter(({ length }) => length === width).length,
     }));
   });
-  const [best] = cuts.sort((a, b) => b.count - a.count);
+  const [best] = candidates.sort((a, b) => b.count - a.count);
   if (!best) throw new UsageError(`import: no line of the file has ${names?.length ?? 'several'} columns`);
   const { separator, rows, width } = best;
   const start = rows.findIndex((cells, i) => i >= first && (cells.length === width || cells.some(isFigure)));

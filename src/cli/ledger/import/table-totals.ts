@@ -2,8 +2,8 @@
 import { type Decimal } from 'decimal.js';
 import { type AmountFormat } from './amount-format';
 import { type ImportRow } from './import-row';
-import { type Mistakes } from './mistakes';
-import { exactOf, shown, ZERO } from './statement/exact';
+import { type ValidationErrors } from './mistakes';
+import { parseExact, formatDecimal, ZERO } from './statement/exact';
 import { labelOf } from './statement/summary-labels';
 
 export interface TotalRow {
@@ -17,7 +17,7 @@ export function hasTotalLabel(cells: readonly string[]): boolean {
   const first = cells.find((cell) => cell !== '' && cell.trim() !== '') ?? '';
   if (first.length > 30) return false;
   const label = labelOf(first);
-  if (label?.kind !== 'total' || !label.isWhole) return false;
+  if (label?.kind !== 'total' || !label.isWholeCell) return false;
   return cells.slice(cells.indexOf(first) + 1).every((cell) => /^\s*$|^\D{0,4}\d[\d.,'’\s]*\D{0,4}$/.test(cell));
 }
 
@@ -40,13 +40,13 @@ export class TableTotals {
   /** @param errors undefined if the totals should not be verified */
   constructor(
     private readonly amounts: AmountFormat,
-    private readonly mistakes: Mistakes | undefined,
+    private readonly errors: ValidationErrors | undefined,
   ) {}
 
   row({ transfer, account }: ImportRow): void {
     const figures = { amount: transfer?.amount, min_balance: account?.minBalance, max_balance: account?.maxBalance };
     for (const [field, text] of Object.entries(figures)) {
-      const figure = exactOf(text ?? '');
+      const figure = parseExact(text ?? '');
       if (!figure) continue;
       for (const sums of [this.whole, this.section]) sums.set(field, figure.plus(sums.get(field) ?? 0));
     }
@@ -56,13 +56,13 @@ export class TableTotals {
     const mismatch = this.mismatch(entries, this.section) && this.mismatch(entries, this.whole);
     this.section.clear();
     const name = entries.find(([field]) => field === 'name')?.[1].trim();
-    if (mismatch !== undefined && name && this.mistakes) {
+    if (mismatch !== undefined && name && this.errors) {
       this.dataLines.add(line);
       return this.note(
         `line ${line} opens an account named ${name}, since its limits are not the totals of the others`,
       );
     }
-    if (mismatch !== undefined) this.mistakes?.noteMismatch(line, mismatch);
+    if (mismatch !== undefined) this.errors?.addMismatch(line, mismatch);
     this.note(`line ${line} is a total, and is not imported`);
   }
 
@@ -73,9 +73,10 @@ export class TableTotals {
   private mismatch(entries: TotalRow['entries'], sums: ReadonlyMap<string, Decimal>): string | undefined {
     for (const [field, text] of entries) {
       if (!['amount', 'min_balance', 'max_balance'].includes(field)) continue;
-      const figure = exactOf(this.amounts.readSigned(text).text);
+      const figure = parseExact(this.amounts.readSigned(text).text);
       const sum = sums.get(field) ?? ZERO;
-      if (figure && !figure.equals(sum)) return `the total is ${shown(figure)}, but the rows add up to ${shown(sum)}`;
+      if (figure && !figure.equals(sum))
+        return `the total is ${formatDecimal(figure)}, but the rows add up to ${formatDecimal(sum)}`;
     }
     return undefined;
   }

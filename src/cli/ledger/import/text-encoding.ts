@@ -4,7 +4,7 @@ import { pipeline, Readable, Transform } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { UsageError } from '../terminal';
 
-const BLOCK = 256 * 1024;
+const BLOCK_BYTES = 256 * 1024;
 const UTF8 = 'utf-8';
 
 /** Magic numbers of unsupported file types, each with advice for the user. */
@@ -35,22 +35,22 @@ export interface FileEncoding {
  *
  * @param requested the value of `--encoding`. As on the web, a UTF-8 byte-order mark overrides it.
  */
-export async function detectEncoding(file: string, asked: string | undefined): Promise<FileEncoding> {
+export async function detectEncoding(file: string, requested: string | undefined): Promise<FileEncoding> {
   const head = await beginningOf(file, false);
   const isGzip = head[0] === 0x1f && head[1] === 0x8b;
-  const begin = isGzip ? await beginningOf(file, true) : head;
-  const hex = begin.subarray(0, 8).toString('hex');
-  const fault = NOT_TEXT.find(([magic]) => hex.startsWith(magic));
-  if (fault) throw new UsageError(`import: ${file} ${fault[1]}`);
-  if (asked !== undefined) return { isGzip, encoding: hex.startsWith('efbbbf') ? UTF8 : labelOf(asked) };
-  const marked = utf16In(begin);
+  const firstBytes = isGzip ? await beginningOf(file, true) : head;
+  const hex = firstBytes.subarray(0, 8).toString('hex');
+  const unsupported = NOT_TEXT.find(([magic]) => hex.startsWith(magic));
+  if (unsupported) throw new UsageError(`import: ${file} ${unsupported[1]}`);
+  if (requested !== undefined) return { isGzip, encoding: hex.startsWith('efbbbf') ? UTF8 : labelOf(requested) };
+  const marked = utf16In(firstBytes);
   if (marked !== undefined) return { isGzip, encoding: marked };
-  return { isGzip, encoding: await utf8OrWindows(file, isGzip, declaredIn(begin)) };
+  return { isGzip, encoding: await utf8OrWindows(file, isGzip, declaredIn(firstBytes)) };
 }
 
 /** Returns the encoding named by an XML declaration or an OFX header, unless it is UTF-8. */
-function declaredIn(begin: Buffer): string | undefined {
-  const head = begin.subarray(0, 512).toString('latin1');
+function declaredIn(firstBytes: Buffer): string | undefined {
+  const head = firstBytes.subarray(0, 512).toString('latin1');
   const [, xml, ofx] = /^<\?xml[^>]*encoding=["']([\w-]+)|^\s*OFXHEADER[^<]*CHARSET:\s*([\w-]+)/i.exec(head) ?? [];
   const [, page, part] = /^(?:windows-|cp)?(125\d)$|8859-(\d+)$/i.exec(xml ?? ofx ?? '') ?? [];
   if (page !== undefined) return labelOf(`windows-${page}`);
@@ -71,13 +71,13 @@ function labelOf(name: string): string {
 }
 
 /** Detects UTF-16 by its byte-order mark, or by a zero byte in each of the first characters. */
-function utf16In(begin: Buffer): string | undefined {
-  const mark = begin.subarray(0, 2).toString('hex');
+function utf16In(firstBytes: Buffer): string | undefined {
+  const mark = firstBytes.subarray(0, 2).toString('hex');
   if (mark === 'fffe') return 'utf-16le';
   if (mark === 'feff') return 'utf-16be';
-  const pairs = Math.min(8, Math.floor(begin.length / 2));
+  const pairs = Math.min(8, Math.floor(firstBytes.length / 2));
   if (pairs < 4) return undefined;
-  const zeros = (odd: 0 | 1): boolean => Array.from({ length: pairs }).every((_, i) => begin[2 * i + odd] === 0);
+  const zeros = (odd: 0 | 1): boolean => Array.from({ length: pairs }).every((_, i) => firstBytes[2 * i + odd] === 0);
   if (zeros(1) && !zeros(0)) return 'utf-16le';
   return zeros(0) && !zeros(1) ? 'utf-16be' : undefined;
 }
@@ -86,15 +86,15 @@ function utf16In(begin: Buffer): string | undefined {
  * Bytes that are the same letter in all Latin Windows code pages: ÄÖÜäöüßÉé. Next to an ASCII letter, they cannot be
  * Cyrillic or Greek either.
  */
-const ALIKE = new Set([0xc4, 0xd6, 0xdc, 0xe4, 0xf6, 0xfc, 0xdf, 0xc9, 0xe9]);
+const COMMON_LATIN_BYTES = new Set([0xc4, 0xd6, 0xdc, 0xe4, 0xf6, 0xfc, 0xdf, 0xc9, 0xe9]);
 
 async function utf8OrWindows(file: string, isGzip: boolean, declared: string | undefined): Promise<string> {
   const utf8 = new TextDecoder(UTF8, { fatal: true });
   let isUtf8 = true;
-  let isAlike = true;
+  let isCommonLatin = true;
   let last = 0;
   let line = 1;
-  let strange: { line: number; text: string } | undefined;
+  let firstNonAscii: { line: number; text: string } | undefined;
   for await (const part of rawBytes(file, isGzip) as AsyncIterable<Buffer>) {
     if (isUtf8) {
       try {
@@ -103,13 +103,13 @@ async function utf8OrWindows(file: string, isGzip: boolean, declared: string | u
         isUtf8 = false;
       }
     }
-    for (let i = 0; i < part.length && (isAlike || !strange); i++) {
+    for (let i = 0; i < part.length && (isCommonLatin || !firstNonAscii); i++) {
       const byte = part[i] as number;
       if (byte === 0x0a) line++;
       if (byte >= 0x80) {
         const next = part[i + 1] ?? 0;
-        isAlike &&= ALIKE.has(byte) && (isLetter(last) || isLetter(next));
-        strange ??= { line, text: wordAround(part, i) };
+        isCommonLatin &&= COMMON_LATIN_BYTES.has(byte) && (isLetter(last) || isLetter(next));
+        firstNonAscii ??= { line, text: wordAround(part, i) };
       }
       last = byte;
     }
@@ -121,8 +121,8 @@ async function utf8OrWindows(file: string, isGzip: boolean, declared: string | u
   }
   if (isUtf8) return UTF8;
   if (declared !== undefined) return declared;
-  if (isAlike) return 'windows-1252';
-  const advice = `if line ${strange?.line} has ${JSON.stringify(strange?.text)}, add --encoding windows-1252`;
+  if (isCommonLatin) return 'windows-1252';
+  const advice = `if line ${firstNonAscii?.line} has ${JSON.stringify(firstNonAscii?.text)}, add --encoding windows-1252`;
   throw new UsageError(`import: the file is not UTF-8: save it as UTF-8, or name its encoding: ${advice}`);
 }
 
@@ -141,14 +141,14 @@ function wordAround(bytes: Buffer, at: number): string {
 }
 
 function rawBytes(file: string, isGzip: boolean): Readable {
-  const bytes = createReadStream(file, { highWaterMark: BLOCK });
+  const bytes = createReadStream(file, { highWaterMark: BLOCK_BYTES });
   return isGzip ? Readable.from(unpacked(file, bytes), { objectMode: false }) : bytes;
 }
 
 async function* unpacked(file: string, bytes: Readable): AsyncGenerator<Buffer> {
   try {
     // The callback can be empty, because errors are also thrown to the consumer of the returned stream.
-    yield* pipeline(bytes, createGunzip({ chunkSize: BLOCK }), () => undefined) as AsyncIterable<Buffer>;
+    yield* pipeline(bytes, createGunzip({ chunkSize: BLOCK_BYTES }), () => undefined) as AsyncIterable<Buffer>;
   } catch (error) {
     throw new UsageError(`import: ${file} is damaged or not complete: ${(error as Error).message}`);
   }

@@ -3,7 +3,7 @@ import { calendarMicros } from '../../../api/time-text';
 import { UsageError } from '../terminal';
 
 const FIXED = /^(?:UTC|GMT)?([+-])(\d{1,2})(?::?(\d\d))?$/i;
-const MILLIS_PER_HOUR = 3_600_000;
+const MS_PER_HOUR = 3_600_000;
 
 /** Zone abbreviations. RFC 5322 defines the American ones, and the others are unambiguous worldwide. */
 const ABBREVIATIONS: Readonly<Record<string, string>> = {
@@ -42,7 +42,7 @@ const ABBREVIATIONS: Readonly<Record<string, string>> = {
   HST: '-10:00',
 };
 
-const ZONE_BEHIND = /(?<=[\dM]) +\(?((?:UTC|GMT)[+-][\d:]+|[A-Z]{3,4}|[A-Z]+(?:\/[\w+-]+){1,2})\)?$/i;
+const TRAILING_ZONE = /(?<=[\dM]) +\(?((?:UTC|GMT)[+-][\d:]+|[A-Z]{3,4}|[A-Z]+(?:\/[\w+-]+){1,2})\)?$/i;
 /** Size limit of the zone cache. There are about 600 zone names. */
 const MAX_ZONES = 1000;
 const zones = new Map<string, TimeZone | undefined>();
@@ -57,7 +57,7 @@ export interface ZonedText {
 
 /** Separates a trailing zone name from a time, as in `07:45 PST`, `07:45 GMT+1` and `07:45 America/Los_Angeles`. */
 export function splitZone(text: string): ZonedText {
-  const found = ZONE_BEHIND.exec(text);
+  const found = TRAILING_ZONE.exec(text);
   const name = found?.[1];
   if (!found || name === undefined) return { text };
   if (!zones.has(name) && zones.size < MAX_ZONES) zones.set(name, zoneNamed(name));
@@ -97,7 +97,7 @@ export class TimeZone {
   }
 
   /** Appends the zone's offset to a time in the format of `readTime`, unless it already has an offset. */
-  complete(text: string): string {
+  withOffset(text: string): string {
     let local: number | undefined;
     calendarMicros(text, (clock) => (local = clock) * 0);
     if (local === undefined) return text;
@@ -107,12 +107,12 @@ export class TimeZone {
   /** @param local the local wall-clock time, in milliseconds as if it were UTC */
   private offsetAt(local: number): string {
     if (this.fixed !== undefined) return this.fixed;
-    const hour = Math.floor(local / MILLIS_PER_HOUR);
+    const hour = Math.floor(local / MS_PER_HOUR);
     if (hour !== this.last.hour) {
       // Look up the offset twice: near a daylight saving change, the first guess may be from the wrong side of the
       // change.
       const guess = this.offsetOf(local);
-      this.last = { hour, offset: this.offsetOf(local - millisOf(guess)) };
+      this.last = { hour, offset: this.offsetOf(local - offsetToMs(guess)) };
     }
     return this.last.offset;
   }
@@ -124,7 +124,7 @@ export class TimeZone {
   }
 }
 
-function millisOf(offset: string): number {
+function offsetToMs(offset: string): number {
   const [hours = 0, minutes = 0, seconds = 0] = offset.slice(1).split(':').map(Number);
   return (offset.startsWith('-') ? -1000 : 1000) * ((hours * 60 + minutes) * 60 + seconds);
 }

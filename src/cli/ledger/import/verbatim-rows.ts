@@ -6,17 +6,17 @@ import { type LedgerClient } from '../../../client';
 import { type ImportRow, type NamedTransfer } from './import-row';
 import { type Unit } from './input-chunks';
 import { knownIds, lookUp } from './known-ids';
-import { type RowResult, type RowTaker } from './row-sender';
+import { type RowResult, type RowSink } from './row-sender';
 
-export class VerbatimRows implements RowTaker {
+export class VerbatimRows implements RowSink {
   constructor(
     private readonly client: LedgerClient,
-    private readonly next: RowTaker,
+    private readonly next: RowSink,
   ) {}
 
-  async take(units: readonly Unit[], isAll: boolean): Promise<RowResult[]> {
+  async submit(units: readonly Unit[], isWholeInput: boolean): Promise<RowResult[]> {
     const rows = units.flatMap((unit) => unit.rows.filter(({ verbatim, transfer }) => verbatim && transfer));
-    if (rows.length === 0) return this.next.take(units, isAll);
+    if (rows.length === 0) return this.next.submit(units, isWholeInput);
     const probes = rows.flatMap(({ transfer, verbatim }) =>
       transfer && verbatim?.id !== undefined ? [{ ...transfer, id: verbatim.id }] : [],
     );
@@ -24,17 +24,21 @@ export class VerbatimRows implements RowTaker {
     const references = [...new Set(rows.flatMap(({ verbatim }) => verbatim?.pendingId ?? verbatim?.reverses ?? []))];
     for (const [i, view] of (await lookUp(this.client, references)).entries()) if (view) known.add(references[i] ?? '');
     const respelled = units.map((unit) => ({ ...unit, rows: unit.rows.map((row) => withKnownIds(row, known)) }));
-    return this.next.take(await this.withKnownTransactions(respelled), isAll);
+    return this.next.submit(await this.withKnownTransactions(respelled), isWholeInput);
   }
 
   /** Looks up the first transfer of each transaction to find out which spelling of the transaction id was used. */
   private async withKnownTransactions(units: readonly Unit[]): Promise<Unit[]> {
-    const asked = units.filter(({ rows: [first] }) => first?.transfer && first.verbatim?.transaction !== undefined);
+    const candidates = units.filter(
+      ({ rows: [first] }) => first?.transfer && first.verbatim?.transaction !== undefined,
+    );
     const views = await lookUp(
       this.client,
-      asked.map(({ rows }) => rows[0]?.transfer?.id ?? ''),
+      candidates.map(({ rows }) => rows[0]?.transfer?.id ?? ''),
     );
-    const verbatim = new Set(asked.filter(({ rows }, i) => views[i]?.transaction === rows[0]?.verbatim?.transaction));
+    const verbatim = new Set(
+      candidates.filter(({ rows }, i) => views[i]?.transaction === rows[0]?.verbatim?.transaction),
+    );
     return units.map((unit) =>
       verbatim.has(unit) ? { ...unit, transaction: unit.rows[0]?.verbatim?.transaction ?? '' } : unit,
     );

@@ -46,7 +46,7 @@ export function parseBrokerAddress(text: string): BrokerAddress | undefined {
   const match = /^(kafka|nats):\/\/(?:([^:@/]*)(?::([^@/]*))?@)?([^@/?#]+)\/?$/.exec(text);
   if (!match) return undefined;
   const kind = match[1] as BrokerAddress['kind'];
-  const [user, password] = [decoded(match[2]), decoded(match[3])];
+  const [user, password] = [percentDecode(match[2]), percentDecode(match[3])];
   const servers = match[4]!.split(',');
   if (!servers.every((server) => SERVER.test(server))) return undefined;
   return {
@@ -57,7 +57,7 @@ export function parseBrokerAddress(text: string): BrokerAddress | undefined {
   };
 }
 
-function decoded(text: string | undefined): string | undefined {
+function percentDecode(text: string | undefined): string | undefined {
   // Text with an invalid percent escape is taken literally.
   return text !== undefined && /^(?:[^%]|%[0-9A-Fa-f]{2})*$/.test(text) ? decodeURIComponent(text) : text;
 }

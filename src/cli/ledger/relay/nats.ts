@@ -60,13 +60,16 @@ async function findStream(streams: StreamAPI, subject: string): Promise<string |
   } catch (error) {
     const denied = deniedOperation(error);
     if (denied === 'publish') return undefined;
-    throw new Error(denied === 'subscription' ? NEEDS_INBOX : noStream(subject, errorText(error)), { cause: error });
+    throw new Error(denied === 'subscription' ? INBOX_PERMISSION_ADVICE : noStreamMessage(subject, errorText(error)), {
+      cause: error,
+    });
   }
 }
 
-const NEEDS_INBOX = 'NATS does not let this user receive acknowledgements. Allow it to subscribe to "_INBOX.>".';
+const INBOX_PERMISSION_ADVICE =
+  'NATS does not let this user receive acknowledgements. Allow it to subscribe to "_INBOX.>".';
 
-function noStream(subject: string, detail: string): string {
+function noStreamMessage(subject: string, detail: string): string {
   return `No NATS JetStream stream is bound to the subject "${subject}" (${detail}). Create one first.`;
 }
 
@@ -94,8 +97,10 @@ class NatsBroker implements Broker {
    */
   async send(messages: readonly RelayedMessage[]): Promise<void> {
     if (this.connection.isClosed()) {
-      const why = errorText((await this.connection.closed()) ?? 'no reason was given');
-      throw new RefusedMessage(`NATS closed the connection (${why}). Check the credentials and start the relay again.`);
+      const reason = errorText((await this.connection.closed()) ?? 'no reason was given');
+      throw new RefusedMessage(
+        `NATS closed the connection (${reason}). Check the credentials and start the relay again.`,
+      );
     }
     const legacyIds = (this.legacyIds ??= await this.readLegacyIds());
     for (const message of messages) if (legacyIds.delete(message.id)) this.stored.add(message);
@@ -130,19 +135,19 @@ class NatsBroker implements Broker {
     const { subject } = this.destination;
     if (causeOf(error, errors.NoRespondersError)) {
       // This also happens while a server starts or a stream elects its leader.
-      return new Error(noStream(subject, 'none responds at the moment'), { cause: error });
+      return new Error(noStreamMessage(subject, 'none responds at the moment'), { cause: error });
     }
     const advice = this.adviceFor(error);
     if (advice === undefined) return error;
-    const what = `NATS refused the record ${id} of ${value.length} bytes: ${errorText(error)}.`;
-    return new RefusedMessage(`${what} ${advice}`, { cause: error });
+    const summary = `NATS refused the record ${id} of ${value.length} bytes: ${errorText(error)}.`;
+    return new RefusedMessage(`${summary} ${advice}`, { cause: error });
   }
 
   /** Returns advice for a permanent error, or undefined if the error may be temporary. */
   private adviceFor(error: unknown): string | undefined {
     const denied = deniedOperation(error);
     if (denied === 'publish') return `Allow this user to publish to "${this.destination.subject}".`;
-    if (denied === 'subscription') return NEEDS_INBOX;
+    if (denied === 'subscription') return INBOX_PERMISSION_ADVICE;
     if (error instanceof errors.InvalidSubjectError) return 'Give a --subject without spaces.';
     if (error instanceof errors.InvalidArgumentError && error.message.includes('max_payload')) {
       return `The server takes ${this.connection.info?.max_payload} bytes, including headers: raise max_payload.`;

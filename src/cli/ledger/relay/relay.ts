@@ -4,8 +4,8 @@ import { errorText } from '../../../platform/error-text';
 import { type Broker, RefusedMessage } from './broker';
 import { messageOf } from './relayed-message';
 
-const SHORTEST_PAUSE_MILLIS = 250;
-const LONGEST_PAUSE_MILLIS = 30_000;
+const MIN_BACKOFF_MS = 250;
+const MAX_BACKOFF_MS = 30_000;
 
 export interface RelayOptions {
   /** Joins the named consumer. Requesting the next batch acknowledges the previous one. */
@@ -16,35 +16,35 @@ export interface RelayOptions {
   readonly signal: AbortSignal;
   readonly onSent: (records: number) => void;
   /** Called with a description of each failure that will be retried. */
-  readonly onTrouble: (what: string) => void;
+  readonly onRetry: (message: string) => void;
 }
 
 /** Forwards records until the signal is aborted. Rejects only on errors that a retry cannot fix. */
 export async function relay(options: RelayOptions): Promise<void> {
-  const { join, signal, onTrouble } = options;
-  const pauses = new GrowingPauses(signal);
+  const { join, signal, onRetry } = options;
+  const backoff = new Backoff(signal);
   while (!signal.aborted) {
     try {
       for await (const records of join()) {
         if (!(await sendAll(records, options))) return;
-        pauses.reset();
+        backoff.reset();
       }
       return;
     } catch (error) {
-      const mayPass =
+      const isTransient =
         error instanceof LedgerError && (error.code === 'UNAVAILABLE' || error.code === 'DEADLINE_EXCEEDED');
-      if (!mayPass) throw error;
-      onTrouble(`the cluster does not answer: ${error.message}`);
-      await pauses.next();
+      if (!isTransient) throw error;
+      onRetry(`the cluster does not answer: ${error.message}`);
+      await backoff.wait();
     }
   }
 }
 
 /** @returns false if the signal was aborted before everything was sent */
 async function sendAll(records: readonly ConsumedRecord[], options: RelayOptions): Promise<boolean> {
-  const { broker, stream, signal, onSent, onTrouble } = options;
+  const { broker, stream, signal, onSent, onRetry } = options;
   const messages = records.map((record) => messageOf(record, stream));
-  const pauses = new GrowingPauses(signal);
+  const backoff = new Backoff(signal);
   while (!signal.aborted) {
     try {
       await broker.send(messages);
@@ -52,27 +52,27 @@ async function sendAll(records: readonly ConsumedRecord[], options: RelayOptions
       return true;
     } catch (error) {
       if (error instanceof RefusedMessage) throw error;
-      onTrouble(`the broker did not accept ${messages.length} records, which will be retried: ${errorText(error)}`);
-      await pauses.next();
+      onRetry(`the broker did not accept ${messages.length} records, which will be retried: ${errorText(error)}`);
+      await backoff.wait();
     }
   }
   return false;
 }
 
-class GrowingPauses {
-  private millis = SHORTEST_PAUSE_MILLIS;
+class Backoff {
+  private delayMs = MIN_BACKOFF_MS;
 
   constructor(private readonly signal: AbortSignal) {}
 
   reset(): void {
-    this.millis = SHORTEST_PAUSE_MILLIS;
+    this.delayMs = MIN_BACKOFF_MS;
   }
 
   /** Waits for the current delay, then doubles it. Returns early if the signal is aborted. */
-  async next(): Promise<void> {
-    const { signal, millis } = this;
-    this.millis = Math.min(LONGEST_PAUSE_MILLIS, 2 * millis);
-    await pause(millis, undefined, { signal }).catch((error: unknown) => {
+  async wait(): Promise<void> {
+    const { signal, delayMs } = this;
+    this.delayMs = Math.min(MAX_BACKOFF_MS, 2 * delayMs);
+    await pause(delayMs, undefined, { signal }).catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });
   }

@@ -1,6 +1,6 @@
 /** Finds where an SQL statement ends in the input of the shell. */
 
-const BEGINNING = /^(?:select|with|values|table|explain|show)(?![\w:.-])/i;
+const SQL_START = /^(?:select|with|values|table|explain|show)(?![\w:.-])/i;
 /**
  * Matches one SQL token. Strings, quoted names, dollar quotes and comments are single tokens, so semicolons in them are
  * ignored. The `open` group matches one that is not closed.
@@ -22,7 +22,7 @@ export interface SplitSql {
 }
 
 export function beginsSql(text: string): boolean {
-  return BEGINNING.test(text);
+  return SQL_START.test(text);
 }
 
 export function continuesSql(line: string): boolean {

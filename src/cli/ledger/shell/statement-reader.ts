@@ -86,8 +86,8 @@ export class StatementReader {
   /** Returns the next line without consuming it, or an empty string if none is available yet. */
   private async peek(): Promise<string> {
     let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<undefined>((resolve) => (timer = setTimeout(() => resolve(undefined), LOOKAHEAD_MS)));
-    const next = await Promise.race([(this.next ??= this.lines.next()), late]);
+    const timeout = new Promise<undefined>((resolve) => (timer = setTimeout(() => resolve(undefined), LOOKAHEAD_MS)));
+    const next = await Promise.race([(this.next ??= this.lines.next()), timeout]);
     clearTimeout(timer);
     return next === undefined || next.done === true ? '' : next.value;
   }

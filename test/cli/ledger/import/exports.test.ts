@@ -1,15 +1,15 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ClusterOfDoors } from '../../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../../client/cluster-of-doors';
 import { type CommandResult, ledger, matching } from '../run-command';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let folder: string;
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'ledger-exports-'));
-  cluster = await ClusterOfDoors.start(1);
+  cluster = await InMemoryCluster.start(1);
 });
 
 afterEach(async () => {
@@ -55,8 +55,11 @@ describe('stripe', () => {
     expect(posted('stripe:usd:charge')).toBe('-100.00');
     expect(posted('stripe:usd:fees')).toBe('18.20');
     expect(await lookup('txn_1')).toMatchObject({
-      ...{ debitAccount: 'stripe:usd:charge', creditAccount: 'stripe:usd', transaction: 'txn_1' },
-      ...{ effectiveTime: Date.UTC(2026, 0, 5, 9, 30) * 1000, metadata: Buffer.from('Order 7').toString('base64') },
+      debitAccount: 'stripe:usd:charge',
+      creditAccount: 'stripe:usd',
+      transaction: 'txn_1',
+      effectiveTime: Date.UTC(2026, 0, 5, 9, 30) * 1000,
+      metadata: Buffer.from('Order 7').toString('base64'),
     });
   });
 

@@ -2,15 +2,15 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { ClusterOfDoors } from '../../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../../client/cluster-of-doors';
 import { type CommandResult, ledger, matching } from '../run-command';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let folder: string;
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'ledger-files-'));
-  cluster = await ClusterOfDoors.start(1);
+  cluster = await InMemoryCluster.start(1);
   await run('account open Zoë Müller --min-balance none');
 });
 
@@ -104,7 +104,10 @@ test.each<[string, string | Buffer, RegExp]>([
 describe('JSON', () => {
   const rows = (): object[] =>
     ['1234.50', '3.25'].map((amount, i) => ({
-      ...{ id: `j${files}-${i}`, from: i === 0 ? 'Zoë' : 'Müller', to: i === 0 ? 'Müller' : 'Zoë', amount },
+      id: `j${files}-${i}`,
+      from: i === 0 ? 'Zoë' : 'Müller',
+      to: i === 0 ? 'Müller' : 'Zoë',
+      amount,
       metadata_text: 'a "brace" } and \\',
     }));
 
@@ -134,7 +137,8 @@ describe('JSON', () => {
   test('a mistake is named by the line where its object begins', async () => {
     const faulty = rows().map((row, i) => (i === 0 ? row : { ...row, amount: 3.25 }));
     expect(await imported(JSON.stringify(faulty, undefined, 2), '--dry-run')).toMatchObject({
-      ...{ exitCode: 1, stdout: matching(/line 9: malformed_row: amount must be a string, such as "0.50"/) },
+      exitCode: 1,
+      stdout: matching(/line 9: malformed_row: amount must be a string, such as "0.50"/),
     });
   });
 
@@ -143,7 +147,8 @@ describe('JSON', () => {
     expect(await imported(JSON.stringify(faulty, undefined, 2))).toMatchObject({ exitCode: 1 });
     const refused = readFileSync(join(folder, `f${files}.csv.refused`), 'utf8');
     expect(await imported(refused.replace('\\"x\\"', '\\"2\\"'))).toMatchObject({
-      ...{ exitCode: 0, stdout: matching(/ok +1\n/) },
+      exitCode: 0,
+      stdout: matching(/ok +1\n/),
     });
   });
 });

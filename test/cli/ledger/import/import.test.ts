@@ -2,15 +2,15 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ClusterOfDoors } from '../../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../../client/cluster-of-doors';
 import { type CommandOptions, type CommandResult, ledger, matching } from '../run-command';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let folder: string;
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'ledger-import-'));
-  cluster = await ClusterOfDoors.start(1);
+  cluster = await InMemoryCluster.start(1);
   await run('account open funds --min-balance none');
   await run('account open Alice Bob --min-balance 0');
   await run('transfer funds Alice 1000 --id seed');

@@ -1,15 +1,15 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ClusterOfDoors } from '../../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../../client/cluster-of-doors';
 import { type CommandOptions, type CommandResult, ledger, matching } from '../run-command';
 
-let cluster: ClusterOfDoors;
+let cluster: InMemoryCluster;
 let folder: string;
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'ledger-import-'));
-  cluster = await ClusterOfDoors.start(1);
+  cluster = await InMemoryCluster.start(1);
   await run('account open funds --min-balance none');
   await run('account open Alice Bob --min-balance 0');
   await run('transfer funds Alice 1000 --id seed');
@@ -65,7 +65,10 @@ describe('an import that stops', () => {
     expect(resumed).toMatchObject({ exitCode: 1 });
     expect(records() - before).toBeLessThan(LINES);
     expect(resumed.json().at(-1)).toMatchObject({
-      ...{ done: true, rows: LINES, refused: 1, results: { ok: LINES - 1, debit_account_not_found: 1 } },
+      done: true,
+      rows: LINES,
+      refused: 1,
+      results: { ok: LINES - 1, debit_account_not_found: 1 },
     });
     expect(readFileSync(`${path}.refused`, 'utf8').split('\n')).toHaveLength(3);
     expect(cluster.shared.posted('Bob')).toBe(((LINES - 1) / 100).toFixed(2));

@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LedgerClient } from '../../../../src/client';
-import { ClusterOfDoors } from '../../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../../client/cluster-of-doors';
 import { type CommandResult, ledger } from '../run-command';
 
 /** A node shared by all tests in a file. Each statement gets its own account. */
 export class StatementNode {
-  private cluster!: ClusterOfDoors;
+  private cluster!: InMemoryCluster;
   private folder = '';
   private count = 0;
   client!: LedgerClient;
@@ -15,7 +15,7 @@ export class StatementNode {
   constructor() {
     beforeAll(async () => {
       this.folder = mkdtempSync(join(tmpdir(), 'ledger-statements-'));
-      this.cluster = await ClusterOfDoors.start(1);
+      this.cluster = await InMemoryCluster.start(1);
       this.client = await LedgerClient.connect({ addresses: this.cluster.addresses, timeoutMs: 60_000 });
     });
     afterAll(async () => {

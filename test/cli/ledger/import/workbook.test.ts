@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { writeSheetAsCsv } from '../../../../src/cli/ledger/import/sources/workbook/sheet-as-csv';
-import { ClusterOfDoors } from '../../../client/cluster-of-doors';
+import { InMemoryCluster } from '../../../client/cluster-of-doors';
 import { ledger, matching } from '../run-command';
 import { type Workbook, writeWorkbook } from './workbook-file';
 
@@ -101,9 +101,9 @@ test('a workbook that unpacks to more than the limit is refused before it is unp
 });
 
 describe('an import', () => {
-  let cluster: ClusterOfDoors;
+  let cluster: InMemoryCluster;
   beforeAll(async () => {
-    cluster = await ClusterOfDoors.start(1);
+    cluster = await InMemoryCluster.start(1);
     await run('account open Zoë Bob --min-balance none');
   });
   afterAll(async () => {
@@ -138,7 +138,8 @@ describe('an import', () => {
     expect(await run(`import ${at('pay.xlsx')} --sheet june`)).toMatchObject({ exitCode: 0, stderr: '' });
     expect(cluster.shared.posted('Bob')).toBe('5.30');
     expect(await run(`import ${at('pay.xlsx')} --sheet July`)).toMatchObject({
-      ...{ exitCode: 2, stderr: matching(/there is no "July"; the workbook has "May", "June"/) },
+      exitCode: 2,
+      stderr: matching(/there is no "July"; the workbook has "May", "June"/),
     });
     expect(readdirSync(folder)).toEqual(['pay.xlsx']);
   });

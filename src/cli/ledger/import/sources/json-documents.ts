@@ -4,10 +4,10 @@ import { type InputRecord, MAX_RECORD_BYTES, type RecordSource } from '../input-
 const LINE_FEED = 0x0a;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
-const OPENING: ReadonlySet<number> = new Set([0x7b, 0x5b]);
-const CLOSING: ReadonlySet<number> = new Set([0x7d, 0x5d]);
+const OPENING_BRACKETS: ReadonlySet<number> = new Set([0x7b, 0x5b]);
+const CLOSING_BRACKETS: ReadonlySet<number> = new Set([0x7d, 0x5d]);
 /** Bytes allowed between objects: space, tab, line breaks, commas, and the bytes of a byte-order mark. */
-const BETWEEN: ReadonlySet<number> = new Set([0x20, 0x09, 0x0a, 0x0d, 0x2c, 0xef, 0xbb, 0xbf]);
+const SEPARATOR_BYTES: ReadonlySet<number> = new Set([0x20, 0x09, 0x0a, 0x0d, 0x2c, 0xef, 0xbb, 0xbf]);
 const BRACE = 0x7b;
 const ARRAY_START = 0x5b;
 const ARRAY_END = 0x5d;
@@ -19,36 +19,36 @@ const ARRAY_END = 0x5d;
 export class JsonDocuments implements RecordSource {
   private rest: Buffer = Buffer.alloc(0);
   /** Number of bytes of `rest` that have been scanned. */
-  private seen = 0;
+  private scanned = 0;
   private line = 1;
   /** Start of the object that is being read. */
   private start = { at: -1, line: 0 };
   private depth = 0;
-  private text: 'none' | 'open' | 'escaped' = 'none';
+  private stringState: 'none' | 'open' | 'escaped' = 'none';
   private array: 'none' | 'open' | 'closed' = 'none';
 
   push(part: Buffer): InputRecord[] {
     this.rest = this.rest.length === 0 ? part : Buffer.concat([this.rest, part]);
     const records: InputRecord[] = [];
     const { rest } = this;
-    let taken = 0;
-    for (let i = this.seen; i < rest.length; i++) {
+    let consumed = 0;
+    for (let i = this.scanned; i < rest.length; i++) {
       const byte = rest[i] as number;
       if (byte === LINE_FEED) this.line++;
-      if (this.depth === 0) this.between(byte, i);
-      else if (this.within(byte)) {
+      if (this.depth === 0) this.scanBetweenObjects(byte, i);
+      else if (this.scanInsideObject(byte)) {
         const bytes = rest.subarray(this.start.at, i + 1);
-        records.push({ line: this.start.line, bytes, raw: rest.subarray(taken, i + 1) });
-        taken = i + 1;
+        records.push({ line: this.start.line, bytes, raw: rest.subarray(consumed, i + 1) });
+        consumed = i + 1;
       }
     }
-    this.rest = rest.subarray(taken);
-    this.seen = this.rest.length;
-    this.start.at -= taken;
+    this.rest = rest.subarray(consumed);
+    this.scanned = this.rest.length;
+    this.start.at -= consumed;
     if (this.rest.length > MAX_RECORD_BYTES) {
       const line = this.depth > 0 ? this.start.line : this.line;
-      const why = 'maybe a quote or a brace is not closed';
-      throw new UsageError(`import: the object at line ${line} has more than ${MAX_RECORD_BYTES} bytes: ${why}`);
+      const hint = 'maybe a quote or a brace is not closed';
+      throw new UsageError(`import: the object at line ${line} has more than ${MAX_RECORD_BYTES} bytes: ${hint}`);
     }
     return records;
   }
@@ -61,8 +61,8 @@ export class JsonDocuments implements RecordSource {
     return this.rest.length === 0 ? [] : [{ line: this.line, bytes: Buffer.alloc(0), raw: this.rest }];
   }
 
-  private between(byte: number, at: number): void {
-    if (BETWEEN.has(byte)) return;
+  private scanBetweenObjects(byte: number, at: number): void {
+    if (SEPARATOR_BYTES.has(byte)) return;
     if (byte === BRACE && this.array !== 'closed') {
       this.start = { at, line: this.line };
       this.depth = 1;
@@ -75,14 +75,14 @@ export class JsonDocuments implements RecordSource {
   }
 
   /** Scans a byte inside an object. Returns true if it ends the object. */
-  private within(byte: number): boolean {
-    if (this.text === 'escaped') this.text = 'open';
-    else if (this.text === 'open') {
-      if (byte === BACKSLASH) this.text = 'escaped';
-      else if (byte === QUOTE) this.text = 'none';
-    } else if (byte === QUOTE) this.text = 'open';
-    else if (OPENING.has(byte)) this.depth++;
-    else if (CLOSING.has(byte)) return --this.depth === 0;
+  private scanInsideObject(byte: number): boolean {
+    if (this.stringState === 'escaped') this.stringState = 'open';
+    else if (this.stringState === 'open') {
+      if (byte === BACKSLASH) this.stringState = 'escaped';
+      else if (byte === QUOTE) this.stringState = 'none';
+    } else if (byte === QUOTE) this.stringState = 'open';
+    else if (OPENING_BRACKETS.has(byte)) this.depth++;
+    else if (CLOSING_BRACKETS.has(byte)) return --this.depth === 0;
     return false;
   }
 }

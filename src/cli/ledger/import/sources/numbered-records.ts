@@ -4,13 +4,13 @@
  */
 import { type InputRecord, type RecordSource } from '../input-records';
 
-const HEAD_BYTES = 8;
+const PREFIX_BYTES = 8;
 
-export function numbered(line: number, bytes: Buffer): Buffer {
-  const framed = Buffer.allocUnsafe(HEAD_BYTES + bytes.length);
+export function encodeNumberedRecord(line: number, bytes: Buffer): Buffer {
+  const framed = Buffer.allocUnsafe(PREFIX_BYTES + bytes.length);
   framed.writeUInt32LE(line, 0);
   framed.writeUInt32LE(bytes.length, 4);
-  bytes.copy(framed, HEAD_BYTES);
+  bytes.copy(framed, PREFIX_BYTES);
   return framed;
 }
 
@@ -21,11 +21,11 @@ export class NumberedRecords implements RecordSource {
     const bytes = this.rest.length === 0 ? part : Buffer.concat([this.rest, part]);
     const records: InputRecord[] = [];
     let at = 0;
-    while (at + HEAD_BYTES <= bytes.length) {
-      const end = at + HEAD_BYTES + bytes.readUInt32LE(at + 4);
+    while (at + PREFIX_BYTES <= bytes.length) {
+      const end = at + PREFIX_BYTES + bytes.readUInt32LE(at + 4);
       if (end > bytes.length) break;
       const raw = bytes.subarray(at, end);
-      records.push({ line: raw.readUInt32LE(0), bytes: raw.subarray(HEAD_BYTES), raw });
+      records.push({ line: raw.readUInt32LE(0), bytes: raw.subarray(PREFIX_BYTES), raw });
       at = end;
     }
     this.rest = bytes.subarray(at);

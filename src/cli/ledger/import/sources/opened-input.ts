@@ -16,7 +16,7 @@ import { writeSheetAsCsv, type WrittenSheet } from './workbook/sheet-as-csv';
 export async function withInput(
   { stdin, signal }: Terminal,
   file: string,
-  asked: string | undefined,
+  sheetName: string | undefined,
   use: (path: string, sheet: WrittenSheet | undefined, folder: string) => Promise<void>,
 ): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'ledger-import-'));
@@ -25,10 +25,10 @@ export async function withInput(
     if (file === '-') await pipeline(stdin, createWriteStream(path), { signal });
     if (await isZip(path)) {
       const csv = join(folder, 'sheet.csv');
-      const sheet = await writeSheetAsCsv(path, asked, csv, signal);
+      const sheet = await writeSheetAsCsv(path, sheetName, csv, signal);
       return await use(csv, sheet, folder);
     }
-    if (asked !== undefined) throw new UsageError(`--sheet: ${file} is not a workbook (.xlsx); omit the option`);
+    if (sheetName !== undefined) throw new UsageError(`--sheet: ${file} is not a workbook (.xlsx); omit the option`);
     await use(path, undefined, folder);
   } finally {
     rmSync(folder, { recursive: true });

@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { type ImportFile } from '../import-input';
 import { type InputRecord } from '../input-records';
-import { numbered } from './numbered-records';
+import { encodeNumberedRecord } from './numbered-records';
 
 interface Block {
   readonly position: number;
@@ -30,7 +30,7 @@ export async function withReversedRows(
     for await (const records of batches) {
       const rows: Buffer[] = [];
       for (const { line, bytes: text } of records) {
-        (line < headerLine || !hasHeader ? head : rows).push(numbered(line, text));
+        (line < headerLine || !hasHeader ? head : rows).push(encodeNumberedRecord(line, text));
         hasHeader ||= line >= headerLine;
       }
       const block = Buffer.concat(rows.reverse());

@@ -1,13 +1,13 @@
 /** Checks the rows of one account against the balances given in the statement. */
 import { type Decimal } from 'decimal.js';
-import { shown, ZERO } from './exact';
+import { formatDecimal, ZERO } from './exact';
 import { type StatementEntry } from './statement-reader';
 import { type SummaryKind } from './summary-labels';
 
 /** Maximum number of balances kept from above the first row. A real statement has only a few. */
 const MAX_DEFERRED = 100;
 
-interface Stated {
+interface StatedBalance {
   readonly line: number;
   readonly kind: SummaryKind;
   readonly value: Decimal;
@@ -21,24 +21,24 @@ export class BalanceCheck {
   /** The sum of the rows so far. */
   private sum = ZERO;
   private rows = 0;
-  private base: Decimal | undefined;
+  private impliedOpening: Decimal | undefined;
   /** Line of the most recent stated balance, and the sum of the rows at that point. */
   private anchor = { line: 0, sum: ZERO };
   /** Lines of the rows before the first running balance. They can only be verified if there is an opening balance. */
   private readonly unchecked = new Set<number>();
   private hasOpening = false;
-  private readonly deferred: Stated[] = [];
+  private readonly deferred: StatedBalance[] = [];
   /** The kinds of checks that were made. */
   readonly checks = new Set<string>();
 
   constructor(private readonly report: (line: number, message: string) => void) {}
 
   get opening(): Decimal | undefined {
-    return this.base;
+    return this.impliedOpening;
   }
 
   get closing(): Decimal | undefined {
-    return this.base?.plus(this.sum);
+    return this.impliedOpening?.plus(this.sum);
   }
 
   /** Returns whether a wrong amount on this line would have been detected. */
@@ -49,19 +49,19 @@ export class BalanceCheck {
   entry({ line, net, balance, isCounted }: StatementEntry): void {
     if (isCounted) this.sum = this.sum.plus(net);
     this.rows++;
-    if (this.base === undefined && this.unchecked.size < MAX_DEFERRED) this.unchecked.add(line);
+    if (this.impliedOpening === undefined && this.unchecked.size < MAX_DEFERRED) this.unchecked.add(line);
     if (balance) this.compare(line, balance, 'running balance');
   }
 
-  stated(stated: Stated): void {
+  stated(stated: StatedBalance): void {
     const { line, kind, value } = stated;
-    const fitsHere = this.closing?.equals(value) === true;
-    if (kind === 'opening' && !this.hasOpening && !fitsHere) {
+    const matchesCurrentBalance = this.closing?.equals(value) === true;
+    if (kind === 'opening' && !this.hasOpening && !matchesCurrentBalance) {
       // Some banks write the opening balance below the rows.
       this.hasOpening = true;
-      if (this.base) this.compare(line, value.plus(this.sum), 'opening and closing balance', stated);
-      else [this.base, this.anchor] = [value, { line, sum: ZERO }];
-    } else if (kind !== 'opening' && this.rows === 0 && this.deferred.length < MAX_DEFERRED && !fitsHere) {
+      if (this.impliedOpening) this.compare(line, value.plus(this.sum), 'opening and closing balance', stated);
+      else [this.impliedOpening, this.anchor] = [value, { line, sum: ZERO }];
+    } else if (kind !== 'opening' && this.rows === 0 && this.deferred.length < MAX_DEFERRED && !matchesCurrentBalance) {
       this.deferred.push(stated);
     } else {
       this.hasOpening ||= kind === 'opening' && this.rows === 0;
@@ -71,8 +71,8 @@ export class BalanceCheck {
 
   finish(): void {
     for (const { line, kind, value } of this.deferred) {
-      if (kind === 'balance' && this.base === undefined) continue;
-      if (kind === 'balance' && this.base?.equals(value)) {
+      if (kind === 'balance' && this.impliedOpening === undefined) continue;
+      if (kind === 'balance' && this.impliedOpening?.equals(value)) {
         this.hasOpening = true;
         this.checks.add('opening and closing balance');
       } else this.compare(line, value, 'opening and closing balance');
@@ -80,24 +80,27 @@ export class BalanceCheck {
   }
 
   /** @param opening the opening balance row, if `value` was computed from it */
-  private compare(line: number, value: Decimal, check: string, opening?: Stated): void {
-    const { base, sum, anchor } = this;
+  private compare(line: number, value: Decimal, check: string, opening?: StatedBalance): void {
+    const { impliedOpening, sum, anchor } = this;
     const implied = value.minus(sum);
-    this.base = implied;
+    this.impliedOpening = implied;
     this.anchor = { line, sum };
-    if (base === undefined) return;
+    if (impliedOpening === undefined) return;
     this.checks.add(check);
-    if (implied.equals(base)) return;
+    if (implied.equals(impliedOpening)) return;
     if (opening) {
-      return this.report(line, `the opening balance is ${shown(opening.value)}, but the rows need ${shown(base)}`);
+      return this.report(
+        line,
+        `the opening balance is ${formatDecimal(opening.value)}, but the rows need ${formatDecimal(impliedOpening)}`,
+      );
     }
-    const before = base.plus(anchor.sum);
+    const before = impliedOpening.plus(anchor.sum);
     const moved = sum.minus(anchor.sum);
-    const sums = `${shown(before)} in line ${anchor.line} and ${shown(moved)} since then make ${shown(base.plus(sum))}`;
+    const sums = `${formatDecimal(before)} in line ${anchor.line} and ${formatDecimal(moved)} since then make ${formatDecimal(impliedOpening.plus(sum))}`;
     const isMirrored = value.equals(before.minus(moved));
     const hint = isMirrored
       ? '. Either the direction is wrong, or the column has what you owe (--map owed=COLUMN)'
       : '';
-    this.report(line, `the balance is ${shown(value)}, but ${sums}${hint}`);
+    this.report(line, `the balance is ${formatDecimal(value)}, but ${sums}${hint}`);
   }
 }

@@ -30,9 +30,9 @@ export class ColumnSign {
       throw new UsageError(`import: every credit has a minus, as in line ${minus}: ${advice}`);
     }
     if (minus !== undefined && plus !== undefined) {
-      const what = `the ${this.field} has a minus in line ${minus} and none in line ${plus}`;
+      const problem = `the ${this.field} has a minus in line ${minus} and none in line ${plus}`;
       const net = this.field === 'fee' ? ', or name the column of the net amount with --map net=COLUMN' : '';
-      throw new UsageError(`import: ${what}: add --charges minus or plus, the sign of money that was taken${net}`);
+      throw new UsageError(`import: ${problem}: add --charges minus or plus, the sign of money that was taken${net}`);
     }
     this.sign = minus === undefined ? 'plus' : 'minus';
   }
@@ -40,7 +40,7 @@ export class ColumnSign {
   /**
    * Returns whether an amount with this sign is a refund, which flows in the opposite direction to the column's name.
    */
-  isReturn(isNegative: boolean): boolean {
+  isRefund(isNegative: boolean): boolean {
     return isNegative !== (this.sign === 'minus');
   }
 }

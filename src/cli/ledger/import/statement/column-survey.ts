@@ -6,7 +6,7 @@ import { type HeaderMapping } from '../column-mapping';
 import { type Sign } from './column-sign';
 import { signOf } from './row-amounts';
 import { type FieldTexts } from './statement-fields';
-import { type Direction, folded, type Status, type Vocabulary } from './words';
+import { type Direction, foldText, type Status, type Vocabulary } from './words';
 
 /** A column with more distinct values than this is treated as free text. */
 const MAX_WORDS = 40;
@@ -24,10 +24,10 @@ const FLAG_NAME =
 const POSTED_NAME = /^(?:is )?(?:posted|booked|completed|settled|gebucht)\??$/;
 const STATUS_NAME = /status|^(?:state|info|result|etat)$/;
 const FOREIGN_NAME = /orig|foreign|local|fremd|ursprung|exchange|source|target|merchant/;
-const NO = /^(?:|no?|false|0|nein|non|nee|-)$/;
+const FALSE_VALUE = /^(?:|no?|false|0|nein|non|nee|-)$/;
 
 /** An ambiguity in the file that the user must resolve with an option. */
-export interface Doubt {
+export interface Ambiguity {
   /** Lines that the column would affect. If the balances verify one of them and add up, the column is irrelevant. */
   readonly lines: readonly number[];
   readonly message: string;
@@ -37,8 +37,8 @@ export interface SurveyResult {
   /**
    * Fields that were mapped automatically because a column's content was unambiguous, with the 1-based column number.
    */
-  readonly adopted: ReadonlyMap<string, number>;
-  readonly doubts: readonly Doubt[];
+  readonly inferredColumns: ReadonlyMap<string, number>;
+  readonly ambiguities: readonly Ambiguity[];
 }
 
 interface Word {
@@ -72,7 +72,7 @@ export class ColumnSurvey {
   begin(header: HeaderMapping): void {
     this.header = header;
     this.columns = header.unusedColumns().map(({ index, title }) => {
-      return { index, title, name: folded(title), words: new Map(), isFreeText: false, numbers: [] };
+      return { index, title, name: foldText(title), words: new Map(), isFreeText: false, numbers: [] };
     });
   }
 
@@ -94,24 +94,24 @@ export class ColumnSurvey {
     }
   }
 
-  conclude(): SurveyResult {
+  finish(): SurveyResult {
     const { header } = this;
-    const adopted = new Map<string, number>();
-    const doubts: Doubt[] = [];
-    if (!header) return { adopted, doubts };
+    const inferredColumns = new Map<string, number>();
+    const ambiguities: Ambiguity[] = [];
+    if (!header) return { inferredColumns, ambiguities };
     if (header.has('amount') && !header.isDecided('direction') && !header.has('debit')) {
       const column = this.directionColumn();
-      if (column) adopted.set('direction', header.numberOf(column.index));
-      else doubts.push(...this.columns.flatMap((each) => this.directionDoubt(each) ?? []));
+      if (column) inferredColumns.set('direction', header.numberOf(column.index));
+      else ambiguities.push(...this.columns.flatMap((each) => this.directionAmbiguity(each) ?? []));
     }
     if (!header.isDecided('status')) {
-      const column = this.columns.find((each) => STATUS_NAME.test(each.name) && this.unbooked(each));
-      if (column) adopted.set('status', header.numberOf(column.index));
-      doubts.push(...this.columns.flatMap((each) => (each === column ? [] : (this.statusDoubt(each) ?? []))));
+      const column = this.columns.find((each) => STATUS_NAME.test(each.name) && this.findUnbookedStatus(each));
+      if (column) inferredColumns.set('status', header.numberOf(column.index));
+      ambiguities.push(...this.columns.flatMap((each) => (each === column ? [] : (this.statusAmbiguity(each) ?? []))));
     }
-    if (!header.isDecided('fee') && !header.has('net')) doubts.push(...this.feeDoubts());
-    if (!header.isDecided('currency')) doubts.push(...this.currencyDoubts());
-    return { adopted, doubts: [...doubts, ...this.halfPairDoubts(header)] };
+    if (!header.isDecided('fee') && !header.has('net')) ambiguities.push(...this.feeAmbiguities());
+    if (!header.isDecided('currency')) ambiguities.push(...this.currencyAmbiguities());
+    return { inferredColumns, ambiguities: [...ambiguities, ...this.missingColumnAmbiguities(header)] };
   }
 
   /** Returns the column that gives the direction of unsigned amounts, if it can be identified unambiguously. */
@@ -120,29 +120,29 @@ export class ColumnSurvey {
     const found = this.columns.filter(({ words, name, isFreeText }) => {
       const texts = [...words].filter(([, { signs }]) => signs.size > 0).map(([text]) => text);
       const meanings = texts.map((text) => this.directions.meaningOf(text));
-      if (texts.some((text) => this.directions.isOwn(text))) return true;
+      if (texts.some((text) => this.directions.isUserDefined(text))) return true;
       if (isFreeText || meanings.includes(undefined)) return false;
       if (DIRECTION_NAME.test(name)) return true;
       // If the column name gives no hint, a single value such as "D" or "Deposit" could mean anything.
       return new Set(meanings).size === 2 || (TYPE_NAME.test(name) && texts.every((text) => text.length > 1));
     });
-    const saysOut = found.filter(({ words }) => [...words.keys()].some((text) => this.isOut(text)));
-    if (saysOut.length > 0) return saysOut.length === 1 ? saysOut[0] : undefined;
-    const isDoubted = this.columns.some((column) => !found.includes(column) && this.directionDoubt(column));
-    return isDoubted ? undefined : found[0];
+    const outgoingColumns = found.filter(({ words }) => [...words.keys()].some((text) => this.isOut(text)));
+    if (outgoingColumns.length > 0) return outgoingColumns.length === 1 ? outgoingColumns[0] : undefined;
+    const isAmbiguous = this.columns.some((column) => !found.includes(column) && this.directionAmbiguity(column));
+    return isAmbiguous ? undefined : found[0];
   }
 
   private isOut(text: string): boolean {
     return this.directions.meaningOf(text) === 'out';
   }
 
-  private directionDoubt({ name, title, words, isFreeText }: Column): Doubt | undefined {
+  private directionAmbiguity({ name, title, words, isFreeText }: Column): Ambiguity | undefined {
     const positive = [...words].filter(([text, { signs }]) => text !== '' && signs.has('plus'));
     const isNamed = DIRECTION_NAME.test(name) || TYPE_NAME.test(name);
     if (this.hasMinus) {
-      const isOfDirections = !isFreeText && [...words.keys()].every((text) => this.directions.meaningOf(text));
+      const hasOnlyDirections = !isFreeText && [...words.keys()].every((text) => this.directions.meaningOf(text));
       const [text, word] = positive.find(([each]) => this.isOut(each)) ?? [];
-      if (!word || !(isOfDirections || DIRECTION_NAME.test(name))) return undefined;
+      if (!word || !(hasOnlyDirections || DIRECTION_NAME.test(name))) return undefined;
       const advice = `add --map 'direction=${title}' if that column decides, --map debit=COLUMN --charges plus if amounts without a minus went out, or --set direction= if the signs are right`;
       return { lines: word.lines, message: `column ${title} says ${text}, but the amount has no minus: ${advice}` };
     }
@@ -155,23 +155,23 @@ export class ColumnSurvey {
     return { lines: word.lines, message: `no amount has a minus, and column ${title} says ${text}: ${advice}` };
   }
 
-  private unbooked({ words }: Column): readonly [string, Word] | undefined {
+  private findUnbookedStatus({ words }: Column): readonly [string, Word] | undefined {
     return [...words].find(([text]) => ['pending', 'failed', 'skip'].includes(this.statuses.meaningOf(text) ?? ''));
   }
 
-  private statusDoubt(column: Column): Doubt | undefined {
+  private statusAmbiguity(column: Column): Ambiguity | undefined {
     const { name, title, words } = column;
     const entries = [...words];
-    let found = column.isFreeText ? undefined : this.unbooked(column);
-    if (FLAG_NAME.test(name)) found = entries.find(([text]) => !NO.test(folded(text)));
-    else if (POSTED_NAME.test(name)) found = entries.find(([text]) => NO.test(folded(text)));
+    let found = column.isFreeText ? undefined : this.findUnbookedStatus(column);
+    if (FLAG_NAME.test(name)) found = entries.find(([text]) => !FALSE_VALUE.test(foldText(text)));
+    else if (POSTED_NAME.test(name)) found = entries.find(([text]) => FALSE_VALUE.test(foldText(text)));
     if (!found) return undefined;
     const [text, { lines }] = found;
     const advice = `add --skip '${title}=${text}' to leave such rows out, or --set status= if all rows count`;
     return { lines, message: `column ${title} says ${JSON.stringify(text)}: ${advice}` };
   }
 
-  private feeDoubts(): Doubt[] {
+  private feeAmbiguities(): Ambiguity[] {
     return this.columns
       .filter(({ name, numbers }) => FEE_NAME.test(name) && numbers.length > 0)
       .map(({ title, numbers }) => {
@@ -180,7 +180,7 @@ export class ColumnSurvey {
       });
   }
 
-  private currencyDoubts(): Doubt[] {
+  private currencyAmbiguities(): Ambiguity[] {
     const codes = new Set(Intl.supportedValuesOf('currency'));
     return this.columns.flatMap(({ name, title, words }) => {
       const [first, second, ...others] = [...words].filter(([text]) => text !== '');
@@ -195,7 +195,7 @@ export class ColumnSurvey {
    * Reports a mapping that has only one of the debit and credit columns, which makes the rows of the other look as if
    * they moved no money.
    */
-  private halfPairDoubts(header: HeaderMapping): Doubt[] {
+  private missingColumnAmbiguities(header: HeaderMapping): Ambiguity[] {
     const missing = ['debit', 'credit'].find((field) => !header.isDecided(field));
     if (header.has('amount') || missing === undefined || this.zeroLine === undefined) return [];
     const advice = `add --map ${missing}=COLUMN, or --set ${missing}= if there is none`;

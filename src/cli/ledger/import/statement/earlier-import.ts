@@ -15,7 +15,7 @@ const LINES_PER_STEP = 1000;
  * The earlier file may have been longer than this one. It is assumed to end after this many lines without a transfer.
  */
 const MAX_GAP = 200;
-const NEAR_MICROS = 36 * 3_600_000_000;
+const MAX_TIME_DIFFERENCE_MICROS = 36 * 3_600_000_000;
 
 /** States of the transfer that a line of the earlier file created. */
 const UNCLAIMED = 1;
@@ -29,7 +29,7 @@ export interface EarlierMatcher {
    * @param requiresSameLine match only the same line number, because a file of refused rows lacks the other identical
    * rows
    */
-  idOf(transfer: Partial<NamedTransfer>, line: number, keepsLine: boolean): string | undefined;
+  idOf(transfer: Partial<NamedTransfer>, line: number, requiresSameLine: boolean): string | undefined;
 }
 
 export class EarlierImport {
@@ -87,11 +87,11 @@ export class EarlierImport {
     const occurrences = new SeenTexts();
     const lineOf = (key: string): number | undefined => this.lines.get(`${key}\n${occurrences.count(key)}`);
     return {
-      idOf: (transfer, line, keepsLine) => {
+      idOf: (transfer, line, requiresSameLine) => {
         const { metadata } = transfer;
         // Also try without the description, because the earlier import may not have mapped that column.
         const found = lineOf(keyOf(transfer, metadata)) ?? (metadata ? lineOf(keyOf(transfer, undefined)) : undefined);
-        if (found === undefined || (keepsLine && found !== line)) {
+        if (found === undefined || (requiresSameLine && found !== line)) {
           return this.states[line] === CONFLICT ? lineId(this.namespace, line) : undefined;
         }
         this.setState(found, CLAIMED);
@@ -105,12 +105,14 @@ export class EarlierImport {
    * the wrong direction, keeps its line-based id. The ledger then refuses the row instead of paying it a second time.
    */
   async markConflicts(rows: readonly ImportRow[]): Promise<void> {
-    const open = rows.filter(({ line, origin }) => origin?.hasContentId === true && this.states[line] === UNCLAIMED);
+    const unmatched = rows.filter(
+      ({ line, origin }) => origin?.hasContentId === true && this.states[line] === UNCLAIMED,
+    );
     const views = await lookUp(
       this.client,
-      open.map(({ line }) => lineId(this.namespace, line)),
+      unmatched.map(({ line }) => lineId(this.namespace, line)),
     );
-    for (const [i, { line, transfer }] of open.entries()) {
+    for (const [i, { line, transfer }] of unmatched.entries()) {
       const view = views[i];
       if (view && transfer && resembles(view, transfer)) this.setState(line, CONFLICT);
     }
@@ -137,5 +139,8 @@ function keyOf(transfer: Content, metadata: Uint8Array | undefined): string {
 
 function resembles(view: TransferView, { amount = '0', effectiveTime }: NamedTransfer): boolean {
   if (view.effectiveTime === 0 || effectiveTime === undefined) return true;
-  return Math.abs(view.effectiveTime - effectiveTime) <= NEAR_MICROS || new Exact(view.amount || 0).equals(amount);
+  return (
+    Math.abs(view.effectiveTime - effectiveTime) <= MAX_TIME_DIFFERENCE_MICROS ||
+    new Exact(view.amount || 0).equals(amount)
+  );
 }

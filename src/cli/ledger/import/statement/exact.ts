@@ -8,11 +8,11 @@ export const Exact = Decimal.clone({ precision: 80, toExpNeg: -100, toExpPos: 10
 export const ZERO: Decimal = new Exact(0);
 
 /** Reads a plain decimal with an optional minus. Returns undefined for any other text. */
-export function exactOf(text: string): Decimal | undefined {
+export function parseExact(text: string): Decimal | undefined {
   return text.length <= 64 && /^-?\d+(?:\.\d+)?$/.test(text) ? new Exact(text) : undefined;
 }
 
 /** Formats an amount for display, with at least two decimal places. */
-export function shown(amount: Decimal): string {
+export function formatDecimal(amount: Decimal): string {
   return (amount.isZero() ? ZERO : amount).toFixed(Math.max(2, amount.decimalPlaces()));
 }

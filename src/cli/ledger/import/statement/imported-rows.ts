@@ -4,36 +4,41 @@ import { normaliseName } from '../../../../ledger/commands/identifiers';
 import { type ImportRow, type NamedTransfer } from '../import-row';
 import { type Unit } from '../input-chunks';
 import { knownIds, lookUp } from '../known-ids';
-import { type RowResult, type RowTaker, transfersOf } from '../row-sender';
+import { type RowResult, type RowSink, transfersOf } from '../row-sender';
 import { Exact } from './exact';
 import { scopedId } from './statement-ids';
 import { feeOf } from './statement-reader';
 
-type Verdict = 'new' | 'paid' | 'foreign';
+type RowState = 'new' | 'paid' | 'foreign';
 
 /**
  * Forwards only the rows that have not been paid yet. A row whose description has changed still counts as paid, because
  * banks edit descriptions.
  */
-export class ImportedRows implements RowTaker {
+export class ImportedRows implements RowSink {
   constructor(
     private readonly client: LedgerClient,
-    private readonly next: RowTaker,
+    private readonly next: RowSink,
   ) {}
 
-  async take(units: readonly Unit[], isAll: boolean): Promise<RowResult[]> {
+  async submit(units: readonly Unit[], isWholeInput: boolean): Promise<RowResult[]> {
     const single = units.flatMap(({ rows }) => (rows.length === 1 ? rows : [])).filter(({ transfer }) => transfer);
-    const verdicts = await this.verdicts(single);
-    const scoped = new Map(single.filter((row) => verdicts.get(row) === 'foreign').map((row) => [row, rescoped(row)]));
-    const ofScoped = await this.verdicts([...scoped.values()]);
+    const states = await this.states(single);
+    const scoped = new Map(
+      single.filter((row) => states.get(row) === 'foreign').map((row) => [row, withScopedId(row)]),
+    );
+    const scopedStates = await this.states([...scoped.values()]);
     const planned = units.map((unit) => {
       const [row] = unit.rows as [ImportRow];
       const other = scoped.get(row);
-      if (!other) return { unit, isPaid: verdicts.get(row) === 'paid' };
-      return { unit: { transaction: other.transaction ?? '', rows: [other] }, isPaid: ofScoped.get(other) === 'paid' };
+      if (!other) return { unit, isPaid: states.get(row) === 'paid' };
+      return {
+        unit: { transaction: other.transaction ?? '', rows: [other] },
+        isPaid: scopedStates.get(other) === 'paid',
+      };
     });
     const unpaid = planned.filter(({ isPaid }) => !isPaid).map(({ unit }) => unit);
-    const results = await this.next.take(unpaid, isAll);
+    const results = await this.next.submit(unpaid, isWholeInput);
     let next = 0;
     return planned.flatMap(({ unit, isPaid }) =>
       isPaid
@@ -42,20 +47,20 @@ export class ImportedRows implements RowTaker {
     );
   }
 
-  private async verdicts(rows: readonly ImportRow[]): Promise<ReadonlyMap<ImportRow, Verdict>> {
+  private async states(rows: readonly ImportRow[]): Promise<ReadonlyMap<ImportRow, RowState>> {
     const known = await this.known(rows.flatMap(transfersOf));
     const differing = [...known].filter(([, state]) => state === 'different').map(([id]) => id);
     const found = await lookUp(this.client, differing);
     const views = new Map(differing.map((id, i) => [id, found[i]]));
     const isPaid = (transfer: NamedTransfer): boolean =>
       known.get(transfer.id) === 'done' || isSamePayment(views.get(transfer.id), transfer);
-    const verdictOf = (row: ImportRow): Verdict => {
+    const stateOf = (row: ImportRow): RowState => {
       if (transfersOf(row).every(isPaid)) return 'paid';
       const { transfer, origin } = row;
       if (!transfer || !origin?.hasBankId || !views.has(transfer.id)) return 'new';
       return isForeign(views.get(transfer.id), transfer, origin.own) ? 'foreign' : 'new';
     };
-    return new Map(rows.map((row) => [row, verdictOf(row)]));
+    return new Map(rows.map((row) => [row, stateOf(row)]));
   }
 
   private async known(transfers: readonly NamedTransfer[]): ReturnType<typeof knownIds> {
@@ -95,7 +100,7 @@ function isForeign(view: TransferView | undefined, transfer: NamedTransfer, own:
   return !hasSameAmountAndTime(view, transfer) || !view.metadata.equals(transfer.metadata ?? Buffer.alloc(0));
 }
 
-function rescoped(row: ImportRow): ImportRow {
+function withScopedId(row: ImportRow): ImportRow {
   const { transfer, fee, origin, transaction } = row;
   if (!transfer || !origin) return row;
   const payment = { ...transfer, id: scopedId(origin.own.normalize('NFC'), transfer.id) };

@@ -3,8 +3,8 @@ import { type BalanceView, type LedgerClient } from '../../../../client';
 import { UsageError } from '../../terminal';
 import { type ImportRow, type NamedTransfer } from '../import-row';
 import { type Unit } from '../input-chunks';
-import { type RowResult, type RowTaker } from '../row-sender';
-import { shown } from './exact';
+import { type RowResult, type RowSink } from '../row-sender';
+import { formatDecimal } from './exact';
 import { type AccountFigures } from './statement-audit';
 import { openingId } from './statement-ids';
 import { balancesOf } from './statement-report';
@@ -23,18 +23,18 @@ export async function openingRows(
   if (source !== undefined && figures.length > 0 && figures.every(({ opening }) => opening === undefined)) {
     throw new UsageError('--opening-balance: the file states no balance from which the opening balance follows');
   }
-  const asked = figures.filter(({ openingRow }) => source !== undefined || openingRow !== undefined);
-  const balances = await balancesOf(client, asked);
-  return asked.flatMap((figure) => {
+  const candidates = figures.filter(({ openingRow }) => source !== undefined || openingRow !== undefined);
+  const balances = await balancesOf(client, candidates);
+  return candidates.flatMap((figure) => {
     const { account, opening, openingRow } = figure;
     const balance = balances.get(account);
     const isEmpty = !balance || !/[1-9]/.test(balance.debitsPosted + balance.creditsPosted);
-    const isMissing = isEmpty || (source !== undefined && hasOnlyTheRows(balance, figure));
+    const isMissing = isEmpty || (source !== undefined && wasImportedWithoutOpening(balance, figure));
     if (!opening || opening.isZero() || !isMissing) return [];
     if (source === undefined) {
       const advice = 'add --opening-balance ACCOUNT to book it from that account, or --opening-balance none';
       throw new UsageError(
-        `import: line ${openingRow} opens with ${shown(opening)}, but ${account} is empty: ${advice}`,
+        `import: line ${openingRow} opens with ${formatDecimal(opening)}, but ${account} is empty: ${advice}`,
       );
     }
     const { ledger, effectiveTime } = firstTransferOf(account) ?? {};
@@ -54,21 +54,21 @@ export async function openingRows(
 }
 
 /** Returns whether the statement was already imported into an empty account, but without its opening balance. */
-function hasOnlyTheRows(balance: BalanceView, { moneyIn, moneyOut, opening }: AccountFigures): boolean {
+function wasImportedWithoutOpening(balance: BalanceView, { moneyIn, moneyOut, opening }: AccountFigures): boolean {
   const { creditsPosted, debitsPosted, posted } = balance;
   return moneyIn.equals(creditsPosted) && moneyOut.equals(debitsPosted) && opening?.equals(posted) === false;
 }
 
 /** Inserts the opening balance transfers before the first rows. */
-export class WithOpeningRows implements RowTaker {
+export class WithOpeningRows implements RowSink {
   constructor(
     private openings: readonly ImportRow[],
-    private readonly next: RowTaker,
+    private readonly next: RowSink,
   ) {}
 
-  take(units: readonly Unit[], isAll: boolean): Promise<RowResult[]> {
+  submit(units: readonly Unit[], isWholeInput: boolean): Promise<RowResult[]> {
     const first = this.openings.map((row) => ({ transaction: '', rows: [row] }));
     this.openings = [];
-    return this.next.take([...first, ...units], isAll);
+    return this.next.submit([...first, ...units], isWholeInput);
   }
 }

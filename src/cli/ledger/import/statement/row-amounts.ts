@@ -1,10 +1,10 @@
 /** Parses the amounts in a statement row, from the point of view of the statement's account. */
 import { type Decimal } from 'decimal.js';
 import { type AmountFormat, currencyCode, splitSign } from '../amount-format';
-import { RowFault } from '../row-values';
+import { RowError } from '../row-values';
 import { UsageError } from '../../terminal';
 import { ColumnSign, type Sign } from './column-sign';
-import { exactOf, shown, ZERO } from './exact';
+import { parseExact, formatDecimal, ZERO } from './exact';
 import { type FieldTexts, MONEY_FIELDS } from './statement-fields';
 import { type Direction, type Vocabulary } from './words';
 
@@ -88,19 +88,19 @@ export class StatementAmounts {
     for (const column of [this.debits, this.credits, this.fees]) column.decide();
     const { marked, negative, bare } = this.first;
     if (marked === undefined || bare === undefined || negative !== undefined) return;
-    const what = `the amount is marked as a credit in line ${marked} and has no mark in line ${bare}`;
-    throw new UsageError(`import: ${what}: add --set direction=out if amounts without a mark went out`);
+    const problem = `the amount is marked as a credit in line ${marked} and has no mark in line ${bare}`;
+    throw new UsageError(`import: ${problem}: add --set direction=out if amounts without a mark went out`);
   }
 
   /** Parses the amounts of a row. Throws RowError. */
   read(texts: FieldTexts): RowAmounts {
     const [amount, debit, credit, fee, net] = MONEY_FIELDS.map((field) => this.figure(field, texts.get(field)));
     const currencies = [amount, debit, credit, fee, net].flatMap((figure) => figure?.currency ?? []);
-    if (new Set(currencies.map(currencyCode)).size > 1) throw new RowFault('the amounts are in different currencies');
-    const gross = this.grossOf(amount, this.ofColumns(debit, credit), texts.get('direction'));
+    if (new Set(currencies.map(currencyCode)).size > 1) throw new RowError('the amounts are in different currencies');
+    const gross = this.grossOf(amount, this.debitCreditAmount(debit, credit), texts.get('direction'));
     const isUnsigned = amount !== undefined && gross.isNegative() && !amount.value.isNegative();
-    const taken = this.feeOf(gross, fee?.value, isUnsigned ? net?.value.abs().negated() : net?.value);
-    return { gross, fee: taken, net: gross.minus(taken), currency: currencies[0] };
+    const chargedFee = this.feeOf(gross, fee?.value, isUnsigned ? net?.value.abs().negated() : net?.value);
+    return { gross, fee: chargedFee, net: gross.minus(chargedFee), currency: currencies[0] };
   }
 
   /** Parses the running balance of a row. Throws RowError. */
@@ -118,7 +118,7 @@ export class StatementAmounts {
   private parse(text: string): Figure | undefined {
     const { number, marker } = splitMarker(text);
     const { text: plain, currency } = this.format.readSigned(number);
-    const value = exactOf(plain);
+    const value = parseExact(plain);
     if (value === undefined || (marker === 'in' && value.lt(0))) return undefined;
     return { value: marker === 'out' ? value.abs().negated() : value, marker, currency };
   }
@@ -129,49 +129,55 @@ export class StatementAmounts {
     const figure = this.parse(text);
     if (figure) return figure;
     const advice = field === 'balance' ? '; --set balance= leaves the column out' : '';
-    throw new RowFault(`${field} ${JSON.stringify(text)} is not an amount${advice}`);
+    throw new RowError(`${field} ${JSON.stringify(text)} is not an amount${advice}`);
   }
 
-  private ofColumns(debit: Figure | undefined, credit: Figure | undefined): Decimal | undefined {
+  private debitCreditAmount(debit: Figure | undefined, credit: Figure | undefined): Decimal | undefined {
     if (!debit && !credit) return undefined;
     if (debit?.value.isZero() === false && credit?.value.isZero() === false) {
-      throw new RowFault('debit and credit both have an amount');
+      throw new RowError('debit and credit both have an amount');
     }
-    const received = credit?.marker ? credit.value : usual(credit?.value, this.credits);
-    return debit?.marker ? received.plus(debit.value) : received.minus(usual(debit?.value, this.debits));
+    const received = credit?.marker ? credit.value : normalizeSign(credit?.value, this.credits);
+    return debit?.marker ? received.plus(debit.value) : received.minus(normalizeSign(debit?.value, this.debits));
   }
 
-  private grossOf(amount: Figure | undefined, ofColumns: Decimal | undefined, word: string | undefined): Decimal {
+  private grossOf(
+    amount: Figure | undefined,
+    debitCreditAmount: Decimal | undefined,
+    word: string | undefined,
+  ): Decimal {
     if (!amount) {
-      if (ofColumns === undefined) throw new RowFault('amount is missing');
-      return ofColumns;
+      if (debitCreditAmount === undefined) throw new RowError('amount is missing');
+      return debitCreditAmount;
     }
     const { value, marker } = amount;
-    if (ofColumns !== undefined) {
-      if (value.equals(ofColumns) || value.equals(ofColumns.abs())) return ofColumns;
-      const what = `the amount is ${shown(value)}, but debit and credit say ${shown(ofColumns)}`;
-      throw new RowFault(`${what}; --map amount=COLUMN or --map debit=COLUMN selects the one to use`);
+    if (debitCreditAmount !== undefined) {
+      if (value.equals(debitCreditAmount) || value.equals(debitCreditAmount.abs())) return debitCreditAmount;
+      const problem = `the amount is ${formatDecimal(value)}, but debit and credit say ${formatDecimal(debitCreditAmount)}`;
+      throw new RowError(`${problem}; --map amount=COLUMN or --map debit=COLUMN selects the one to use`);
     }
     if (word === undefined || marker !== undefined || value.isZero()) return value;
     const direction = this.directions.meaningOf(word);
     if (direction === undefined) {
-      throw new RowFault(`the direction ${JSON.stringify(word)} is unknown; add --direction '${word}=in' or =out`);
+      throw new RowError(`the direction ${JSON.stringify(word)} is unknown; add --direction '${word}=in' or =out`);
     }
-    if (direction === 'in' && value.isNegative()) throw new RowFault('amount is negative, but the direction is in');
+    if (direction === 'in' && value.isNegative()) throw new RowError('amount is negative, but the direction is in');
     return direction === 'in' ? value : value.abs().negated();
   }
 
   /** Returns the fee. If the row has a net amount, that determines whether the fee was charged or refunded. */
   private feeOf(gross: Decimal, fee: Decimal | undefined, net: Decimal | undefined): Decimal {
-    if (net === undefined) return usual(fee, this.fees);
+    if (net === undefined) return normalizeSign(fee, this.fees);
     const difference = gross.minus(net);
     if (fee === undefined || fee.abs().equals(difference.abs())) return difference;
-    throw new RowFault(`net is ${shown(net)}, but the amount is ${shown(gross)} and the fee ${shown(fee)}`);
+    throw new RowError(
+      `net is ${formatDecimal(net)}, but the amount is ${formatDecimal(gross)} and the fee ${formatDecimal(fee)}`,
+    );
   }
 }
 
 /** Normalizes the sign: the result is positive if the money moved in the direction that the column's name indicates. */
-function usual(amount: Decimal | undefined, column: ColumnSign): Decimal {
+function normalizeSign(amount: Decimal | undefined, column: ColumnSign): Decimal {
   if (amount === undefined) return ZERO;
-  return column.isReturn(amount.isNegative()) ? amount.abs().negated() : amount.abs();
+  return column.isRefund(amount.isNegative()) ? amount.abs().negated() : amount.abs();
 }

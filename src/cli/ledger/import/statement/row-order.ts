@@ -8,7 +8,7 @@ import { type SummaryRow } from './summary-rows';
 export const ROW_ORDERS = ['oldest-first', 'newest-first'] as const;
 
 /** The last row of an account that had a running balance, and the sum of the rows after it. */
-interface Link {
+interface BalanceAnchor {
   readonly balance: Decimal;
   readonly net: Decimal;
   between: Decimal;
@@ -16,11 +16,11 @@ interface Link {
 
 /** Infers the row order from the running balances, or from the dates if there are none. */
 export class RowOrder implements StatementObserver {
-  readonly isAlone = true;
-  private readonly links = new Map<string, Link>();
+  readonly isObserveOnly = true;
+  private readonly anchors = new Map<string, BalanceAnchor>();
   /** Number of consecutive row pairs that suggest oldest-first order, minus the number that suggest newest-first. */
-  private byBalances = 0;
-  private byDates = 0;
+  private balanceVotes = 0;
+  private dateVotes = 0;
   /**
    * Number of opening balances. Several statements in one file are in date order regardless of the order within each,
    * so dates are then not used.
@@ -31,22 +31,22 @@ export class RowOrder implements StatementObserver {
   constructor(private readonly dates: DateFormat) {}
 
   get isNewestFirst(): boolean {
-    return (this.byBalances || (this.openings > 1 ? 0 : this.byDates)) < 0;
+    return (this.balanceVotes || (this.openings > 1 ? 0 : this.dateVotes)) < 0;
   }
 
   entry({ account, net, balance, isCounted, texts }: StatementEntry): void {
     this.date(texts.get('effective_time'));
-    const link = this.links.get(account);
+    const anchor = this.anchors.get(account);
     if (balance === undefined) {
-      if (link && isCounted) link.between = link.between.plus(net);
+      if (anchor && isCounted) anchor.between = anchor.between.plus(net);
       return;
     }
-    if (link) {
-      const change = balance.minus(link.balance);
-      if (change.equals(link.between.plus(net))) this.byBalances++;
-      if (change.negated().equals(link.between.plus(link.net))) this.byBalances--;
+    if (anchor) {
+      const change = balance.minus(anchor.balance);
+      if (change.equals(anchor.between.plus(net))) this.balanceVotes++;
+      if (change.negated().equals(anchor.between.plus(anchor.net))) this.balanceVotes--;
     }
-    this.links.set(account, { balance, net, between: ZERO });
+    this.anchors.set(account, { balance, net, between: ZERO });
   }
 
   summary({ kind }: SummaryRow): void {
@@ -57,7 +57,7 @@ export class RowOrder implements StatementObserver {
     if (text === undefined || text === this.last?.text) return;
     const time = this.dates.read(text);
     if (typeof time === 'string') return;
-    if (this.last) this.byDates += Math.sign(time - this.last.time);
+    if (this.last) this.dateVotes += Math.sign(time - this.last.time);
     this.last = { text, time };
   }
 }

@@ -1,7 +1,7 @@
 /** Decides whether a row of a statement has moved money. */
 import { type Decimal } from 'decimal.js';
 import { type FieldTexts } from './statement-fields';
-import { folded, type Status, type Vocabulary } from './words';
+import { foldText, type Status, type Vocabulary } from './words';
 
 export interface StatusEvidence {
   readonly texts: FieldTexts;
@@ -24,12 +24,12 @@ export function isInBalance({ net, balance, before }: StatusEvidence): boolean |
 export function isBooked(evidence: StatusEvidence, statuses: Vocabulary<Status>): boolean | undefined {
   const { texts, balance, hasBalances, net } = evidence;
   const impact = texts.get('balance_impact');
-  if (impact !== undefined) return !/^(?:memo|promemoria|nota|none|no)\b/.test(folded(impact));
+  if (impact !== undefined) return !/^(?:memo|promemoria|nota|none|no)\b/.test(foldText(impact));
   const word = texts.get('status');
   const status = word === undefined ? 'booked' : statuses.meaningOf(word);
   if (status === 'booked' || status === 'take' || net.isZero()) return true;
-  const shown = isInBalance(evidence);
-  if (shown !== undefined) return shown;
+  const isIncluded = isInBalance(evidence);
+  if (isIncluded !== undefined) return isIncluded;
   if (status === 'failed' || status === 'skip') return false;
   // Banks leave the balance empty until they book a row.
   return status === 'pending' && hasBalances && balance === undefined ? false : undefined;

@@ -1,10 +1,10 @@
 /** Checks that a statement is internally consistent, and sums up the money it moves. */
 import { type Decimal } from 'decimal.js';
 import { UsageError } from '../../terminal';
-import { type Mistakes } from '../mistakes';
+import { type ValidationErrors } from '../mistakes';
 import { BalanceCheck } from './balance-check';
-import { type Doubt } from './column-survey';
-import { shown, ZERO } from './exact';
+import { type Ambiguity } from './column-survey';
+import { formatDecimal, ZERO } from './exact';
 import { type StatementEntry, type StatementObserver } from './statement-reader';
 import { labelOf } from './summary-labels';
 import { type SummaryRow } from './summary-rows';
@@ -27,7 +27,7 @@ export interface AccountFigures {
   readonly openingRow: number | undefined;
 }
 
-class Book {
+class AccountAudit {
   readonly sums = new Sums();
   moneyIn = ZERO;
   moneyOut = ZERO;
@@ -40,7 +40,7 @@ class Book {
 }
 
 /** Counts rows and remembers the first few line numbers. */
-class Lines {
+class LineList {
   private count = 0;
   private readonly first: number[] = [];
 
@@ -48,29 +48,29 @@ class Lines {
     if (this.count++ < MAX_NAMED_LINES) this.first.push(line);
   }
 
-  note(what: string): string[] {
+  note(description: string): string[] {
     const more = this.count > this.first.length ? ` and ${this.count - this.first.length} more` : '';
     const lines = this.first.sort((a, b) => a - b).join(', ');
-    return this.count === 0 ? [] : [`${what}: line${this.count > 1 ? 's' : ''} ${lines}${more}`];
+    return this.count === 0 ? [] : [`${description}: line${this.count > 1 ? 's' : ''} ${lines}${more}`];
   }
 }
 
 export class StatementAudit implements StatementObserver {
-  private readonly books = new Map<string, Book>();
+  private readonly accountAudits = new Map<string, AccountAudit>();
   private readonly firstRows = new Map<string, StatementEntry>();
   private readonly totals: TotalCheck;
-  private current: Book | undefined;
+  private current: AccountAudit | undefined;
   /** Balances above the first row that name no account. */
   private readonly unassigned: SummaryRow[] = [];
-  private readonly summaries = new Lines();
-  private readonly unbooked = new Lines();
-  private readonly filtered = new Lines();
+  private readonly summaries = new LineList();
+  private readonly unbooked = new LineList();
+  private readonly filtered = new LineList();
   private hasNet = false;
   private isConsistent = true;
 
   /** @param checksSums whether to report mismatches. False with `--ignore-balances` and for a file of refused rows. */
   constructor(
-    private readonly mistakes: Mistakes,
+    private readonly errors: ValidationErrors,
     private readonly checksSums: boolean,
   ) {
     this.totals = new TotalCheck((line, message) => this.mismatch(line, message));
@@ -78,19 +78,19 @@ export class StatementAudit implements StatementObserver {
 
   entry(entry: StatementEntry): void {
     const { line, net, omission, isCounted, texts } = entry;
-    const book = this.bookOf(entry.account);
-    for (const summary of this.unassigned.splice(0)) this.stated(book, summary);
+    const audit = this.auditFor(entry.account);
+    for (const summary of this.unassigned.splice(0)) this.addStatedBalance(audit, summary);
     this.hasNet ||= texts.has('net');
-    if (omission === undefined) this.take(book, entry);
+    if (omission === undefined) this.addImportedRow(audit, entry);
     else if (!isCounted) this.unbooked.add(line);
     else if (!net.isZero()) {
-      book.isPartial = true;
+      audit.isPartial = true;
       this.filtered.add(line);
-      const why = `its status is ${texts.get('status')}, but the balance counts it`;
-      if (omission === 'by-status') this.mismatch(line, `the options leave the row out because ${why}`);
+      const reason = `its status is ${texts.get('status')}, but the balance counts it`;
+      if (omission === 'by-status') this.mismatch(line, `the options leave the row out because ${reason}`);
     }
-    book.balances.entry(entry);
-    if (isCounted) book.sums.add(entry);
+    audit.balances.entry(entry);
+    if (isCounted) audit.sums.add(entry);
     this.totals.entry(entry);
   }
 
@@ -100,26 +100,26 @@ export class StatementAudit implements StatementObserver {
     if (!account?.includes('\n')) this.summaries.add(line);
     if (kind.startsWith('total')) return this.totals.total(summary);
     if (summary.balance === undefined) return;
-    const book = account === undefined ? this.current : this.bookOf(account);
-    if (book) this.stated(book, summary);
+    const audit = account === undefined ? this.current : this.auditFor(account);
+    if (audit) this.addStatedBalance(audit, summary);
     else if (this.unassigned.length < MAX_UNASSIGNED) this.unassigned.push(summary);
   }
 
   /** Runs the checks that need all rows. Throws a UsageError for an ambiguity that the balances don't resolve. */
-  finish(doubts: readonly Doubt[]): void {
-    const books = [...this.books.values()];
-    for (const { balances } of books) balances.finish();
-    this.totals.finish(books.map(({ sums }) => sums));
+  finish(ambiguities: readonly Ambiguity[]): void {
+    const accountAudits = [...this.accountAudits.values()];
+    for (const { balances } of accountAudits) balances.finish();
+    this.totals.finish(accountAudits.map(({ sums }) => sums));
     const isCovered = (line: number): boolean =>
-      books.every(({ balances, first }) => first === undefined || balances.covers(line));
-    const open = doubts.find(({ lines }) => !this.isConsistent || !lines.some(isCovered));
-    if (open) throw new UsageError(`import: line ${open.lines[0]}: ${open.message}`);
+      accountAudits.every(({ balances, first }) => first === undefined || balances.covers(line));
+    const unresolved = ambiguities.find(({ lines }) => !this.isConsistent || !lines.some(isCovered));
+    if (unresolved) throw new UsageError(`import: line ${unresolved.lines[0]}: ${unresolved.message}`);
   }
 
   get figures(): AccountFigures[] {
     const isChecked = this.checksSums && this.isConsistent;
     const shared = [...(this.totals.isUsed ? ['totals'] : [])];
-    return [...this.books.values()].flatMap(({ first, moneyIn, moneyOut, balances, isPartial, openingRow }) => {
+    return [...this.accountAudits.values()].flatMap(({ first, moneyIn, moneyOut, balances, isPartial, openingRow }) => {
       if (!first) return [];
       const checks = [...(isChecked ? [...balances.checks, ...shared] : []), ...(this.hasNet ? ['net amounts'] : [])];
       const opening = isChecked ? balances.opening : undefined;
@@ -138,28 +138,28 @@ export class StatementAudit implements StatementObserver {
 
   private mismatch(line: number, message: string): void {
     this.isConsistent = false;
-    if (this.checksSums) this.mistakes.noteMismatch(line, message);
+    if (this.checksSums) this.errors.addMismatch(line, message);
   }
 
-  private stated(book: Book, { line, kind, balance, looksLikePayment }: SummaryRow): void {
-    if (kind === 'opening' && looksLikePayment) book.openingRow ??= line;
-    if (balance) book.balances.stated({ line, kind, value: balance });
+  private addStatedBalance(audit: AccountAudit, { line, kind, balance, looksLikePayment }: SummaryRow): void {
+    if (kind === 'opening' && looksLikePayment) audit.openingRow ??= line;
+    if (balance) audit.balances.stated({ line, kind, value: balance });
   }
 
-  private take(book: Book, entry: StatementEntry): void {
+  private addImportedRow(audit: AccountAudit, entry: StatementEntry): void {
     const { line, gross, fee, own, texts } = entry;
     for (const amount of fee.isZero() ? [gross] : [gross, fee.negated()]) {
-      if (amount.isNegative()) book.moneyOut = book.moneyOut.minus(amount);
-      else book.moneyIn = book.moneyIn.plus(amount);
+      if (amount.isNegative()) audit.moneyOut = audit.moneyOut.minus(amount);
+      else audit.moneyIn = audit.moneyIn.plus(amount);
     }
-    book.first ??= entry;
+    audit.first ??= entry;
     if (!this.firstRows.has(own)) this.firstRows.set(own, entry);
     this.checkSameAccount(this.firstRows.get(own) ?? entry, entry);
     const { sums } = this.totals;
     const label = labelOf(texts.get('metadata_text') ?? '');
-    if (label?.isWhole && sums.rows > 0 && !gross.isZero() && gross.equals(sums.gross) && !entry.balance) {
+    if (label?.isWholeCell && sums.rows > 0 && !gross.isZero() && gross.equals(sums.gross) && !entry.balance) {
       const advice = `add --skip 'metadata_text=${texts.get('metadata_text')}' if it is not a payment`;
-      this.mismatch(line, `${shown(gross)} is the sum of the rows before it; ${advice}`);
+      this.mismatch(line, `${formatDecimal(gross)} is the sum of the rows before it; ${advice}`);
     }
   }
 
@@ -171,20 +171,20 @@ export class StatementAudit implements StatementObserver {
       const [before, now] = [first, entry].map(({ texts }) => texts.get(field)?.toUpperCase());
       if (before === undefined || now === undefined || before === now) continue;
       const advice = `add --own-account '${entry.own}:{${column}}' or --only '${column}=${now}'`;
-      this.mistakes.note(entry.line, `the row belongs to ${now}, but line ${first.line} belongs to ${before}; ${advice}`);
+      this.errors.add(entry.line, `the row belongs to ${now}, but line ${first.line} belongs to ${before}; ${advice}`);
       this.firstRows.set(entry.own, entry);
     }
   }
 
-  private bookOf(account: string): Book {
-    let book = this.books.get(account);
-    if (!book) {
-      if (this.books.size >= MAX_ACCOUNTS) {
+  private auditFor(account: string): AccountAudit {
+    let audit = this.accountAudits.get(account);
+    if (!audit) {
+      if (this.accountAudits.size >= MAX_ACCOUNTS) {
         throw new UsageError(`import: the statement covers more than ${MAX_ACCOUNTS} accounts; split the file`);
       }
-      book = new Book(new BalanceCheck((line, message) => this.mismatch(line, message)));
-      this.books.set(account, book);
+      audit = new AccountAudit(new BalanceCheck((line, message) => this.mismatch(line, message)));
+      this.accountAudits.set(account, audit);
     }
-    return (this.current = book);
+    return (this.current = audit);
   }
 }

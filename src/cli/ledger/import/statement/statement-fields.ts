@@ -1,7 +1,7 @@
 /** The fields that only statements have, and the column names that are recognized for them in every statement. */
 import { currencyCode } from '../amount-format';
 import { columnName, type MappingRules } from '../column-mapping';
-import { type Columns, text, word } from '../row-values';
+import { type Columns, text, trimmedText } from '../row-values';
 
 /** The text of each field in a row. Blank fields are omitted. */
 export type FieldTexts = ReadonlyMap<string, string>;
@@ -21,10 +21,10 @@ export const STATEMENT_COLUMNS: Columns = new Map([
   ['currency', ['currency', (value: unknown) => currencyCode(text(value))]],
   ...[...INTERPRETED_FIELDS]
     .filter((field) => field !== 'amount' && field !== 'transaction')
-    .map((field) => [field, [field, word]] as const),
+    .map((field) => [field, [field, trimmedText]] as const),
 ]);
 
-const USUAL_COLUMNS: Readonly<Record<string, readonly string[]>> = {
+const DEFAULT_COLUMNS: Readonly<Record<string, readonly string[]>> = {
   balance: [
     ...['Balance', 'Running Balance', 'Running Bal.', 'Account Balance', 'Balance After', 'Closing Balance'],
     ...['Ledger Balance', 'Saldo', 'Saldo nach Buchung', 'Kontostand', 'Guthaben', 'Solde', 'Solde comptable'],
@@ -38,10 +38,10 @@ const USUAL_COLUMNS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Adds default mappings for the balance and status columns, unless the rules already map or set these fields. */
-export function withUsualColumns(rules: MappingRules): MappingRules {
-  const isSaid = (field: string): boolean => rules.map.has(field) || rules.set.has(field);
-  const added = Object.entries(USUAL_COLUMNS).filter(
-    ([field]) => !isSaid(field) && !(field === 'balance' && isSaid('owed')),
+export function withDefaultColumns(rules: MappingRules): MappingRules {
+  const isSpecified = (field: string): boolean => rules.map.has(field) || rules.set.has(field);
+  const added = Object.entries(DEFAULT_COLUMNS).filter(
+    ([field]) => !isSpecified(field) && !(field === 'balance' && isSpecified('owed')),
   );
   return {
     ...rules,

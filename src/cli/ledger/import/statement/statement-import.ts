@@ -4,23 +4,23 @@ import { type LedgerClient, LedgerError } from '../../../../client';
 import { type Session } from '../../session';
 import { UsageError } from '../../terminal';
 import { FileCheck } from '../file-check';
-import { type FilePasses, interrupted } from '../file-passes';
+import { type FilePasses, interruptedError } from '../file-passes';
 import { type ImportOptions } from '../import-options';
 import { type ImportProfile } from '../import-profile';
 import { chunksOf } from '../input-chunks';
-import { Mistakes } from '../mistakes';
+import { ValidationErrors } from '../mistakes';
 import { RowReader } from '../row-reader';
-import { type RowTaker } from '../row-sender';
-import { RowTrial } from '../row-trial';
+import { type RowSink } from '../row-sender';
+import { RowDryRunner } from '../row-trial';
 import { withReversedRows } from '../sources/reversed-rows';
 import { type TableOptions } from '../table-options';
-import { type Doubt } from './column-survey';
+import { type Ambiguity } from './column-survey';
 import { EarlierImport } from './earlier-import';
 import { ImportedRows } from './imported-rows';
 import { openingRows, WithOpeningRows } from './opening-balance';
 import { RowOrder } from './row-order';
 import { type AccountFigures, StatementAudit } from './statement-audit';
-import { type ImportReport, refuseOtherBalances, statementReport } from './statement-report';
+import { type ImportReport, requireClosingBalances, statementReport } from './statement-report';
 import { type CheckedFile } from '../checked-file';
 import { type ImportRow } from '../import-row';
 
@@ -30,28 +30,28 @@ export interface StatementContext {
   readonly profile: ImportProfile;
   /** Directory for temporary files. */
   readonly folder: string;
-  readonly isOfRefusedRows: boolean;
+  readonly isRefusedRowsFile: boolean;
 }
 
 /** Throws a UsageError if the meaning of a column is ambiguous. */
 export async function checkStatement(first: FilePasses, context: StatementContext): Promise<CheckedFile> {
-  const { profile, folder, isOfRefusedRows } = context;
+  const { profile, folder, isRefusedRowsFile } = context;
   const { table } = first.reader;
   if (!table?.statement) throw new Error('The file is not a statement.');
   table.statement.amounts.decide();
-  const { adopted, doubts } = table.statement.survey.conclude();
-  if (profile.direction && !adopted.has('direction') && !table.mapping.map.has('direction')) {
+  const { inferredColumns, ambiguities } = table.statement.survey.finish();
+  if (profile.direction && !inferredColumns.has('direction') && !table.mapping.map.has('direction')) {
     throw new UsageError(
       'import: it is not clear which column has the words of --direction; add --map direction=COLUMN',
     );
   }
-  const columns = [...adopted].map(([field, number]) => [field, [`#${number}`]] as const);
+  const columns = [...inferredColumns].map(([field, number]) => [field, [`#${number}`]] as const);
   const decided = { ...table, mapping: { ...table.mapping, map: new Map([...table.mapping.map, ...columns]) } };
   let passes = first.with({ ...first.file, table: decided });
-  const isReversed = !isOfRefusedRows && (await isNewestFirst(passes, decided, profile));
+  const isReversed = !isRefusedRowsFile && (await isNewestFirst(passes, decided, profile));
   if (isReversed) passes = passes.with(await withReversedRows(passes.file, passes.records(), join(folder, 'reversed')));
   const statement = new CheckedStatement(passes, context);
-  await statement.audit(doubts, isReversed);
+  await statement.audit(ambiguities, isReversed);
   return statement;
 }
 
@@ -65,7 +65,7 @@ async function isNewestFirst(passes: FilePasses, table: TableOptions, { order }:
 }
 
 class CheckedStatement implements CheckedFile {
-  private readonly mistakes = new Mistakes();
+  private readonly errors = new ValidationErrors();
   private readonly check: FileCheck;
   private readonly notes: string[] = [];
   private figures: readonly AccountFigures[] = [];
@@ -75,18 +75,18 @@ class CheckedStatement implements CheckedFile {
     public passes: FilePasses,
     private readonly context: StatementContext,
   ) {
-    this.check = new FileCheck(passes.reader, this.mistakes);
+    this.check = new FileCheck(passes.reader, this.errors);
   }
 
   get skipped(): number {
     return this.check.skipped;
   }
 
-  async audit(doubts: readonly Doubt[], isReversed: boolean): Promise<void> {
-    const { profile, isOfRefusedRows } = this.context;
-    const audit = new StatementAudit(this.mistakes, profile['ignore-balances'] !== true && !isOfRefusedRows);
+  async audit(ambiguities: readonly Ambiguity[], isReversed: boolean): Promise<void> {
+    const { profile, isRefusedRowsFile } = this.context;
+    const audit = new StatementAudit(this.errors, profile['ignore-balances'] !== true && !isRefusedRowsFile);
     await this.check.read(this.passes.records(), false, audit);
-    audit.finish(doubts);
+    audit.finish(ambiguities);
     this.figures = audit.figures;
     if (isReversed) this.notes.push('the newest row comes first, so the rows are imported from the last to the first');
     this.notes.push(...audit.notes);
@@ -94,18 +94,18 @@ class CheckedStatement implements CheckedFile {
 
   async prepare(client: LedgerClient, isResumed: boolean): Promise<void> {
     const { options } = this.context;
-    const checksWhole = !isResumed && !options.rowByRow;
-    if (checksWhole) await this.check.conclude(client);
-    const mismatch = this.mistakes.firstMismatch;
+    const validatesWholeFile = !isResumed && !options.rowByRow;
+    if (validatesWholeFile) await this.check.finish(client);
+    const mismatch = this.errors.firstMismatch;
     if (mismatch !== undefined) this.notes.push(`the file does not add up: ${mismatch}`);
     await this.findEarlierImport(client);
     const firstRow = (account: string): ImportRow['transfer'] => this.check.firstTransferOf(account);
     this.openings = await openingRows(client, this.figures, firstRow, options.openingBalance);
-    if (options.checkBalance || (checksWhole && !options.dryRun)) await this.tryAll(client);
+    if (options.checkBalance || (validatesWholeFile && !options.dryRun)) await this.dryRunAllRows(client);
   }
 
-  taker(client: LedgerClient, last: RowTaker): RowTaker {
-    return new WithOpeningRows(this.openings, new ImportedRows(client, last));
+  wrapSink(client: LedgerClient, sink: RowSink): RowSink {
+    return new WithOpeningRows(this.openings, new ImportedRows(client, sink));
   }
 
   report(client: LedgerClient, isDone: boolean): Promise<ImportReport> {
@@ -130,27 +130,27 @@ class CheckedStatement implements CheckedFile {
   /**
    * Dry-runs all rows before any is applied, because one refused row would leave the account with the wrong balance.
    */
-  private async tryAll(client: LedgerClient): Promise<void> {
+  private async dryRunAllRows(client: LedgerClient): Promise<void> {
     const { options, session } = this.context;
-    const trial = new RowTrial(client);
-    const taker = this.taker(client, trial);
-    const refusals = new Mistakes();
+    const dryRunner = new RowDryRunner(client);
+    const taker = this.wrapSink(client, dryRunner);
+    const refusals = new ValidationErrors();
     try {
-      for await (const { units, isAll } of chunksOf(this.passes.file.open().stream, this.passes.reader)) {
-        if (session.terminal.signal.aborted) throw interrupted();
-        for (const { row, result, message } of await taker.take(units, isAll)) {
+      for await (const { units, isWholeInput } of chunksOf(this.passes.file.open().stream, this.passes.reader)) {
+        if (session.terminal.signal.aborted) throw interruptedError();
+        for (const { row, result, message } of await taker.submit(units, isWholeInput)) {
           if (result !== 'ok' && !options.rowByRow)
-            refusals.note(row.record.line, `${result}: ${message}${this.adviceFor(result)}`);
+            refusals.add(row.record.line, `${result}: ${message}${this.adviceFor(result)}`);
         }
       }
       refusals.throwIfAny();
-      if (options.checkBalance) await refuseOtherBalances(client, this.figures, trial.balances());
+      if (options.checkBalance) await requireClosingBalances(client, this.figures, dryRunner.balances());
     } catch (error) {
-      if (options.checkBalance || !isTrialUnavailable(error)) throw error;
+      if (options.checkBalance || !isDryRunUnavailable(error)) throw error;
       refusals.throwIfAny();
       this.notes.push(`the rows could not be checked with a dry run first: ${error.message}`);
     } finally {
-      trial.close();
+      dryRunner.close();
     }
   }
 
@@ -168,7 +168,7 @@ class CheckedStatement implements CheckedFile {
  * A dry run that spans several requests needs broad permissions and a node that can copy its state, so it may be
  * unavailable.
  */
-function isTrialUnavailable(error: unknown): error is LedgerError {
+function isDryRunUnavailable(error: unknown): error is LedgerError {
   if (!(error instanceof LedgerError)) return false;
   return error.code === 'PERMISSION_DENIED' || /^(?:DRY_RUN_|LEDGER_PARTITIONED)/.test(error.reason);
 }

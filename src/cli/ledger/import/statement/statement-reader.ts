@@ -1,6 +1,6 @@
 /** Converts the rows of a statement, whose amounts are relative to the statement's own account, into transfers. */
 import { type Decimal } from 'decimal.js';
-import { memberIds } from '../../../../client/transaction-ids';
+import { transferIdsOf } from '../../../../client/transaction-ids';
 import { type HeaderMapping } from '../column-mapping';
 import { lineId } from '../derived-ids';
 import { MAPPED_COLUMNS } from '../file-header';
@@ -8,7 +8,7 @@ import { type ImportRow, type NamedTransfer } from '../import-row';
 import { type InputRecord } from '../input-records';
 import { readValues } from '../row-columns';
 import { ledgerOf } from '../row-ledger';
-import { RowFault } from '../row-values';
+import { RowError } from '../row-values';
 import { type StatementRules, type TableOptions } from '../table-options';
 import { type EarlierMatcher } from './earlier-import';
 import { type RowAmounts } from './row-amounts';
@@ -44,7 +44,7 @@ export interface StatementObserver {
   entry(entry: StatementEntry): void;
   summary(summary: SummaryRow): void;
   /** If true, the pass exists only for this observer, so the reader skips building transfers. */
-  readonly isAlone?: boolean;
+  readonly isObserveOnly?: boolean;
 }
 
 export interface StatementReaderOptions {
@@ -89,18 +89,18 @@ export class StatementReader {
     const texts = new Map(entries.map(([field, text]) => [field, text.trim()]));
     const row = { cells, texts, isFull: cells.length >= header.width };
     const kind = summaryKindOf(row, header.has('effective_time') && (table.isLearning || table.dates.hasAny));
-    const isTaken = header.takes(cells);
+    const isIncluded = header.accepts(cells);
     if (kind !== undefined) {
-      if (isTaken || texts.has('row_type')) this.summary(kind, row, record.line);
+      if (isIncluded || texts.has('row_type')) this.summary(kind, row, record.line);
       return undefined;
     }
-    if (isTaken) header.checkShape(cells);
-    if (table.isLearning) return isTaken ? this.learn(row, record.line) : undefined;
-    const entry = isTaken ? this.entryOf(row, record.line) : this.filteredEntry(row, record.line);
-    if (this.options.observer?.isAlone) return undefined;
+    if (isIncluded) header.checkShape(cells);
+    if (table.isLearning) return isIncluded ? this.learn(row, record.line) : undefined;
+    const entry = isIncluded ? this.entryOf(row, record.line) : this.filteredEntry(row, record.line);
+    if (this.options.observer?.isObserveOnly) return undefined;
     if (!entry || entry.omission || (entry.gross.isZero() && entry.fee.isZero())) return undefined;
-    const passed = entries.filter(([field]) => !INTERPRETED_FIELDS.has(field));
-    return this.rowOf(record, cells, entry, readValues(MAPPED_COLUMNS, passed, record.line, table));
+    const passedThrough = entries.filter(([field]) => !INTERPRETED_FIELDS.has(field));
+    return this.rowOf(record, cells, entry, readValues(MAPPED_COLUMNS, passedThrough, record.line, table));
   }
 
   private learn({ cells, texts }: TableRow, line: number): undefined {
@@ -133,9 +133,9 @@ export class StatementReader {
    */
   private filteredEntry(row: TableRow, line: number): StatementEntry | undefined {
     try {
-      return this.entryOf(row, line, this.header.filtersBy('status', row.cells) ? 'by-status' : 'by-filter');
+      return this.entryOf(row, line, this.header.isExcludedBy('status', row.cells) ? 'by-status' : 'by-filter');
     } catch (error) {
-      if (error instanceof RowFault) return undefined;
+      if (error instanceof RowError) return undefined;
       throw error;
     }
   }
@@ -143,9 +143,11 @@ export class StatementReader {
   private entryOf({ texts }: TableRow, line: number, filter?: 'by-status' | 'by-filter'): StatementEntry {
     const { rules, observer } = this.options;
     const own = texts.get('own_account');
-    if (own === undefined) throw new RowFault('own_account is missing');
+    if (own === undefined) throw new RowError('own_account is missing');
     if (this.header.has('direction') && !texts.has('direction') && !texts.has('debit') && !texts.has('credit')) {
-      texts = rules.directions.isOwn('') ? new Map([...texts, ['direction', '']]) : this.signedOnly(texts);
+      texts = rules.directions.isUserDefined('')
+        ? new Map([...texts, ['direction', '']])
+        : this.requireSignedAmount(texts);
     }
     const amounts = rules.amounts.read(texts);
     const balance = rules.amounts.balance(texts);
@@ -180,21 +182,21 @@ export class StatementReader {
     observer?.entry(entry);
     if (booked !== undefined || omission) return entry;
     const advice = `add --status '${word}=take' or --status '${word}=skip'`;
-    throw new RowFault(`the status is ${word}, and no balance shows whether such a row counts; ${advice}`);
+    throw new RowError(`the status is ${word}, and no balance shows whether such a row counts; ${advice}`);
   }
 
   /**
    * Handles an empty direction column: only a negative or zero amount is unambiguous. Throws RowError for a positive
    * one.
    */
-  private signedOnly(texts: FieldTexts): FieldTexts {
+  private requireSignedAmount(texts: FieldTexts): FieldTexts {
     if (this.options.rules.amounts.number(texts.get('amount'))?.gt(0) !== true) return texts;
-    throw new RowFault('the direction is empty; add --direction =in or --direction =out');
+    throw new RowError('the direction is empty; add --direction =in or --direction =out');
   }
 
   private setBalance(account: string, balance: Decimal): void {
     if (this.balances.size >= MAX_ACCOUNTS && !this.balances.has(account)) {
-      throw new RowFault(`the file has balances of more than ${MAX_ACCOUNTS} accounts; split it`);
+      throw new RowError(`the file has balances of more than ${MAX_ACCOUNTS} accounts; split it`);
     }
     this.balances.set(account, balance);
   }
@@ -211,7 +213,8 @@ export class StatementReader {
     const ledger = this.ledgerFor(values, entry);
     const payment = movement(gross, own, texts, 'counter_account');
     const fee = movement(entry.fee.negated(), own, texts, 'fee_account');
-    if (values['metadata'] && texts.has('metadata_text')) values['metadata'] = shortened(values['metadata'] as Buffer);
+    if (values['metadata'] && texts.has('metadata_text'))
+      values['metadata'] = truncateMetadata(values['metadata'] as Buffer);
     const transfer = Object.assign(
       values,
       payment ?? fee,
@@ -246,11 +249,11 @@ export class StatementReader {
     const { table, rules, namespace, earlier } = this.options;
     const date = texts.get('effective_time');
     if (date === undefined && balance === undefined && this.header.has('effective_time') && table.dates.hasAny) {
-      throw new RowFault("the row has no date: give it one, or add --skip 'effective_time=' if it is not a payment");
+      throw new RowError("the row has no date: give it one, or add --skip 'effective_time=' if it is not a payment");
     }
     if (transfer.id !== undefined) return { id: transfer.id };
     if (!rules.isBankFile) {
-      if (namespace === undefined) throw new RowFault('id is missing; --derive-ids makes ids');
+      if (namespace === undefined) throw new RowError('id is missing; --derive-ids makes ids');
       // Use line-based ids if there are no dates, because May's and June's rent would otherwise look identical. Also
       // use them for files with transactions, whose rows belong together.
       if (!table.dates.hasAny || !this.header.has('effective_time') || this.header.has('transaction')) {
@@ -261,7 +264,7 @@ export class StatementReader {
     const text = texts.get('reference') ?? texts.get('metadata_text') ?? '';
     const content = { account: own.normalize('NFC'), localTime: this.lastLocalTime, amount: gross.toFixed(), text };
     const derived = this.ids.next(content, this.header.occurrenceIn(cells));
-    const id = earlier?.idOf(transfer, line, this.header.isOfRefusedRows);
+    const id = earlier?.idOf(transfer, line, this.header.isRefusedRowsFile);
     return { id: id ?? derived.id, occurrence: derived.occurrence, hasContentId: id === undefined };
   }
 }
@@ -278,7 +281,7 @@ type Movement = Required<Pick<NamedTransfer, 'debitAccount' | 'creditAccount' | 
 function movement(amount: Decimal, own: string, texts: FieldTexts, field: string): Movement | undefined {
   if (amount.isZero()) return undefined;
   const other = texts.get(field);
-  if (other === undefined) throw new RowFault(`${field} is missing`);
+  if (other === undefined) throw new RowError(`${field} is missing`);
   const [debitAccount, creditAccount] = amount.isNegative() ? [own, other] : [other, own];
   return { debitAccount, creditAccount, amount: amount.abs().toFixed() };
 }
@@ -289,7 +292,7 @@ function movement(amount: Decimal, own: string, texts: FieldTexts, field: string
  */
 export function feeOf(payment: NamedTransfer, fee: Omit<NamedTransfer, 'id'>): NamedTransfer {
   const { id, ledger, effectiveTime, importedTime } = payment;
-  const [, feeId = ''] = memberIds(id, [{ id }, {}]);
+  const [, feeId = ''] = transferIdsOf(id, [{ id }, {}]);
   return {
     ...fee,
     id: feeId,
@@ -300,7 +303,7 @@ export function feeOf(payment: NamedTransfer, fee: Omit<NamedTransfer, 'id'>): N
 }
 
 /** Truncates UTF-8 text to the metadata limit, at a character boundary. */
-function shortened(text: Buffer): Buffer {
+function truncateMetadata(text: Buffer): Buffer {
   let end = MAX_METADATA_BYTES;
   while (((text[end] ?? 0) & 0xc0) === 0x80) end--;
   return text.subarray(0, end);

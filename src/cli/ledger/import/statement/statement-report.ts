@@ -5,7 +5,7 @@
 import { type BalanceView, type LedgerClient, LedgerError } from '../../../../client';
 import { type Output } from '../../output';
 import { Refused } from '../../terminal';
-import { shown } from './exact';
+import { formatDecimal } from './exact';
 import { type AccountFigures } from './statement-audit';
 
 /** Maximum number of accounts in the report. A journal can have many more than a user would read. */
@@ -47,10 +47,10 @@ export async function balancesOf(
 export async function statementReport(
   client: LedgerClient | undefined,
   all: readonly AccountFigures[],
-  given: readonly string[],
+  initialNotes: readonly string[],
 ): Promise<ImportReport> {
   const figures = all.slice(0, MAX_REPORTED);
-  const notes = [...given];
+  const notes = [...initialNotes];
   const balances = await (client && balancesOf(client, figures))?.catch((error: unknown) => {
     if (!(error instanceof LedgerError)) throw error;
     // Don't fail here: the rows have been applied, and their results must still be reported.
@@ -70,16 +70,18 @@ export async function statementReport(
   const statements = figures.map(({ account, moneyIn, moneyOut, opening, closing, checks }) => {
     const balance = balances?.get(account)?.posted;
     if (closing && balance !== undefined && !closing.equals(balance)) {
-      const why =
+      const hint =
         'unless the account has later transfers, an earlier statement or the opening balance (--opening-balance) is missing';
-      notes.push(`warning: ${account} holds ${balance}, but the statement closes at ${shown(closing)}; ${why}`);
+      notes.push(
+        `warning: ${account} holds ${balance}, but the statement closes at ${formatDecimal(closing)}; ${hint}`,
+      );
     }
     return {
       account,
-      moneyIn: shown(moneyIn),
-      moneyOut: shown(moneyOut),
-      opening: opening ? shown(opening) : null,
-      closing: closing ? shown(closing) : null,
+      moneyIn: formatDecimal(moneyIn),
+      moneyOut: formatDecimal(moneyOut),
+      opening: opening ? formatDecimal(opening) : null,
+      closing: closing ? formatDecimal(closing) : null,
       balance: balance ?? null,
       checks,
     };
@@ -95,28 +97,28 @@ export function printReport(output: Output, { statements = [], notes }: ImportRe
     output.line('');
     output.list({}, ['statement of', 'money in', 'money out', 'closes at', 'balance now', 'checked by'], rows);
   }
-  for (const note of notes) output.complain(note);
+  for (const note of notes) output.printError(note);
 }
 
 /**
  * Implements `--check-balance`: throws Refused unless every account would end at its closing balance.
  * @param dryRunBalances the balances after a dry run of the new rows
  */
-export async function refuseOtherBalances(
+export async function requireClosingBalances(
   client: LedgerClient,
   figures: readonly AccountFigures[],
-  tried: AsyncIterable<readonly BalanceView[]>,
+  dryRunBalances: AsyncIterable<readonly BalanceView[]>,
 ): Promise<void> {
   const balances = await balancesOf(client, figures);
   const names = new Set(figures.map(({ account }) => account));
-  for await (const page of tried)
+  for await (const page of dryRunBalances)
     for (const view of page) if (names.has(view.account)) balances.set(view.account, view);
   for (const { account, closing } of figures) {
     const posted = balances.get(account)?.posted || '0';
     if (closing?.equals(posted)) continue;
-    const what = closing
-      ? `${account} would hold ${posted}, but the statement closes at ${shown(closing)}`
+    const problem = closing
+      ? `${account} would hold ${posted}, but the statement closes at ${formatDecimal(closing)}`
       : `the file has no closing balance for the rows of ${account}`;
-    throw new Refused('file_has_mistakes', `${what}. Nothing was done and no id was used`);
+    throw new Refused('file_has_mistakes', `${problem}. Nothing was done and no id was used`);
   }
 }

@@ -1,5 +1,5 @@
 /** Recognizes the labels of rows that hold a balance or a total instead of a payment. */
-import { folded } from './words';
+import { foldText } from './words';
 
 /**
  * `balance` is a balance that is not labelled as opening or closing. `other` is a figure that cannot be checked, such
@@ -13,7 +13,7 @@ export interface SummaryLabel {
    * Whether the cell contains only the label and perhaps a date. False for "Total Energies", which merely starts with a
    * label.
    */
-  readonly isWhole: boolean;
+  readonly isWholeCell: boolean;
 }
 
 const OPENING = `(?:opening|beginning|starting|start|initial|previous|old) balance|(?:balance )?brought forward|balance b/f|
@@ -42,9 +42,9 @@ const LABELS = (
 /** Cheap pre-filter: most rows contain none of these words, so the full patterns don't need to run. */
 const HINT = /balance|sald|solde|stand|forward|tota|sum|som|gesamt|number of|anzahl|razem|итого|合/i;
 const ONLY_A_DATE = /^(?: (?:as of|as at|as on|at|on|per|am|vom|zum|au|al|a|em|op))?[\d .,/:*-]*$/;
-const OF_MONEY_IN = /\b(?:credit|deposit|in\b|income|haben|gutschrift|eingang|abono|ingreso|entra|accredit|bij\b)/;
-const OF_MONEY_OUT = /\b(?:debit|withdraw|out\b|expense|soll|belastung|ausgang|cargo|gasto|uscit|addebit|af\b)/;
-const OF_SOMETHING_ELSE = /\b(?:count|number|rows|records|fees?|interest|pending)\b/;
+const MONEY_IN_WORDS = /\b(?:credit|deposit|in\b|income|haben|gutschrift|eingang|abono|ingreso|entra|accredit|bij\b)/;
+const MONEY_OUT_WORDS = /\b(?:debit|withdraw|out\b|expense|soll|belastung|ausgang|cargo|gasto|uscit|addebit|af\b)/;
+const OTHER_TOTAL_WORDS = /\b(?:count|number|rows|records|fees?|interest|pending)\b/;
 
 export function mayHaveLabel(row: string): boolean {
   return HINT.test(row);
@@ -52,19 +52,19 @@ export function mayHaveLabel(row: string): boolean {
 
 export function labelOf(cell: string): SummaryLabel | undefined {
   if (!HINT.test(cell)) return undefined;
-  const text = folded(cell).replace(/^[*#=\- ]+/, '');
+  const text = foldText(cell).replace(/^[*#=\- ]+/, '');
   for (const [kind, pattern] of LABELS) {
     const found = pattern.exec(text);
     if (!found) continue;
     const rest = text.slice(found[0].length);
-    return { kind: kind === 'total' ? kindOfTotal(rest) : kind, isWhole: ONLY_A_DATE.test(rest) };
+    return { kind: kind === 'total' ? kindOfTotal(rest) : kind, isWholeCell: ONLY_A_DATE.test(rest) };
   }
   return undefined;
 }
 
 function kindOfTotal(rest: string): SummaryKind {
-  if (OF_SOMETHING_ELSE.test(rest)) return 'other';
-  const isIn = OF_MONEY_IN.test(rest);
-  if (isIn === OF_MONEY_OUT.test(rest)) return 'total';
+  if (OTHER_TOTAL_WORDS.test(rest)) return 'other';
+  const isIn = MONEY_IN_WORDS.test(rest);
+  if (isIn === MONEY_OUT_WORDS.test(rest)) return 'total';
   return isIn ? 'total-in' : 'total-out';
 }

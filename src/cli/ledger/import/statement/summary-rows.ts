@@ -43,16 +43,16 @@ export function summaryKindOf({ cells, texts, isFull }: TableRow, hasDates: bool
   if (hasDates && !looksLikeDate(texts.get('effective_time') ?? '')) {
     // "Total Energies" with an unreadable date is still a payment.
     const isInDate = labelOf(texts.get('effective_time') ?? '') !== undefined;
-    const isPayment = !isInDate && label?.isWhole === false && (hasId || texts.has('effective_time'));
+    const isPayment = !isInDate && label?.isWholeCell === false && (hasId || texts.has('effective_time'));
     if (label && !isPayment) return label.kind;
     if (money.length === 0 || (!isFull && !money.some((text) => /\d/.test(text)))) return 'other';
     const hasOnlyNumbers = !texts.has('effective_time') && cells.every((cell) => !/\p{L}{4}/u.test(cell));
     return hasOnlyNumbers && !hasId && !hasBalance && !texts.has('metadata_text') ? 'total' : undefined;
   }
-  const whole = labels.find(({ isWhole }) => isWhole)?.kind;
-  if (money.length === 0 && isFull && hasBalance) return whole ?? 'balance';
-  if (hasId || whole === undefined) return undefined;
-  return !hasDates || whole === 'opening' || whole === 'closing' ? whole : undefined;
+  const wholeCellKind = labels.find(({ isWholeCell }) => isWholeCell)?.kind;
+  if (money.length === 0 && isFull && hasBalance) return wholeCellKind ?? 'balance';
+  if (hasId || wholeCellKind === undefined) return undefined;
+  return !hasDates || wholeCellKind === 'opening' || wholeCellKind === 'closing' ? wholeCellKind : undefined;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Checks the totals and subtotals of a statement against its rows. */
 import { type Decimal } from 'decimal.js';
-import { shown, ZERO } from './exact';
+import { formatDecimal, ZERO } from './exact';
 import { type MoneyField } from './statement-fields';
 import { type StatementEntry } from './statement-reader';
 import { type SummaryRow } from './summary-rows';
@@ -68,13 +68,13 @@ export class TotalCheck {
     this.isUsed = true;
     this.isSectionClosed = true;
     this.waiting.push(total);
-    if (this.section.listed.rows > 0) this.settle([this.section, this.whole]);
+    if (this.section.listed.rows > 0) this.dropMatchedTotals([this.section, this.whole]);
     if (this.waiting.length > MAX_WAITING) this.finish([]);
   }
 
   /** @param accounts the sums of each account, since a file with several currencies has a total for each */
   finish(accounts: readonly Sums[]): void {
-    this.settle([this.section, this.whole]);
+    this.dropMatchedTotals([this.section, this.whole]);
     for (const total of this.waiting) {
       if (accounts.some((sums) => this.mismatch(total, sums) === undefined)) continue;
       this.report(total.line, this.mismatch(total, this.whole.counted) ?? '');
@@ -82,7 +82,7 @@ export class TotalCheck {
     this.waiting = [];
   }
 
-  private settle(scopes: readonly Scope[]): void {
+  private dropMatchedTotals(scopes: readonly Scope[]): void {
     const all = scopes.flatMap(({ counted, listed }) => [counted, listed]);
     this.waiting = this.waiting.filter((total) => all.every((sums) => this.mismatch(total, sums) !== undefined));
   }
@@ -94,20 +94,20 @@ export class TotalCheck {
       const isSigned = kind === 'total' && !this.isUnsigned && (field === 'amount' || field === 'net');
       if (expected.some((sum) => (isSigned ? sum.equals(figure) : sum.abs().equals(figure.abs())))) continue;
       if (kind !== 'total' && figure.isZero() && figures.length > 1) continue;
-      return `the total is ${shown(figure)}, but the rows add up to ${shown(expected[0] ?? ZERO)}`;
+      return `the total is ${formatDecimal(figure)}, but the rows add up to ${formatDecimal(expected[0] ?? ZERO)}`;
     }
     return undefined;
   }
 
   /** Returns the values that a total in this column could legitimately have, the most likely one first. */
-  private expected(kind: SummaryRow['kind'], field: MoneyField, sums: Sums, isAlone: boolean): Decimal[] {
+  private expected(kind: SummaryRow['kind'], field: MoneyField, sums: Sums, isOnlyFigure: boolean): Decimal[] {
     const { received, paid, fees, debits, gross } = sums;
     if (field === 'fee') return [fees];
     if (field === 'net') return [gross.minus(fees)];
     if (kind === 'total-in') return [received, gross.plus(debits)];
     if (kind === 'total-out') return [paid, debits];
     if (field === 'amount') return this.isUnsigned ? [gross, received.plus(paid)] : [gross];
-    const ofColumn = field === 'debit' ? debits : gross.plus(debits);
-    return isAlone ? [ofColumn, gross] : [ofColumn];
+    const columnSum = field === 'debit' ? debits : gross.plus(debits);
+    return isOnlyFigure ? [columnSum, gross] : [columnSum];
   }
 }

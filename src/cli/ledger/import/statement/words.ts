@@ -11,7 +11,7 @@ export type Status = (typeof STATUS_CHOICES)[number] | 'booked' | 'pending' | 'f
 /**
  * Normalizes text to lower case without accents, and replaces runs of underscores and whitespace with a single space.
  */
-export function folded(text: string): string {
+export function foldText(text: string): string {
   return text
     .normalize('NFKD')
     .replace(/\p{M}/gu, '')
@@ -22,7 +22,9 @@ export function folded(text: string): string {
 
 function wordsOf<T extends string>(lists: Readonly<Partial<Record<T, string>>>): ReadonlyMap<string, T> {
   const entries = Object.entries(lists) as [T, string][];
-  return new Map(entries.flatMap(([meaning, list]) => list.split(',').map((word) => [folded(word), meaning] as const)));
+  return new Map(
+    entries.flatMap(([meaning, list]) => list.split(',').map((word) => [foldText(word), meaning] as const)),
+  );
 }
 
 const DIRECTION_WORDS = wordsOf<Direction>({
@@ -49,32 +51,32 @@ const STATUS_WORDS = wordsOf<Status>({
 
 /** Looks up the meaning of a word, first among the user-defined words and then among the built-in ones. */
 export class Vocabulary<T extends string> {
-  private readonly own: readonly (readonly [RegExp, T])[];
+  private readonly userDefined: readonly (readonly [RegExp, T])[];
 
   constructor(
     private readonly builtIn: ReadonlyMap<string, T>,
-    own: Readonly<Record<string, T>> = {},
+    userDefined: Readonly<Record<string, T>> = {},
   ) {
     // Reverse the order, because words from flags come after those from a profile and must take precedence.
-    this.own = Object.entries(own)
+    this.userDefined = Object.entries(userDefined)
       .map(([word, meaning]) => [patternOf(word), meaning] as const)
       .reverse();
   }
 
   meaningOf(text: string): T | undefined {
     const word = text.trim();
-    return this.own.find(([pattern]) => pattern.test(word))?.[1] ?? this.builtIn.get(folded(word));
+    return this.userDefined.find(([pattern]) => pattern.test(word))?.[1] ?? this.builtIn.get(foldText(word));
   }
 
-  isOwn(text: string): boolean {
-    return this.own.some(([pattern]) => pattern.test(text.trim()));
+  isUserDefined(text: string): boolean {
+    return this.userDefined.some(([pattern]) => pattern.test(text.trim()));
   }
 }
 
-export function directionWords(own?: Readonly<Record<string, Direction>>): Vocabulary<Direction> {
-  return new Vocabulary(DIRECTION_WORDS, own);
+export function directionWords(userDefined?: Readonly<Record<string, Direction>>): Vocabulary<Direction> {
+  return new Vocabulary(DIRECTION_WORDS, userDefined);
 }
 
-export function statusWords(own?: Readonly<Record<string, Status>>): Vocabulary<Status> {
-  return new Vocabulary(STATUS_WORDS, own);
+export function statusWords(userDefined?: Readonly<Record<string, Status>>): Vocabulary<Status> {
+  return new Vocabulary(STATUS_WORDS, userDefined);
 }

@@ -6,7 +6,7 @@ import { csvCell } from '../../../../../api/csv-cell';
 import { escapeFormula } from '../../../../../api/spreadsheet-text';
 import { UsageError } from '../../../terminal';
 import { type ImportProfile } from '../../import-profile';
-import { numbered } from '../numbered-records';
+import { encodeNumberedRecord } from '../numbered-records';
 import { type BankOptions, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
 import { camtRows } from './camt';
 import { mt940Rows } from './mt940';
@@ -61,7 +61,7 @@ export async function writeBankTable(
   options: BankOptions & { readonly signal: AbortSignal },
 ): Promise<void> {
   async function* records(): AsyncGenerator<Buffer> {
-    yield numbered(1, Buffer.from(BANK_TABLE_HEADER));
+    yield encodeNumberedRecord(1, Buffer.from(BANK_TABLE_HEADER));
     try {
       for await (const rows of READERS[format](input, options)) yield Buffer.concat(rows.map(recordOf));
     } catch (error) {
@@ -81,7 +81,7 @@ function recordOf(row: BankRow): Buffer {
     ...[reference, name, counterAccount, description, code].map(cellOf),
     isMemo === true ? 'Memo' : '',
   ];
-  return numbered(row.line, Buffer.from(cells.join(',')));
+  return encodeNumberedRecord(row.line, Buffer.from(cells.join(',')));
 }
 
 function cellOf(text = ''): string {

@@ -1,7 +1,7 @@
 /** Reads ISO 20022 bank-to-customer statements (camt.053), in all versions. */
 import { type Readable } from 'node:stream';
 import { type Decimal } from 'decimal.js';
-import { Exact, shown, ZERO } from '../../statement/exact';
+import { Exact, formatDecimal, ZERO } from '../../statement/exact';
 import { visitXml, type XmlVisitor } from '../workbook/xml';
 import { BankFileError, type BankOptions, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
 
@@ -9,7 +9,7 @@ const MAX_DEPTH = 64;
 /** Maximum number of distinct element paths in one entry or balance. The schema defines fewer. */
 const MAX_PATHS = 5000;
 const MAX_BALANCES = 1000;
-const GROUPS = new Set(['Acct', 'Bal', 'TxsSummry', 'Ntry']);
+const CHILD_ELEMENTS = new Set(['Acct', 'Bal', 'TxsSummry', 'Ntry']);
 const OTHER_MESSAGES: Readonly<Record<string, string>> = {
   BkToCstmrAcctRptV01: 'a CAMT.052 interim report',
   BkToCstmrAcctRpt: 'a CAMT.052 interim report',
@@ -17,7 +17,7 @@ const OTHER_MESSAGES: Readonly<Record<string, string>> = {
 };
 
 /** A child element of a statement, with the text of its descendants keyed by path. */
-class Group {
+class StatementChild {
   private readonly texts = new Map<string, string>();
 
   constructor(
@@ -63,7 +63,7 @@ class CamtReader implements XmlVisitor {
   hasStatement = false;
   private readonly path: string[] = [];
   private statement: Statement | undefined;
-  private group: { readonly content: Group; readonly depth: number } | undefined;
+  private child: { readonly content: StatementChild; readonly depth: number } | undefined;
   private value = '';
 
   constructor(private readonly options: BankOptions) {}
@@ -79,25 +79,25 @@ class CamtReader implements XmlVisitor {
       );
     }
     const currency = attributes['Ccy'];
-    if (this.group) {
-      if (currency !== undefined) this.group.content.add(`${this.pathInGroup()}@Ccy`, currency);
+    if (this.child) {
+      if (currency !== undefined) this.child.content.add(`${this.pathInChild()}@Ccy`, currency);
     } else if (name === 'Stmt') this.statement = new Statement(this.rows, this.options);
-    else if (parent === 'Stmt' && GROUPS.has(name))
-      this.group = { content: new Group(name, line), depth: this.path.length };
+    else if (parent === 'Stmt' && CHILD_ELEMENTS.has(name))
+      this.child = { content: new StatementChild(name, line), depth: this.path.length };
   }
 
   text(text: string): void {
-    if (this.group && this.value.length < MAX_TEXT_LENGTH) this.value += text.slice(0, MAX_TEXT_LENGTH);
+    if (this.child && this.value.length < MAX_TEXT_LENGTH) this.value += text.slice(0, MAX_TEXT_LENGTH);
   }
 
   close(name: string): void {
-    const { group } = this;
+    const { child } = this;
     const value = this.value.trim();
-    if (group?.depth === this.path.length) {
-      this.statement?.add(group.content);
-      this.group = undefined;
-    } else if (group && value !== '') group.content.add(this.pathInGroup(), value);
-    else if (!group && name === 'Stmt') {
+    if (child?.depth === this.path.length) {
+      this.statement?.add(child.content);
+      this.child = undefined;
+    } else if (child && value !== '') child.content.add(this.pathInChild(), value);
+    else if (!child && name === 'Stmt') {
       this.statement?.end();
       this.hasStatement = true;
     }
@@ -105,8 +105,8 @@ class CamtReader implements XmlVisitor {
     this.path.pop();
   }
 
-  private pathInGroup(): string {
-    return this.path.slice(this.group?.depth).join('/');
+  private pathInChild(): string {
+    return this.path.slice(this.child?.depth).join('/');
   }
 }
 
@@ -118,8 +118,8 @@ interface Tally {
 class Statement {
   private account = '';
   private currency: string | undefined;
-  private readonly balances: Group[] = [];
-  private summary: Group | undefined;
+  private readonly balances: StatementChild[] = [];
+  private summary: StatementChild | undefined;
   private readonly credits: Tally = { count: 0, sum: ZERO };
   private readonly debits: Tally = { count: 0, sum: ZERO };
   private hasMemos = false;
@@ -130,14 +130,14 @@ class Statement {
     private readonly options: BankOptions,
   ) {}
 
-  add(group: Group): void {
-    if (group.name === 'Ntry') this.entry(group);
-    else if (group.name === 'TxsSummry') this.summary = group;
-    else if (group.name === 'Acct') {
-      this.account = group.get('Id/IBAN', 'Id/Othr/Id', 'Id/PrtryAcct/Id', 'Id/BBAN') ?? '';
-      this.currency = group.get('Ccy');
-    } else if (this.balances.push(group) > MAX_BALANCES) {
-      throw new BankFileError(group.line, `the statement has more than ${MAX_BALANCES} balances`);
+  add(child: StatementChild): void {
+    if (child.name === 'Ntry') this.entry(child);
+    else if (child.name === 'TxsSummry') this.summary = child;
+    else if (child.name === 'Acct') {
+      this.account = child.get('Id/IBAN', 'Id/Othr/Id', 'Id/PrtryAcct/Id', 'Id/BBAN') ?? '';
+      this.currency = child.get('Ccy');
+    } else if (this.balances.push(child) > MAX_BALANCES) {
+      throw new BankFileError(child.line, `the statement has more than ${MAX_BALANCES} balances`);
     }
   }
 
@@ -154,23 +154,23 @@ class Statement {
     this.isOpened = true;
   }
 
-  private ofType(...types: readonly string[]): Group[] {
+  private ofType(...types: readonly string[]): StatementChild[] {
     return types.flatMap((type) => this.balances.filter((each) => each.get('Tp/CdOrPrtry/Cd', 'Tp/Cd') === type));
   }
 
-  private balance(type: 'opening' | 'closing', group: Group | undefined): void {
-    if (!group || (!this.options.checksSums && group.get('Amt@Ccy') !== this.currency)) return;
-    const currency = this.currencyOf(group, `the ${type} balance`);
-    this.rows.push({ line: group.line, type, account: this.account, currency, amount: group.signed() });
+  private balance(type: 'opening' | 'closing', child: StatementChild | undefined): void {
+    if (!child || (!this.options.checksSums && child.get('Amt@Ccy') !== this.currency)) return;
+    const currency = this.currencyOf(child, `the ${type} balance`);
+    this.rows.push({ line: child.line, type, account: this.account, currency, amount: child.signed() });
   }
 
-  private currencyOf(group: Group, what: string): string {
-    const currency = group.get('Amt@Ccy') ?? this.currency ?? '';
+  private currencyOf(child: StatementChild, description: string): string {
+    const currency = child.get('Amt@Ccy') ?? this.currency ?? '';
     if (currency === (this.currency ??= currency)) return currency;
-    throw new BankFileError(group.line, `${what} is in ${currency}, but the statement is in ${this.currency}`);
+    throw new BankFileError(child.line, `${description} is in ${currency}, but the statement is in ${this.currency}`);
   }
 
-  private entry(entry: Group): void {
+  private entry(entry: StatementChild): void {
     this.open();
     const amount = entry.signed();
     const isDebit = amount.startsWith('-');
@@ -207,10 +207,10 @@ class Statement {
     return this.ofType('CLBD', 'ITBD')[0]?.get('Dt/Dt', 'Dt/DtTm');
   }
 
-  private checkSummary(summary: Group): void {
+  private checkSummary(summary: StatementChild): void {
     const { credits, debits } = this;
     const all = { count: credits.count + debits.count, sum: credits.sum.plus(debits.sum) };
-    for (const [path, what, { count, sum }] of [
+    for (const [path, description, { count, sum }] of [
       ['TtlNtries', 'entries', all],
       ['TtlCdtNtries', 'credits', credits],
       ['TtlDbtNtries', 'debits', debits],
@@ -218,7 +218,7 @@ class Statement {
       const number = summary.get(`${path}/NbOfNtries`);
       const total = summary.get(`${path}/Sum`);
       if (number !== undefined && Number(number) !== count) {
-        throw mismatch(summary, `${number} ${what}, but there are ${count}`);
+        throw mismatch(summary, `${number} ${description}, but there are ${count}`);
       }
       // Some banks report credits minus debits as the sum of all entries.
       const sums = path === 'TtlNtries' ? [sum, credits.sum.minus(debits.sum).abs()] : [sum];
@@ -226,12 +226,12 @@ class Statement {
         total !== undefined &&
         !(/^-?\d*\.?\d+$/.test(total) && sums.some((each) => each.equals(total.replace('-', ''))))
       ) {
-        throw mismatch(summary, `${what} of ${total}, but they add up to ${shown(sum)}`);
+        throw mismatch(summary, `${description} of ${total}, but they add up to ${formatDecimal(sum)}`);
       }
     }
   }
 }
 
-function mismatch({ line }: Group, what: string): BankFileError {
-  return new BankFileError(line, `the summary has ${what}; --ignore-balances imports the file anyway`);
+function mismatch({ line }: StatementChild, description: string): BankFileError {
+  return new BankFileError(line, `the summary has ${description}; --ignore-balances imports the file anyway`);
 }

@@ -53,17 +53,17 @@ class Mt940Reader {
       if (field && field.text.length < MAX_TEXT_LENGTH) field.text += `\n${text}`;
       return;
     }
-    if (field) this.take(field);
+    if (field) this.processField(field);
     this.field = { tag, line, text: text.slice(prefix.length) };
   }
 
   end(): void {
-    if (this.field) this.take(this.field);
-    if (this.opening) throw unclosed(this.opening);
+    if (this.field) this.processField(this.field);
+    if (this.opening) throw unclosedStatementError(this.opening);
     if (!this.hasStatement) throw new BankFileError(1, 'the file has no statement with an opening balance (:60F:)');
   }
 
-  private take(field: Field): void {
+  private processField(field: Field): void {
     const { tag, line, text } = field;
     if (tag === '86' || tag === 'NS') {
       if (this.entry && this.entry.details.length < MAX_TEXT_LENGTH) this.entry.details += `${text}\n`;
@@ -74,7 +74,7 @@ class Mt940Reader {
     if (tag === '34F' || (tag.startsWith('90') && !this.hasStatement)) {
       throw new BankFileError(line, 'this is an MT942 interim report, which has no balances; import the statement');
     }
-    if (this.opening && /^(?:2|60)/.test(tag)) throw unclosed(this.opening);
+    if (this.opening && /^(?:2|60)/.test(tag)) throw unclosedStatementError(this.opening);
     if (!this.opening && /^6[12]/.test(tag)) throw new BankFileError(line, `:${tag}: has no opening balance before it`);
     if (tag.startsWith('25')) this.account = firstLine(text);
     else if (tag === '61') this.entry = { field, details: '' };
@@ -99,7 +99,7 @@ class Mt940Reader {
   }
 }
 
-function unclosed({ line }: BankRow): BankFileError {
+function unclosedStatementError({ line }: BankRow): BankFileError {
   return new BankFileError(line, 'the statement that opens here has no closing balance (:62F:), so it is not complete');
 }
 
@@ -115,13 +115,16 @@ function paymentOf({ line, text }: Field, details: string, { account, currency }
   const [, year, month = '', day = '', bookingMonth = month, bookingDay = day, mark, amount = '', code, rest = ''] =
     ENTRY.exec(text) ?? [];
   if (year === undefined) {
-    throw new BankFileError(line, `${JSON.stringify(firstLine(text))} is not an entry such as 2501310131D12,50NTRFNONREF`);
+    throw new BankFileError(
+      line,
+      `${JSON.stringify(firstLine(text))} is not an entry such as 2501310131D12,50NTRFNONREF`,
+    );
   }
   // The booking date has no year, and may fall in a different year than the value date around New Year.
   const shift = Math.round((Number(month) - Number(bookingMonth)) / 12.1);
   const bookingYear = Number(year) + (Number(year) < 70 ? 2000 : 1900) + shift;
   const date = dateOf(bookingYear, bookingMonth, bookingDay);
-  const parts = partsOf(details);
+  const parts = parseDetails(details);
   // RC is the reversal of a credit, so money leaves the account.
   const signed = decimalOf(amount, mark === 'D' || mark === 'RC');
   const fallback = rest.replace(/NONREF|\/\//g, ' ');
@@ -145,7 +148,7 @@ function dateOf(year: number, month: string, day: string): string {
 }
 
 /** Parses the details of an entry. German banks divide them into subfields such as `?20`; other banks use free text. */
-function partsOf(details: string): Pick<BankRow, 'text' | 'name' | 'counterAccount'> {
+function parseDetails(details: string): Pick<BankRow, 'text' | 'name' | 'counterAccount'> {
   if (!/^\d{3}\?\d\d/.test(details)) return { text: details.trim() };
   const subfields = [...details.replaceAll('\n', '').matchAll(/\?(\d\d)((?:(?!\?\d\d).)*)/g)];
   const joined = (numbers: RegExp): string =>

@@ -40,7 +40,7 @@ function tagsIn(text: string, firstLine: number): (OfxTag & { readonly at: numbe
   let end = 0;
   for (const { 0: whole, 1: data = '', 2: name, index } of text.matchAll(TOKEN)) {
     const open = tags.at(-1);
-    if (open) open.value += decoded(text.slice(end, index)) + data;
+    if (open) open.value += decodeEntities(text.slice(end, index)) + data;
     end = index + whole.length;
     for (; nextBreak >= 0 && nextBreak < index; nextBreak = text.indexOf('\n', nextBreak + 1)) line++;
     if (name !== undefined) tags.push({ name: name.toUpperCase(), line, value: '', at: index });
@@ -49,7 +49,7 @@ function tagsIn(text: string, firstLine: number): (OfxTag & { readonly at: numbe
   return tags;
 }
 
-function decoded(text: string): string {
+function decodeEntities(text: string): string {
   return text.replace(
     /&(?:#(\d{1,6})|#x([\da-f]{1,5})|(amp|lt|gt|quot|apos|nbsp));/gi,
     (_, ...groups: (string | undefined)[]) => {

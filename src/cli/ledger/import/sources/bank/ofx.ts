@@ -36,7 +36,7 @@ class OfxReader {
   private last: OfxTag | undefined;
   private hasStatement = false;
   private hasMinus = false;
-  private unsigned: BankFileError | undefined;
+  private signError: BankFileError | undefined;
 
   constructor(private readonly options: BankOptions) {}
 
@@ -63,7 +63,7 @@ class OfxReader {
     if (name !== '/OFX' || this.open)
       throw new BankFileError(line, 'the file ends before </OFX>, so it is not complete');
     if (!this.hasStatement) throw new BankFileError(line, 'the file has no statement of an account');
-    if (this.unsigned && !this.hasMinus) throw this.unsigned;
+    if (this.signError && !this.hasMinus) throw this.signError;
   }
 
   private close({ name, line, values }: Aggregate): void {
@@ -111,10 +111,10 @@ class OfxReader {
     const isNegative = amount.startsWith('-');
     this.hasMinus ||= isNegative;
     const isContradicted = code === (isNegative ? 'CREDIT' : 'DEBIT');
-    if (!isContradicted && (this.unsigned || this.hasMinus || !OUTGOING.has(code))) return;
+    if (!isContradicted && (this.signError || this.hasMinus || !OUTGOING.has(code))) return;
     const advice = 'add --map direction=Type if the type decides, or --set direction= if the signs are right';
-    this.unsigned = new BankFileError(line, `the type is ${code}, but the amount is ${amount}: ${advice}`);
-    if (isContradicted) throw this.unsigned;
+    this.signError = new BankFileError(line, `the type is ${code}, but the amount is ${amount}: ${advice}`);
+    if (isContradicted) throw this.signError;
   }
 }
 
@@ -127,7 +127,8 @@ function decimalOf(text: string, line: number): string {
 
 function dateOf(text: string, line: number): string {
   const [, year, month, day, hour, minute, second = '00', sign, hours, part = '0'] = TIME.exec(text) ?? [];
-  if (year === undefined) throw new BankFileError(line, `DTPOSTED ${JSON.stringify(text)} is not a date such as 20250131`);
+  if (year === undefined)
+    throw new BankFileError(line, `DTPOSTED ${JSON.stringify(text)} is not a date such as 20250131`);
   if (hour === undefined) return `${year}-${month}-${day}`;
   // Fractional zone offsets are written as minutes or as decimals: India can be 5.30 or 5.5.
   const minutes = { '5': '30', '50': '30', '75': '45' }[part] ?? part.padStart(2, '0');

@@ -2,11 +2,11 @@ import { type Readable } from 'node:stream';
 import { type Entry, openPromise, type ZipFile } from 'yauzl';
 
 /** A workbook with a million rows and ten columns unpacks to about 400 MiB. */
-export const MOST_UNPACKED_BYTES = 512 * 1024 * 1024;
-const MOST_ENTRIES = 10_000;
+export const MAX_UNPACKED_BYTES = 512 * 1024 * 1024;
+const MAX_ENTRIES = 10_000;
 
 /** Thrown when a file cannot be read as a workbook. The message says why. */
-export class WorkbookFault extends Error {
+export class WorkbookError extends Error {
   override readonly name = 'WorkbookError';
 }
 
@@ -20,7 +20,7 @@ export class Archive {
   static async open(path: string): Promise<Archive> {
     const zip = await openPromise(path, { autoClose: false });
     try {
-      if (zip.entryCount > MOST_ENTRIES) throw new WorkbookFault(`it has more than ${MOST_ENTRIES} files`);
+      if (zip.entryCount > MAX_ENTRIES) throw new WorkbookError(`it has more than ${MAX_ENTRIES} files`);
       const entries = new Map<string, Entry>();
       for await (const entry of zip.eachEntry()) entries.set(entry.fileName, entry);
       return new Archive(zip, entries);
@@ -37,10 +37,10 @@ export class Archive {
   /** Opens a file in the archive. The stream never returns more bytes than the size that the archive declares. */
   async read(name: string): Promise<Readable> {
     const entry = this.entries.get(name);
-    if (!entry) throw new WorkbookFault(`${name} is missing from it`);
-    if (entry.uncompressedSize > MOST_UNPACKED_BYTES) {
+    if (!entry) throw new WorkbookError(`${name} is missing from it`);
+    if (entry.uncompressedSize > MAX_UNPACKED_BYTES) {
       const size = Math.ceil(entry.uncompressedSize / 2 ** 20);
-      throw new WorkbookFault(`${name} unpacks to ${size} MiB, at most ${MOST_UNPACKED_BYTES / 2 ** 20} are read`);
+      throw new WorkbookError(`${name} unpacks to ${size} MiB, at most ${MAX_UNPACKED_BYTES / 2 ** 20} are read`);
     }
     return this.zip.openReadStreamPromise(entry);
   }

@@ -7,13 +7,13 @@ import { Decimal } from 'decimal.js';
 export type NumberForm = 'number' | 'date' | 'time' | { readonly digits: number };
 
 /** Significant digits that spreadsheets calculate and display. Any further digits are floating-point artefacts. */
-const DIGITS = 15;
+const SIGNIFICANT_DIGITS = 15;
 const Exact = Decimal.clone({ precision: 400, toExpPos: 400, toExpNeg: -400 });
 const MS_PER_DAY = 86_400_000;
 /** Days from the start of each workbook date system to 1970. */
 const EPOCH = { 1900: 25_569, 1904: 24_107 } as const;
 /** Serial number of 29 February 1900. That day did not exist, but spreadsheets treat 1900 as a leap year. */
-const FEIGNED_DAY = 60;
+const FAKE_LEAP_DAY = 60;
 /** Serial number of 9999-12-31. */
 const LAST_DAY = 2_958_465;
 
@@ -36,19 +36,19 @@ export function formOf(id: number, code: string | undefined): NumberForm {
 }
 
 /** @param value the raw value in the file, such as `0.30000000000000004` */
-export function numberText(value: string, form: NumberForm, since: keyof typeof EPOCH): string {
+export function numberText(value: string, form: NumberForm, dateSystem: keyof typeof EPOCH): string {
   const exact = new Exact(value);
-  if (form === 'date' || form === 'time') return dateText(exact.toNumber(), form, since) ?? digitsOf(value, exact);
+  if (form === 'date' || form === 'time') return dateText(exact.toNumber(), form, dateSystem) ?? digitsOf(value, exact);
   const digits = digitsOf(value, exact);
   return typeof form === 'object' && /^\d+$/.test(digits) ? digits.padStart(form.digits, '0') : digits;
 }
 
 function digitsOf(value: string, exact: Decimal): string {
-  const rounded = exact.toSignificantDigits(DIGITS);
+  const rounded = exact.toSignificantDigits(SIGNIFICANT_DIGITS);
   if (/^-?\d+$/.test(value) && !exact.eq(rounded)) return value;
   // The spreadsheet has already lost digits of such a large number. Use scientific notation, so that a damaged id is
   // noticed.
-  if (exact.abs().gte(10 ** DIGITS)) return rounded.toExponential().toUpperCase();
+  if (exact.abs().gte(10 ** SIGNIFICANT_DIGITS)) return rounded.toExponential().toUpperCase();
   const text = rounded.toFixed();
   // Append a zero, because 1.234 could be misread as 1234 with a thousands separator.
   return /^-?[1-9]\d{0,2}\.\d{3}$/.test(text) ? `${text}0` : text;
@@ -58,13 +58,13 @@ function digitsOf(value: string, exact: Decimal): string {
  * Formats a serial date as ISO 8601 without a zone, since sheets have none. Returns undefined if it is outside the
  * range of spreadsheet dates.
  */
-function dateText(value: number, form: 'date' | 'time', since: keyof typeof EPOCH): string | undefined {
+function dateText(value: number, form: 'date' | 'time', dateSystem: keyof typeof EPOCH): string | undefined {
   if (value < 0 || value >= LAST_DAY + 1) return undefined;
-  const isTimeAlone = form === 'time' && value < 1;
-  const day = since === 1900 && value < FEIGNED_DAY ? value + 1 : value;
-  const ms = Math.round((isTimeAlone ? value : day - EPOCH[since]) * MS_PER_DAY);
+  const isTimeOnly = form === 'time' && value < 1;
+  const day = dateSystem === 1900 && value < FAKE_LEAP_DAY ? value + 1 : value;
+  const ms = Math.round((isTimeOnly ? value : day - EPOCH[dateSystem]) * MS_PER_DAY);
   const [date = '', clock = ''] = new Date(ms).toISOString().replace('Z', '').split('T');
   const time = clock.replace(/\.000$/, '');
-  if (isTimeAlone) return time;
+  if (isTimeOnly) return time;
   return time === '00:00:00' ? date : `${date} ${time}`;
 }

@@ -1,6 +1,6 @@
 /** Reads the workbook-level parts that sheets depend on: sheet names and files, shared strings and number formats. */
 import { posix } from 'node:path';
-import { type Archive, WorkbookFault } from './archive';
+import { type Archive, WorkbookError } from './archive';
 import { formOf, type NumberForm } from './number-text';
 import { readXml } from './xml';
 
@@ -26,7 +26,7 @@ export interface WorkbookParts {
 
 export async function readParts(archive: Archive): Promise<WorkbookParts> {
   const [main] = [...(await relationsOf(archive, '')).values()].filter(({ type }) => type === 'officeDocument');
-  if (!main?.file.endsWith('.xml')) throw new WorkbookFault('it is not .xlsx: save it as .xlsx, or unpack the archive');
+  if (!main?.file.endsWith('.xml')) throw new WorkbookError('it is not .xlsx: save it as .xlsx, or unpack the archive');
   const relations = await relationsOf(archive, main.file);
   const fileOf = (type: string): string | undefined =>
     [...relations.values()].find((relation) => relation.type === type && archive.has(relation.file))?.file;
@@ -47,9 +47,9 @@ interface Relation {
 async function relationsOf(archive: Archive, file: string): Promise<ReadonlyMap<string, Relation>> {
   const { dir, base } = posix.parse(file);
   const relations = new Map<string, Relation>();
-  const own = posix.join(dir, '_rels', `${base}.rels`);
-  if (!archive.has(own)) return relations;
-  await readXml(await archive.read(own), {
+  const relationsFile = posix.join(dir, '_rels', `${base}.rels`);
+  if (!archive.has(relationsFile)) return relations;
+  await readXml(await archive.read(relationsFile), {
     open: (name, { Id = '', Type = '', Target = '' }) => {
       if (name !== 'Relationship') return;
       const target = Target.startsWith('/') ? Target.slice(1) : posix.join(dir, Target);
@@ -106,16 +106,16 @@ async function readForms(archive: Archive, file: string | undefined): Promise<Nu
   const forms: NumberForm[] = [];
   if (file === undefined) return forms;
   const codes = new Map<number, string>();
-  let isOfCells = false;
+  let isInCellFormats = false;
   await readXml(await archive.read(file), {
     open: (name, { numFmtId = '0', formatCode = '' }) => {
       const id = Number(numFmtId);
       if (name === 'numFmt') codes.set(id, formatCode);
-      else if (name === 'cellXfs') isOfCells = true;
-      else if (name === 'xf' && isOfCells) forms.push(formOf(id, codes.get(id)));
+      else if (name === 'cellXfs') isInCellFormats = true;
+      else if (name === 'xf' && isInCellFormats) forms.push(formOf(id, codes.get(id)));
     },
     close: (name) => {
-      if (name === 'cellXfs') isOfCells = false;
+      if (name === 'cellXfs') isInCellFormats = false;
     },
   });
   return forms;
@@ -125,17 +125,17 @@ async function readForms(archive: Archive, file: string | undefined): Promise<Nu
 export class CellText {
   private text = '';
   private isText = false;
-  private isReading = false;
+  private isInPhoneticGuide = false;
 
   begin(): void {
     this.text = '';
-    this.isText = this.isReading = false;
+    this.isText = this.isInPhoneticGuide = false;
   }
 
   open(name: string): void {
     // Skip phonetic guides for Japanese text, which are not part of the cell's value.
-    if (name === 'rPh') this.isReading = true;
-    else if (name === 't') this.isText = !this.isReading;
+    if (name === 'rPh') this.isInPhoneticGuide = true;
+    else if (name === 't') this.isText = !this.isInPhoneticGuide;
   }
 
   add(piece: string): void {
@@ -143,7 +143,7 @@ export class CellText {
   }
 
   close(name: string): void {
-    if (name === 'rPh') this.isReading = false;
+    if (name === 'rPh') this.isInPhoneticGuide = false;
     else if (name === 't') this.isText = false;
   }
 

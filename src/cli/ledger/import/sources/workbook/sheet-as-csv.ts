@@ -3,7 +3,7 @@ import { createWriteStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import { csvCell } from '../../../../../api/csv-cell';
 import { UsageError } from '../../../terminal';
-import { Archive, MOST_UNPACKED_BYTES, WorkbookFault } from './archive';
+import { Archive, MAX_UNPACKED_BYTES, WorkbookError } from './archive';
 import { readParts, type SheetEntry } from './parts';
 import { SheetRows } from './sheet-rows';
 import { visitXml } from './xml';
@@ -18,7 +18,7 @@ export interface WrittenSheet {
 /** @param sheetName the sheet to convert (default: the first visible sheet) */
 export async function writeSheetAsCsv(
   workbook: string,
-  asked: string | undefined,
+  sheetName: string | undefined,
   csv: string,
   signal: AbortSignal,
 ): Promise<WrittenSheet> {
@@ -26,7 +26,7 @@ export async function writeSheetAsCsv(
   try {
     archive = await Archive.open(workbook);
     const parts = await readParts(archive);
-    const sheet = sheetNamed(parts.sheets, asked);
+    const sheet = sheetNamed(parts.sheets, sheetName);
     const rows = new SheetRows(parts);
     await pipeline(linesOf(archive, sheet, rows), createWriteStream(csv), { signal });
     const others = parts.sheets.filter((other) => other !== sheet && !other.isHidden).map(({ name }) => name);
@@ -39,14 +39,14 @@ export async function writeSheetAsCsv(
   }
 }
 
-function sheetNamed(sheets: readonly SheetEntry[], asked: string | undefined): SheetEntry {
+function sheetNamed(sheets: readonly SheetEntry[], sheetName: string | undefined): SheetEntry {
   const first = sheets.find(({ isHidden }) => !isHidden) ?? sheets[0];
-  const same = (name: string): string => name.trim().toLowerCase();
-  const found = asked === undefined ? first : sheets.find(({ name }) => same(name) === same(asked));
+  const normalize = (name: string): string => name.trim().toLowerCase();
+  const found = sheetName === undefined ? first : sheets.find(({ name }) => normalize(name) === normalize(sheetName));
   if (found) return found;
-  if (first === undefined) throw new WorkbookFault('it has no sheets');
+  if (first === undefined) throw new WorkbookError('it has no sheets');
   const names = sheets.map(({ name }) => JSON.stringify(name)).join(', ');
-  throw new UsageError(`--sheet: there is no ${JSON.stringify(asked)}; the workbook has ${names}`);
+  throw new UsageError(`--sheet: there is no ${JSON.stringify(sheetName)}; the workbook has ${names}`);
 }
 
 async function* linesOf(archive: Archive, sheet: SheetEntry, rows: SheetRows): AsyncGenerator<string> {
@@ -60,7 +60,7 @@ async function* linesOf(archive: Archive, sheet: SheetEntry, rows: SheetRows): A
   for await (const _ of visitXml(await archive.read(sheet.file), rows)) {
     const text = rows.take().map(csvOf).join('');
     length += text.length;
-    if (length > MOST_UNPACKED_BYTES) throw new WorkbookFault('its rows are too wide');
+    if (length > MAX_UNPACKED_BYTES) throw new WorkbookError('its rows are too wide');
     if (text !== '') yield text;
   }
 }

@@ -1,11 +1,11 @@
 import { type WorkbookParts, CellText, isTrue, unescaped } from './parts';
-import { WorkbookFault } from './archive';
+import { WorkbookError } from './archive';
 import { numberText } from './number-text';
 import { type XmlVisitor } from './xml';
 
 /** Limits of the .xlsx format. */
-const MOST_ROWS = 1_048_576;
-const MOST_COLUMNS = 16_384;
+const MAX_ROWS = 1_048_576;
+const MAX_COLUMNS = 16_384;
 
 /** Collects the rows of a sheet. Empty rows are included, so that row numbers match those of the sheet. */
 export class SheetRows implements XmlVisitor {
@@ -59,10 +59,10 @@ export class SheetRows implements XmlVisitor {
   }
 
   /** A row or cell without an explicit position follows the previous one. */
-  private openRow({ r: place, hidden }: Readonly<Record<string, string>>): void {
+  private openRow({ r: reference, hidden }: Readonly<Record<string, string>>): void {
     this.isHidden = isTrue(hidden);
-    const number = place === undefined ? this.rowNumber + 1 : Number(place);
-    if (!(number > this.rowNumber && number <= MOST_ROWS)) throw new WorkbookFault(`row ${place} is out of place`);
+    const number = reference === undefined ? this.rowNumber + 1 : Number(reference);
+    if (!(number > this.rowNumber && number <= MAX_ROWS)) throw new WorkbookError(`row ${reference} is out of place`);
     while (++this.rowNumber < number) this.rows.push([]);
     this.cells = [];
     this.column = 0;
@@ -70,7 +70,7 @@ export class SheetRows implements XmlVisitor {
 
   private openCell({ r, t = 'n', s = '0' }: Readonly<Record<string, string>>): void {
     this.column = r === undefined ? this.column + 1 : columnOf(r);
-    if (!(this.column >= 1 && this.column <= MOST_COLUMNS)) throw new WorkbookFault(`cell ${r} is out of place`);
+    if (!(this.column >= 1 && this.column <= MAX_COLUMNS)) throw new WorkbookError(`cell ${r} is out of place`);
     this.cell = { type: t, style: Number(s) };
     this.value = undefined;
     this.isValue = this.hasFormula = false;
@@ -84,13 +84,13 @@ export class SheetRows implements XmlVisitor {
     if (type === 'inlineStr') return this.inline.end();
     if (this.hasFormula && this.isPlaceholder()) {
       const advice = 'open the workbook in a spreadsheet, recalculate it and save it';
-      throw new WorkbookFault(`the formula in row ${this.rowNumber} has not been calculated: ${advice}`);
+      throw new WorkbookError(`the formula in row ${this.rowNumber} has not been calculated: ${advice}`);
     }
     if (value === undefined || value === '') return '';
-    if (type === 's') return texts[Number(value)] ?? this.refuse(value);
+    if (type === 's') return texts[Number(value)] ?? this.throwInvalidValue(value);
     if (type === 'b') return isTrue(value) ? 'TRUE' : 'FALSE';
     if (type !== 'n') return unescaped(value);
-    if (!/^[+-]?(?:\d+\.?\d*|\.\d+)(?:E[+-]?\d{1,3})?$/i.test(value)) return this.refuse(value);
+    if (!/^[+-]?(?:\d+\.?\d*|\.\d+)(?:E[+-]?\d{1,3})?$/i.test(value)) return this.throwInvalidValue(value);
     return numberText(value, forms[style] ?? 'number', since);
   }
 
@@ -104,14 +104,15 @@ export class SheetRows implements XmlVisitor {
     return value === undefined && this.cell.type !== 'str';
   }
 
-  private refuse(value: string): never {
-    throw new WorkbookFault(`row ${this.rowNumber} has the value ${JSON.stringify(value.slice(0, 50))}`);
+  private throwInvalidValue(value: string): never {
+    throw new WorkbookError(`row ${this.rowNumber} has the value ${JSON.stringify(value.slice(0, 50))}`);
   }
 }
 
 /** Returns the 1-based column number of a cell reference. For example, `C12` gives 3. */
-function columnOf(place: string): number {
+function columnOf(reference: string): number {
   let column = 0;
-  for (const letter of /^[A-Z]{1,3}(?=\d+$)/.exec(place)?.[0] ?? '') column = column * 26 + letter.charCodeAt(0) - 64;
+  for (const letter of /^[A-Z]{1,3}(?=\d+$)/.exec(reference)?.[0] ?? '')
+    column = column * 26 + letter.charCodeAt(0) - 64;
   return column;
 }
